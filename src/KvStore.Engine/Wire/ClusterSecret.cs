@@ -41,6 +41,9 @@ internal sealed class ClusterSecret
         _key = Encoding.UTF8.GetBytes(text);
     }
 
+    /// <summary>A second secret that callers may prove instead, while the cluster changes its secret.</summary>
+    public ClusterSecret? Accepted { get; init; }
+
     // The secret may serve elsewhere too, and a proof of one end must be none of the other.
     private static ReadOnlySpan<byte> CallerLabel => "kvstore peer handshake 1: caller\0"u8;
 

@@ -14,12 +14,13 @@ namespace KvStore.Engine.Wire;
 /// </code>
 /// A proof covers every byte that both have sent so far, from addresses and uids to the random numbers of both. So it
 /// holds on this connection, in this direction and for these two processes, and one that was overheard is worth nothing
-/// on another.
+/// on another. The listener answers with the secret that the caller has proven, which may be its accepted one.
 /// </summary>
 internal sealed class HandshakeStream(Stream stream, FrameReader reader, ClusterSecret? secret)
 {
     private readonly ByteWriter _said = new(capacity: 0);
     private bool _isProven = secret is null;
+    private ClusterSecret? _callersSecret;
 
     /// <summary>The caller's side, up to the answer.</summary>
     /// <exception cref="AuthenticationException">The two do not know the same secret.</exception>
@@ -82,13 +83,15 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
         _isProven ? SayAsync(Handshake.WriteRefuse(reason), cancellation) : ValueTask.CompletedTask;
 
     private ValueTask ProveAsync(HandshakeEnd end, CancellationToken cancellation) =>
-        SayAsync(Handshake.WriteProof(secret!.Prove(end, _said.Bytes)), cancellation);
+        SayAsync(Handshake.WriteProof((_callersSecret ?? secret)!.Prove(end, _said.Bytes)), cancellation);
 
     private async ValueTask CheckAsync(HandshakeEnd end, CancellationToken cancellation)
     {
         var said = _said.ToArray();
         var proof = Handshake.ReadProof(await HearAsync(cancellation));
-        if (!secret!.IsProof(end, said, proof))
+        if (end == HandshakeEnd.Caller && secret?.Accepted is { } accepted && accepted.IsProof(end, said, proof))
+            _callersSecret = accepted;
+        else if (!secret!.IsProof(end, said, proof))
             throw new AuthenticationException($"the {end.ToString().ToLowerInvariant()} has a different secret");
     }
 

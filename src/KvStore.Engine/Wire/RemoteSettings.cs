@@ -45,7 +45,7 @@ internal static class RemoteSettings
             },
             Protocol = tls is null ? defaults.Protocol : TransportSettings.TlsProtocol,
             Tls = tls,
-            Secret = TextOrNull(config, "secret") is { } secret ? new ClusterSecret(secret) : null,
+            Secret = ReadSecret(config),
             Hostname = TextOrNull(config, "hostname") ?? defaults.Hostname,
             Port = Port(config, "port") ?? DefaultPort,
             PublicHostname = TextOrNull(config, "public-hostname"),
@@ -57,6 +57,16 @@ internal static class RemoteSettings
             DataBufferBytes = (int)Math.Max(defaults.DataBufferBytes, Math.Min(2 * message, int.MaxValue / 2)),
             ControlBufferBytes = Math.Max(defaults.ControlBufferBytes, (int)frame),
         };
+    }
+
+    private static ClusterSecret? ReadSecret(Config config)
+    {
+        var accepted = TextOrNull(config, "accepted-secret") is { } text ? new ClusterSecret(text) : null;
+        if (TextOrNull(config, "secret") is { } secret)
+            return new ClusterSecret(secret) { Accepted = accepted };
+        return accepted is null
+            ? null
+            : throw new ConfigurationException($"{Section}.accepted-secret needs {Section}.secret too.");
     }
 
     private static int? BufferBytes(Config config, string key) =>

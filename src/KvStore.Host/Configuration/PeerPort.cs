@@ -13,8 +13,8 @@ internal static class PeerPort
     /// <summary>What all nodes of a cluster know.</summary>
     public const string Secret = "kv.cluster.secret";
 
-    /// <summary>A file that holds it.</summary>
-    public const string SecretFile = "kv.cluster.secret-file";
+    /// <summary>A second secret that other nodes may use, while the cluster changes its secret.</summary>
+    public const string AcceptedSecret = "kv.cluster.accepted-secret";
 
     /// <summary>Whether a port that anybody may use is refused.</summary>
     public const string ProtectedMode = "kv.protected-mode";
@@ -23,12 +23,13 @@ internal static class PeerPort
     private const int MinSecretCharacters = 32;
 
     private const string Tcp = "akka.remote.dot-netty.tcp";
+    private const string AcceptedByEngine = $"{Tcp}.accepted-secret";
     private const string Hostname = $"{Tcp}.hostname";
     private const string Authorities = $"{Tcp}.ssl.trusted-certificates-path";
 
     /// <summary>
-    /// The line that tells the engine the secret; empty where there is none. It is not in the settings that are
-    /// checked, so that no error can quote it.
+    /// The lines that tell the engine the secrets; empty where there is none. They are not in the settings that are
+    /// checked, so that no error can quote them.
     /// </summary>
     /// <param name="chosen">What the file, the environment and the command line say.</param>
     /// <param name="set">What the command line alone says.</param>
@@ -37,11 +38,10 @@ internal static class PeerPort
     /// <exception cref="HoconException">The secret can't be used, or anybody could join.</exception>
     public static string Settle(HoconObject chosen, HoconObject set, string? setting, string engine)
     {
-        if (set.Find(Secret) is { } shown)
-            throw new HoconException(
-                shown.Position,
-                $"every user of this machine can read a command line: put {Secret} into the environment or a file");
-        var (secret, position) = Read(chosen);
+        var (secret, position) = Read(chosen, set, Secret);
+        var (accepted, acceptedPosition) = Read(chosen, set, AcceptedSecret);
+        if (secret is null && accepted is not null)
+            throw new HoconException(acceptedPosition!.Value, $"{AcceptedSecret} needs {Secret} too");
         if (secret is null)
         {
             ThrowIfOpen(chosen, hasOwnAuthorities: setting is not null);
@@ -52,17 +52,18 @@ internal static class PeerPort
                 position!.Value,
                 $"{engine} does not support a cluster secret, and would accept any node: "
                     + $"use mutual TLS ({Tcp}.enable-ssl, docs/operations/security.md)");
-        if (secret.Length < MinSecretCharacters)
-            throw new HoconException(
-                position!.Value,
-                $"the secret has {secret.Length} characters, and needs at least {MinSecretCharacters} random ones: "
-                    + "openssl rand -hex 32");
-        return $"{setting} = {JsonSerializer.Serialize(secret)}\n";
+        var line = Line(setting, secret, position!.Value);
+        return accepted is null ? line : line + Line(AcceptedByEngine, accepted, acceptedPosition!.Value);
     }
 
-    /// <summary>Warns of a public address of another family than the bound one, which only a proxy can serve.</summary>
+    /// <summary>
+    /// Warns of a second secret, and of a public address of another family than the bound one, which only a proxy can
+    /// serve.
+    /// </summary>
     public static IEnumerable<string> Warnings(Config config)
     {
+        if (config.HasPath(AcceptedByEngine))
+            yield return $"this node accepts two cluster secrets: remove {AcceptedSecret} once all use the new one";
         if (IPAddress.TryParse(config.GetString(Hostname, ""), out var bound)
             && IPAddress.TryParse(config.GetString($"{Tcp}.public-hostname", ""), out var advertised)
             && bound.AddressFamily != advertised.AddressFamily)
@@ -73,20 +74,33 @@ internal static class PeerPort
         }
     }
 
-    private static (string? Secret, SourcePosition? Position) Read(HoconObject chosen)
+    private static string Line(string setting, string secret, SourcePosition position) =>
+        secret.Length >= MinSecretCharacters
+            ? $"{setting} = {JsonSerializer.Serialize(secret)}\n"
+            : throw new HoconException(
+                position,
+                $"the secret has {secret.Length} characters, and needs at least {MinSecretCharacters} random ones: "
+                    + "openssl rand -hex 32");
+
+    private static (string? Secret, SourcePosition? Position) Read(HoconObject chosen, HoconObject set, string key)
     {
-        if (Text(chosen, Secret) is { } secret)
-            return (secret, chosen.Find(Secret)!.Position);
-        if (Text(chosen, SecretFile) is not { } path)
+        if (set.Find(key) is { } shown)
+            throw new HoconException(
+                shown.Position,
+                $"every user of this machine can read a command line: put {key} into the environment or a file");
+        if (Text(chosen, key) is { } secret)
+            return (secret, chosen.Find(key)!.Position);
+        var fileKey = $"{key}-file";
+        if (Text(chosen, fileKey) is not { } path)
             return (null, null);
-        var position = chosen.Find(SecretFile)!.Position;
+        var position = chosen.Find(fileKey)!.Position;
         try
         {
             return (File.ReadAllText(path).Trim(), position);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new HoconException(position, $"{SecretFile}: '{path}' can't be read: {e.Message}", e);
+            throw new HoconException(position, $"{fileKey}: '{path}' can't be read: {e.Message}", e);
         }
     }
 

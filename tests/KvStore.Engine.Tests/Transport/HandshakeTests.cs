@@ -9,12 +9,14 @@ public sealed class HandshakeTests
     private const string Theirs = "secret = theirs-0123456789abcdef0123456789abcdef";
 
     [Theory]
-    [InlineData("")]
-    [InlineData(Ours)]
-    public async Task Nodes_with_the_same_secret_exchange_messages(string secret)
+    [InlineData("", "")]
+    [InlineData(Ours, Ours)]
+    [InlineData(Ours, $"{Ours}\naccepted-{Theirs}")]
+    [InlineData($"{Ours}\naccepted-{Theirs}", $"{Theirs}\naccepted-{Ours}")]
+    public async Task Nodes_that_accept_each_others_secret_exchange_messages(string caller, string listener)
     {
-        await using var a = await TestNode.StartAsync(secret);
-        await using var b = await TestNode.StartAsync(secret);
+        await using var a = await TestNode.StartAsync(caller);
+        await using var b = await TestNode.StartAsync(listener);
         a.Send(b, "there");
         (await b.ReceiveAsync()).ShouldBe("there");
         b.Send(a, "back");
@@ -23,6 +25,7 @@ public sealed class HandshakeTests
 
     [Theory]
     [InlineData(Theirs, Ours, "the cluster secrets differ")]
+    [InlineData($"{Theirs}-2", $"{Ours}\naccepted-{Theirs}", "the cluster secrets differ")]
     [InlineData("", Ours, "requires a cluster secret, but this node has none")]
     [InlineData(Ours, "", "has a cluster secret, but the peer has none")]
     public async Task Nodes_with_different_secrets_do_not_connect(string ofCaller, string ofListener, string reason)

@@ -15,7 +15,8 @@ public sealed class KvSettingTests
         ["kv.cluster.start-alone", "kv.gateway.tls.user-by-common-name", "kv.discovery.founders"];
 
     // The secret is refused on a command line, whatever its value.
-    public static TheoryData<string> All => [.. Defaults.Keys.Except(["kv.cluster.secret"])];
+    public static TheoryData<string> All =>
+        [.. Defaults.Keys.Except(["kv.cluster.secret", "kv.cluster.accepted-secret"])];
 
     public static TheoryData<string> Typed => [.. Defaults.Keys.Where(static path => AnotherValue(path).Length > 0)];
 

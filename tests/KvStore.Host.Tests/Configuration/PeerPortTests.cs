@@ -51,6 +51,10 @@ public sealed class PeerPortTests : IDisposable
     [Theory]
     [InlineData("kv.cluster.secret = hunter2", "node.conf:1:21: the secret has 7 characters")]
     [InlineData("kv.cluster.secret-file = \"/none\"", "node.conf:1:26: kv.cluster.secret-file: '/none' can't be read")]
+    [InlineData("kv.cluster.accepted-secret = hunter2", "node.conf:1:30: kv.cluster.accepted-secret needs")]
+    [InlineData(
+        "kv.cluster.accepted-secret = hunter2, kv.cluster.secret = abcdef0123456789abcdef0123456789",
+        "node.conf:1:30: the secret has 7 characters")]
     public void A_secret_that_can_not_be_used_is_one_line_that_does_not_repeat_it(string text, string says)
     {
         var message = Should.Throw<HoconException>(() => Settle(text)).Message;
@@ -59,8 +63,22 @@ public sealed class PeerPortTests : IDisposable
     }
 
     [Fact]
-    public void A_secret_on_the_command_line_is_refused() =>
-        Should.Throw<HoconException>(() => Settle("", $"kv.cluster.secret = {Secret}")).Message
+    public void An_accepted_secret_reaches_the_engine_with_a_warning_that_does_not_repeat_it()
+    {
+        var accepted = new string('a', 32);
+        File.WriteAllText(_file, accepted + "\n");
+        var config = ConfigurationFactory.ParseString(
+            Settle($"kv.cluster {{ secret = {Secret}, accepted-secret-file = \"{_file}\" }}"));
+        config.GetString(Setting).ShouldBe(Secret);
+        config.GetString("akka.remote.dot-netty.tcp.accepted-secret").ShouldBe(accepted);
+        PeerPort.Warnings(config).ShouldHaveSingleItem().ShouldNotContain(accepted);
+    }
+
+    [Theory]
+    [InlineData(PeerPort.Secret)]
+    [InlineData(PeerPort.AcceptedSecret)]
+    public void A_secret_on_the_command_line_is_refused(string key) =>
+        Should.Throw<HoconException>(() => Settle("", $"{key} = {Secret}")).Message
             .ShouldNotContain(Secret);
 
     [Fact]

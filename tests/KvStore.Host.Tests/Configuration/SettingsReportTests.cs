@@ -19,6 +19,8 @@ public sealed class SettingsReportTests : IDisposable
             kv.limits.line = 1k
             kv.clients.password = hidden
             kv.clients.users = ["a >pw"]
+            kv.cluster.secret = new-0123456789abcdef0123456789abcdef
+            kv.cluster.accepted-secret = old-0123456789abcdef0123456789abcdef
             """);
         var lines = Lines(file, ["kv.gateway.port=3"], ("KV__NODE__NAME", "environment"));
 
@@ -26,6 +28,7 @@ public sealed class SettingsReportTests : IDisposable
         Line(lines, "kv.limits.line").ShouldEndWith($"# {file}:2:18");
         Line(lines, "kv.node.name").ShouldContain("KV__NODE__NAME");
         Line(lines, "kv.limits.key").ShouldMatch("^kv.limits.key = .* # default$");
+        lines.ShouldAllBe(static line => !line.Contains("0123456789abcdef", StringComparison.Ordinal));
         Line(lines, "kv.clients.password").ShouldContain("(not shown)");
         string.Join('\n', lines).ShouldNotContain("hidden");
         string.Join('\n', lines).ShouldNotContain(">pw");
