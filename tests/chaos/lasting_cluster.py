@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import http.client
 import pathlib
+import secrets
 import shutil
 import subprocess
 import time
@@ -19,6 +20,7 @@ PATIENCE_SECONDS = 150
 POLL_SECONDS = 0.2
 PROBE_SECONDS = 10
 WEB_PORT = 8080
+SECRET = secrets.token_hex(32)
 # The promise is for the default times, so this undoes the shorter stable-after of chaos.Node.
 SETTINGS = ("kv.web.enabled=on", 'kv.web.host="0.0.0.0"', "kv.gateway.spin=off",
             "akka.cluster.split-brain-resolver.stable-after=20s")
@@ -76,7 +78,8 @@ class Cluster:
         self.nodes = {host: Node(self.network, host, layout.size, str(work), settings, layout.fakes_time, program,
                                  has_seeds=not layout.uses_dns) for host in self.hosts}
         for node in self.nodes.values():
-            node.environment |= {"DOTNET_TieredPGO": "0", "DOTNET_EnableWriteXorExecute": "0"}
+            node.environment |= {"DOTNET_TieredPGO": "0", "DOTNET_EnableWriteXorExecute": "0",
+                                 "KV__CLUSTER__SECRET": SECRET}
 
     def others(self, *hosts: int) -> list[int]:
         return [host for host in self.hosts if host not in hosts]
@@ -93,6 +96,10 @@ class Cluster:
             self.log(host).count("recovered") > before[host] or host not in self.running() for host in hosts))
         if ended := set(hosts) - set(self.running()):
             raise ChildProcessError(f"{names(ended)} did not start: {self.log(min(ended)).splitlines()[-1]}")
+
+    def stop(self, host: int) -> None:
+        self.nodes[host].process.terminate()
+        wait_until(f"n{host} stops", lambda: host not in self.running())
 
     def kill(self, *hosts: int) -> None:
         for host in hosts:

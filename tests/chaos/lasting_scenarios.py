@@ -2,11 +2,12 @@
 
 import dataclasses
 import itertools
+import secrets
 import time
 from collections.abc import Callable, Iterator
 
 import lasting_faults as faults
-from lasting_cluster import Cluster, holds_within, names, wait_until
+from lasting_cluster import SECRET, Cluster, holds_within, names, wait_until
 from lasting_load import MAX_PAUSE_SECONDS, Load, Verdict
 from workloads import ErrorReply
 
@@ -170,15 +171,11 @@ def hung_disk(cluster: Cluster, load: Load) -> Iterator[Verdict]:
 @scenario("kv.replication.forget-after=10s")
 def forgotten(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """A forgotten voter returns intact while another is down. The pause counts from its recovery."""
-    def stop(host: int) -> None:
-        cluster.nodes[host].process.terminate()
-        wait_until(f"n{host} stops", lambda: host not in cluster.running())
-
-    stop(3)
+    cluster.stop(3)
     wait_until("n3 is forgotten", lambda: any("forgotten" in one for one in cluster.ask(1, "KVDATA REPLICAS")))
     time.sleep(3)
     for host in (2, *spare_hosts(cluster)):
-        stop(host)
+        cluster.stop(host)
     cluster.start(3)
     yield from resumes(cluster, load)
 
@@ -232,3 +229,83 @@ def wake(cluster: Cluster, _: Load) -> Iterator[Verdict]:
     wait_until("the key expires", lambda: cluster.ask(1, "GET brief") is None)
     seconds = time.monotonic() - since
     yield 0.9 < seconds < 2, f"a new key with PX 1000 lived {seconds:.1f} s"
+
+
+def flip_bit(cluster: Cluster, host: int, text: str) -> None:
+    """Damages a text in the snapshot, or else in the newest segment that has it."""
+    path = max(path for path in cluster.folder(host).glob("*.kv[ls]") if text.encode() in path.read_bytes())
+    data = bytearray(path.read_bytes())
+    data[data.index(text.encode())] ^= 1
+    path.write_bytes(data)
+
+
+def repaired(cluster: Cluster, load: Load, *hosts: int) -> Iterator[Verdict]:
+    since = time.monotonic()
+    cluster.await_whole()
+    load.await_progress()
+    wait_until("the repairs end", lambda: not any(cluster.work.glob("*/repairing")))
+    values = {tuple(cluster.ask(host, "MGET kept deleted")) for host in cluster.hosts}
+    yield values == {("precious", None)}, f"{names(hosts)} whole after {time.monotonic() - since:.0f} s with {values}"
+    doctor = cluster.doctor(1)
+    yield doctor.count("PROBLEM") == doctor.count("was damaged") > 0, f"doctor: {doctor.rpartition(': ')[2]}"
+
+
+def write_samples(cluster: Cluster) -> None:
+    """Writes a value to damage, between a key and its deletion, which no node remembers afterwards."""
+    cluster.ask(1, "SET deleted 1")
+    time.sleep(1)
+    cluster.ask(1, "SET kept precious", "DEL deleted")
+    time.sleep(8)
+
+
+@scenario(level="mixed")
+def damage(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """The leader restarts with a flipped bit in its log, and then n2 with one in its snapshot."""
+    write_samples(cluster)
+    cluster.ask(2, "SAVE")
+    for host in (1, 2):
+        since = time.monotonic()
+        cluster.stop(host)
+        flip_bit(cluster, host, "precious")
+        cluster.start(host)
+        yield from repaired(cluster, load, host)
+        yield load.judge_pause(cluster.others(host), since)
+
+
+@scenario()
+def damage_of_two(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """The logs of n1 and n2 are damaged at once. Later all nodes are killed, and n3 returns with a damaged log."""
+    write_samples(cluster)
+    for host in (1, 2):
+        cluster.stop(host)
+        flip_bit(cluster, host, "precious")
+    cluster.start(1, 2)
+    yield from repaired(cluster, load, 1, 2)
+    cluster.kill(*cluster.hosts)
+    flip_bit(cluster, 3, "precious")
+    cluster.start(*cluster.hosts)
+    yield from repaired(cluster, load, 3)
+
+
+@scenario()
+def new_secret(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """The cluster secret changes in three rounds of restarts. Afterwards the old one is refused."""
+    def restart_with(host: int, secret: str, accepted: str) -> None:
+        cluster.stop(host)
+        cluster.nodes[host].environment |= {"KV__CLUSTER__SECRET": secret, "KV__CLUSTER__ACCEPTED_SECRET": accepted}
+        cluster.start(host)
+
+    old, new, pauses = SECRET, secrets.token_hex(32), []
+    for settings, host in itertools.product(((old, new), (new, old), (new, "")), cluster.hosts):
+        since = time.monotonic()
+        restart_with(host, *settings)
+        wait_until(f"n{host} is ready", lambda: cluster.is_ready(host))
+        load.await_progress()
+        pauses.append(load.pause(cluster.others(host), since)[0])
+    yield max(pauses) <= MAX_PAUSE_SECONDS, f"{len(pauses)} restarts, longest pause {max(pauses):.1f} s"
+    logs = "".join(map(cluster.log, cluster.hosts))
+    yield not any(text in logs for text in (old, new, "different secret")), "the logs show no secret and no refusal"
+    restart_with(3, old, "")
+    wait_until("the old secret is refused", lambda: "different secret" in cluster.log(1))
+    yield readiness(cluster, cluster.others(3))
+    cluster.kill(3)

@@ -267,6 +267,9 @@ public sealed class FileDisk : IDisk
         {
             case CreateFile create:
                 return Create(create);
+            case KeepDamagedFiles keep:
+                DamagedFiles.Keep(this, keep.LastSegment);
+                return null;
             case SyncFile { File: OpenFile file }:
                 var began = _time.GetTimestamp();
                 FileSync.SyncData(file.Handle, file.Name);

@@ -21,7 +21,7 @@ public sealed class EarlyRecovery : IDisposable
     internal EarlyRecovery(IDisk disk, DurabilitySettings settings, Replica replica, TimeProvider time)
     {
         (Disk, _replica, StartedAt) = (disk, replica, time.GetTimestamp());
-        Reader = new Recovery(disk, replica.Persistence.Folder, settings.AcceptDamage);
+        Reader = StartupRecovery.CreateReader(disk, settings, replica);
         replica.Persistence.IsRecovering = true;
         _thread = new Thread(Replay) { Name = "kv-recovery", IsBackground = true };
         _thread.Start();

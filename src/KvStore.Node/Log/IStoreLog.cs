@@ -84,6 +84,11 @@ internal interface IStoreLog
     /// <summary>Whether a peer's message can be taken in: what it brings must be logged.</summary>
     bool MayReceive(PeerMessage message);
 
+    /// <summary>Is shown every message of a peer, since a damaged log stays closed until a peer serves.</summary>
+    void Hear(PeerMessage message)
+    {
+    }
+
     /// <summary>Takes a message of the disk, or one of the log to itself; false for any other.</summary>
     bool Receive(object message);
 

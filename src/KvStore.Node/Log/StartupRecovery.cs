@@ -37,13 +37,17 @@ internal sealed class StartupRecovery(
     /// <summary>The replica's clock when recovery completed.</summary>
     public string HighestVersion { get; private set; } = "";
 
+    /// <summary>Only a real folder can keep its damaged files for a <see cref="FolderRepair"/>.</summary>
+    public static Recovery CreateReader(IDisk disk, DurabilitySettings settings, Replica replica) =>
+        new(disk, replica.Persistence.Folder, settings.AcceptDamage) { DefersDamage = disk is FileDisk };
+
     /// <summary>Replays one step's worth of the folder; true after the last.</summary>
     public static bool Replay(Recovery reader, Replica replica) => reader.Step(StepBytes, new ReplicaSink(replica));
 
     public void Start()
     {
         _startedAt = early?.StartedAt ?? time.GetTimestamp();
-        Reader = early?.Reader ?? new Recovery(disk, replica.Persistence.Folder, settings.AcceptDamage);
+        Reader = early?.Reader ?? CreateReader(disk, settings, replica);
     }
 
     /// <summary>Replays the next part. Returns the end of the log after the last part, and null before.</summary>
@@ -62,7 +66,6 @@ internal sealed class StartupRecovery(
         Report = reader.Report;
         Duration = time.GetElapsedTime(_startedAt);
         HighestVersion = replica.Status.ClockReading;
-        operatorLog.Recovered(Report, Duration, settings.Folder, wasUsed: disk is FileDisk { WasUsed: true });
         // An operator who accepts damage may have restored an older copy of the folder, which shows none.
         if (settings.AcceptDamage)
             replica.Persistence.ForgetVote();

@@ -22,6 +22,7 @@ internal sealed class StoreDisk : IStoreLog
     private readonly TimeProvider _time;
     private readonly IActorRef _store;
     private readonly SetAsideBackups _setAside;
+    private readonly FolderRepair _repair;
     private ITimerScheduler? _timers;
 
     // Null until recovery has finished.
@@ -35,12 +36,14 @@ internal sealed class StoreDisk : IStoreLog
         TimeProvider time,
         IActorRef store,
         Action<double> progress,
-        EarlyRecovery? early)
+        EarlyRecovery? early,
+        bool hasContacts)
     {
         (_disk, _settings, _replica, _operatorLog, _time, _store) = (disk, settings, replica, operatorLog, time, store);
         Recovery = new(disk, settings, replica, operatorLog, time, progress, early);
         Log = new(disk, settings, replica, time);
         _setAside = new(disk, settings.Folder, replica, operatorLog.SetAside, store);
+        _repair = new(disk, settings, replica, operatorLog.Repair, hasContacts);
         replica.Persistence.IsRecovering = true;
         disk.Completed = done => store.Tell(new DiskCompleted(done), ActorRefs.NoSender);
     }
@@ -85,9 +88,10 @@ internal sealed class StoreDisk : IStoreLog
         TimeProvider time,
         IActorRef store,
         Action<double> progress,
-        EarlyRecovery? early = null) =>
+        EarlyRecovery? early = null,
+        bool hasContacts = false) =>
         disk is null ? new NoLog()
-            : new StoreDisk(disk, settings ?? new(), replica, operatorLog, time, store, progress, early);
+            : new StoreDisk(disk, settings ?? new(), replica, operatorLog, time, store, progress, early, hasContacts);
 
     public void Start(ITimerScheduler timers)
     {
@@ -100,6 +104,7 @@ internal sealed class StoreDisk : IStoreLog
     {
         if (isInOrder)
             Log.StopCleanly();
+        _repair.Stop();
         _disk.Completed = static _ => { };
         _disk.Close();
     }
@@ -112,6 +117,7 @@ internal sealed class StoreDisk : IStoreLog
 
     public void Tick()
     {
+        _repair.Tick(Log);
         _setAside.Tick();
         Log.Writer?.Tick();
     }
@@ -129,10 +135,15 @@ internal sealed class StoreDisk : IStoreLog
     public bool MayReceive(PeerMessage message) =>
         message is ReplicaStatus or LeaderMove or StillBusy or NodeHeartbeat || Log.Writer is { IsFull: false };
 
+    public void Hear(PeerMessage message) => _repair.Hear(message);
+
     public bool Receive(object message)
     {
         switch (message)
         {
+            case DiskCompleted { Done: { Request: KeepDamagedFiles } kept }:
+                OpenLog(_repair.OnKept(kept.Error));
+                return true;
             case DiskCompleted completed:
                 OnDone(completed.Done);
                 return true;
@@ -170,7 +181,14 @@ internal sealed class StoreDisk : IStoreLog
             new Reminder(_store, RecoverStep.Instance).TellAtEndOfRound();
             return;
         }
+        if (!_repair.Begin(tail, Recovery.Report!.DeferredDamage))
+            OpenLog(tail);
+    }
+
+    private void OpenLog(LogTail tail)
+    {
         var report = Recovery.Report!;
+        _operatorLog.Recovered(report, Recovery.Duration, _settings.Folder, _disk is FileDisk { WasUsed: true });
         var writer = Log.Open(tail);
         var schedule = new SnapshotSchedule(_disk, _settings, _replica, writer, report.LogBytes);
         _snapshots = new(new(_disk, writer, tail), schedule, writer, _replica, _operatorLog, _time, _timers!)

@@ -18,6 +18,9 @@ public sealed record UpkeepFigures
     /// <summary>The free space of the data folder's disk.</summary>
     public long? FreeDiskBytes { get; init; }
 
+    /// <summary>The folders in which repairs have kept damaged files.</summary>
+    public IReadOnlyList<string> DamagedFolders { get; init; } = [];
+
     /// <summary>The scheduled backups.</summary>
     public BackupAge? Backup { get; init; }
 

@@ -60,6 +60,8 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
         _waitingWarningAtMs = replica.ElapsedMs + RepeatMs;
         var remedy = replica.Administration.AwaitsCompleteCopy
             ? "if every copy is lost, restart this group's nodes on empty folders with kv.discovery.founders above 0"
+            : replica.Persistence.NeedsDonor
+            ? "if they are lost, restart this one once with kv.log.accept-damage = on"
             : replica.Administration.AwaitsReturn
             ? "if they are lost, restart this one with kv.replication.merge-on-return = off"
             : "if they are lost, restart this one with kv.cluster.wait-for-majority = off";

@@ -56,6 +56,8 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     public SetAsideLog SetAside { get; } = new(log, replica);
 
+    public RepairLog Repair { get; } = new(log);
+
     public void Up(Member member) => log.Info("member up: {0}", member.Address);
 
     public void Removed(Member member) => log.Info("member removed: {0}", member.Address);
@@ -235,6 +237,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private string FateOfData() => (replica.Persistence.KnowsUnreplicated, replica.Persistence.IsDurable) switch
     {
         (true, _) => "writes that only it has, if any, are kept, and then merged or set aside",
+        _ when replica.Persistence.NeedsDonor => "its damaged files are kept",
         (false, true) => "its keys, if it has any, are set aside in a backup first",
         (false, false) => "with kv.durability = off nothing is set aside",
     };

@@ -3,6 +3,7 @@ using KvStore.Commands.Views.Health;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Node.Disk;
 using KvStore.Node.Observation;
 
 namespace KvStore.Node.Services;
@@ -56,6 +57,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
     {
         FreeDiskBytes = node.Disk?.FreeBytes,
         Backup = Backup(),
+        DamagedFolders = node.Disk is FileDisk disk ? DamagedFiles.List(disk.Folder) : [],
         Certificates =
         [
             .. Certificates(GatewayTls.Section, node.Settings.Gateway?.Tls?.Certificates.Current.Ends),

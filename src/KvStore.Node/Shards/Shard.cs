@@ -75,6 +75,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
                 return true;
             case PeerMessage peer:
                 Peers.Learn(peer, sender);
+                log.Hear(peer);
                 // What cannot be logged is dropped. The numbers show the gap, and it is backfilled later.
                 if (log.MayReceive(peer))
                     replica.Receive(peer);

@@ -32,7 +32,7 @@ internal sealed record StoreParts(
             ? NoLog.WithFolder(folder, replica, operatorLog.SetAside, store)
             : StoreDisk.Open(
                 node.Disk, node.Settings.Durability, replica, operatorLog, node.Time, store,
-                share => node.Endpoints.Recovered = share, node.Recovery);
+                share => node.Endpoints.Recovered = share, node.Recovery, HasContacts(node, link.Cluster));
         var shard = new Shard(replica, log, link, operatorLog, store);
         var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
@@ -63,6 +63,10 @@ internal sealed record StoreParts(
     public static void Advance(Replica replica, TimeProvider time, long timestamp) => replica.Advance(
         time.GetUtcNow().ToUnixTimeMilliseconds(),
         time.GetElapsedTime(0, timestamp).Ticks / TimeSpan.TicksPerMillisecond);
+
+    private static bool HasContacts(NodeEnvironment node, Cluster cluster) =>
+        node.Settings.Discovery is not null
+        || ClusterAdministration.Seeds(node.Runtime.System).Any(seed => !seed.Equals(cluster.SelfAddress));
 
     private static Replica ReplicaOf(NodeEnvironment node, Cluster cluster)
     {

@@ -40,6 +40,15 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    public void An_unknown_item_with_a_valid_checksum_is_not_deferred_as_damage()
+    {
+        Fill(segments: 2);
+        using var recovery = new Recovery(_disk, new(TestLog.Replica)) { DefersDamage = true };
+
+        Should.Throw<CorruptLogException>(() => recovery.Step(int.MaxValue, new OlderSink()));
+    }
+
+    [Fact]
     public void Any_segment_that_is_missing_stops_the_start_and_is_named()
     {
         var log = Fill(segments: 5);
@@ -242,5 +251,10 @@ public sealed class RecoveryTests
         }
         log.Write(TestLog.Mutation(999));
         return log;
+    }
+
+    private sealed class OlderSink : ILogSink
+    {
+        public ItemCounts Apply(ReadOnlyMemory<byte> items, int version) => throw new FormatException("Unknown item.");
     }
 }

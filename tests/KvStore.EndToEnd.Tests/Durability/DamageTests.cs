@@ -4,7 +4,7 @@ namespace KvStore.EndToEnd.Tests.Durability;
 
 /// <summary>
 /// Files that are not what the node wrote: it does not start, says where and what in one line, and exits with 4; unless
-/// the operator accepts that what is behind the damage is lost.
+/// a peer serves, or the operator accepts that what is behind the damage is lost.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class DamageTests
@@ -74,8 +74,11 @@ public sealed class DamageTests
         await ShouldWorkAsync(node);
     }
 
-    [Fact]
-    public async Task A_member_that_dropped_what_was_damaged_gets_it_from_its_peers_and_brings_nothing_back()
+    [Theory]
+    [InlineData("on", "Accepted")]
+    [InlineData("off", "loaded from the peers")]
+    public async Task A_member_that_dropped_what_was_damaged_gets_it_from_its_peers_and_brings_nothing_back(
+        string accepts, string reported)
     {
         const int keys = 2_000;
         await using var cluster = await ClusterUnderTest.StartAsync(2);
@@ -102,9 +105,9 @@ public sealed class DamageTests
         var records = LogFiles.Records(segment);
         var (offset, size) = records[records.Count / 2];
         LogFiles.FlipBit(segment, offset + (size / 2));
-        var returned = await cluster.RestartAsync(dying, more: ["--set", "kv.log.accept-damage=on"]);
+        var returned = await cluster.RestartAsync(dying, more: ["--set", $"kv.log.accept-damage={accepts}"]);
         await returned.WaitUntilReadyAsync(2);
-        (await returned.InfoAsync())["recovery_cut0"].ShouldContain("Accepted");
+        (await returned.InfoAsync())["recovery_cut0"].ShouldContain(reported);
         await cluster.WaitUntilIdenticalAsync(keys);
         foreach (var node in cluster.Nodes)
             (await node.AskAllAsync(Enumerable.Range(0, keys / 2).Select(static i => $"EXISTS dying:{i} sound:{i}")))

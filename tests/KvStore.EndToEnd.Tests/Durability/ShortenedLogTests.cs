@@ -12,7 +12,7 @@ public sealed class ShortenedLogTests
     private static readonly string[] Linearizable = ["--set", "kv.consistency.level=linearizable"];
 
     [Fact]
-    public async Task A_voter_with_a_cut_segment_starts_only_if_told_to_and_counts_once_it_has_caught_up()
+    public async Task A_voter_with_a_cut_segment_does_not_start_alone_and_counts_once_it_has_caught_up()
     {
         await using var cluster = await StartAsync();
         await CommitWithoutThirdAsync(cluster);
@@ -21,6 +21,20 @@ public sealed class ShortenedLogTests
         await StartSecondAndThirdAsync(cluster, "--set", "kv.log.accept-damage=on");
 
         await ShouldLoseNothingAsync(cluster);
+    }
+
+    [Fact]
+    public async Task A_voter_that_is_repaired_from_a_stale_peer_counts_once_it_has_caught_up()
+    {
+        await using var cluster = await StartAsync();
+        await CommitWithoutThirdAsync(cluster);
+        Cut(cluster.Nodes[1]);
+
+        await StartSecondAndThirdAsync(cluster);
+
+        await UntilLoggedAsync(cluster.Nodes[1], "was repaired from the peers");
+        await ShouldLoseNothingAsync(cluster);
+        (await KvAsync(cluster.Nodes[2], exitCode: 1, "doctor")).ShouldContain("damaged-1");
     }
 
     [Theory]
@@ -105,12 +119,18 @@ public sealed class ShortenedLogTests
         await cluster.Nodes[1].KillAsync();
     }
 
-    private static async Task CutAndFailToStartAsync(NodeUnderTest killed)
+    private static void Cut(NodeUnderTest killed)
     {
         var segment = LogFiles.Of(killed).Segments[^1];
         var records = LogFiles.Records(segment);
         LogFiles.Cut(segment, records[records.Count / 2].Offset);
+    }
+
+    private static async Task CutAndFailToStartAsync(NodeUnderTest killed)
+    {
+        Cut(killed);
         await using var node = NodeUnderTest.Launch(killed.Name, dataFolder: killed.DataFolder);
+        await UntilLoggedAsync(node, "is damaged");
         (await node.WaitForExitAsync()).ShouldBe(DataExitCode, node.Output);
         node.Output.ShouldContain("the file was truncated");
     }

@@ -32,16 +32,21 @@ public sealed class EarlyRecoveryTests : NodeSpec
     public async Task Damage_that_the_early_thread_finds_fails_the_node()
     {
         await WriteAsync();
-        var log = Directory.GetFiles(_folder, "*.kvl").Min(StringComparer.Ordinal)!;
-        var bytes = await File.ReadAllBytesAsync(log);
-        bytes[bytes.AsSpan().IndexOf("precious"u8)] ^= 1;
-        await File.WriteAllBytesAsync(log, bytes);
+        await FlipBitAsync(_folder);
         using var disk = new FileDisk(_folder);
 
         await using var node = await NodeFixture.RecoverEarlyAsync(Settings, disk);
 
         await node.Node.System.WhenTerminated.WaitAsync(NodeFixture.Patience);
         node.Node.Failure.ShouldBeOfType<DataFolderException>().Message.ShouldContain("is damaged");
+    }
+
+    internal static async Task FlipBitAsync(string folder)
+    {
+        var log = Directory.GetFiles(folder, "*.kvl").Min(StringComparer.Ordinal)!;
+        var bytes = await File.ReadAllBytesAsync(log);
+        bytes[bytes.AsSpan().IndexOf("precious"u8)] ^= 1;
+        await File.WriteAllBytesAsync(log, bytes);
     }
 
     private async Task WriteAsync()

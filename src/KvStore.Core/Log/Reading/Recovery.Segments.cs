@@ -81,7 +81,7 @@ public sealed partial class Recovery
         }
         catch (FormatException error)
         {
-            throw Damage(_recordAt, "malformed record with a valid checksum: " + error.Message.TrimEnd('.'));
+            throw Damage(_recordAt, Malformed + error.Message.TrimEnd('.'));
         }
     }
 

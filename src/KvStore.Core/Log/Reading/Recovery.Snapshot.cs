@@ -24,7 +24,7 @@ public sealed partial class Recovery
             var error = new CorruptLogException(name, 0, "the snapshot's header is damaged", Advice);
             _file.Dispose();
             _file = null;
-            if (!_acceptDamage)
+            if (!MayPass(error))
                 throw error;
             // Nothing says which part of the log belongs to it: what is left is a log from its beginning, if there is
             // one.

@@ -17,6 +17,8 @@ public sealed partial class Recovery : IDisposable
         "Remove the folder to resync the node from its peers. Or start once with kv.log.accept-damage = on, either on a "
         + "restored copy of the folder, or to keep the data before the damage and drop everything after it.";
 
+    internal const string Malformed = "malformed record with a valid checksum: ";
+
     private readonly IDisk _disk;
     private readonly ReplicaId _replica;
     private readonly bool _acceptDamage;
@@ -57,6 +59,12 @@ public sealed partial class Recovery : IDisposable
         Done,
     }
 
+    /// <summary>
+    /// With true, damage that an operator could accept ends the log without an exception. The caller must then check
+    /// <see cref="RecoveryReport.DeferredDamage"/> before it uses the result.
+    /// </summary>
+    public bool DefersDamage { get; init; }
+
     /// <summary>What was found; complete when the last step is done.</summary>
     public RecoveryReport Report { get; } = new();
 
@@ -90,7 +98,7 @@ public sealed partial class Recovery : IDisposable
             {
                 Step(ref budget, counting);
             }
-            catch (CorruptLogException error) when (_acceptDamage && _phase != Phase.Open)
+            catch (CorruptLogException error) when (MayPass(error) && _phase != Phase.Open)
             {
                 Accept(error);
             }
@@ -179,12 +187,16 @@ public sealed partial class Recovery : IDisposable
         {
             _chain = _files.Build(_replayFrom.Segment);
         }
-        catch (CorruptLogException error) when (_acceptDamage)
+        catch (CorruptLogException error) when (MayPass(error))
         {
             ReportAccepted(error);
             _chain = _files.BuildForward(_replayFrom.Segment);
         }
     }
+
+    // No disk fault leaves a valid checksum, so a malformed record may be a newer release's.
+    private bool MayPass(CorruptLogException error) =>
+        _acceptDamage || (DefersDamage && !error.What.StartsWith(Malformed, StringComparison.Ordinal));
 
     // The damage ends the log: what was applied before it stays.
     private void Accept(CorruptLogException error)
@@ -200,9 +212,12 @@ public sealed partial class Recovery : IDisposable
     private void ReportAccepted(CorruptLogException error)
     {
         Report.AcceptedDamage = true;
-        Report.Cut(
-            $"{error.File}, offset {error.Offset}: {error.What}. "
-                + "Accepted because kv.log.accept-damage is on: everything after it was discarded.");
+        if (!_acceptDamage)
+            Report.DeferredDamage ??= error;
+        var outcome = _acceptDamage
+            ? "Accepted because kv.log.accept-damage is on: everything after it was discarded."
+            : "Everything after it is loaded from the peers.";
+        Report.Cut($"{error.File}, offset {error.Offset}: {error.What}. {outcome}");
     }
 
     private void DropLog()

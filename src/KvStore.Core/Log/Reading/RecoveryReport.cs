@@ -34,8 +34,11 @@ public sealed class RecoveryReport
     /// <summary>True when there were neither segments nor snapshots.</summary>
     public bool WasEmpty { get; internal set; }
 
-    /// <summary>True when the operator's override let damage pass: acknowledged writes may be missing.</summary>
+    /// <summary>True when damage was accepted or deferred: acknowledged writes may be missing.</summary>
     public bool AcceptedDamage { get; internal set; }
+
+    /// <summary>The first damage that only <see cref="Recovery.DefersDamage"/> let pass; null without any.</summary>
+    public CorruptLogException? DeferredDamage { get; internal set; }
 
     /// <summary>True when whole records were cut, behind a hole that a power cut left.</summary>
     public bool CutHole { get; internal set; }

@@ -57,7 +57,7 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
         }
         catch (FormatException error)
         {
-            throw Damage(offset, "malformed record with a valid checksum: " + error.Message.TrimEnd('.'));
+            throw Damage(offset, Recovery.Malformed + error.Message.TrimEnd('.'));
         }
     }
 

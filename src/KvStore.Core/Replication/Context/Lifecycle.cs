@@ -62,6 +62,9 @@ internal sealed class Lifecycle
     /// <summary>True while a returning replica holds writes that it must merge before it serves.</summary>
     public bool HasUnmergedWrites { get; set; }
 
+    /// <inheritdoc cref="Facets.Persistence.NeedsDonor"/>
+    public bool NeedsDonor { get; set; }
+
     private LifecycleState Behind => State is Recovering recovering ? recovering.Then : State;
 
     public void BeginRecovery()
@@ -81,7 +84,11 @@ internal sealed class Lifecycle
             Enter(new CatchingUp());
     }
 
-    public void Serve() => Enter(new Serving());
+    public void Serve()
+    {
+        NeedsDonor = false;
+        Enter(new Serving());
+    }
 
     /// <summary>Entries begin to come from a keyspace that had collected this.</summary>
     public void LoadFrom(LoadSource source)

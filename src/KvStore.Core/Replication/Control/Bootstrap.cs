@@ -59,6 +59,8 @@ internal sealed class Bootstrap(
             return;
         if (ChooseDonor() is { } donor)
             LoadFrom(donor);
+        else if (lifecycle.NeedsDonor)
+            AwaitMajority("its data folder is damaged, and no peer serves to repair it from");
         else if (returns.AwaitsMajority)
             AwaitMajority(MajorityOutOfReach);
         else if (_quorum.FindObstacle(contents.Keyspace.Count) is { } obstacle)

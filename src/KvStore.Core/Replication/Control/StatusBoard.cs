@@ -27,7 +27,9 @@ internal sealed class StatusBoard(
     public string Gateway { get; set; } = "";
 
     /// <summary>The replica with most is the first to serve. One with a merge ahead lets the others go first.</summary>
-    public long Entries => lifecycle is { IsComplete: true, HasUnmergedWrites: true } ? 0 : contents.Keyspace.Count;
+    /// <remarks>A damaged one counts as incomplete but not as empty, so no empty peer founds a database.</remarks>
+    public long Entries => lifecycle.NeedsDonor ? Math.Max(1, contents.Keyspace.Count)
+        : lifecycle is { IsComplete: true, HasUnmergedWrites: true } ? 0 : contents.Keyspace.Count;
 
     public void SendIfDue()
     {
@@ -88,7 +90,7 @@ internal sealed class StatusBoard(
         return new(
             identity.Incarnation, identity.Member, identity.Name, lifecycle.IsServing, Entries, origins.Vector())
         {
-            Complete = lifecycle.IsComplete || lifecycle.IsRecovering,
+            Complete = (lifecycle.IsComplete || lifecycle.IsRecovering) && !lifecycle.NeedsDonor,
             HasTombstones = contents.Tombstones > 0,
             ReplicaId = identity.ReplicaId,
             Synced = origins.Synced,

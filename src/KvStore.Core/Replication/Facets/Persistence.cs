@@ -115,6 +115,9 @@ public sealed class Persistence
     /// </summary>
     public bool CollectionAwaitsSync => _contents.Tombstones > 0 || _registrations.HasReportedTombstones();
 
+    /// <summary>True while a replica with a damaged log has not caught up. It cannot be the first to serve.</summary>
+    public bool NeedsDonor => _lifecycle.NeedsDonor;
+
     /// <summary>True during a rebuild that keeps only the writes which the peers lack.</summary>
     public bool KnowsUnreplicated => _rebuild.IsOnPeers;
 
@@ -140,6 +143,13 @@ public sealed class Persistence
     {
         _quorum.Electorate.Forget();
         _groups.LoseVotes();
+    }
+
+    /// <summary>Reports a loss that no operator has accepted: see <see cref="NeedsDonor"/>.</summary>
+    public void RequireDonor()
+    {
+        _lifecycle.NeedsDonor = true;
+        ForgetVote();
     }
 
     /// <summary>Logs a new clock reservation with the next flush, unless a sufficient one is in flight.</summary>

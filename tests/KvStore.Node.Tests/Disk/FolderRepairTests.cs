@@ -1,0 +1,201 @@
+using System.Security.Cryptography;
+using System.Threading.Channels;
+using KvStore.Core;
+using KvStore.Core.Log;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+using KvStore.Node.Disk;
+using KvStore.Node.Log;
+using KvStore.Node.Reporting;
+
+namespace KvStore.Node.Tests.Disk;
+
+/// <summary>Starts on a real folder with a flipped bit. The test takes the store's turns, and plays its peer.</summary>
+public sealed class FolderRepairTests : NodeSpec
+{
+    private static readonly ReplicaId Own = new(0x77);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("kv-repair-").FullName;
+
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task Without_a_peer_that_serves_its_database_the_start_fails_and_changes_nothing()
+    {
+        var before = await DamageAsync();
+        using (var start = Start())
+        {
+            start.Repair.Hear(Status(start.Generation + 1));
+            start.Repair.Hear(Status(start.Generation) with { Ready = false });
+            start.Pass(DonorSearch.PatienceMs - 1);
+
+            Should.Throw<DataFolderException>(() => start.Pass(1)).Message.ShouldContain("No peer served");
+        }
+
+        Contents(_folder).ShouldBe(before);
+        Directory.GetDirectories(_folder).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_repair_that_is_interrupted_after_the_log_was_cut_begins_again_and_keeps_the_files_once()
+    {
+        var before = await DamageAsync();
+        Directory.CreateDirectory(Path.Combine(_folder, "damaged.tmp"));
+        await File.WriteAllTextAsync(Path.Combine(_folder, "damaged.tmp", "identity"), "half a copy");
+
+        for (var crashes = 0; crashes <= DamagedFiles.MaxFolders; crashes++)
+        {
+            using var start = Start();
+            (start.Damage is null).ShouldBe(crashes > 0);
+            start.Replica.Persistence.NeedsDonor.ShouldBeTrue();
+            start.Repair.Hear(Status(start.Generation));
+            await start.CutLogAsync();
+            start.Pass(DonorSearch.PatienceMs);
+        }
+
+        Contents(Directory.GetDirectories(_folder).ShouldHaveSingleItem()).ShouldBe(before);
+    }
+
+    [Fact]
+    public async Task A_folder_that_is_damaged_again_and_again_is_refused()
+    {
+        await DamageAsync();
+        while (DamagedFiles.NextPath(_folder) is { } path)
+            Directory.CreateDirectory(path);
+
+        Should.Throw<DataFolderException>(() => Start()).Message.ShouldContain("already repaired 2 times");
+    }
+
+    [Fact]
+    public async Task A_log_whose_files_cannot_be_kept_is_not_cut()
+    {
+        var before = await DamageAsync();
+        await File.WriteAllTextAsync(Path.Combine(_folder, "damaged.tmp"), "not a folder");
+        using var start = Start();
+        start.Repair.Hear(Status(start.Generation));
+
+        (await Should.ThrowAsync<DataFolderException>(start.CutLogAsync)).Message.ShouldContain("could not be kept");
+        Contents(_folder).ShouldBe(before);
+    }
+
+    [Theory]
+    [InlineData(0x77UL, "peer")]
+    [InlineData(0x78UL, null)]
+    public void A_folder_without_a_readable_registry_needs_a_peer_that_has_registered_it(ulong id, string? donor)
+    {
+        var search = new DonorSearch(Own, generation: 0, startMs: 0);
+        var entry = new RegisteredReplica(
+            new(id), "node", new(1), Clock: 1, ReplicaId.None, Durable: true, Complete: true, Forgotten: false);
+
+        search.Hear(new RegistryUpdate(new(9), ReplicaRegistry.Begin(5).With(entry)), nowMs: 0);
+        search.Hear(Status(generation: 5), nowMs: 0);
+
+        search.Donor.ShouldBe(donor);
+    }
+
+    [Fact]
+    public void A_peer_that_still_reads_its_folder_extends_the_wait()
+    {
+        var search = new DonorSearch(Own, generation: 5, startMs: 0);
+
+        search.Hear(Status(generation: 0) with { Ready = false, Complete = true }, nowMs: 1000);
+
+        search.DeadlineMs.ShouldBe(1000 + DonorSearch.PatienceMs);
+    }
+
+    private static ReplicaStatus Status(ulong generation) =>
+        new(new(9), "member", "peer", Ready: true, Entries: 1, VersionVector.Empty) { Generation = generation };
+
+    private static string[] Contents(string folder) =>
+    [
+        .. Directory.GetFiles(folder, "*.kvl").Append(Path.Combine(folder, "identity")).Order(StringComparer.Ordinal)
+            .Select(static path => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))),
+    ];
+
+    private async Task<string[]> DamageAsync()
+    {
+        var (disk, settings) = (new FileDisk(_folder), $"kv.durability = on, kv.data-folder = \"{_folder}\"");
+        await using (var node = await StartNodeAsync(settings, disk: (disk, disk.Identify(Own).Replica)))
+            (await node.TalkAsync("SET name precious\n")).ShouldBe("OK\n");
+        await EarlyRecoveryTests.FlipBitAsync(_folder);
+        return Contents(_folder);
+    }
+
+    private Attempt Start()
+    {
+        var attempt = new Attempt(new() { Folder = _folder }, new(Logging.GetLogger(Sys, "store")));
+        try
+        {
+            attempt.Recover();
+            return attempt;
+        }
+        catch
+        {
+            attempt.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>One process on the folder.</summary>
+    private sealed class Attempt : IDisposable
+    {
+        private readonly Channel<DiskDone> _done = Channel.CreateUnbounded<DiskDone>();
+        private readonly DurabilitySettings _settings;
+        private readonly FileDisk _disk;
+        private readonly WriteAheadLog _log;
+
+        public Attempt(DurabilitySettings settings, RepairLog log)
+        {
+            _settings = settings;
+            _disk = new(settings.Folder) { Completed = done => _done.Writer.TryWrite(done) };
+            _log = new(_disk, settings, Replica, TimeProvider.System);
+            Repair = new(_disk, settings, Replica, log, hasContacts: true);
+        }
+
+        public Replica Replica { get; } = new(new ReplicaSettings { Durable = true }, new(7), 1, "self", Own);
+
+        public FolderRepair Repair { get; }
+
+        public CorruptLogException? Damage { get; private set; }
+
+        public ulong Generation => Replica.Status.Registry.Generation;
+
+        public void Recover()
+        {
+            Replica.Advance(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
+            Replica.Persistence.IsRecovering = true;
+            using var reader = StartupRecovery.CreateReader(_disk, _settings, Replica);
+            while (reader.Tail is null)
+                StartupRecovery.Replay(reader, Replica);
+            Damage = reader.Report.DeferredDamage;
+            Repair.Begin(reader.Tail, Damage).ShouldBeTrue();
+        }
+
+        public void Pass(long ms)
+        {
+            Replica.Advance(Replica.NowMs + ms);
+            Repair.Tick(_log);
+        }
+
+        public async Task CutLogAsync()
+        {
+            var writer = _log.Open(Repair.OnKept((await NextAsync()).Error));
+            while (!writer.CanWrite)
+                writer.OnDone(await NextAsync());
+        }
+
+        public void Dispose()
+        {
+            Repair.Stop();
+            _disk.Dispose();
+            Replica.Dispose();
+        }
+
+        private Task<DiskDone> NextAsync() => _done.Reader.ReadAsync().AsTask().WaitAsync(NodeFixture.Patience);
+    }
+}
