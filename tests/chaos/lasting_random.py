@@ -40,8 +40,7 @@ def draw(kind: str, cluster: Cluster, host: int, peer: int, rng: random.Random) 
             return "has a full disk", faults.full_disk(cluster, host)
         case "pause":
             return "is paused", faults.paused(cluster, host)
-        case _:
-            return "is dead", faults.killed(cluster, host)
+    return "is dead", faults.killed(cluster, host)
 
 
 def disturb(cluster: Cluster, load: Load, kinds: list[str], minutes: float, seed: int) -> Iterator[Verdict]:

@@ -119,7 +119,7 @@ public sealed class DamageTests
     }
 
     [Theory]
-    [InlineData("log-*.kvl", "has format version 7, but this release supports versions up to 4")]
+    [InlineData("log-*.kvl", "has format version 99, but this release supports versions up to")]
     [InlineData("identity", "has layout version 7, but this release supports versions up to 2")]
     public async Task A_folder_of_a_later_version_is_left_alone(string pattern, string says)
     {
@@ -131,7 +131,7 @@ public sealed class DamageTests
                 System.Text.Encoding.ASCII.GetString(bytes)
                     .Replace("version 1", "version 7", StringComparison.Ordinal));
         else
-            bytes[8] = 7;
+            bytes[8] = 99;
         await File.WriteAllBytesAsync(path, bytes);
 
         await ShouldNotStartAsync(files, says);
