@@ -164,6 +164,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} could not take a snapshot, so its log keeps growing."
+      - alert: KvStoreDiskFault
+        expr: kvstore_disk_fault == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full, hangs, or is much slower than its peers'."
       - alert: KvStoreSlowDisk
         expr: rate(kvstore_log_sync_time_seconds_total[10m]) > 0.1 * rate(kvstore_log_syncs_total[10m])
         for: 10m

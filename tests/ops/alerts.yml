@@ -29,6 +29,17 @@ tests:
           - exp_labels: {severity: warning, instance: old}
             exp_annotations: {summary: The scheduled backups of old fail.}
 
+  - name: KvStoreDiskFault names a node whose fault lasts
+    input_series:
+      - {series: 'kvstore_disk_fault{instance="n1"}', values: 1x5}
+      - {series: 'kvstore_disk_fault{instance="n2"}', values: 0 0 0 1 0}
+    alert_rule_test:
+      - alertname: KvStoreDiskFault
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n1}
+            exp_annotations: {summary: "The disk of n1 is full, hangs, or is much slower than its peers'."}
+
   - name: KvStoreDown names a node that cannot be scraped, and no other
     input_series:
       - {series: 'up{job="kvstore", instance="n1"}', values: 1x5}

@@ -21,7 +21,9 @@ internal sealed class Diagnosis
             .. nodes.SelectMany(ConcernsOf, static (node, concern) => (Concern: concern, Node: node.Name))
                 .Concat(failures.Concat(Comparisons.All(nodes)).Select(static c => (Concern: c, Node: "")))
                 .GroupBy(static found => KeyOf(found.Concern), StringComparer.Ordinal)
-                .Select(static same => (same.First().Concern, Nodes: NamesOf(same.Select(static f => f.Node))))
+                .Select(static same => (
+                    same.MinBy(static found => found.Concern.Check != Concern.Disk).Concern,
+                    Nodes: NamesOf(same.Select(static found => found.Node))))
                 .OrderBy(static finding => finding.Concern.IsAdvice),
         ];
     }
@@ -62,10 +64,11 @@ internal sealed class Diagnosis
     private static string[] NamesOf(IEnumerable<string> nodes) =>
         [.. nodes.Where(static name => name.Length > 0).Distinct(StringComparer.Ordinal)];
 
-    // Nodes notice an absence at different times, and so describe it differently.
-    private static string? KeyOf(Concern concern) => concern.Check == Concern.AbsentNode
-        ? concern.Target
-        : $"{concern.IsAdvice} {concern.Text}";
+    // Nodes notice an absence at different times, and so describe it differently. A node's disk explains its silence.
+    private static string? KeyOf(Concern concern) =>
+        concern is { Check: Concern.AbsentNode or Concern.Disk, Target.Length: > 0 }
+            ? concern.Target
+            : $"{concern.IsAdvice} {concern.Text}";
 
     private static IEnumerable<Concern> ConcernsOf(NodeReport node) => node.WallMs is null
         ? [new("versions", "the node's version is too old for kv doctor", "upgrade it; until then, see its console")]

@@ -170,8 +170,12 @@ internal sealed class Admission(
     private bool IsRouted(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         (_groups.IsActive && !placement.RunsHere(spec, arguments, session))
         || (session.Remote is { } remote
-            ? ((remote.IsFull || budget.IsSpent) && session.Waiting is null) || (spec.MayWrite && !remote.HasLease)
+            ? ((remote.IsFull || budget.IsSpent) && session.Waiting is null) || (spec.MayWrite && !MayWrite(remote))
             : placement.NeedsOthers(spec, arguments, session));
+
+    // The caller of a write that is handed back finds a node with a better disk.
+    private bool MayWrite(IRemoteSession remote) =>
+        remote.HasLease && (!views.Replica.Disks.IsAvoided || remote.IsLocal || remote.IsInRounds);
 
     // Only once, so that a busy key cannot starve the command.
     private bool WaitsForOffer(CommandSpec spec, ref CommandContext context)

@@ -64,6 +64,9 @@ internal static class Errors
     public static string Unacknowledged(string voters) =>
         $"TIMEOUT needed acknowledgements from {voters}; it may or may not have been applied";
 
+    public static string Delayed(string cause, bool mayHaveRun) =>
+        mayHaveRun ? $"TIMEOUT {cause}; it may or may not have been applied" : $"NOQUORUM {cause}; not applied";
+
     public static string EntryTooLong(int maxBytes) =>
         $"ERR the writes exceed {maxBytes} bytes, the most that the voters commit at once; not applied";
 

@@ -57,6 +57,9 @@ public sealed partial class Replica
             case UsersUpdate update:
                 _users.OnUpdate(update);
                 break;
+            case DiskReport report:
+                Disks.OnReport(report);
+                break;
             case KeysRead read:
                 _reads.Receive(read);
                 break;

@@ -167,6 +167,9 @@ public sealed partial class Replica : IDisposable
     /// <summary>Recovery, syncs and snapshots.</summary>
     public Persistence Persistence { get; }
 
+    /// <summary>The health of this replica's disk and its peers'.</summary>
+    public Disks Disks => field ??= new(_context, _clock, _peers, Leadership);
+
     /// <summary>Copies for exact backups.</summary>
     public Copies Copies => field ??= new(_context, _contents, _origins, _stream, _scheduler, Data);
 
@@ -231,6 +234,7 @@ public sealed partial class Replica : IDisposable
         _context.NeedsTick = false;
         _context.Time.Tick();
         OnTimeChanged();
+        Disks.Tick();
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick();
         _status.SendIfDue();

@@ -59,6 +59,10 @@ internal static class NodeHealth
                 : $"the node is {status.Membership} in its cluster, and not up");
         if (status.WriteRefusal is { } refusal)
             reasons.Add("writes are refused: " + WithoutCode(refusal));
+        else if (status.Upkeep.Disks.FirstOrDefault(disk => disk.IsFault && disk.Node == status.Name) is { } own)
+            reasons.Add(own.Text);
+        if (status.Upkeep.ClockContradiction is { } contradiction)
+            reasons.Add("the node's peers contradict its clock: " + contradiction);
         return reasons;
     }
 

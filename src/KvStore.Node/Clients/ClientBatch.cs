@@ -23,6 +23,9 @@ public abstract class ClientBatch(CommandBatch commands) : INoSerializationVerif
     /// <summary>The connection that they came from.</summary>
     public abstract ClientSession Session { get; }
 
+    /// <summary>True if its client is connected to another node.</summary>
+    internal virtual bool IsForwarded => false;
+
     /// <summary>Why the store keeps the batch; null while it does not. Written and read on the store's turn.</summary>
     internal HoldReason? HeldFor { get; set; }
 

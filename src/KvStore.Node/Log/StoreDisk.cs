@@ -120,6 +120,8 @@ internal sealed class StoreDisk : IStoreLog
         _repair.Tick(Log);
         _setAside.Tick();
         Log.Writer?.Tick();
+        if (Log.TakeReading() is { } reading)
+            _replica.Disks.Observe(reading);
     }
 
     public string? StartSnapshot()
@@ -133,7 +135,8 @@ internal sealed class StoreDisk : IStoreLog
     }
 
     public bool MayReceive(PeerMessage message) =>
-        message is ReplicaStatus or LeaderMove or StillBusy or NodeHeartbeat || Log.Writer is { IsFull: false };
+        message is ReplicaStatus or LeaderMove or StillBusy or NodeHeartbeat or DiskReport
+        || Log.Writer is { IsFull: false };
 
     public void Hear(PeerMessage message) => _repair.Hear(message);
 
@@ -151,7 +154,9 @@ internal sealed class StoreDisk : IStoreLog
                 OnRecoverStep();
                 return true;
             case SnapshotStep:
+                Log.Calls.Begin();
                 _snapshots?.Step();
+                Log.Calls.End();
                 return true;
             case SetAsideStep:
                 _setAside.Step();
@@ -205,7 +210,10 @@ internal sealed class StoreDisk : IStoreLog
     {
         if (_setAside.OnDone(done) || Log.Writer is not { } writer)
             return;
-        if (writer.OnDone(done) || _snapshots!.OnDone(done))
+        Log.Calls.Begin();
+        var isKnown = writer.OnDone(done) || _snapshots!.OnDone(done);
+        Log.Calls.End();
+        if (isKnown)
             Log.CheckSync();
     }
 }

@@ -1,6 +1,7 @@
 using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Node.Disk;
 
@@ -57,6 +58,8 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     /// <summary>Their total duration.</summary>
     public TimeSpan SyncTime { get; private set; }
 
+    public DiskCalls Calls { get; } = new(time);
+
     /// <summary>Is told how long each takes.</summary>
     public LatencyMonitor? Latency { get; set; }
 
@@ -74,18 +77,20 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     public string? Refusal => Writer?.BlockedBy is { } error
         ? $"MISCONF the log can't be written: {error.TrimEnd('.')}. "
             + $"Writes are refused until there is space in {settings.Folder}."
-        : null;
+        : replica.Disks.IsHung
+            ? $"MISCONF the disk of {settings.Folder} does not finish a sync. Until it does, use another node."
+            : null;
 
     /// <inheritdoc cref="IStoreLog.IsBlocked"/>
-    public bool IsBlocked => Writer is { IsBlocked: true };
+    public bool IsBlocked => Writer is { IsBlocked: true } || replica.Disks.IsHung;
 
     /// <inheritdoc cref="IStoreLog.AnswersReads"/>
     /// <remarks>
     /// Such a read may show data that a crash would lose. <see cref="FsyncPolicy.Always"/> forbids that, so there all
     /// visible changes must be synced.
     /// </remarks>
-    public bool AnswersReads =>
-        IsBlocked && (!SyncsAlways || (!replica.Persistence.HasUnwritten && Writer!.ItemsSynced >= _dataItems));
+    public bool AnswersReads => Writer is { IsBlocked: true }
+        && (!SyncsAlways || (!replica.Persistence.HasUnwritten && Writer!.ItemsSynced >= _dataItems));
 
     /// <summary>Whether the policy is <see cref="FsyncPolicy.Always"/>.</summary>
     public bool SyncsAlways => settings.Fsync == FsyncPolicy.Always;
@@ -131,9 +136,22 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             return MayPublish;
         _lastAttemptAt = writer.IsBlocked ? time.GetTimestamp() : 0;
         if (HasBuffered || writer.IsBlocked)
+        {
+            Calls.Begin(writer.BufferedBytes);
             writer.Write();
+            Calls.End();
+        }
         return MayPublish;
     }
+
+    /// <summary>Returns the log's state for this tick; null before it is open.</summary>
+    public DiskReading? TakeReading() => Writer is not { } writer ? null : new(writer.Counters.Syncs, writer.IsSyncing)
+    {
+        UnsyncedBytes = writer.Written.Offset - writer.Synced.Offset,
+        BlockedMs = Calls.TakeLongestMs(),
+        IsFull = writer.IsBlocked,
+        HasUnwritten = HasBuffered,
+    };
 
     /// <inheritdoc cref="IStoreLog.SyncIfDue"/>
     public void SyncIfDue(bool mayBlock)
@@ -144,9 +162,11 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         _isSyncAwaited = false;
         _lastSyncAt = time.GetTimestamp();
         _syncing = writer.ItemsWritten;
+        Calls.Begin();
         if (!SyncsAlways)
             writer.WriteClaim();
         writer.BeginSync(isAwaited: SyncsAlways && mayBlock);
+        Calls.End();
         CompleteSync(writer);
     }
 

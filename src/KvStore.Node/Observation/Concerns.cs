@@ -79,17 +79,25 @@ public static class Concerns
     private static IEnumerable<Concern> OfNodes(NodeStatus status)
     {
         const string Restart = "restart it or check the network";
+        foreach (var disk in status.Upkeep.Disks)
+            yield return new(Concern.Disk, disk.Text,
+                "check that disk's free space, load and health; the node recovers with it", Target: disk.Node);
         var unreachable = status.Members.Where(static m => m.State == "unreachable")
             .Select(static m => m.Name.Length > 0 ? m.Name : m.Address).ToList();
         foreach (var name in unreachable)
             yield return new(Concern.AbsentNode, $"{name} can't be reached", Restart, "down", name);
         foreach (var (name, seconds) in status.Replication.Away)
         {
+            if (status.Upkeep.Disks.Any(disk => disk.Node == name))
+                continue;
             var remedy = status.Protocol.Active < ProtocolVersion.AutomaticForgetting
                 ? $"{Restart}; if it will not come back, run kv forget {name}"
                 : $"{Restart}. A majority of the voters forgets it when kv.replication.forget-after allows"
                     + $"; if it will not come back, you can run kv forget {name}";
-            if (seconds >= LongAwaySeconds)
+            if (status.Members.Any(member => member.Name == name && member.State == "ready"))
+                yield return new(Concern.AbsentNode, $"{name} runs, but the replica of its former data folder is away",
+                    $"a majority of the voters forgets that replica; without one, run kv forget {name}", Target: name);
+            else if (seconds >= LongAwaySeconds)
                 yield return new(Concern.AbsentNode,
                     $"{name} has been away for {seconds / 60} minutes, and tombstones are kept for it",
                     remedy, "forget", name);
@@ -114,7 +122,7 @@ public static class Concerns
                 "set kv.limits.memory to at most half of the RAM") { IsAdvice = true };
         else if (data.Bytes > data.LimitBytes * Near)
             yield return new("memory", $"the data uses {100 * data.Bytes / data.LimitBytes} % of kv.limits.memory",
-                "raise it with CONFIG SET maxmemory, or delete keys", "keys")
+                MemoryRemedy(status), "keys")
             {
                 // A cache is meant to be full.
                 IsAdvice = status.Upkeep.EvictsAnyKey,
@@ -124,6 +132,12 @@ public static class Concerns
                 $"{clients.Connected} clients are connected; kv.gateway.max-clients is {clients.Limit}",
                 "look for leaks in CLIENT LIST, or raise the limit", "clients");
     }
+
+    private static string MemoryRemedy(NodeStatus status) =>
+        status.Data.Tombstones > status.Data.Keys
+        && status.Upkeep.Disks.FirstOrDefault(static d => d.IsFault) is { } disk
+            ? $"repair the disk of {disk.Node}, since {status.Data.Tombstones} tombstones are kept until it has synced"
+            : "raise it with CONFIG SET maxmemory, or delete keys";
 
     private static IEnumerable<Concern> OfGroups(ShardStatus shards)
     {

@@ -26,7 +26,7 @@ internal static class UpkeepConcerns
         var group = status.Shards is { HasSeveralGroups: true } shards ? $"group {shards.Group}" : "the cluster";
         if (upkeep.Voters is { } voters && OfVoters(voters, group) is { } concern)
             yield return concern;
-        if (upkeep.ClockFault is { } fault)
+        if ((upkeep.ClockFault ?? upkeep.ClockContradiction) is { } fault)
             yield return new("clock", $"the node does not trust its time: {fault}", "synchronize the clocks with NTP");
         var neededBytes = Math.Max(LeastFreeBytes, CopiesOfRoom * status.Data.Bytes);
         if (upkeep.FreeDiskBytes is { } free && free < neededBytes)

@@ -1,6 +1,6 @@
 namespace KvStore.Node.Observation;
 
-/// <summary>The part of a node's status that only <see cref="Concerns"/> reads. Null means unknown or unused.</summary>
+/// <summary>The part of a node's status that is read to find problems. Null means unknown or unused.</summary>
 public sealed record UpkeepFigures
 {
     /// <summary>The voters of the node's group; null while it loads.</summary>
@@ -8,6 +8,12 @@ public sealed record UpkeepFigures
 
     /// <summary>Why the node does not trust its clock.</summary>
     public string? ClockFault { get; init; }
+
+    /// <summary>How peers that are fit to lead contradict its clock.</summary>
+    public string? ClockContradiction { get; init; }
+
+    /// <summary>The disks of its group, its own included, that are slow, hung or full.</summary>
+    public IReadOnlyList<DiskProblem> Disks { get; init; } = [];
 
     /// <summary>True if the eviction policy may remove keys that have no expiry.</summary>
     public bool EvictsAnyKey { get; init; }
@@ -27,6 +33,12 @@ public sealed record UpkeepFigures
     /// <summary>The certificates for clients and for peers, with their issuers.</summary>
     public IReadOnlyList<CertificateFigures> Certificates { get; init; } = [];
 }
+
+/// <summary>A disk that is slow, hung or full.</summary>
+/// <param name="Node">The name of its node.</param>
+/// <param name="Text">The problem as a clause, which names the node.</param>
+/// <param name="IsFault">False for a slow disk if no peer has a better one.</param>
+public sealed record DiskProblem(string Node, string Text, bool IsFault);
 
 /// <summary>The voters of a group.</summary>
 /// <param name="Count">How many replicas have a vote.</param>

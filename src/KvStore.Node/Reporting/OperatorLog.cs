@@ -30,6 +30,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private readonly DatabaseLog _database = new(log, replica);
     private readonly ProtocolLog _protocol = new(log, replica);
     private readonly ClockLog _clock = new(log, replica);
+    private readonly DiskLog _disk = new(log, replica);
     private readonly LeaderLog _leader = new(log, replica);
     private readonly RebalanceLog _rebalance = new(log, replica);
 
@@ -218,6 +219,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         _database.Observe();
         _protocol.Observe();
         _clock.Observe();
+        _disk.Observe();
         _leader.Observe();
         _rebalance.Observe();
     }

@@ -26,6 +26,12 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
             Voters = replica.Ready ? Voters() : null,
             MachineMemoryBytes = MachineMemory.Bytes,
             ClockFault = replica.Status.ClockFault,
+            ClockContradiction = replica.Leadership.ClockContradiction,
+            Disks =
+            [
+                .. replica.Disks.Problems.Select(static disk =>
+                    new DiskProblem(disk.Node, disk.Report.Describe(disk.Node), disk.Report.IsFault)),
+            ],
             EvictsAnyKey = Eviction.StartsWith("allkeys", StringComparison.Ordinal),
         };
     }

@@ -1,16 +1,22 @@
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
+using KvStore.Node.Log;
 
 namespace KvStore.Node.Shards;
 
 /// <summary>
 /// Tells the peers that the store is alive while one long turn, such as a slow script, keeps it from sending its
-/// status. Without this, they would elect a second leader. A turn that outlasts the limit counts as hung.
+/// status. Without this, they would elect a second leader. A turn that outlasts the limit counts as hung, and
+/// so does one that waits for the disk. The peers and the health checks are then told that cause.
 /// </summary>
-internal sealed class BusySignal(PeerDirectory peers, TimeProvider time, TimeSpan limit) : IDisposable
+internal sealed class BusySignal(
+    PeerDirectory peers, DiskCalls? disk, NodeEndpoints endpoints, TimeProvider time, TimeSpan limit) : IDisposable
 {
     private const long NoTurn = long.MinValue;
+
+    /// <summary>A call of the disk that takes this long is reported, a little before the peers would elect.</summary>
+    private const long BlockedMs = 1_000;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
@@ -42,8 +48,28 @@ internal sealed class BusySignal(PeerDirectory peers, TimeProvider time, TimeSpa
 
     private void Check()
     {
+        var self = new IncarnationId(Volatile.Read(ref _incarnation));
+        if (disk?.OverdueMs is { } overdueMs && overdueMs >= Interval.TotalMilliseconds / 2)
+        {
+            if (overdueMs >= BlockedMs)
+                Report(new(self, DiskCondition.Blocked, overdueMs, IsStuck: true));
+            return;
+        }
         var startedAt = Volatile.Read(ref _turnStartedAt);
         if (startedAt != NoTurn && time.GetElapsedTime(startedAt) is var busy && busy >= Interval / 2 && busy <= limit)
-            peers.Announce(new StillBusy(new IncarnationId(Volatile.Read(ref _incarnation))));
+            peers.Announce(new StillBusy(self));
+    }
+
+    // The store replaces this status with its next report.
+    private void Report(DiskReport report)
+    {
+        if (endpoints.Status is not { } status)
+            return;
+        if (status.Protocol.Active >= report.SinceProtocol)
+            peers.Broadcast(report);
+        endpoints.Status = status with
+        {
+            Upkeep = status.Upkeep with { Disks = [new(status.Name, report.Describe(status.Name), IsFault: true)] },
+        };
     }
 }

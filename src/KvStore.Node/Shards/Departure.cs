@@ -41,7 +41,8 @@ internal sealed class Departure(Replica replica)
         _waiting.Clear();
     }
 
-    // One that loads or can't be reached gets it from another, or from the log when this node is back.
+    // One that loads, is stuck or can't be reached gets it from another, or from the log when this node is back.
     private bool HasAll(PeerView peer) =>
-        !peer.Ready || !peer.Reachable || peer.Acknowledged >= replica.Status.LastNumber;
+        !peer.Ready || !peer.Reachable || peer.Acknowledged >= replica.Status.LastNumber
+        || replica.Disks.IsStuck(peer.Replica);
 }

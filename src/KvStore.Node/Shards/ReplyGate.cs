@@ -203,7 +203,25 @@ internal sealed class ReplyGate
         }
     }
 
-    /// <summary>As <see cref="Abandon"/>, whatever a batch waits for: the node ends.</summary>
+    /// <summary>Fails some of the batches whose replies wait for the log.</summary>
+    public void Abandon(string error, Func<ClientBatch, bool> isGivenUp)
+    {
+        for (var left = _awaitingSync.Count; left > 0; left--)
+        {
+            var held = _awaitingSync.Dequeue();
+            if (isGivenUp(held.Batch))
+            {
+                Fail(held.Batch, error);
+                GiveBack(held.Batch, BatchStatus.Close);
+            }
+            else
+            {
+                _awaitingSync.Enqueue(held);
+            }
+        }
+    }
+
+    /// <summary>Fails all batches, whatever they wait for: the node ends.</summary>
     public void AbandonAll(string error)
     {
         Abandon(error, keepsReads: false);

@@ -89,7 +89,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     /// <param name="isStopping">True once the node has been told to stop.</param>
     public void Tick(bool isStopping)
     {
-        replica.Leadership.Declines = isStopping || Peers.IsLeaving || log.Refusal is not null;
+        replica.Leadership.Declines = isStopping || Peers.IsLeaving || log.IsBlocked || replica.Disks.Own.IsFault;
         replica.Tick();
         replica.Flush();
         log.Tick();
@@ -148,6 +148,17 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             QueueFlush();
         log.SnapshotIfDue();
         Gate.Release(log.Answerable);
+        if (replica.Disks.IsOverdue && !replica.Persistence.HasUnwritten && Gate.Count(HoldReason.Sync) > 0)
+            GiveUpReplies();
+    }
+
+    // The clients of healthy nodes must not wait for this disk, and its own clients not for ever.
+    private void GiveUpReplies()
+    {
+        var cause = replica.Disks.Own.Describe(replica.Administration.Settings.Name);
+        Gate.Abandon(
+            $"TIMEOUT {cause}; the last request may or may not have been applied",
+            batch => batch.IsForwarded || replica.Disks.IsHung);
     }
 
     private void QueueFlush()

@@ -33,6 +33,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     private readonly CommandDispatcher _dispatcher = new(commands);
     private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
+    private bool _hasTicked;
 
     // When the timer for blocking commands fires, on the replica's clock.
     private long _timerAtMs = long.MaxValue;
@@ -54,6 +55,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     {
         _blocked.Tick();
         Remote.Tick();
+        _hasTicked = true;
     }
 
     /// <summary>Runs a batch that has arrived, and those of the blocking commands that it has served.</summary>
@@ -67,6 +69,9 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     /// <summary>Runs or returns the batches whose wait is over, after the invalidations of this turn.</summary>
     public void RunWaiting()
     {
+        if (_hasTicked && shard.Replica.Disks.IsAvoided)
+            ReadmitWaiting();
+        _hasTicked = false;
         do
         {
             ServeBlocked();
@@ -132,7 +137,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
             _gate.Return(batch, BatchStatus.Suspended, isReadOnly: false, awaited: 0, answerable: 0);
             QueueSlice();
         }
-        else if (_gate.Admits(batch, shard.AwaitsClockReservation))
+        else if (_gate.Admits(batch, shard.AwaitsClockReservation && !IsHandedBack(batch)))
         {
             Execute(batch);
         }
@@ -141,6 +146,19 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
             ExtendClockReservation();
         }
     }
+
+    // Its writes do not run here, so it needs no clock reservation.
+    private bool IsHandedBack(ClientBatch batch) => batch.IsForwarded && shard.Replica.Disks.IsAvoided;
+
+    private void ReadmitWaiting()
+    {
+        var left = _gate.Count(HoldReason.ClockReservation);
+        while (left-- > 0 && _gate.TryAdmit(awaitsClockReservation: false, out var batch))
+            Admit(batch);
+    }
+
+    private bool ShowsNoData(ClientBatch batch) =>
+        (IsHandedBack(batch) && batch.Commands.Next == 0) || StatusCommands.AreAll(batch.Commands);
 
     private void ExtendClockReservation()
     {
@@ -177,6 +195,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         else if (batch.Session.Announcement is { IsOver: true })
             batch.Session.Announcement = null;
         shard.Drain();
+        isReadOnly |= shard.Replica.Disks.Own.Condition != DiskCondition.Quick && ShowsNoData(batch);
         _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
         if (_removals.HasWork || (status == BatchStatus.Suspended && batch.Session.Waiting is SlicedReply))
             QueueSlice();

@@ -11,6 +11,8 @@ internal sealed class RemoteBatch(RemoteSession remote) : ClientBatch(remote.Com
     /// <inheritdoc/>
     public override ClientSession Session => remote.Session;
 
+    internal override bool IsForwarded => !remote.IsLocal;
+
     public static RemoteBatch Of(RemoteSession remote) => (RemoteBatch)(remote.Owner ??= new RemoteBatch(remote));
 
     /// <inheritdoc/>

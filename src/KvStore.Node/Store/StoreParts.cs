@@ -37,7 +37,9 @@ internal sealed record StoreParts(
         var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
         var batches = new BatchRunner(shard, services.Commands, services.Links, store);
-        var busy = new BusySignal(shard.Peers, node.Time, node.Settings.Scripts.TimeLimit + HungAfter);
+        var busy = new BusySignal(
+            shard.Peers, (log as StoreDisk)?.Log.Calls, node.Endpoints, node.Time,
+            node.Settings.Scripts.TimeLimit + HungAfter);
         var scripts = services.Commands.LongScripts;
         var host = new LongScriptHost(scripts, batches.Dispatcher, node.Clients.Busy, shard.Peers, link, store);
         scripts.Host = host;

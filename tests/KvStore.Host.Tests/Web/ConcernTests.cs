@@ -20,6 +20,19 @@ public sealed class ConcernTests
     public void Voters_are_counted_against_the_setting(int count, int live, int configured, string found) =>
         Found(new() { Voters = new(count, live, configured) }).ShouldMatch(found);
 
+    [Fact]
+    public void The_remedy_for_a_peers_disk_is_neither_a_restart_nor_deleting_keys()
+    {
+        var found = string.Join('\n', Concerns.Of(Well with
+        {
+            Data = Well.Data with { Keys = 1, Tombstones = 1_000, Bytes = 100, LimitBytes = 100 },
+            Replication = Well.Replication with { Away = [new("n3", 5)] },
+            Upkeep = new() { Disks = [new("n3", "the disk of n3 is full", IsFault: true)] },
+        }));
+        found.ShouldMatch("the disk of n3 is full.*\n.*repair the disk of n3");
+        found.ShouldNotMatch("restart|delete keys");
+    }
+
     [Theory]
     [InlineData(7200, 9000, "", "^$")]
     [InlineData(7201, 1, "", "^problem.*120 minutes old")]

@@ -25,6 +25,16 @@ public sealed class NodeHealthTests
     }
 
     [Fact]
+    public void Only_a_disk_or_clock_that_is_worse_than_its_peers_makes_a_node_unready()
+    {
+        Reasons(Well with { Upkeep = new() { Disks = [new(Well.Name, "slow", IsFault: true)] } }).ShouldBe(["slow"]);
+        Reasons(Well with { Upkeep = new() { Disks = [new(Well.Name, "slow", IsFault: false)] } }).ShouldBeEmpty();
+        Reasons(Well with { Upkeep = new() { Disks = [new("other", "slow", IsFault: true)] } }).ShouldBeEmpty();
+        Reasons(Well with { Upkeep = new() { ClockContradiction = "ahead" } })
+            .ShouldBe(["the node's peers contradict its clock: ahead"]);
+    }
+
+    [Fact]
     public void A_store_that_says_nothing_for_long_gets_no_clients_and_for_longer_no_process()
     {
         NodeHealth.Unready(Well, TimeSpan.FromSeconds(9)).ShouldBe(["the store has not answered for 9 s"]);

@@ -117,6 +117,7 @@ public sealed class PeerCodecTests
         new AcknowledgeRequest(new(7), new(8), 9),
         new MutationsPart(3, 9, new Mutations(new(7), 4, 1, new byte[] { 3, 1, 0, 0, 0, 0, 0, 0, 0 })),
         new StillBusy(new(1)),
+        new DiskReport(new(1), DiskCondition.Lagging, DelayMs: 1_700, IsStuck: true),
         new LongScript(new(1), 2, HasEnded: true, 3, [[4], [5, 6]]),
         new KillScript(new(1), 2),
         new ForkNotice(new(1), new(2), Number: 3),

@@ -43,6 +43,9 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>For the store, to keep its own state with the session.</summary>
     public object? Owner { get; set; }
 
+    /// <summary>True if its client is connected to this node.</summary>
+    public bool IsLocal => _link.IsLocal;
+
     internal long Id { get; }
 
     /// <summary>Holds the arguments of <see cref="Commands"/>.</summary>
@@ -63,8 +66,6 @@ public sealed class RemoteSession : IRemoteSession
     bool IRemoteSession.IsInRounds => IsInRounds;
 
     ICaller IRemoteSession.Caller => _link;
-
-    bool IRemoteSession.IsLocal => _link.IsLocal;
 
     bool IRemoteSession.IsPeer => _link.IsPeer;
 

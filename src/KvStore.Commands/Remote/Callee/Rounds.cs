@@ -130,7 +130,7 @@ internal sealed class Rounds
     /// <summary>Fails the requests that have waited too long for the voters.</summary>
     public void Tick()
     {
-        var dueMs = NowMs - _replica.Administration.Settings.QuorumTimeoutMs;
+        var dueMs = NowMs - _replica.Administration.Settings.QuorumTimeoutMs - _replica.Disks.PatienceMs;
         foreach (var (session, _) in Take(_waiting, w => w.SinceMs <= dueMs))
             Fail(session, mayHaveRun: session.Request!.Value.IsRepeat);
         DropClosed();
@@ -285,9 +285,17 @@ internal sealed class Rounds
     {
         if (session.Request is not { } request)
             return;
-        var voters = _sequencer.DescribeVoters(request.Level);
         _waiting.RemoveAll(w => w.Session == session);
-        session.Abandon(mayHaveRun && request.MayWrite ? Errors.Unacknowledged(voters) : Errors.NoQuorum(voters));
+        session.Abandon(ErrorOf(request.Level, mayHaveRun && request.MayWrite));
+    }
+
+    private string ErrorOf(ConsistencyLevel level, bool mayHaveRun)
+    {
+        var disks = string.Concat(_replica.Disks.Problems.Select(static d => $"; {d.Report.Describe(d.Node)}"));
+        if (_sequencer.DescribeDelay(level) is { } delay)
+            return Errors.Delayed($"the leader {_replica.Administration.Settings.Name} {delay}{disks}", mayHaveRun);
+        var voters = _sequencer.DescribeVoters(level) + disks;
+        return mayHaveRun ? Errors.Unacknowledged(voters) : Errors.NoQuorum(voters);
     }
 
     private static bool NeedsAll(RemoteSession session) => session.Request?.Level == ConsistencyLevel.All;

@@ -11,6 +11,9 @@ public sealed record Concern(string Check, string Problem, string Remedy, string
     /// <summary>The check whose <see cref="Target"/> is a node that does not answer.</summary>
     public const string AbsentNode = "absent-node";
 
+    /// <summary>The check of disks. A <see cref="Target"/> is a node whose disk is slow, hung or full.</summary>
+    public const string Disk = "disk";
+
     /// <summary>True if nothing is broken: the operator may have chosen this.</summary>
     public bool IsAdvice { get; init; }
 

@@ -118,7 +118,7 @@ internal sealed partial class SyncReceiver(
                 continue;
             // A donor that has also stopped sending statuses must not delay the sessions that a change of voters needs.
             var isSilent = lifecycle.IsServing && !peers.IsWitness(donor);
-            if (!range.IsPausing && (++range.Attempts >= MaxAttempts || isSilent))
+            if (!range.IsPausing && (++range.Attempts >= MaxAttempts || isSilent || donor.IsStuck))
             {
                 GiveUp(session);
                 return;

@@ -144,7 +144,8 @@ internal sealed class SyncScheduler(
                     && peers.IsWitness(p)
                     && p.RetryMs <= context.ElapsedMs
                     && registrations.IsAgreed(p.Replica))
-            .OrderByDescending(static p => p.DueSync)
+            .OrderBy(static p => p.HasDiskFault)
+            .ThenByDescending(static p => p.DueSync)
             // Peers whose sessions keep failing must not take every turn.
             .ThenBy(static p => p.RetryMs)
             .ThenBy(static p => p.LastSyncSession)

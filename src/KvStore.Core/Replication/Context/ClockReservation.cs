@@ -24,6 +24,18 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     /// </summary>
     private const long IdleMs = 10_000;
 
+    /// <summary>A reservation must outlast its own sync and the next one, with time to spare.</summary>
+    private const int SyncsAhead = 3;
+
+    /// <summary><see cref="Step"/> covers shorter syncs.</summary>
+    private const long ShortSyncMs = 250;
+
+    /// <summary>A restart stamps this much further ahead, which must stay well within the allowed drift.</summary>
+    private const long MaxLeadMs = 30_000;
+
+    /// <summary>If syncs outlast even that, the waiting writes run for this long after each one.</summary>
+    private const long GraceMs = 100;
+
     private ulong _reserved;
     private ulong _asked;
     private ulong _syncing;
@@ -31,6 +43,12 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     // The last clock that was stamped at or beyond the reservation; 0 for none.
     private ulong _beyond;
     private long _stampedMs = -IdleMs;
+
+    // Added to each reservation while syncs are slow.
+    private ulong _lead;
+    private long _syncStartedMs;
+    private long _lastSyncMs;
+    private long _graceUntilMs;
 
     /// <summary>On disk, and a start that did not find it would miss it.</summary>
     public ulong Claimed { get; private set; }
@@ -42,7 +60,7 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     /// Whether there is room for a batch of writes. Where not, it is better to <see cref="Extend"/> and wait for the
     /// sync first, because an exceeded reservation delays all clients.
     /// </summary>
-    public bool MayStamp => !context.Settings.Durable || Next + Margin < _reserved;
+    public bool MayStamp => !context.Settings.Durable || Next + Margin < _reserved || context.ElapsedMs < _graceUntilMs;
 
     /// <summary>True while a version is stamped that the reservation on disk does not cover.</summary>
     public bool IsExceeded => _beyond != 0 && _beyond >= _reserved;
@@ -73,11 +91,14 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     /// </summary>
     public void Extend()
     {
-        if (!context.Settings.Durable || _asked > Math.Max(_reserved, Next + Margin))
+        if (!context.Settings.Durable || _asked > Math.Max(_reserved, Next + _lead + Margin))
             return;
-        _asked = Next + Step;
-        log.Persist(new ClockReservationItem(_asked));
+        _asked = Math.Max(_asked, Next + _lead + Step);
+        Repeat();
     }
+
+    /// <summary>Logs the newest reservation, which has the log synced under every policy.</summary>
+    public void Repeat() => log.Persist(new ClockReservationItem(_asked));
 
     /// <summary>Moves it ahead while there are writes, so that none waits for a sync.</summary>
     /// <param name="hasTombstones">What others stamped is collected only up to what is reserved here.</param>
@@ -86,13 +107,23 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
         if (!context.Settings.Durable)
             return;
         var idle = hasTombstones ? context.Clock.Last : 0;
-        if (_asked < (context.ElapsedMs - _stampedMs < IdleMs ? Next + (Step / 2) : idle))
+        if (_asked < (context.ElapsedMs - _stampedMs < IdleMs ? Next + _lead + (Step / 2) : idle))
             Extend();
     }
 
-    public void SyncStarting() => _syncing = _asked;
+    public void SyncStarting() => (_syncing, _syncStartedMs) = (_asked, context.ElapsedMs);
 
-    public void SyncDone() => _reserved = Math.Max(_reserved, _syncing);
+    public void SyncDone()
+    {
+        _reserved = Math.Max(_reserved, _syncing);
+        // The shorter of two, because one stall or pause says nothing about the next sync.
+        var tookMs = context.ElapsedMs - _syncStartedMs;
+        var syncMs = Math.Min(tookMs, _lastSyncMs);
+        _lastSyncMs = tookMs;
+        _lead = syncMs < ShortSyncMs ? 0 : HybridClock.Units((int)Math.Min(SyncsAhead * syncMs, MaxLeadMs));
+        if (SyncsAhead * syncMs > MaxLeadMs && !IsExceeded)
+            _graceUntilMs = context.ElapsedMs + GraceMs;
+    }
 
     public void SyncClaimed() => Claimed = _reserved;
 }

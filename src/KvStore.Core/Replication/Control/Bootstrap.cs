@@ -142,7 +142,8 @@ internal sealed class Bootstrap(
     /// </summary>
     private void CatchUp(Peer donor)
     {
-        if (_leader is null || peers.Find(_leader.Replica) != _leader || !_leader.Ready || !peers.IsReachable(_leader))
+        if (_leader is null || peers.Find(_leader.Replica) != _leader || !_leader.Ready || !peers.IsReachable(_leader)
+            || (_leader.IsStuck && !donor.IsStuck))
             (_leader, _target) = (donor, donor.Vector);
         if (origins.Vector().Covers(_target))
         {
@@ -160,7 +161,8 @@ internal sealed class Bootstrap(
     private Peer? ChooseDonor() =>
         peers.Serving()
             .Where(p => HoldsCollected(p) && !IsLeftOut(p))
-            .OrderBy(p => registrations.IsAgreed(p.Replica) ? 0 : registrations.Registry.IsCurrent(p.Replica) ? 1 : 2)
+            .OrderBy(static p => p.IsStuck)
+            .ThenBy(p => registrations.IsAgreed(p.Replica) ? 0 : registrations.Registry.IsCurrent(p.Replica) ? 1 : 2)
             .ThenBy(static p => p.FailedTransfers)
             // A peer whose clock is wrong is not eligible.
             .ThenBy(static p => !p.Leader.IsEligible)
@@ -176,7 +178,7 @@ internal sealed class Bootstrap(
     /// </summary>
     private bool IsLeftOut(Peer peer) =>
         lifecycle.IsComplete
-            && context.ElapsedMs - (peer.UnregisteredSinceMs ?? context.ElapsedMs) >= context.Settings.SilenceMs;
+            && (peer.IsStuck || context.ElapsedMs - peer.UnregisteredSinceMs >= context.Settings.SilenceMs);
 
     /// <summary>
     /// Whether a member need not be waited for: it says that it is loading too, or it has been silent for so long that

@@ -60,7 +60,7 @@ public sealed class Leadership
     public string? LeaderName => _election.IsClaiming ? _context.Identity.Name : _election.Followed?.Name;
 
     /// <summary>
-    /// Set it while the node is stopping or cannot write its log. From the next tick on, this replica hands the role
+    /// Set it while the node is stopping or its disk is at fault. From the next tick on, this replica hands the role
     /// over and does not take it, unless no other can.
     /// </summary>
     public bool Declines
@@ -93,6 +93,10 @@ public sealed class Leadership
         }
     }
 
+    /// <summary>How the peers contradict this replica's clock; null if they do not, or none is fit to lead.</summary>
+    public string? ClockContradiction => !_peers.All.Any(IsCandidate) ? null
+        : _context.Time.Fault ?? (_election.IsTimeOff ? "its time is more than 2 s from its group's median" : null);
+
     private IncarnationId Self => _context.Identity.Incarnation;
 
     /// <summary>Whether a peer serves, and has been heard within the leader timeout.</summary>
@@ -123,7 +127,8 @@ public sealed class Leadership
         if (!isSelf && peer is null)
             return $"'{name}' is not the name of a node that is reachable and serving";
         if (!(isSelf ? _election.View : peer!.Leader).IsEligible)
-            return $"{name} cannot lead, because it is loading, stopping or refusing writes, or its clock is wrong";
+            return $"{name} cannot lead, because it is loading, stopping or refusing writes, or its clock is wrong"
+                + " or its disk slow";
         var successor = isSelf ? Self : peer!.Replica;
         if (_election.Followed is { } leader)
             _context.Outbox.SendAtOnce(leader.Replica, new LeaderMove(successor));
@@ -133,6 +138,8 @@ public sealed class Leadership
             return "an election is in progress; try again in a moment";
         return null;
     }
+
+    internal bool IsCandidate(Peer peer) => peer.Leader.IsEligible && _election.IsAlive(peer);
 
     internal MajorityView Among(IReadOnlyList<RegisteredReplica> voters, int size) =>
         MajorityView.Of(_context, _peers, _election, voters, size);

@@ -171,12 +171,25 @@ public sealed class Sequencer
     /// <summary>Names the voters that a level needs and those that have answered, for an error.</summary>
     public string DescribeVoters(ConsistencyLevel level)
     {
-        var names = _electorate.Voters
-            .Where(voter => IsAlive(voter)
-                && (_proposer.Open is null ? _electorate.HasInstalled(voter) : _proposer.HasAcknowledged(voter)))
+        var names = Answering(level)
             .Select(static voter => voter.Name).Order(StringComparer.Ordinal).DefaultIfEmpty("none");
         var pending = _electorate.Pending is { } reason ? $"; {reason}" : "";
         return $"{Needed(level)} of {_electorate.Size} voters, got: {string.Join(", ", names)}{pending}";
+    }
+
+    /// <summary>Why a request has waited although enough voters answer, for an error; null if too few do.</summary>
+    public string? DescribeDelay(ConsistencyLevel level) => Answering(level).Count() < Needed(level) ? null
+        : !_leadership.IsLeading ? "is still catching up with its peers"
+        : Term == VersionStamp.None ? "is still waiting for a majority to store its term"
+        : !_writes.MayStamp ? "is waiting for its disk"
+        : "is busy with earlier requests";
+
+    // At level all, a round that a majority has committed still waits for the others.
+    private IEnumerable<RegisteredReplica> Answering(ConsistencyLevel level)
+    {
+        var isInRound = _proposer.Open is not null || (level == ConsistencyLevel.All && Term != VersionStamp.None);
+        return _electorate.Voters.Where(voter =>
+            IsAlive(voter) && (isInRound ? _proposer.HasAcknowledged(voter) : _electorate.HasInstalled(voter)));
     }
 
     private int Needed(ConsistencyLevel level) =>

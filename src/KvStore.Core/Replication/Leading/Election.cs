@@ -57,6 +57,9 @@ internal sealed class Election(
     /// <summary>The peer that this replica follows; null if it leads or waits for a leader.</summary>
     public Peer? Followed => View.Term > 0 ? peers.Find(View.Leader) : null;
 
+    /// <summary>True if this replica's time is too far from the median of at least three.</summary>
+    public bool IsTimeOff => _median.IsOwnOff && Live.Skip(1).Any();
+
     private IncarnationId Self => context.Identity.Incarnation;
 
     private long TimeoutMs => context.Settings.LeaderTimeoutMs;
@@ -174,6 +177,8 @@ internal sealed class Election(
             && peers.Members.All(m => !MayBeAlive(m.Value) || peers.All.Any(peer => peer.Member == m.Key))
             && !MayBeCutOff();
         var missing = _targets.Where(t => IsAlive(peers.Find(t.Key)) && !causality.Covers(t.Value)).ToList();
+        // A peer cannot send what it cannot log, and has acknowledged none of that.
+        missing.RemoveAll(t => waitedMs >= TimeoutMs && peers.Find(t.Key)!.HasDiskFault);
         foreach (var (_, target) in missing)
             causality.Fetch(target);
         // A key that had expired here when its renewal arrived looks absent until a session brings its value.

@@ -20,7 +20,7 @@ internal sealed class RenewalHorizon(
     /// <summary>Moves the horizon as far as the last statuses allow, and returns it in Unix milliseconds.</summary>
     public long Advance()
     {
-        var live = peers.All.Where(election.IsAlive).ToList();
+        var live = peers.All.Where(peer => election.IsAlive(peer) && !peer.IsStuck).ToList();
         // The other side of a partition goes on renewing.
         if (2 * (live.Count + 1) < registrations.Registry.Current.Count() || !TrySettle(live))
             return _settledMs;

@@ -33,6 +33,17 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>Its view of the leadership.</summary>
     public LeaderView Leader { get; set; }
 
+    /// <summary>Its recent report on its disk; null if it has sent none, as while all disks are quick.</summary>
+    public DiskReport? Disk { get; set; }
+
+    public long DiskHeardMs { get; set; }
+
+    /// <summary>True while its log makes no progress and this replica's does. It may not send what it has.</summary>
+    public bool IsStuck { get; set; }
+
+    /// <summary>True while its disk is full, hangs, or is much slower than the others.</summary>
+    public bool HasDiskFault => IsStuck || Disk is { IsFault: true };
+
     /// <summary>Its keyspace has served, before its restart perhaps.</summary>
     public bool Complete { get; private set; }
 

@@ -99,6 +99,6 @@ internal sealed class GroupBarrier(
         entry.ReplicaId != context.Identity.ReplicaId
         && !(registrations.ReportOf(entry.ReplicaId) is { Status.Ready: true } report
             && report.Status.Replica == entry.Incarnation
-            && peers.Find(entry.Incarnation) is not null
+            && peers.Find(entry.Incarnation) is { IsStuck: false }
             && context.ElapsedMs - report.ReceivedMs < context.Settings.LeaderTimeoutMs);
 }

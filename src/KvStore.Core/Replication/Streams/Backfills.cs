@@ -95,15 +95,17 @@ internal sealed class Backfills(
     // A new leader and its commands wait for these mutations, so a request does not wait for a donor that has failed.
     private bool HasBetterDonor(IncarnationId origin, OriginProgress progress, Backfill backfill) =>
         peers.Find(backfill.Donor) is { } donor
-        && !peers.IsHeard(donor)
-        && Holders(origin, progress).Any(peers.IsHeard);
+        && !Answers(donor)
+        && Holders(origin, progress).Any(Answers);
+
+    private bool Answers(Peer peer) => peers.IsHeard(peer) && !peer.IsStuck;
 
     /// <summary>The holders that are most likely to answer, in turn.</summary>
     private IncarnationId ChooseDonor(IncarnationId origin, OriginProgress progress, int attempts)
     {
         // The failure detector is seconds late, but it also knows of a peer that does not hear this replica.
         var best = Holders(origin, progress)
-            .GroupBy(peer => (IsHeard: peers.IsHeard(peer), IsReachable: peers.IsReachable(peer)))
+            .GroupBy(peer => (IsHeard: peers.IsHeard(peer), !peer.IsStuck, IsReachable: peers.IsReachable(peer)))
             .Where(static rank => rank.Key.IsHeard || rank.Key.IsReachable)
             .MaxBy(static rank => rank.Key);
         return best?.ElementAt(attempts % best.Count()).Replica ?? IncarnationId.None;

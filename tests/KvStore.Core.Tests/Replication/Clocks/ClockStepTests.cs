@@ -43,6 +43,7 @@ public sealed class ClockStepTests
         cluster.StepMs[wrong] = stepMs;
         cluster.Run(3 * DelayMs);
         (wrong.NowMs, wrong.Status.ClockFault, wrong.Leadership.IsClaiming).ShouldBe((cluster.NowMs, fault, false));
+        cluster.Replicas.Where(static r => r.Leadership.ClockContradiction is not null).ShouldBe([wrong]);
         cluster.Replicas.Count(static r => r.Leadership.IsLeading).ShouldBe(1);
 
         cluster.Loses = static (_, _, _) => true;

@@ -1,0 +1,99 @@
+using System.Text;
+using KvStore.Core.Replication;
+using KvStore.Node.Disk;
+using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Disk;
+using KvStore.Simulator.Network;
+using KvStore.Simulator.Plans;
+using KvStore.Simulator.Runtime;
+
+namespace KvStore.Simulator.Tests.Runs;
+
+/// <summary>Whole nodes with default timeouts in virtual time, whose disks a test slows down, hangs or fills.</summary>
+internal sealed class FaultyDiskStage : IDisposable
+{
+    private readonly SynchronizationContext? _before = SynchronizationContext.Current;
+    private readonly EventQueue _queue = new();
+    private long _connections;
+
+    public FaultyDiskStage(int nodes, FsyncPolicy fsync = FsyncPolicy.Interval)
+    {
+        SynchronizationContext.SetSynchronizationContext(new QueueContext(_queue));
+        var plan = PlanGenerator.Draw(1) with
+        {
+            Nodes = nodes,
+            Replica = new() { Durable = true, LeastVoters = nodes },
+            Durability = new() { Folder = "data", Fsync = fsync, SegmentBytes = 512 * 1024 },
+            Skews = new TimeSpan[nodes],
+            Schedule = [],
+            Disks = DiskFaults.None,
+            Links = LinkFaults.None,
+        };
+        Cluster = new(plan, new Streams(plan.Seed), _queue, new Trace(_queue, output: null));
+        foreach (var machine in Cluster.Machines)
+            Cluster.Start(machine);
+        Run(seconds: 20);
+    }
+
+    public SimulatedCluster Cluster { get; }
+
+    public Machine Leader => Cluster.Running.Single(static machine => ReplicaOf(machine).Leadership.IsLeading);
+
+    public Machine[] Followers => [.. Cluster.Running.Where(machine => machine != Leader)];
+
+    /// <summary>The longest that <see cref="Ask"/> has waited, in virtual seconds.</summary>
+    public double LongestWait { get; private set; }
+
+    public static Replica ReplicaOf(Machine machine) => machine.Process!.Replica!;
+
+    public static void SetLatency(Machine machine, double seconds) => machine.Disk!.Faults = DiskFaults.None with
+    {
+        MinLatency = TimeSpan.FromSeconds(seconds),
+        MaxLatency = TimeSpan.FromSeconds(seconds),
+    };
+
+    public static void Hang(Machine machine) => machine.Disk!.Stall(TimeSpan.FromDays(1));
+
+    /// <summary>Sends commands on a new connection, and returns the last reply.</summary>
+    public string Ask(Machine machine, params string[] commands)
+    {
+        var (replies, began) = (new List<string>(), _queue.Now);
+        var connection = new Connection(_queue, machine.Process!, ++_connections, 0, static () => TimeSpan.Zero)
+        {
+            Replied = reply => replies.Add(reply.ToString()),
+        };
+        connection.Send(Encoding.ASCII.GetBytes(string.Concat(commands.Select(static command => command.Split(' '))
+            .SelectMany(static words => words.Select(static word => $"${word.Length}\r\n{word}\r\n")
+                .Prepend($"*{words.Length}\r\n")))));
+        while (replies.Count < commands.Length && !connection.IsBroken)
+        {
+            _queue.RunNext(began + TimeSpan.FromMinutes(10)).ShouldBeTrue($"{commands[^1]} is not answered");
+            Cluster.Watch();
+        }
+        connection.HangUp();
+        LongestWait = Math.Max(LongestWait, (_queue.Now - began).TotalSeconds);
+        return replies[^1];
+    }
+
+    /// <summary>Increments a counter five times a second, and returns the replies.</summary>
+    public List<string> Count(Machine machine, string level, int times)
+    {
+        var replies = new List<string>();
+        for (; replies.Count < times; Run(seconds: 0.2))
+            replies.Add(Ask(machine, $"CONSISTENCY WRITE {level}", "INCR n"));
+        return replies;
+    }
+
+    public void Run(double seconds)
+    {
+        var end = _queue.Now + TimeSpan.FromSeconds(seconds);
+        while (_queue.RunNext(end))
+            Cluster.Watch();
+    }
+
+    public void Dispose()
+    {
+        Cluster.Dispose();
+        SynchronizationContext.SetSynchronizationContext(_before);
+    }
+}
