@@ -234,6 +234,7 @@ public sealed partial class Replica : IDisposable
         _context.NeedsTick = false;
         _context.Time.Tick();
         OnTimeChanged();
+        _contents.Expiry.LogStep();
         Disks.Tick();
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick();

@@ -33,6 +33,7 @@ public sealed class LogItemTests
         new PromiseItem(new VersionStamp(8, new(9))),
         new TailItem(new Proposal(new VersionStamp(8, new(9)), ((MutationsItem)TestLog.Mutation(7)).Message)),
         new FinalExpiryItem(new(1_234, 99)),
+        new ClockStepItem(1_234, 99),
         new HeldWritesItem(2, new byte[] { 1, 2, 3 }),
         new ReturnItem(new(5), 3, Vector, VersionVector.Empty, ReturnPhase.Saving, MergeObstacle.Flush),
         new AcknowledgedItem(new(5), Vector, NeedsValues: true, Tail: null),
@@ -59,6 +60,7 @@ public sealed class LogItemTests
         Convert.ToHexString(SHA256.HashData(Encode(items[17..19])))[..16]
             .ShouldBe("2DB443E28B3DC63C", "since format 5");
         Convert.ToHexString(Encode(items[19])).ShouldBe("13D2040000000000006300000000000000", "since format 6");
+        Convert.ToHexString(Encode(items[20])).ShouldBe("1CD2040000000000006300000000000000", "since protocol 16");
     }
 
     [Theory]

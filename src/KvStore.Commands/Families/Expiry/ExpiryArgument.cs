@@ -55,7 +55,9 @@ internal struct ExpiryArgument
         if (!context.TryInteger(_index, out expiresAtMs))
             return false;
         var isSeconds = _unit is Unit.Seconds or Unit.AtSecond;
-        var baseMs = _unit is Unit.Seconds or Unit.Milliseconds ? context.Keyspace.LatestMs : 0;
+        var baseMs = _unit is Unit.Seconds or Unit.Milliseconds
+            ? context.Replica.Data.StartOf(expiresAtMs, isSeconds ? 1000 : 1)
+            : 0;
         if (expiresAtMs > 0 && (!isSeconds || expiresAtMs <= long.MaxValue / 1000))
         {
             expiresAtMs *= isSeconds ? 1000 : 1;

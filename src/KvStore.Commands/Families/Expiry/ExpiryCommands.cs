@@ -17,14 +17,13 @@ internal static class ExpiryCommands
         Less = 8,
     }
 
-    public static void Expire(ref CommandContext context) =>
-        Apply(ref context, context.Keyspace.LatestMs, unitMs: 1000);
+    public static void Expire(ref CommandContext context) => Apply(ref context, isRelative: true, unitMs: 1000);
 
-    public static void PExpire(ref CommandContext context) => Apply(ref context, context.Keyspace.LatestMs, unitMs: 1);
+    public static void PExpire(ref CommandContext context) => Apply(ref context, isRelative: true, unitMs: 1);
 
-    public static void ExpireAt(ref CommandContext context) => Apply(ref context, baseMs: 0, unitMs: 1000);
+    public static void ExpireAt(ref CommandContext context) => Apply(ref context, isRelative: false, unitMs: 1000);
 
-    public static void PExpireAt(ref CommandContext context) => Apply(ref context, baseMs: 0, unitMs: 1);
+    public static void PExpireAt(ref CommandContext context) => Apply(ref context, isRelative: false, unitMs: 1);
 
     public static void Ttl(ref CommandContext context) => Remaining(ref context, unitMs: 1000);
 
@@ -60,10 +59,11 @@ internal static class ExpiryCommands
         context.Reply.Integer(at);
     }
 
-    private static void Apply(ref CommandContext context, long baseMs, int unitMs)
+    private static void Apply(ref CommandContext context, bool isRelative, int unitMs)
     {
         if (!TryConditions(ref context, out var conditions) || !context.TryInteger(2, out var when))
             return;
+        var baseMs = isRelative ? context.Replica.Data.StartOf(when, unitMs) : 0;
         if (when > long.MaxValue / unitMs || when < long.MinValue / unitMs || when * unitMs > long.MaxValue - baseMs)
         {
             context.Reply.Error(Errors.InvalidExpireTime(context.Spec));

@@ -1,3 +1,5 @@
+using KvStore.Core.Replication.LogItems;
+
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>
@@ -33,6 +35,9 @@ internal sealed class NodeClock
     private long _judgedStepMs;
     private long _steppedAtMs;
     private long _sharedAtMs;
+
+    // The last monotonic time at which no node showed a step; null if this one may have missed its beginning.
+    private long? _calmAtMs;
     private int _ticksAhead;
     private bool _isServing;
     private StepSupport _support;
@@ -60,8 +65,8 @@ internal sealed class NodeClock
     public long NowMs { get; private set; }
 
     /// <summary>
-    /// The time from which a new time to live counts. While a step may yet be followed, it is the later of the two. So
-    /// no key expires early, whichever is right.
+    /// While a step may yet be followed, the later of the two times. A time to live that counts from it does not end
+    /// early, whichever is right.
     /// </summary>
     public long LatestMs { get; private set; }
 
@@ -75,6 +80,36 @@ internal sealed class NodeClock
 
     /// <summary>How the peers contradict this node's clock, as of the last tick; null if they do not.</summary>
     public string? Fault { get; private set; }
+
+    /// <summary>A step forward that may yet be followed; null if there is none, or its beginning is unknown.</summary>
+    public ClockStepItem? HeldStep => LatestMs > SteadyMs && _calmAtMs is { } calmAtMs
+        ? new(_judgedStepMs, calmAtMs + _originMs + _settings.StepDelayMs)
+        : null;
+
+    /// <summary>
+    /// The time from which a new time to live counts. One that ends before any node follows a step forward counts from
+    /// the time without that step, or it would last until then.
+    /// </summary>
+    public long StartOf(long timeToLiveMs)
+    {
+        if (HeldStep is not { } step || timeToLiveMs <= 0)
+            return LatestMs;
+        // A peer that woke earlier is ahead, and has reported its step up to an interval late.
+        var startMs = Math.Min(SteadyMs + PeersAhead().Append(0).Max(), LatestMs);
+        return timeToLiveMs <= step.UntilMs - _settings.StatusIntervalMs - startMs ? startMs : LatestMs;
+    }
+
+    /// <summary>Goes on holding a step that an earlier process held, if the wall clock still shows it.</summary>
+    public void Restore(ClockStepItem step)
+    {
+        var leftMs = step.UntilMs - (WallMs - step.StepMs);
+        if (leftMs <= 0 || leftMs > _settings.StepDelayMs)
+            return;
+        (_originMs, _setBackMs) = (WallMs - step.StepMs - _monotonicMs, 0);
+        BeginStep();
+        _calmAtMs = _sharedAtMs = _monotonicMs + leftMs - _settings.StepDelayMs;
+        JudgeStep();
+    }
 
     /// <summary>Begins a turn, and returns the milliseconds that have passed since the last one.</summary>
     public long Advance(long wallMs, long monotonicMs)
@@ -138,6 +173,8 @@ internal sealed class NodeClock
         if (_ticksAhead >= TicksAhead)
             SetBack(leadMs);
         Fault = FindFault();
+        if (StepMs == 0 && _peers.HeardAt(_monotonicMs).All(static peer => peer.WallOriginMs <= peer.OriginMs))
+            _calmAtMs = _monotonicMs;
     }
 
     private void FollowWallClock() =>
@@ -154,6 +191,7 @@ internal sealed class NodeClock
         if (_settings.StepDelayMs == 0)
             return;
         (_originMs, _setBackMs, _ticksAhead) = (_originMs - byMs, _setBackMs + byMs, 0);
+        _calmAtMs = null;
         BeginStep();
         JudgeStep();
     }

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -32,6 +33,7 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     private readonly List<ExpiryBound> _reported = [];
     private ulong _cursor;
     private ulong _earlyCursor;
+    private ClockStepItem? _loggedStep;
 
     public FinalExpiry Final { get; } = new(context, log, keyspace);
 
@@ -40,7 +42,27 @@ internal sealed class Expiry(ReplicaContext context, LogQueue log, Keyspace keys
     [
         .. _expired.Select(static bound => new ExpiredItem(bound)),
         .. Final.Bounds.Select(static bound => new FinalExpiryItem(bound)),
+        .. StorableStep is { } step ? [step] : Array.Empty<LogItem>(),
     ];
+
+    private ClockStepItem? StorableStep =>
+        context.Time.HeldStep is { } step && context.ActiveProtocol >= ProtocolVersion.LastingFaults ? step : null;
+
+    /// <inheritdoc cref="NodeClock.StartOf"/>
+    public long StartOf(long timeToLiveMs)
+    {
+        LogStep();
+        return _loggedStep is null ? context.Time.LatestMs : context.Time.StartOf(timeToLiveMs);
+    }
+
+    /// <summary>Logs a step that is held, since a restart that followed it would expire new keys early.</summary>
+    public void LogStep()
+    {
+        var step = StorableStep;
+        if (step is not null && step != _loggedStep)
+            log.Persist(step);
+        _loggedStep = step;
+    }
 
     /// <summary>Makes a tombstone of a value that a read found expired.</summary>
     public void ExpireRead(ReadOnlySpan<byte> key)

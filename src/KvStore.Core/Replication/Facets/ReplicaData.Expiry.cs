@@ -19,6 +19,10 @@ public sealed partial class ReplicaData
     /// <inheritdoc cref="Keyspace.RuleOf"/>
     public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => _contents.Keyspace.RuleOf(name);
 
+    /// <inheritdoc cref="NodeClock.StartOf"/>
+    public long StartOf(long timeToLive, int unitMs = 1) =>
+        _contents.Expiry.StartOf(Math.Clamp(timeToLive, 0, int.MaxValue) * unitMs);
+
     /// <inheritdoc cref="NodeClock.RemainingMs"/>
     public long RemainingMs(long deadlineMs) => _context.Time.RemainingMs(deadlineMs);
 

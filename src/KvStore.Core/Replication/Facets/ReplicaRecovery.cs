@@ -48,6 +48,10 @@ internal sealed class ReplicaRecovery(
             case ClockReservationItem reservation when contents.IsPossible(reservation.Clock):
                 context.Clock.Observe(reservation.Clock);
                 break;
+            case ClockStepItem step:
+                context.Time.Restore(step);
+                contents.Keyspace.Advance(context.NowMs);
+                break;
             case ExpiredItem expired:
                 contents.Expiry.Restore(expired.Bound);
                 break;

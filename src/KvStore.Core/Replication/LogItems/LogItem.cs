@@ -41,6 +41,11 @@ public sealed record BeyondItem(IncarnationId Origin, long First, long Last, ulo
 /// <summary>No version above this has left the node before a greater clock reservation was synced.</summary>
 public sealed record ClockReservationItem(ulong Clock) : LogItem;
 
+/// <summary>A step forward of the wall clock that is not followed yet. Since protocol 16.</summary>
+/// <param name="StepMs">Its size.</param>
+/// <param name="UntilMs">No node follows it before this Unix time, counted without the step.</param>
+public sealed record ClockStepItem(long StepMs, long UntilMs) : LogItem;
+
 /// <summary>Everything before is void: the replica discarded its state.</summary>
 public sealed record RebuildItem : LogItem;
 

@@ -49,6 +49,7 @@ public static class LogItemCodec
         new ByteFormat<LogItem, TailItem>(18, Write, static (ref from) => new(ReadProposal(ref from))),
         new ByteFormat<LogItem, FinalExpiryItem>(
             19, static (to, item) => to.Bound(item.Bound), static (ref from) => new(from.Bound())),
+        new ByteFormat<LogItem, ClockStepItem>(28, Write, static (ref from) => new(from.Number(), from.Number())),
         new ByteFormat<LogItem, HeldWritesItem>(24, Write, static (ref from) => new(from.Int32(), from.Block())),
         new ByteFormat<LogItem, ReturnItem>(25, ReturnItem.WriteFields, ReturnItem.ReadFields),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
@@ -104,6 +105,12 @@ public static class LogItemCodec
     {
         to.Int32(item.Index);
         to.Block(item.Writes.Span);
+    }
+
+    private static void Write(ByteWriter to, ClockStepItem item)
+    {
+        to.Int64(item.StepMs);
+        to.Int64(item.UntilMs);
     }
 
     private static void Write(ByteWriter to, TailItem item)
