@@ -25,6 +25,9 @@ internal sealed class StoreDisk : IStoreLog
     private readonly FolderRepair _repair;
     private ITimerScheduler? _timers;
 
+    // The completed syncs in the store's mailbox. Raised by the disk's thread, and lowered on the store's turn.
+    private int _unreadSyncs;
+
     // Null until recovery has finished.
     private Snapshotter? _snapshots;
 
@@ -45,7 +48,11 @@ internal sealed class StoreDisk : IStoreLog
         _setAside = new(disk, settings.Folder, replica, operatorLog.SetAside, store);
         _repair = new(disk, settings, replica, operatorLog.Repair, hasContacts);
         replica.Persistence.IsRecovering = true;
-        disk.Completed = done => store.Tell(new DiskCompleted(done), ActorRefs.NoSender);
+        disk.Completed = done =>
+        {
+            Interlocked.Add(ref _unreadSyncs, done.Request is SyncFile ? 1 : 0);
+            store.Tell(new DiskCompleted(done), ActorRefs.NoSender);
+        };
     }
 
     public StartupRecovery Recovery { get; }
@@ -121,7 +128,7 @@ internal sealed class StoreDisk : IStoreLog
         _setAside.Tick();
         Log.Writer?.Tick();
         if (Log.TakeReading() is { } reading)
-            _replica.Disks.Observe(reading);
+            _replica.Disks.Observe(reading with { HasUnreadSync = Volatile.Read(ref _unreadSyncs) > 0 });
     }
 
     public string? StartSnapshot()
@@ -208,6 +215,7 @@ internal sealed class StoreDisk : IStoreLog
 
     private void OnDone(DiskDone done)
     {
+        Interlocked.Add(ref _unreadSyncs, done.Request is SyncFile ? -1 : 0);
         if (_setAside.OnDone(done) || Log.Writer is not { } writer)
             return;
         Log.Calls.Begin();

@@ -8,6 +8,9 @@ public sealed record DiskReading(long Syncs, bool IsSyncing)
     /// <summary>The throughput that is expected of any disk. A large write is not slow for taking that long.</summary>
     public const long BytesPerMs = 50_000;
 
+    /// <summary>True if the disk has finished a sync, and a busy owner has not heard of it yet.</summary>
+    public bool HasUnreadSync { get; init; }
+
     /// <summary>The bytes that are written and not synced.</summary>
     public long UnsyncedBytes { get; init; }
 
@@ -61,7 +64,10 @@ internal sealed class DiskTimer
     /// <summary>Takes in a tick's reading, and returns true if a sync has ended since the last.</summary>
     public bool Note(DiskReading reading, long elapsedMs)
     {
-        NowMs += Math.Min(elapsedMs - _tickedMs, MaxTickMs);
+        var passedMs = Math.Min(elapsedMs - _tickedMs, MaxTickMs);
+        NowMs += passedMs;
+        if (reading.HasUnreadSync)
+            _dueMs += passedMs;
         (_tickedMs, _blockedMs) = (elapsedMs, Math.Max(_blockedMs, reading.BlockedMs));
         var hasSynced = reading.Syncs != _syncs;
         if (hasSynced)

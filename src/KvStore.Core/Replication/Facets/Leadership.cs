@@ -127,8 +127,8 @@ public sealed class Leadership
         if (!isSelf && peer is null)
             return $"'{name}' is not the name of a node that is reachable and serving";
         if (!(isSelf ? _election.View : peer!.Leader).IsEligible)
-            return $"{name} cannot lead, because it is loading, stopping or refusing writes, or its clock is wrong"
-                + " or its disk slow";
+            return $"{name} cannot lead, because it is loading, stopping or refusing writes, its disk is slow, "
+                + "or its clock is wrong";
         var successor = isSelf ? Self : peer!.Replica;
         if (_election.Followed is { } leader)
             _context.Outbox.SendAtOnce(leader.Replica, new LeaderMove(successor));

@@ -49,6 +49,14 @@ public sealed class DiskComparisonTests : IDisposable
     }
 
     [Fact]
+    public void A_long_mailbox_is_not_blamed_on_the_disk()
+    {
+        for (var tick = 0; tick < 30; tick++, _cluster.Run(100))
+            _cluster.Turn(_cluster.Replicas[0], static r => r.Disks.Observe(new(0, true) { HasUnreadSync = true }));
+        Own.Condition.ShouldBe(DiskCondition.Quick);
+    }
+
+    [Fact]
     public void A_lagging_disk_is_trusted_again_only_after_it_has_stayed_quick()
     {
         Run(3_000, Hung, Quick);
