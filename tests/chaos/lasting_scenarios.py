@@ -116,10 +116,9 @@ def one_link(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     yield removals <= 1, f"{removals} removals seen by n2"
 
 
-@scenario(level="mixed")
-def slow_disk(cluster: Cluster, load: Load) -> Iterator[Verdict]:
-    """Each fsync of the leader takes 1 s."""
-    with faults.slow_disk(cluster, 1, seconds=1):
+def hands_over(cluster: Cluster, load: Load, fault: faults.Fault) -> Iterator[Verdict]:
+    """The others must do without n1 while its disk has a fault."""
+    with fault:
         since = time.monotonic()
         time.sleep(20)
         yield load.judge_pause(cluster.others(1), since)
@@ -127,6 +126,36 @@ def slow_disk(cluster: Cluster, load: Load) -> Iterator[Verdict]:
         yield leader in cluster.others(1), f"leader n{leader}"
         yield readiness(cluster, cluster.others(1))
         yield doctor_names(cluster, 1, "disk", "sync")
+
+
+@scenario(level="mixed")
+def slow_disk(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """Each fsync of the leader takes 1 s."""
+    return hands_over(cluster, load, faults.slow_disk(cluster, 1, seconds=1))
+
+
+@scenario(level="mixed")
+def hung_sync(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """The leader's fsync hangs."""
+    return hands_over(cluster, load, faults.slow_disk(cluster, 1, faults.HUNG_SECONDS))
+
+
+@scenario(level="mixed")
+def hung_write(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """The leader's pwrite hangs."""
+    return hands_over(cluster, load, faults.slow_disk(cluster, 1, faults.HUNG_SECONDS, faults.WRITES))
+
+
+@scenario(level="mixed")
+def slow_write(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """Each pwrite of the leader takes 0.7 s."""
+    return hands_over(cluster, load, faults.slow_disk(cluster, 1, 0.7, faults.WRITES))
+
+
+@scenario(level="mixed")
+def full_leader(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """The leader's disk is full."""
+    return hands_over(cluster, load, faults.full_disk(cluster, 1))
 
 
 @scenario(level="default", size=1)

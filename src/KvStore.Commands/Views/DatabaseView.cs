@@ -23,8 +23,6 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     /// <inheritdoc/>
     public long NowMs => data.NowMs;
 
-    public long LatestMs => data.LatestMs;
-
     /// <inheritdoc/>
     public int Database => database;
 

@@ -13,9 +13,6 @@ public interface IKeyspace
     /// <summary>Unix milliseconds of this turn.</summary>
     long NowMs { get; }
 
-    /// <summary>The time from which a new time to live counts. A clock step may put it after now.</summary>
-    long LatestMs { get; }
-
     /// <summary>The number of the database, from 0 to 15.</summary>
     int Database { get; }
 

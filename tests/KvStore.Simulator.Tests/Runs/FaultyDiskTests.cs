@@ -66,6 +66,17 @@ public sealed class FaultyDiskTests
     }
 
     [Fact]
+    public void A_reply_does_not_wait_for_a_write_that_the_leader_cannot_log()
+    {
+        using var stage = new FaultyDiskStage(3);
+        stage.Leader.Disk!.Capacity = stage.Leader.Disk.UsedBytes;
+
+        stage.Ask(stage.Followers[0], $"APPEND large {new string('x', 600_000)}").ShouldContain("have been applied");
+
+        stage.LongestWait.ShouldBeLessThan(1);
+    }
+
+    [Fact]
     public void A_hung_follower_refuses_its_own_writes_and_is_named_at_level_all()
     {
         using var stage = new FaultyDiskStage(3);

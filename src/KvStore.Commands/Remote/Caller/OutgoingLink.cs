@@ -126,8 +126,10 @@ internal sealed class OutgoingLink(
     /// <summary>Delivers the replies whose wait is over.</summary>
     public void DeliverReplies()
     {
-        while (_replies.TryTake(isOpen: true, isRefused: false, out var reply, out var reached))
-            Deliver(reply.Handle, reply.Outcome, reached, otherwise: RunOutcome.Overdue);
+        // A former leader's position may name mutations that it cannot log, and so cannot send.
+        var isStuck = replica.Disks.IsStuck(Node) && replica.Leadership.Followed != Node;
+        while (_replies.TryTake(isOpen: true, isRefused: isStuck, out var reply, out var reached))
+            Deliver(reply.Handle, reply.Outcome, reached, otherwise: isStuck ? RunOutcome.Lost : RunOutcome.Overdue);
     }
 
     public void Tick(long passedMs)
