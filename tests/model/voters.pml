@@ -26,9 +26,12 @@
 #define REPLACE_C 16
 #define NONE 255
 
-/* The changes that may happen, how many nodes lose their log, and how many are forgotten by vote. */
+/* The changes that may happen, the first voters, and how many lose their log or are forgotten by vote. */
 #ifndef CHANGES
 #define CHANGES (ADD_D | ADD_E | REMOVE_A)
+#endif
+#ifndef FIRST
+#define FIRST (A | B | C)
 #endif
 #ifndef TERMS
 #define TERMS 1
@@ -43,7 +46,7 @@
 #define WHEN(e, changes, nodes) ((((e) & (changes)) != 0) * (nodes))
 #define ADDED(e) (WHEN(e, ADD_D | REPLACE_C, D) | WHEN(e, ADD_E, E))
 #define CHANGED(e) (ADDED(e) | WHEN(e, REMOVE_A, A) | WHEN(e, REPLACE_C, C))
-#define EVER_VOTED(e) ((A | B | C | ADDED(e)) & ~WHEN(e, FORGET_C | REPLACE_C, C))
+#define EVER_VOTED(e) ((FIRST | ADDED(e)) & ~WHEN(e, FORGET_C | REPLACE_C, C))
 #define VOTERS(e) (EVER_VOTED(e) & ~WHEN(e, REMOVE_A, A))
 #define IS_MAJORITY(s, of) (2 * COUNT((s) & (of)) > COUNT(of))
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
@@ -96,12 +99,17 @@ inline check_rules() {
   sound = partners & ~damaged;
 #endif
   for (k : 0 .. N - 1) {
-#ifdef NO_EVERYONE_AFTER_LOSS
+#ifdef NO_MAJORITY_AFTER_LOSS
     ok = ok || ((partners & BIT(k)) && installed[k] == target)
 #else
     ok = ok || ((partners & BIT(k)) && installed[k] == target && !(damaged & BIT(node)))
 #endif
   }
+  voting = 0;
+  for (k : 0 .. N - 1) {
+    voting = voting | (installed[k] == target -> BIT(k) : 0)
+  }
+  ok = ok || IS_MAJORITY(partners & voting, VOTERS(target));
   old = VOTERS(installed[node]);
   changed = CHANGED(target & ~installed[node]);
   ok = ok || (installed[node] != NONE
@@ -170,6 +178,8 @@ inline prepare() {
     for (k : 0 .. N - 1) {
       promised[k] = (ok && (partners & BIT(k)) -> term : promised[k])
     }
+    /* A later epoch has higher terms. Otherwise a third term could prefer an older tail to the committed one. */
+    assert(!(ok && term == 1 && entry[2] && (target & ~epoch[2])));
     epoch[term] = (ok -> target : 0);
     entry[term] = (ok -> (best -> entry[best] : term) : 0)
   }
@@ -225,13 +235,14 @@ inline resume() {
 }
 
 init {
-  installed[3] = NONE; installed[4] = NONE;
+  installed[3] = (FIRST & D -> 0 : NONE);
+  installed[4] = (FIRST & E -> 0 : NONE);
   do
   :: atomic {
       if
       :: node = 0 :: node = 1 :: node = 2
-      :: ADDED(CHANGES) & D; node = 3
-      :: ADDED(CHANGES) & E; node = 4
+      :: EVER_VOTED(CHANGES) & D; node = 3
+      :: EVER_VOTED(CHANGES) & E; node = 4
       fi;
       if
       :: suspended & BIT(node) -> resume()

@@ -60,12 +60,14 @@ internal static class UpkeepConcerns
     {
         const string Add = "start another node, or give one a vote with kv voters add NODE";
         var (count, live, configured) = voters;
-        var size = Math.Max(count, configured);
+        var size = Math.Max(count + voters.Reserved, configured);
         var has = $"{group} has {count} {(count == 1 ? "voter" : "voters")}";
         if (live <= size / 2)
             return new("voters",
                 $"{group} has no majority ({live} of {size} voters), so commands above level leader fail",
-                live < count ? "restart the voters that kv replicas lists as away, or check the network" : Add);
+                live < count + voters.Reserved
+                    ? "restart the voters that kv replicas lists as away, or check the network"
+                    : Add);
         if (count < configured)
             return new("voters", $"{has}, but kv.consistency.voters is {configured}", Add);
         if (count < TolerantVoters)

@@ -44,7 +44,11 @@ public sealed record DiskProblem(string Node, string Text, bool IsFault);
 /// <param name="Count">How many replicas have a vote.</param>
 /// <param name="Live">How many of these are heard from.</param>
 /// <param name="Configured"><c>kv.consistency.voters</c>.</param>
-public sealed record VoterFigures(int Count, int Live, int Configured);
+public sealed record VoterFigures(int Count, int Live, int Configured)
+{
+    /// <summary>The forgotten voters that still count towards the size of a majority.</summary>
+    public int Reserved { get; init; }
+}
 
 /// <summary>A certificate that the node depends on.</summary>
 /// <param name="Section">The settings that name its file.</param>

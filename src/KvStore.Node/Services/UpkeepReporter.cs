@@ -56,7 +56,10 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
     {
         var voters = replica.Status.Replicas.Where(static r => r.Votes).ToList();
         var live = voters.Count(static r => r.State == ReplicaState.Live);
-        return new(voters.Count, live, replica.Administration.Settings.LeastVoters);
+        return new(voters.Count, live, replica.Administration.Settings.LeastVoters)
+        {
+            Reserved = replica.Status.Registry.ReservedVotes.Count(),
+        };
     }
 
     private UpkeepFigures ReadFiles() => new()

@@ -119,7 +119,7 @@ internal sealed class Electorate(
             var reason = waiting.Count == 0
                 ? $"{context.Identity.Name} needs a majority of the voters to take the vote of its earlier data folder"
                 : waiting.TrueForAll(v => StateOf(v) is { IsDamaged: true })
-                ? $"{Names(waiting)} lost data and must sync with all other voters before voting"
+                ? $"{Names(waiting)} lost data and must sync with a majority of intact voters before voting"
                 : $"the voters are changing, and {Names(waiting)} must sync with a majority of the old and new voters "
                     + "before voting";
             var absent = Array.FindAll(_everVoted, v => StateOf(v) is null);
@@ -180,7 +180,7 @@ internal sealed class Electorate(
                 continue;
             if (_gathered.TryGetValue(other.ReplicaId, out var donor) && !tail.Includes(donor.Undecided))
                 context.Outbox.SendAtOnce(peer.Replica, new Prepare(context.Identity.Incarnation, Registry, default));
-            else if (Gathered(other.ReplicaId) is null || (peer.Vote.Epoch == _epoch && !IsDamaged))
+            else if (Gathered(other.ReplicaId) is null || (peer.Vote.Epoch == _epoch && donor.Epoch != _epoch))
                 peer.ScheduleSync(SyncSessionReason.Returned);
         }
     }
@@ -240,7 +240,7 @@ internal sealed class Electorate(
         && context.Settings is { TakesVote: true, Durable: true, ForgetAfterMs: > 0 }
         && registrations.Registry.EverVoted.Any(e => e.Name == self.Name && e.Votes && (e.Forgotten || Size > 2));
 
-    // Needs no earlier epoch, and is the only way when a majority was forgotten or this replica is damaged.
+    // Needs no earlier epoch, and is the only way when a majority was forgotten or is damaged.
     private bool HasSyncedWithAll()
     {
         foreach (var one in _everVoted)
@@ -252,7 +252,9 @@ internal sealed class Electorate(
     }
 
     // A damaged replica may have lost writes of the current epoch, which a single peer need not have.
-    private bool HasSyncedWithInstalled() => !IsDamaged && _gathered.Keys.Any(id => Gathered(id)?.Epoch == _epoch);
+    private bool HasSyncedWithInstalled() => IsDamaged
+        ? 2 * _voters.Count(voter => Gathered(voter.ReplicaId)?.Epoch == _epoch) > Size
+        : _gathered.Keys.Any(id => Gathered(id)?.Epoch == _epoch);
 
     private bool HasSyncedWithMajorities() =>
         Basis is { } basis

@@ -38,7 +38,9 @@ internal sealed class ReservedVote(
     /// <summary>Logs what this voter has acknowledged, if a peer's registry is about to make it rebuild.</summary>
     public void OnRegistry(ReplicaRegistry theirs)
     {
-        if (theirs.Find(context.Identity.ReplicaId) is not { KeepsVote: true }
+        var id = context.Identity.ReplicaId;
+        if (theirs.Find(id) is not { KeepsVote: true } entry
+            || (!entry.Votes && registrations.Registry.Find(id) is not { Votes: true })
             || !lifecycle.IsComplete
             || lifecycle.IsRecovering
             || registrations.Vote.IsDamaged)
@@ -64,7 +66,7 @@ internal sealed class ReservedVote(
             if (!causality.Covers(owed.Position) || (owed.NeedsValues && contents.Keyspace.Missing.Now > 0))
                 return null;
             tail.Resume(owed);
-            (_caughtUp, _phase) = (id, context.Settings.Durable ? Phase.CaughtUp : Phase.Durable);
+            (_caughtUp, _phase) = (id, Phase.CaughtUp);
         }
         return _phase == Phase.Durable
             ? registry.With(self with { FirstId = former.VoterId, VoteChanges = former.VoteChanges })

@@ -41,9 +41,11 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
         var reserved = Registry.ReservedVotes
             .Where(e => !peers.All.Any(peer => peer.Name == e.Name && !peer.Ready && peers.IsHeard(peer)))
             .MinBy(e => e.Name != self.Name);
-        if (reserved is null || !context.Settings.TakesVote)
+        // If its own predecessor still votes, that vote is the one to take.
+        if (reserved is null || !context.Settings.TakesVote || HasPredecessor(self))
             return null;
-        return FindAbsent(Registry) is null || hasMajority
+        // Without a majority here, the owner of the vote may have returned to one elsewhere.
+        return hasMajority || (reserved.Name == self.Name && FindAbsent(Registry) is null)
             ? Registry.Release([reserved]).With(self with { VoteChanges = 1 })
             : null;
     }
@@ -87,8 +89,10 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
     // Its predecessor's vote is gone, and one more than an even number of voters have the same majority.
     private bool RefillsGroup(RegisteredReplica self) =>
         !Registry.ReservedVotes.Any()
-        && !Registry.Current.Any(e => e.Votes && e.Name == self.Name)
+        && !HasPredecessor(self)
         && Registry.Current.Count(static e => e.Votes) % 2 == 0;
+
+    private bool HasPredecessor(RegisteredReplica self) => Registry.Current.Any(e => e.Votes && e.Name == self.Name);
 
     private bool IsPresent(RegisteredReplica entry) =>
         peers.Find(entry.Incarnation) is { Ready: true } peer

@@ -139,7 +139,8 @@ internal sealed class AbsentReplicas(
         var outvoted = Registry.Current
             .Where(e => e.ReplicaId != context.Identity.ReplicaId && (UsesConsensus || (MayVote() && IsOverdue(e))))
             .Where(e => IsMajority(votes.Count(cast => cast.Absent.Contains(e.ReplicaId))))
-            .Select(e => e with { KeepsVote = UsesConsensus && e.Votes })
+            // A learner too, since it may take a vote before the decision is committed.
+            .Select(e => e with { KeepsVote = UsesConsensus && Registry.Current.All(static c => c.Durable) })
             .ToList();
         var changed = outvoted.Count > 0 ? outvoted.Aggregate(Registry, Forget) : null;
         if (UsesConsensus)

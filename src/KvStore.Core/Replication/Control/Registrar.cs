@@ -167,8 +167,11 @@ internal sealed class Registrar(
         rebuild.Begin(isRestOnPeers: returns.Held.Find(given) is not null
             || (!lifecycle.IsComplete && registrations.Registry.Find(given) is { IsForgottenByVote: true }));
         returns.OnRebuild();
-        // With held writes, the voters have forgotten it, and forgetting it here too would give up its vote.
-        if (registrations.Registry.Find(given) is { Forgotten: false } && returns.Held.Find(given) is null)
+        // With held writes, the voters have forgotten it, and forgetting it here too would give up its vote. And a
+        // reserved voter may have loaded from it and committed, which only a majority is sure to know.
+        if (registrations.Registry.Find(given) is { Forgotten: false }
+            && returns.Held.Find(given) is null
+            && !registrations.Registry.ReservedVotes.Any())
             Announce(registrations.Registry.Forget(given));
         status.Send();
     }

@@ -22,7 +22,10 @@ internal sealed class MapProposer(
     private bool _isMapNewest;
 
     /// <summary>The replicas that should keep the map, if this is the first group.</summary>
-    public ReplicaId[] Voters
+    public ReplicaId[] Voters =>
+        [.. Present.Concat(registrations.Registry.ReservedVotes.Select(static e => e.ReplicaId)).Order()];
+
+    private ReplicaId[] Present
     {
         get
         {
@@ -97,18 +100,26 @@ internal sealed class MapProposer(
     private bool HasQuorum(Func<MapVote, bool> agrees)
     {
         var registry = registrations.Registry;
-        var acceptors = store.Map.Acceptors.Where(k => registry.Find(k) is not { Forgotten: true }).ToArray();
+        var acceptors = store.Map.Acceptors.Select(HolderOf)
+            .Where(k => registry.Find(k) is not { Forgotten: true } or { KeepsVote: true, Votes: true })
+            .Distinct().ToArray();
         var majority = (store.Map.Acceptors.Count / 2) + 1;
         if (acceptors.Count(k => Agrees(k) && !_damaged.Contains(k)) >= majority)
             return true;
         // The first map has no acceptors, and a majority of later ones may have lost their data or votes. Then all that
         // are left must agree, or all voters if none is left, and no lost decision may have reached another group.
         if (!Array.Exists(acceptors, k => registry.Find(k) is not null))
-            acceptors = Voters;
+            acceptors = Present;
         return _isMapNewest && acceptors.Length > 0 && Array.TrueForAll(acceptors, Agrees);
 
         bool Agrees(ReplicaId acceptor) => _votes.TryGetValue(acceptor, out var vote) && agrees(vote);
     }
+
+    // A voter keeps its votes on the map when it is forgotten and returns.
+    private ReplicaId HolderOf(ReplicaId acceptor) =>
+        registrations.Registry.Find(acceptor) is { KeepsVote: true, Votes: true } former
+            ? registrations.Registry.EverVoted.First(e => e.VoterId == former.VoterId).ReplicaId
+            : acceptor;
 
     // Once for each round of answers, so that the turn ends even if this replica does not adopt the map.
     private void Announce(SlotMap decided)

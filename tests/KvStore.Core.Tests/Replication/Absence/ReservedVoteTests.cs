@@ -10,14 +10,13 @@ namespace KvStore.Core.Tests.Replication.Absence;
 public sealed class ReservedVoteTests
 {
     [Theory]
-    [InlineData(3, true, new[] { 2 }, new[] { 1 })]
-    [InlineData(3, true, new[] { 2 }, new[] { 0 })]
-    [InlineData(3, true, new[] { 0 }, new[] { 1 })]
-    [InlineData(3, false, new[] { 2 }, new[] { 1 })]
-    [InlineData(5, true, new[] { 3, 4 }, new[] { 0, 1 })]
-    public void Forgotten_voters_that_return_complete_a_majority(int size, bool durable, int[] away, int[] dead)
+    [InlineData(3, new[] { 2 }, new[] { 1 })]
+    [InlineData(3, new[] { 2 }, new[] { 0 })]
+    [InlineData(3, new[] { 0 }, new[] { 1 })]
+    [InlineData(5, new[] { 3, 4 }, new[] { 0, 1 })]
+    public void Forgotten_voters_that_return_complete_a_majority(int size, int[] away, int[] dead)
     {
-        using var stage = new AbsenceStage(size, durable);
+        using var stage = new AbsenceStage(size);
         var client = new QuorumClient(stage.Cluster);
         client.Set(stage.Nodes[0], "k", "a").ShouldBe("OK");
         stage.Outvote(away);
@@ -180,6 +179,52 @@ public sealed class ReservedVoteTests
         stage.Cluster.Turn(stage.Nodes[0], r => r.Administration.Forget(name).ShouldBeNull());
 
         Reserved(stage.Nodes[0]).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_node_on_a_new_disk_leaves_another_nodes_reserved_vote_alone()
+    {
+        using var stage = new AbsenceStage(replicas: 5);
+        stage.Outvote(3);
+        stage.Cluster.Kill(stage.Nodes[4]);
+
+        var next = stage.Cluster.Start("n5");
+        stage.Cluster.Run(8_000);
+
+        next.Quorum.IsVoting.ShouldBeTrue();
+        Reserved(next).ShouldBe(["n4"]);
+    }
+
+    [Fact]
+    public void A_minority_does_not_give_away_a_vote_whose_owner_may_have_returned_elsewhere()
+    {
+        using var stage = new AbsenceStage();
+        var client = new QuorumClient(stage.Cluster);
+        stage.Outvote(2);
+        stage.Cut(0);
+        stage.Cluster.Run(5_000);
+        client.Set(stage.Nodes[2], "k", "committed").ShouldBe("OK");
+
+        stage.Cluster.Kill(stage.Nodes[1]);
+        stage.Cut(2);
+        stage.Cluster.Start("n2");
+        stage.Cluster.Run(10_000);
+
+        client.Get(stage.Nodes[0], "k").ShouldStartWith("NOQUORUM");
+        stage.Heal();
+        client.Get(stage.Nodes[0], "k").ShouldBe("committed");
+    }
+
+    [Fact]
+    public void A_damaged_voter_of_five_votes_again_while_another_is_away()
+    {
+        using var stage = new AbsenceStage(replicas: 5);
+        stage.Outvote(4);
+
+        stage.Cluster.Turn(stage.Nodes[1], static r => r.Persistence.ForgetVote());
+        stage.Cluster.Run(3_000);
+
+        stage.Nodes[1].Quorum.IsVoting.ShouldBeTrue();
     }
 
     [Fact]

@@ -116,7 +116,8 @@ public sealed class VoterChangeTests
             (from == third.Incarnation || to == third.Incarnation) && message is DigestReply;
         cluster.Run(30_000);
         damaged.Quorum.IsVoting.ShouldBeFalse();
-        first.Quorum.PendingVoters.ShouldBe("n2 lost data and must sync with all other voters before voting");
+        first.Quorum.PendingVoters
+            .ShouldBe("n2 lost data and must sync with a majority of intact voters before voting");
 
         Change(cluster, first, null, "n3");
         cluster.Run(30_000);
