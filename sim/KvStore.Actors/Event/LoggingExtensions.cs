@@ -91,6 +91,10 @@ public static class LoggingExtensions
     public static void Error<T1, T2>(this ILoggingAdapter log, Exception? cause, string format, T1 arg1, T2 arg2) =>
         Write(log, LogLevel.ErrorLevel, cause, format, [arg1, arg2]);
 
+    /// <summary>Logs an error.</summary>
+    public static void Error<T1, T2, T3>(this ILoggingAdapter log, string format, T1 arg1, T2 arg2, T3 arg3) =>
+        Write(log, LogLevel.ErrorLevel, null, format, [arg1, arg2, arg3]);
+
     /// <inheritdoc cref="Error(ILoggingAdapter, string)"/>
     public static void Error<T1, T2, T3, T4>(
         this ILoggingAdapter log, string format, T1 arg1, T2 arg2, T3 arg3, T4 arg4) =>
