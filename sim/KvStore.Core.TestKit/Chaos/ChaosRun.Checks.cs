@@ -57,7 +57,8 @@ internal sealed partial class ChaosRun
             return false;
         };
         _cluster.Run(5_000);
-        var statuses = _wanted * (_wanted - 1) * 10;
+        // Each has a reach report beside it.
+        var statuses = 2 * _wanted * (_wanted - 1) * 10;
         // At rest a session is a question and an answer.
         const int sessions = (5_000 / (IntervalMs * 3 / 4)) + 1;
         Invariant.Holds(

@@ -63,7 +63,7 @@ public sealed partial class Replica
             case KeysRead read:
                 _reads.Receive(read);
                 break;
-            case ValuesRequest or ValuesReply:
+            case ValuesRequest or ValuesReply or ReachReport:
             case QuorumMessage or LeaderMove or StillBusy or GroupMessage or LinkMessage:
             case DefinitionsQuestion or DefinitionsStored:
                 break;

@@ -53,6 +53,8 @@ internal static class NodeHealth
             return reasons;
         if (status is { AwaitsVote: true, IsLoading: false })
             reasons.Add("the node does not vote yet; 'kv voters' shows what it waits for");
+        if (status.LeaderOutOfReach is { } cause)
+            reasons.Add(cause);
         if (status.Membership != "up")
             reasons.Add(status.Membership == "removed"
                 ? "the node has not joined a cluster"

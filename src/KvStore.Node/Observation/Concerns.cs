@@ -71,6 +71,8 @@ public static class Concerns
         if (status.AwaitedMajority is { } awaited)
             yield return new("ready", $"this node is not serving yet: {awaited}",
                 "start the other nodes, or check the seeds and the network");
+        if (status.LeaderOutOfReach is { } cause)
+            yield return new("ready", cause, "check the network between the two");
         if (status.ClustersOutside > 0)
             yield return new(
                 "split", "a network split has left a second cluster", "run kv cluster heal to merge them", "heal");

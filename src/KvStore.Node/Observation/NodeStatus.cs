@@ -90,6 +90,9 @@ public sealed record NodeStatus
     /// <summary>The diverged histories that were found in the last hour.</summary>
     public IReadOnlyList<CommitFork> Forks { get; init; } = [];
 
+    /// <summary>Why the node has no leader although a majority has one; otherwise null.</summary>
+    public string? LeaderOutOfReach { get; init; }
+
     /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps the node from serving; null if it does not.</summary>
     public string? AwaitedMajority { get; init; }
 

@@ -52,6 +52,7 @@ internal sealed class StatusReporter(
             Generation = replica.Status.Registry.Generation,
             Replication = Replication(),
             Leader = Leader(),
+            LeaderOutOfReach = replica.Leadership.LeaderOutOfReach,
             Upkeep = upkeep.Report(rereadsFiles: last is null),
             Members = Members(),
             Shards = ShardStatus.Of(replica),

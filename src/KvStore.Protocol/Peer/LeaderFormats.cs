@@ -9,10 +9,14 @@ namespace KvStore.Protocol.Peer;
 /// move  successor 8
 /// busy  replica 8
 /// disk  replica 8, condition 1, delay-ms 8, is-stuck 1
+/// reach replica 8, receiver 8, sequence 8, sent 8, echo 8, majority 1, is in core 1, coverage 4 × 4, followers 4,
+///       majority leader 8, voters
 /// </code>
 /// </summary>
 internal static class LeaderFormats
 {
+    private const int ReportBytes = 80;
+
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
         new ByteFormat<PeerMessage, StillBusy>(
@@ -24,7 +28,36 @@ internal static class LeaderFormats
             static (to, move) => to.Incarnation(move.Successor),
             static (ref from) => new(from.Incarnation())),
         new ByteFormat<PeerMessage, DiskReport>((byte)'d', Write, ReadDiskReport),
+        new ByteFormat<PeerMessage, ReachReport>(
+            (byte)'h', Write, ReadReport, static report => ReportBytes + (report.Voters.Count * sizeof(ulong))),
     ];
+
+    private static void Write(ByteWriter to, ReachReport report)
+    {
+        var (reach, coverage) = (report.Reach, report.Reach.Coverage);
+        to.Incarnation(report.Replica);
+        to.Incarnation(report.Receiver);
+        to.Int64(report.Sequence);
+        to.Int64(report.SentMs);
+        to.Int64(report.EchoMs);
+        to.Byte((byte)reach.Majority);
+        to.Flag(reach.IsInCore);
+        to.Int32(coverage.CoreVoters);
+        to.Int32(coverage.CoreNodes);
+        to.Int32(coverage.Nodes);
+        to.Int32(coverage.Reliable);
+        to.Int32(reach.Followers);
+        to.Incarnation(reach.MajorityLeader);
+        to.Incarnations(report.Voters);
+    }
+
+    private static ReachReport ReadReport(ref ByteReader from) => new(
+        from.Incarnation(), from.Incarnation(), from.Number(), from.Number(), from.Number(), ReadReach(ref from),
+        from.Incarnations());
+
+    private static Reach ReadReach(ref ByteReader from) => new(
+        (LinkState)from.Byte() is <= LinkState.Steady and var state ? state : throw from.Malformed("an unknown state"),
+        from.Flag(), new(from.Int32(), from.Int32(), from.Int32(), from.Int32()), from.Int32(), from.Incarnation());
 
     private static void Write(ByteWriter to, DiskReport report)
     {

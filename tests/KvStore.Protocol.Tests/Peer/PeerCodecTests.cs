@@ -119,6 +119,7 @@ public sealed class PeerCodecTests
         new StillBusy(new(1)),
         new DiskReport(new(1), DiskCondition.Lagging, DelayMs: 1_700, IsStuck: true),
         new LongScript(new(1), 2, HasEnded: true, 3, [[4], [5, 6]]),
+        new ReachReport(new(1), new(2), 3, 4, 5, new(LinkState.Steady, true, new(6, 7, 8, 9), 10, new(11)), [new(12)]),
         new KillScript(new(1), 2),
         new ForkNotice(new(1), new(2), Number: 3),
         new KeysRead([[1, 2], []]),

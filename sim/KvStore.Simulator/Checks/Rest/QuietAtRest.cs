@@ -47,6 +47,8 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         var settings = View.Plan.Replica;
         var durationMs = (long)traffic.Duration.TotalMilliseconds;
         var bound = Bound(nodes, durationMs, settings.StatusIntervalMs, settings.AntiEntropyIntervalMs);
+        // A node sends its reach report to all.
+        bound += Bound(nodes, durationMs, settings.StatusIntervalMs, antiEntropyIntervalMs: 0);
         // With groups, a node sends its heartbeat to all.
         if (View.Plan.Groups > 1)
             bound += Bound(nodes, durationMs, settings.StatusIntervalMs, antiEntropyIntervalMs: 0);

@@ -195,8 +195,8 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     public void Tick(long passedMs)
     {
         link.Tick(passedMs);
-        _forLeader.Tick();
-        _forReplica.Tick();
+        _forLeader.Tick(link.Address.To);
+        _forReplica.Tick(link.Address.To);
     }
 
     public void End()

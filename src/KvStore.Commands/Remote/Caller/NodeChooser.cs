@@ -107,10 +107,17 @@ internal sealed class NodeChooser(Replica replica)
             .Where(node => groups.IsAlive(node.Replica))
             .ToList();
         var leader = serving.Where(node => node.Is(NodeTraits.Leader) && MayLead(node.Replica))
-            .MaxBy(node => (!_avoided.ContainsKey(node.Replica), node.Is(NodeTraits.Eligible)));
+            .MaxBy(node => (
+                replica.Leadership.HasMajority(node.Replica), !_avoided.ContainsKey(node.Replica),
+                node.Is(NodeTraits.Eligible)));
         serving.RemoveAll(node => _avoided.ContainsKey(node.Replica));
         if (serving.Exists(static node => node.Is(NodeTraits.Eligible)))
             serving.RemoveAll(static node => !node.Is(NodeTraits.Eligible));
+
+        // One that is slow, flaps or is cut off from its group would make commands wait.
+        var best = serving.Select(node => replica.Leadership.PathTo(node.Replica)).DefaultIfEmpty().Max();
+        if (group != groups.Name)
+            serving.RemoveAll(node => replica.Leadership.PathTo(node.Replica) < best);
         return _groups[group] = ([.. serving.Select(static node => node.Replica)], leader?.Replica);
     }
 }

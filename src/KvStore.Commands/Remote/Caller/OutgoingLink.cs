@@ -3,6 +3,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller;
@@ -14,12 +15,16 @@ namespace KvStore.Commands.Remote.Caller;
 internal sealed class OutgoingLink(
     Link link, string group, Replica replica, LinkTransport transport, NodeChooser nodes, Action<SessionHandle> repeat)
 {
+    /// <summary>A former leader behind an unsteady link has this long to answer its last requests.</summary>
+    private const long MaxStrandedMs = 300;
+
     private readonly Dictionary<long, SessionHandle> _handles = [];
     private readonly PositionQueue<(SessionHandle Handle, RunOutcome Outcome)> _replies =
         new(replica, isStrict: group == replica.Groups.Name);
 
     private long _lastHandle;
     private long _lastBlocked;
+    private long _strandedMs;
 
     // The callee's last mutation, as of its last position.
     private long _number;
@@ -135,7 +140,10 @@ internal sealed class OutgoingLink(
     public void Tick(long passedMs)
     {
         link.Tick(passedMs);
-        _replies.Tick();
+        _replies.Tick(Node);
+        var state = replica.Leadership.LinkTo(Node);
+        _strandedMs = HasStrandedRequests(state) ? _strandedMs + passedMs : 0;
+        link.IsAbandoned |= _strandedMs > (state == LinkState.Down ? 0 : MaxStrandedMs);
     }
 
     /// <summary>Ends the link, and the requests that are in flight.</summary>
@@ -169,6 +177,13 @@ internal sealed class OutgoingLink(
         foreach (var handle in open.OrderBy(static handle => handle.BlockedAs).ToList())
             Finish(handle, RunOutcome.InDoubt);
     }
+
+    // A bad link may carry just enough not to be lost, while the group has long gone on without its node.
+    private bool HasStrandedRequests(LinkState state) =>
+        state != LinkState.Steady
+        && nodes.LeaderOf(group, Target.Round) is { } leader && leader != Node && replica.Leadership.HasMajority(leader)
+        && _handles.Values.Any(handle => handle.Outcome is null
+            && (handle.Target == Target.Leader || (handle.Target != Target.Named && state == LinkState.Down)));
 
     private void OnPosition(Position position)
     {

@@ -62,8 +62,9 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
             && client.DeadlineMs > replica.ElapsedMs;
         var settings = replica.Administration.Settings;
         var limitMs = target == Target.Round ? settings.QuorumTimeoutMs : settings.ForwardTimeoutMs;
+        var cause = group == _groups.Name ? replica.Leadership.LeaderOutOfReach : null;
         return missingMs >= limitMs && !isPatient
-            ? Refuse(NoLeader(target), ref context)
+            ? Refuse(cause is null ? NoLeader(target) : $"{NoLeader(target)} ({cause})", ref context)
             : Wait(ref context);
     }
 
@@ -125,7 +126,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         // A client that has not read this error must not commit its transaction unguarded.
         if (context.Spec.Has(CommandFlags.Watches))
             (context.Session.Watch ??= new Watch()).IsBroken = true;
-        if (error != Errors.NoLeader)
+        if (!error.StartsWith(Errors.NoLeader, StringComparison.Ordinal))
             return Verdict.Refuse(error, context.Spec.Role);
 
         // Clients know NOLEADER as the reply to EXEC, without EXECABORT.

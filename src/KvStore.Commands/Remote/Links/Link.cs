@@ -53,6 +53,9 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     /// <summary>True if the other end has long been silent, or acknowledged nothing. It is ignored then.</summary>
     public bool IsStalled => Math.Max(SilentMs, _unacknowledgedMs) >= MaxStalledMs;
 
+    /// <summary>Set by a caller that gives the link up. The other end is ignored, so that its lease runs out.</summary>
+    public bool IsAbandoned { get; set; }
+
     /// <summary>The bytes that wait for room in the window.</summary>
     public long BacklogBytes { get; private set; }
 
@@ -111,7 +114,7 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     /// <param name="deliver">Takes a frame, or throws <see cref="FormatException"/>.</param>
     public void Receive(LinkSegment segment, Action<ReadOnlyMemory<byte>> deliver)
     {
-        if (IsStalled)
+        if (IsStalled || IsAbandoned)
             return;
 
         // The network is whole again, so the backoff is over.

@@ -130,6 +130,7 @@ internal sealed class LinkTransport(Replica replica)
         link.Lease.HasRunOut
         && (link.Address.From != replica.Incarnation
             || link.IsStalled
+            || link.IsAbandoned
             || (link.SilentMs >= MaxSilentMs && !IsAlive(link.Address.To)));
 
     private void FlushLater(Link link)

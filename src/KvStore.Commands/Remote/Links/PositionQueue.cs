@@ -103,10 +103,10 @@ internal sealed class PositionQueue<T>(Replica replica, bool isStrict)
     }
 
     /// <summary>Fetches the mutations that are overdue.</summary>
-    public void Tick()
+    public void Tick(IncarnationId sender)
     {
         if (_waiting.TryPeek(out var first) && WaitedMs(first.Position) > replica.Administration.Settings.OverdueMs)
-            replica.Leadership.Causality.Fetch(first.Position.Awaited);
+            replica.Leadership.Causality.Fetch(first.Position.Awaited, sender);
     }
 
     private long WaitedMs(Position position) => replica.Groups.RunningMs - position.AtMs;

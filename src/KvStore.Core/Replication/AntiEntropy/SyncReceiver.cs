@@ -193,7 +193,7 @@ internal sealed partial class SyncReceiver(
     /// <summary>
     /// What was merged stays, and the next session finds it: it goes on where this one ended, with whatever donor.
     /// </summary>
-    private void GiveUp(SyncSession session)
+    public void GiveUp(SyncSession session)
     {
         _session = null;
         context.Counters.SyncSessionsFailed++;

@@ -136,7 +136,7 @@ internal sealed class SyncScheduler(
     /// <summary>Begins the session that is due, where none is under way.</summary>
     public void StartDue()
     {
-        if (!lifecycle.IsServing || !registrations.IsRegistered || receiver.SyncSession is not null)
+        if (!lifecycle.IsServing || !registrations.IsRegistered)
             return;
         var due = peers.Serving()
             .Where(
@@ -146,12 +146,17 @@ internal sealed class SyncScheduler(
                     && registrations.IsAgreed(p.Replica))
             .OrderBy(static p => p.HasDiskFault)
             .ThenByDescending(static p => p.DueSync)
+            .ThenByDescending(static p => p.DueSync == SyncSessionReason.Gap ? p.Link : default)
             // Peers whose sessions keep failing must not take every turn.
             .ThenBy(static p => p.RetryMs)
             .ThenBy(static p => p.LastSyncSession)
             .ThenBy(static p => p.Replica)
             .FirstOrDefault();
-        if (due is not null)
+        // A round may wait for the gap, so a donor behind a bad link must not keep the only session.
+        if (due is { DueSync: SyncSessionReason.Gap } && receiver.SyncSession is { } running
+            && peers.Find(running.Donor)?.Link < due.Link)
+            receiver.GiveUp(running);
+        if (due is not null && receiver.SyncSession is null)
             receiver.Start(due, due.DueSync);
     }
 

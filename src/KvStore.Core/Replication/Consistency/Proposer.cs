@@ -147,7 +147,7 @@ internal sealed class Proposer(
         {
             foreach (var promise in term.Promises?.Values ?? Enumerable.Empty<Promise>())
             {
-                leadership.Causality.Fetch(promise.Position);
+                leadership.Causality.Fetch(promise.Position, promise.Replica);
                 outOfOrder.Fetch(promise.Replica, promise.Beyond);
                 renewed.FetchCommitted(promise.Replica, tail.Committed);
             }

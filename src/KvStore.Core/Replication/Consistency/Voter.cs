@@ -95,7 +95,7 @@ internal sealed class Voter(
     {
         if (_waiting is not var (question, sinceMs) || context.ElapsedMs - sinceMs < context.Settings.OverdueMs)
             return;
-        causality.Fetch(question.Position);
+        causality.Fetch(question.Position, question.Replica);
         outOfOrder.Fetch(question.Replica, question.Beyond);
     }
 

@@ -92,6 +92,10 @@ public sealed class Outbox
     internal void SendAtOnce(IncarnationId replica, PeerMessage message) =>
         _effects.Add(new Effect(EffectKind.Send, replica, message, AfterWrite: HasUnreservedVersions()));
 
+    /// <summary>Sends a message that has no versions in it, and so never waits for the log.</summary>
+    internal void SendWithoutData(IncarnationId replica, PeerMessage message) =>
+        _effects.Add(new Effect(EffectKind.Send, replica, message, AfterWrite: false));
+
     /// <summary>Sends what promises the items before it.</summary>
     internal void SendAfterWrite(IncarnationId replica, PeerMessage message) =>
         _effects.Add(new Effect(EffectKind.Send, replica, message, AfterWrite: true));

@@ -33,7 +33,8 @@ public sealed class Leadership
     {
         (_context, _registrations, _peers, _origins) = (context, registrations, peers, origins);
         Causality = new(context, watermark, origins, backfills);
-        _election = new(context, lifecycle, peers, guard, Causality, scheduler);
+        Connectivity = new(context, lifecycle, peers);
+        _election = new(context, lifecycle, peers, guard, Causality, scheduler, Connectivity);
         _recent = new(context, origins, stream);
         _renewals = new(context, registrations, peers, origins, tail, _election);
     }
@@ -97,7 +98,27 @@ public sealed class Leadership
     public string? ClockContradiction => !_peers.All.Any(IsCandidate) ? null
         : _context.Time.Fault ?? (_election.IsTimeOff ? "its time is more than 2 s from its group's median" : null);
 
+    /// <summary>Why this replica has had no leader for a while although a majority has one; otherwise null.</summary>
+    public string? LeaderOutOfReach =>
+        _election.OutOfReach is var (leader, sinceMs)
+        && _election.RunningMs - sinceMs >= 2 * _context.Settings.LeaderTimeoutMs
+            ? $"this node cannot reach {_registrations.Registry.FindCurrent(leader)?.Name ?? "a node"}, "
+                + "the leader that a majority follows"
+            : null;
+
+    internal Connectivity Connectivity { get; }
+
     private IncarnationId Self => _context.Identity.Incarnation;
+
+    /// <summary>Whether a node of any group answers in time, and a majority of its voters follows it.</summary>
+    public bool HasMajority(IncarnationId node) => Connectivity.HasMajority(node);
+
+    /// <summary>The state of the link to a node of any group; steady if nothing is known.</summary>
+    public LinkState LinkTo(IncarnationId node) => Connectivity.StateOf(node);
+
+    /// <summary>The worse of the links from here to a node of any group, and from there to its majority.</summary>
+    public LinkState PathTo(IncarnationId node) =>
+        Connectivity.Of(node) is { } reach && reach.Majority < LinkTo(node) ? reach.Majority : LinkTo(node);
 
     /// <summary>Whether a peer serves, and has been heard within the leader timeout.</summary>
     public bool IsAlive(IncarnationId peer) => _election.IsAlive(_peers.Find(peer));
@@ -163,6 +184,14 @@ public sealed class Leadership
                 break;
             case StillBusy busy:
                 _election.OnStillBusy(busy.Replica);
+                break;
+            case NodeHeartbeat node when node.Group != _context.Settings.Group.Name && node.Is(NodeTraits.Serving):
+                Connectivity.OnServing(node.Replica, node.Protocol, isPeer: false);
+                break;
+            case ReachReport report:
+                Connectivity.OnReport(report);
+                if (_peers.Find(report.Replica) is not null)
+                    _election.Update();
                 break;
             case LeaderMove move:
                 _election.HandOver(move.Successor);

@@ -46,6 +46,7 @@ public sealed class Quorum
         Electorate = new(context, lifecycle, log, tail, registrations, peers, _renewed);
         Reserved = new(context, lifecycle, registrations, peers, contents, leadership.Causality, tail);
         _definitions = new(context, peers, Electorate);
+        leadership.Connectivity.Electorate = () => (Electorate.Voters, Electorate.Size);
         _large = new(context, peers, tail);
         var outOfOrder = new OutOfOrderWrites(context, registrations, peers, watermark, origins);
         _voter = new(context, Electorate, tail, _large, origins, leadership.Causality, outOfOrder, _renewed);

@@ -14,6 +14,8 @@ namespace KvStore.Core.Replication.Leading;
 /// replica.</item>
 /// <item>A claimant becomes active once its live peers follow it and it has applied what they have.</item>
 /// <item>Of two claimants that hear each other, the one with fewer followers steps down.</item>
+/// <item>A leader that a majority follows has no rival among those that hear of it, even if they cannot reach it. It
+/// hands over to a follower that reaches more nodes.</item>
 /// </list>
 /// </summary>
 internal sealed class Election(
@@ -22,7 +24,8 @@ internal sealed class Election(
     Peers peers,
     ClockGuard guard,
     Causality causality,
-    SyncScheduler scheduler)
+    SyncScheduler scheduler,
+    Connectivity links)
 {
     /// <summary>The most that one tick adds to <see cref="RunningMs"/>.</summary>
     private const long MaxTickMs = 200;
@@ -30,6 +33,7 @@ internal sealed class Election(
     // What each peer had applied when it first followed the current claim.
     private readonly Dictionary<IncarnationId, VersionVector> _targets = [];
     private readonly MedianTime _median = new(context, peers);
+    private readonly BetterLeader _better = new(context, links);
     private long _lastTickMs;
     private long _resumedAtMs;
     private long _claims;
@@ -60,6 +64,9 @@ internal sealed class Election(
     /// <summary>True if this replica's time is too far from the median of at least three.</summary>
     public bool IsTimeOff => _median.IsOwnOff && Live.Skip(1).Any();
 
+    /// <summary>The majority's leader while this replica cannot reach it, and since when; otherwise null.</summary>
+    public (IncarnationId Leader, long SinceMs)? OutOfReach { get; private set; }
+
     private IncarnationId Self => context.Identity.Incarnation;
 
     private long TimeoutMs => context.Settings.LeaderTimeoutMs;
@@ -70,7 +77,7 @@ internal sealed class Election(
         lifecycle.IsServing && !Declines && guard.Refusal is null && scheduler.ClockFault is null
         && !_median.IsOwnOff;
 
-    private IEnumerable<Peer> Live => peers.All.Where(IsAlive);
+    private IEnumerable<Peer> Live => peers.All.Where(IsReached);
 
     /// <summary>Whether a peer serves the same database, and it and this replica hear each other.</summary>
     public bool IsAlive(Peer? peer) =>
@@ -94,6 +101,8 @@ internal sealed class Election(
         if (peers.Find(status.Replica) is not { } peer)
             return;
         _median.Hear(peer, RunningMs);
+        if (status.Ready)
+            links.OnServing(peer.Replica, status.Protocol, isPeer: true);
         if (!status.Unheard.Contains(Self))
             peer.AliveAtMs = RunningMs;
         if (status.Leader.Sequence >= peer.Leader.Sequence)
@@ -105,6 +114,7 @@ internal sealed class Election(
 
     public void OnStillBusy(IncarnationId replica)
     {
+        links.OnStillBusy(replica);
         if (peers.Find(replica) is { } peer)
             peer.AliveAtMs = RunningMs;
     }
@@ -112,21 +122,27 @@ internal sealed class Election(
     /// <summary>Hands the role to a live, eligible peer; does nothing unless this replica has it.</summary>
     public void HandOver(IncarnationId successor)
     {
-        if (IsClaiming && peers.Find(successor) is { Leader.IsEligible: true } peer && IsAlive(peer))
+        if (IsClaiming && IsCandidate(peers.Find(successor)))
             Follow(successor, term: 0);
     }
 
     /// <summary>Applies the rules to what is known now.</summary>
     public void Update()
     {
+        links.Update(RunningMs, IsAlive);
         _median.Update(Live);
-        if (!lifecycle.IsServing)
+        var chosen = ChosenByOthers();
+        OutOfReach = chosen is { } id && !IsReached(peers.Find(id)) ? (id, OutOfReach?.SinceMs ?? RunningMs) : null;
+        if (!lifecycle.IsServing || OutOfReach is not null)
             Follow(IncarnationId.None, term: 0);
+        else if (chosen is { } leader)
+            Follow(leader, peers.Find(leader)!.Leader.Term);
         else if (!IsClaiming)
             FindLeader();
         if (IsClaiming)
             Lead();
         Report(View with { IsEligible = IsEligible });
+        links.Report();
         CorruptStateException.ThrowUnless(
             !View.IsActive || (IsClaiming && lifecycle.IsServing),
             "This replica leads, although it does not serve or has not claimed the role.");
@@ -135,27 +151,52 @@ internal sealed class Election(
             "This replica follows a peer that is not alive or does not claim the role.");
     }
 
+    // The leader that a majority follows without this replica. Hearsay counts only for one that is out of reach.
+    private IncarnationId? ChosenByOthers()
+    {
+        if (links.MajorityLeader != IncarnationId.None)
+            return null;
+        IncarnationId? hearsay = null;
+        foreach (var peer in Live)
+        {
+            var leader = peer.Leader.Leader;
+            if (peer.Leader.Term == 0 || leader == Self || links.Of(peer.Replica)?.MajorityLeader != leader)
+                continue;
+            if (leader == peer.Replica)
+                return leader;
+            if (!IsReached(peers.Find(leader)))
+                hearsay = leader;
+        }
+        return hearsay;
+    }
+
     private void FindLeader()
     {
         var current = peers.Find(View.Leader);
-        if ((IsAlive(current) && Claims(current!) ? current : BestClaimant()) is { } claimant)
+        if ((IsReached(current) && Claims(current!) ? current : BestClaimant()) is { } claimant)
         {
             Follow(claimant.Replica, claimant.Leader.Term);
             return;
         }
         // A leader that has stepped down names its successor.
-        var named = View.Term > 0 && IsAlive(current) ? current!.Leader : View;
+        var named = View.Term > 0 && IsReached(current) ? current!.Leader : View;
         // Two claimants may each step down for the other. Neither is then the other's successor.
-        var isNamed = named.Leader == Self ? named.Term == 0 : IsCandidate(peers.Find(named.Leader));
+        var isNamed = named.Leader == Self ? named.Term == 0 : MayClaim(peers.Find(named.Leader));
         var next = isNamed ? named.Leader : Oldest();
         // The candidate may still hear a leader that this replica cannot.
         var isOverdue = View.Term == 0 && View.Leader != IncarnationId.None && RunningMs - _sinceMs >= TimeoutMs;
+        // A rival would take followers from a successor that is out of reach.
+        var isDue = next == Self && ((isNamed && View.Term > 0) || !Live.Any(HasOtherCandidate));
         // At most one claim for each tick, so that crossed statuses cannot keep each other going.
-        if ((next == Self || isOverdue) && _claimedAtMs != RunningMs)
+        if ((isDue || isOverdue) && _claimedAtMs != RunningMs)
             Claim();
         else
             Follow(next, term: 0);
     }
+
+    private bool HasOtherCandidate(Peer peer) =>
+        links.Of(peer.Replica)?.Majority > LinkState.Down && peer.Leader.Leader is var other
+        && other != IncarnationId.None && other != Self && !IsReached(peers.Find(other));
 
     private void Lead()
     {
@@ -163,6 +204,8 @@ internal sealed class Election(
             Follow(rival.Replica, rival.Leader.Term);
         else if (!IsEligible && Oldest() is var successor && IsCandidate(peers.Find(successor)) && IsSettled)
             Follow(successor, term: 0);
+        else if (_better.Choose(Live.Where(p => p.Leader.Leader == Self && IsCandidate(p)), RunningMs) is { } better)
+            Follow(better.Replica, term: 0);
         else if (!View.IsActive)
             CatchUp();
     }
@@ -176,11 +219,14 @@ internal sealed class Election(
         var hasHeardAll = Live.All(peer => _targets.ContainsKey(peer.Replica))
             && peers.Members.All(m => !MayBeAlive(m.Value) || peers.All.Any(peer => peer.Member == m.Key))
             && !MayBeCutOff();
-        var missing = _targets.Where(t => IsAlive(peers.Find(t.Key)) && !causality.Covers(t.Value)).ToList();
+        var missing = _targets.Where(t => IsReached(peers.Find(t.Key)) && !causality.Covers(t.Value)).ToList();
         // A peer cannot send what it cannot log, and has acknowledged none of that.
         missing.RemoveAll(t => waitedMs >= TimeoutMs && peers.Find(t.Key)!.HasDiskFault);
-        foreach (var (_, target) in missing)
-            causality.Fetch(target);
+        foreach (var (holder, target) in missing)
+            causality.Fetch(target, holder);
+        // A peer that keeps returning with new writes must not hold up a majority, or be handed the role.
+        if (waitedMs >= TimeoutMs && links.AreMajority(_targets.Keys.Where(peer => causality.Covers(_targets[peer]))))
+            missing.RemoveAll(t => links.IsPoorlyConnected(t.Key));
         // A key that had expired here when its renewal arrived looks absent until a session brings its value.
         var awaitsValues = waitedMs < 2 * TimeoutMs && Live.Any(scheduler.MayFetchMissing);
         // Far behind, it would lose increments by starting and block commands by waiting.
@@ -191,6 +237,10 @@ internal sealed class Election(
             && (missing.Count == 0 || waitedMs >= context.Settings.SilenceMs))
             Report(View with { IsActive = true });
     }
+
+    // A slow peer is left out only if a majority is faster, so a slow network keeps its leader.
+    private bool IsReached(Peer? peer) =>
+        IsAlive(peer) && (peer!.Link != LinkState.Down || links.Majority == LinkState.Down);
 
     private bool IsSilent(Peer peer) => RunningMs - peer.AliveAtMs >= TimeoutMs;
 
@@ -205,6 +255,7 @@ internal sealed class Election(
     private void Claim()
     {
         _targets.Clear();
+        _better.Reset(RunningMs);
         _sinceMs = _claimedAtMs = RunningMs;
         Report(View with { Leader = Self, Term = ++_claims, IsActive = false });
     }
@@ -222,23 +273,33 @@ internal sealed class Election(
             context.Leader = view with { Sequence = View.Sequence + 1 };
     }
 
-    private bool IsCandidate(Peer? peer) => IsAlive(peer) && peer!.Leader.IsEligible;
+    private bool IsCandidate(Peer? peer) => IsReached(peer) && peer!.Leader.IsEligible;
+
+    // Two candidates may each have found the other better connected for a moment.
+    private bool MayClaim(Peer? peer) => IsCandidate(peer) && (peer!.Leader.Term > 0 || peer.Leader.Leader != Self);
 
     // If nobody is eligible, the oldest with the right time leads anyway, so that commands get an answer.
     private IncarnationId Oldest() => Live
-        .Select(peer => (Unfitness(peer.Leader.IsEligible, _median.IsOff(peer)), peer.StartedMs, Id: peer.Replica))
-        .Append((Unfitness(IsEligible, _median.IsOwnOff), context.StartedMs, Id: Self))
+        .Select(p => (Unfitness(p.Leader.IsEligible, _median.IsOff(p)), Isolation(p), p.StartedMs, Id: p.Replica))
+        .Append((Unfitness(IsEligible, _median.IsOwnOff), Isolation(peer: null), context.StartedMs, Id: Self))
         .Min().Id;
+
+    // A peer that has not reported counts as this replica's equal.
+    private int Isolation(Peer? peer) => -(int)(links.Of(peer?.Replica ?? Self)?.Majority ?? links.Majority);
 
     private static int Unfitness(bool isEligible, bool isTimeOff) => isEligible ? 0 : isTimeOff ? 2 : 1;
 
     private Peer? BestClaimant() => Live.Where(Claims).MaxBy(RankOf);
 
-    private (int, bool, long, IncarnationId) RankOf(Peer peer) => RankOf(peer.Replica, peer.Leader, peer.StartedMs);
+    private (bool, int, bool, long, IncarnationId) RankOf(Peer peer) =>
+        RankOf(peer.Replica, peer.Leader, peer.StartedMs);
 
-    // Followers are counted here, not reported by the claimant: its statuses from before a partition may arrive late.
-    private (int, bool, long, IncarnationId) RankOf(IncarnationId claimant, LeaderView view, long startedMs) =>
-        (Live.Count(p => p.Replica != claimant && p.Leader.Leader == claimant), view.IsActive, -startedMs, claimant);
+    private (bool, int, bool, long, IncarnationId) RankOf(IncarnationId claimant, LeaderView view, long startedMs) =>
+        (links.HasMajority(claimant), FollowersOf(claimant), view.IsActive, -startedMs, claimant);
+
+    // A claimant's own count is used only while its link is up: reports from before a partition may arrive late.
+    private int FollowersOf(IncarnationId claimant) => Math.Max(
+        Live.Count(p => p.Replica != claimant && p.Leader.Leader == claimant), links.Of(claimant)?.Followers ?? 0);
 
     private static bool Claims(Peer peer) => peer.Leader.Leader == peer.Replica && peer.Leader.Term > 0;
 }

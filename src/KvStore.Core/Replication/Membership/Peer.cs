@@ -30,6 +30,12 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>True if its port has refused a connection since its last status.</summary>
     public bool HasStopped { get; set; }
 
+    /// <summary>The state of the link to it, as the election judges it.</summary>
+    public LinkState Link { get; set; } = LinkState.Steady;
+
+    /// <summary>Its last position that was overdue here. It may be newer than its status.</summary>
+    public VersionVector Position { get; set; } = VersionVector.Empty;
+
     /// <summary>Its view of the leadership.</summary>
     public LeaderView Leader { get; set; }
 
@@ -138,7 +144,8 @@ internal sealed class Peer(IncarnationId replica, string member)
     }
 
     /// <summary>Drops its claims to mutations, so that nothing is fetched from it or waited for.</summary>
-    public void ForgetProgress() => (Vector, Synced, Vote) = (VersionVector.Empty, VersionVector.Empty, default);
+    public void ForgetProgress() =>
+        (Vector, Position, Synced, Vote) = (VersionVector.Empty, VersionVector.Empty, VersionVector.Empty, default);
 
     public void Note(ReplicaStatus status)
     {

@@ -13,6 +13,9 @@ namespace KvStore.Core.Replication.Streams;
 internal sealed class Backfills(
     ReplicaContext context, Lifecycle lifecycle, Registrations registrations, Peers peers, Origins origins)
 {
+    /// <summary>After so long, a request also goes to a peer that waits for this replica to catch up.</summary>
+    private const long HedgeMs = 400;
+
     private readonly Dictionary<IncarnationId, Backfill> _underWay = [];
 
     /// <summary>Asks for what is missing of every origin.</summary>
@@ -71,6 +74,13 @@ internal sealed class Backfills(
     public void Postpone(IncarnationId origin) =>
         _underWay[origin] = new Backfill { UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs };
 
+    /// <summary>A peer has named a position, so it can supply it.</summary>
+    public void NoteHolder(IncarnationId holder, VersionVector position)
+    {
+        if (peers.Find(holder) is { } peer && !peers.HasDivergentHistory(peer))
+            peer.Position = position;
+    }
+
     public void Clear() => _underWay.Clear();
 
     private void Request(IncarnationId origin, OriginProgress progress)
@@ -80,6 +90,7 @@ internal sealed class Backfills(
             return;
         if (!_underWay.TryGetValue(origin, out var backfill))
             _underWay.Add(origin, backfill = new Backfill());
+        Hedge(origin, progress, backfill);
         if (backfill.UntilMs > context.ElapsedMs && !HasBetterDonor(origin, progress, backfill))
             return;
         var donor = ChooseDonor(origin, progress, backfill.Attempts++);
@@ -88,25 +99,50 @@ internal sealed class Backfills(
         backfill.Donor = donor;
         backfill.From = progress.Applied + 1;
         backfill.UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;
+        backfill.HedgeAtMs = context.ElapsedMs + HedgeMs;
+        Send(donor, origin, progress);
+    }
+
+    // A link that has only begun to lose messages still counts as steady.
+    private void Hedge(IncarnationId origin, OriginProgress progress, Backfill backfill)
+    {
+        if (context.ElapsedMs < backfill.HedgeAtMs
+            || peers.All.Where(peer => peer.Replica != backfill.Donor && IsWaiting(peer, origin))
+                .MaxBy(peer => Promptness(peer, origin)) is not { } other)
+            return;
+        backfill.HedgeAtMs = long.MaxValue;
+        Send(other.Replica, origin, progress);
+    }
+
+    private bool IsWaiting(Peer peer, IncarnationId origin) => peer.Position[origin].Number > origins.AppliedOf(origin);
+
+    private void Send(IncarnationId to, IncarnationId origin, OriginProgress progress)
+    {
         context.Counters.BackfillsRequested++;
-        context.Outbox.SendAtOnce(donor, new BackfillRequest(context.Identity.Incarnation, origin, backfill.From));
+        context.Outbox.SendAtOnce(to, new BackfillRequest(context.Identity.Incarnation, origin, progress.Applied + 1));
     }
 
     // A new leader and its commands wait for these mutations, so a request does not wait for a donor that has failed.
     private bool HasBetterDonor(IncarnationId origin, OriginProgress progress, Backfill backfill) =>
         peers.Find(backfill.Donor) is { } donor
-        && !Answers(donor)
-        && Holders(origin, progress).Any(Answers);
+        && Holders(origin, progress).Any(other => Promptness(other, origin) > Promptness(donor, origin));
 
-    private bool Answers(Peer peer) => peers.IsHeard(peer) && !peer.IsStuck;
+    // If all links have been down, a peer that waits with another's writes is likelier to answer than their origin.
+    private int Promptness(Peer peer, IncarnationId origin) => !peers.IsHeard(peer) ? 0 : peer.Link switch
+    {
+        _ when peer.IsStuck => 1,
+        LinkState.Down => 2,
+        LinkState.Unsteady => peer.Replica != origin && IsWaiting(peer, origin) ? 4 : 3,
+        _ => 5,
+    };
 
     /// <summary>The holders that are most likely to answer, in turn.</summary>
     private IncarnationId ChooseDonor(IncarnationId origin, OriginProgress progress, int attempts)
     {
         // The failure detector is seconds late, but it also knows of a peer that does not hear this replica.
         var best = Holders(origin, progress)
-            .GroupBy(peer => (IsHeard: peers.IsHeard(peer), !peer.IsStuck, IsReachable: peers.IsReachable(peer)))
-            .Where(static rank => rank.Key.IsHeard || rank.Key.IsReachable)
+            .GroupBy(peer => (Promptness: Promptness(peer, origin), IsReachable: peers.IsReachable(peer)))
+            .Where(static rank => rank.Key.Promptness > 0 || rank.Key.IsReachable)
             .MaxBy(static rank => rank.Key);
         return best?.ElementAt(attempts % best.Count()).Replica ?? IncarnationId.None;
     }
@@ -115,8 +151,8 @@ internal sealed class Backfills(
     private IEnumerable<Peer> Holders(IncarnationId origin, OriginProgress progress)
     {
         var source = peers.Find(origin == registrations.CommitOrigin ? context.Leader.Leader : origin);
-        var others = peers.All.Where(
-            peer => peer != source && peer.Ready && peer.Vector[origin].Number > progress.Applied);
+        var others = peers.All.Where(peer => peer != source && peer.Ready
+            && Math.Max(peer.Vector[origin].Number, peer.Position[origin].Number) > progress.Applied);
         return source is null ? others : others.Prepend(source);
     }
 
@@ -126,5 +162,6 @@ internal sealed class Backfills(
         public long From;
         public int Attempts;
         public long UntilMs;
+        public long HedgeAtMs = long.MaxValue;
     }
 }

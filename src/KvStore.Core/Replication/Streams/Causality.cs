@@ -58,6 +58,13 @@ public sealed class Causality
         _backfills.RequestAll();
     }
 
+    /// <summary>The same for the position of a known peer, which is asked if the origin is hard to reach.</summary>
+    public void Fetch(VersionVector position, IncarnationId holder)
+    {
+        _backfills.NoteHolder(holder, position);
+        Fetch(position);
+    }
+
     internal bool Lacks(IncarnationId origin, long number) =>
         origin != _context.Identity.Incarnation
         && _origins.AppliedOf(origin) < number

@@ -36,7 +36,7 @@ public sealed class SyncSchedulerTests
             return false;
         };
         cluster.Run(20_000);
-        seen.RemoveAll(static m => m is ReplicaStatus);
+        seen.RemoveAll(static m => m is ReplicaStatus or ReachReport);
         seen.ShouldAllBe(static m => m is DigestRequest || m is DigestReply);
         seen.OfType<DigestRequest>().ShouldAllBe(static m => m.Partition == DigestRequest.Root);
         seen.Count.ShouldBeInRange(2 * 3 * 18, 2 * 3 * 28);

@@ -114,7 +114,8 @@ public sealed class VoterTests
     {
         using var stage = WithTerm();
         var term = stage.N1.Quorum.Sequencer.Term;
-        stage.Cluster.Loses = (from, to, _) => from == stage.N1.Incarnation && to == stage.N3.Incarnation;
+        stage.Cluster.Loses = (from, to, message) =>
+            message is ReachReport || (from == stage.N1.Incarnation && to == stage.N3.Incarnation);
         stage.Cluster.Run(6_000);
         stage.N3.Leadership.IsLeading.ShouldBeTrue();
 

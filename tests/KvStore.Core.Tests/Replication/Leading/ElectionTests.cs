@@ -70,10 +70,10 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
-    public void A_follower_that_alone_cannot_reach_the_leader_still_gets_one()
+    public void Without_reach_reports_a_follower_that_alone_cannot_reach_the_leader_leads_itself()
     {
-        _cluster.Loses = (from, to, _) => (from, to) == (_n1.Incarnation, _n3.Incarnation)
-            || (to, from) == (_n1.Incarnation, _n3.Incarnation);
+        _cluster.Loses = (from, to, message) => (from, to) == (_n1.Incarnation, _n3.Incarnation)
+            || (to, from) == (_n1.Incarnation, _n3.Incarnation) || message is ReachReport;
         _cluster.Run(6_500);
 
         Leaders().ShouldBe([_n1, _n3]);

@@ -1,0 +1,88 @@
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Core.Replication.Leading;
+
+/// <summary>
+/// Judges the link to one node by round trips, so that one which is cut one way, or is very slow, counts as down. Times
+/// are on the election's clock.
+/// </summary>
+internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdMs)
+{
+    /// <summary>An outage is held against a link for this long.</summary>
+    public const long MemoryMs = 20_000;
+
+    private const long Never = long.MinValue / 2;
+
+    private long _heardMs = Never;
+    private long _confirmedMs = Never;
+    private long _downMs = Never;
+    private long _brokenMs = Never;
+    private long _flappedMs = Never;
+    private long _upSinceMs;
+    private long _nowMs;
+
+    // On the monotonic clock: a pause of this replica is not part of the other's round trip.
+    private long _arrivedMs;
+
+    public IncarnationId Node => node;
+
+    /// <summary>True if the node is in this replica's group.</summary>
+    public bool IsPeer { get; init; }
+
+    /// <summary>When the node last said that it serves.</summary>
+    public long ServedMs { get; set; }
+
+    /// <summary>The node's last report; null before the first.</summary>
+    public ReachReport? Report { get; private set; }
+
+    public bool IsUp { get; private set; }
+
+    /// <summary>A new link counts as steady while its first round trip may still end in time.</summary>
+    public LinkState State =>
+        _nowMs - _downMs >= MemoryMs ? LinkState.Steady : IsUp ? LinkState.Unsteady : LinkState.Down;
+
+    /// <summary>True while it is up. One that flaps must first stay up for the leader timeout.</summary>
+    public bool IsUsable => IsUp && UsableMs >= 0;
+
+    /// <summary>True once it has been usable for the leader timeout.</summary>
+    public bool IsSettled => IsUp && UsableMs >= timeoutMs;
+
+    /// <summary>True if it has recently broken again, soon after an outage.</summary>
+    public bool IsFlapping => _nowMs - _flappedMs < MemoryMs;
+
+    private long UsableMs => _nowMs - _upSinceMs - (IsFlapping ? timeoutMs : 0);
+
+    /// <summary>The <see cref="ReachReport.EchoMs"/> of a report that leaves now.</summary>
+    public long Echo(long nowMs, long elapsedMs) =>
+        Report is { } last && nowMs - _heardMs < timeoutMs ? last.SentMs + elapsedMs - _arrivedMs : 0;
+
+    /// <summary>Takes in a report. True if its sender should get an echo at once, because it had none.</summary>
+    public bool Receive(ReachReport report, long nowMs, long elapsedMs)
+    {
+        if (report.Sequence <= Report?.Sequence)
+            return false;
+        var isDue = nowMs - _heardMs >= timeoutMs;
+        (Report, _heardMs, _arrivedMs) = (report, nowMs, elapsedMs);
+        _confirmedMs = report.EchoMs == 0 ? Never : Math.Clamp(report.EchoMs, _confirmedMs, nowMs);
+        return isDue;
+    }
+
+    /// <summary>A long command keeps the node from reporting, so the link stays as it is.</summary>
+    public void OnStillBusy(long nowMs)
+    {
+        if (IsUp)
+            _heardMs = _confirmedMs = ServedMs = nowMs;
+    }
+
+    public void Update(long nowMs, bool isAlive)
+    {
+        var isUp = isAlive && nowMs - _confirmedMs < timeoutMs;
+        if (IsUp && !isUp)
+            (_flappedMs, _brokenMs) = (nowMs - _brokenMs < MemoryMs ? nowMs : _flappedMs, nowMs);
+        else if (isUp && !IsUp)
+            _upSinceMs = nowMs;
+        if (!isUp && nowMs - createdMs >= timeoutMs)
+            _downMs = nowMs;
+        (IsUp, _nowMs) = (isUp, nowMs);
+    }
+}
