@@ -71,7 +71,8 @@ public sealed class FaultyDiskTests
         using var stage = new FaultyDiskStage(3);
         stage.Leader.Disk!.Capacity = stage.Leader.Disk.UsedBytes;
 
-        stage.Ask(stage.Followers[0], $"APPEND large {new string('x', 600_000)}").ShouldContain("have been applied");
+        stage.Ask(stage.Followers[0], "CONSISTENCY WRITE leader", $"APPEND large {new string('x', 600_000)}")
+            .ShouldContain("have been applied");
 
         stage.LongestWait.ShouldBeLessThan(1);
     }
