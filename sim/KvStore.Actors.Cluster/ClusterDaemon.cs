@@ -126,6 +126,7 @@ internal sealed class ClusterDaemon : UntypedActor, IWithTimers
                 return true;
             case ClusterCommand.ListenOutside listen:
                 _outsideListener = listen.Listener;
+                _lineage.HasElection = true;
                 return true;
             case ClusterCommand.CompleteExiting:
                 Machine.CompleteExiting(NowMs);

@@ -98,6 +98,21 @@ def first_seed(cluster: Cluster, load: Load) -> Iterator[Verdict]:
 
 
 @scenario()
+def two_clusters(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """n1 and the others remove each other. Then n3 falls silent, and the rest needs n1 for a majority."""
+    with faults.cut(cluster, [1], cluster.others(1)):
+        cluster.ask(2, "KVCLUSTER DOWN n1")
+        cluster.ask(1, *(f"KVCLUSTER DOWN n{host}" for host in cluster.others(1)))
+        wait_until("two clusters", lambda: sum(
+            int(cluster.info(host)["kvstore_members"]) for host in (1, 2)) == len(cluster.hosts))
+        cluster.network.cut([3], cluster.others(1, 3))
+        cluster.kill(3, *spare_hosts(cluster))
+        time.sleep(2)  # Longer than the leader timeout, so that neither side has a majority.
+    with faults.cut(cluster, [3], cluster.others(3)):
+        yield from resumes(cluster, load)
+
+
+@scenario()
 def one_link(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """The link between the leader and n3 fails. One end must serve; the other serves or is not ready."""
     ends, since = [1, 3], time.monotonic()

@@ -38,11 +38,16 @@ internal sealed class MembershipLineage
     /// <summary>True when the incarnation of now has ended and none follows.</summary>
     public bool HasEnded => Machine.HasEnded && !WillReturn;
 
+    /// <summary>True if the node elects a founder itself, so that a successor only asks to be let in.</summary>
+    public bool HasElection { get; set; }
+
     private bool WillReturn => Machine.MayReturn && !_isLast;
 
     /// <summary>Joins through seeds, which later incarnations ask too.</summary>
     public void JoinSeedNodes(IReadOnlyList<Address> seeds, long nowMs)
     {
+        if (_isLast)
+            return;
         _seeds = seeds;
         Machine.JoinSeedNodes(seeds, nowMs);
     }
@@ -81,7 +86,10 @@ internal sealed class MembershipLineage
         if (nowMs >= _rejoinAtMs)
         {
             _rejoinAtMs = long.MaxValue;
-            Machine.Rejoin(_seeds, _formerMembers, nowMs);
+            if (HasElection)
+                Machine.JoinSeedNodes([.. _formerMembers.Where(other => other != Machine.Self.Address)], nowMs);
+            else
+                Machine.Rejoin(_seeds, _formerMembers, nowMs);
         }
         Machine.Tick(nowMs);
     }
@@ -99,9 +107,11 @@ internal sealed class MembershipLineage
         while (uid == old.Uid)
             uid = _nextUid();
         // Who was turned away before it was let in knows of fewer than its predecessor did.
-        _formerMembers = [.. Machine.FormerMembers.Union(Machine.WasUp ? _others : _formerMembers.Union(_others))];
+        _formerMembers = HasElection && _others.Count > 0
+            ? _others
+            : [.. Machine.FormerMembers.Union(Machine.WasUp ? _others : _formerMembers.Union(_others))];
         _others = [];
-        _rejoinAtMs = nowMs + RejoinAfterMs;
+        _rejoinAtMs = HasElection ? nowMs : nowMs + RejoinAfterMs;
         Machine = new MembershipMachine(new UniqueAddress(old.Address, uid), _roles, _settings, unchecked(_seed + uid));
         return true;
     }

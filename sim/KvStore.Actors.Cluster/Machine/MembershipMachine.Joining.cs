@@ -34,7 +34,7 @@ internal sealed partial class MembershipMachine
     /// </summary>
     public void JoinSeedNodes(IReadOnlyList<Address> seeds, long nowMs)
     {
-        if (_phase is not (Phase.Idle or Phase.Seeding) || seeds.Count == 0)
+        if (_phase is not (Phase.Idle or Phase.Seeding or Phase.Joining) || seeds.Count == 0)
             return;
         _seeds = [.. seeds.Distinct()];
         BeginSeeding(nowMs);

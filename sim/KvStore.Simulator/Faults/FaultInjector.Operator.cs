@@ -16,12 +16,12 @@ internal sealed partial class FaultInjector
 
     private void Oversee(int withoutCluster, int apart)
     {
-        withoutCluster =
-            cluster.Running.Any(static m => m.Process!.Membership.State.Members.Count > 0) ? 0 : withoutCluster + 1;
+        var hasCluster = cluster.Running.Any(static m => m.Process!.Membership.State.Members.Count > 0);
+        withoutCluster = hasCluster || HasMajorityWithData() ? 0 : withoutCluster + 1;
         Model.Look();
         if (withoutCluster == OperatorPatience && FirstSeed() is { } first)
         {
-            coverage.Hit("the first seed was started again, since no node was in a cluster");
+            coverage.Hit("the first seed was started again, since no majority was left");
             cluster.Kill(first);
             if (first.Disk is null)
                 Model.OnDestroyed(first);
@@ -39,6 +39,20 @@ internal sealed partial class FaultInjector
         ChooseDatabase();
         ForgetTheReplaced();
         queue.After(OperatorInterval, () => Oversee(withoutCluster, apart));
+    }
+
+    // Such nodes must found a cluster by themselves.
+    private bool HasMajorityWithData()
+    {
+        var complete = cluster.Running.Select(static m => m.Process!.Replica).OfType<Replica>()
+            .Where(static r => r.Status.IsComplete).ToList();
+        return complete.Exists(replica =>
+        {
+            var voters = replica.Status.Registry.Current.Where(static e => e.Votes)
+                .Concat(replica.Status.Registry.ReservedVotes).ToList();
+            var running = voters.Count(voter => complete.Exists(r => r.Status.ReplicaId == voter.ReplicaId));
+            return running > 1 && 2 * running > Math.Max(voters.Count, replica.Administration.Settings.LeastVoters);
+        });
     }
 
     // In memory, preferably one whose data can be spared.

@@ -114,9 +114,6 @@ internal sealed class MemberSystem
             Membership.Cluster.Down(Address);
     }
 
-    /// <summary>Stops looking for a cluster, and terminates the system.</summary>
-    public void GiveUp() => _ = _shutdown.Run(CoordinatedShutdown.ClusterJoinUnsuccessfulReason.Instance);
-
     /// <summary>Leaves the cluster in order, and terminates the system.</summary>
     public void Leave() => _ = _shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance);
 

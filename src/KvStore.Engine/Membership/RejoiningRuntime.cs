@@ -26,9 +26,6 @@ internal sealed class RejoiningRuntime : INodeRuntime
         akka.actor.deployment { "/node/store" { dispatcher = akka.actor.carrier-dispatcher } }
         """;
 
-    /// <summary>A node that the other cluster has not let in by then goes back to its seeds.</summary>
-    private static readonly TimeSpan MovePatience = TimeSpan.FromSeconds(30);
-
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly RemotingLogCounters _logged = new();
@@ -165,8 +162,6 @@ internal sealed class RejoiningRuntime : INodeRuntime
             try
             {
                 await JoinAsync(plan);
-                if (ended.MoveTargets.Count > 0)
-                    _ = GiveUpMoveAsync(_member);
                 return true;
             }
             catch (Exception error)
@@ -182,9 +177,10 @@ internal sealed class RejoiningRuntime : INodeRuntime
         // A membership that was never let in knows no members, and leaves what the one before it knew.
         if (ended.HasJoined)
             _formerMembers = [.. ended.MoveTargets.Union(ended.FormerMembers).Take(KnownMembers.MaxAddresses)];
-        return ended.MoveTargets.Count > 0 ? SeedPlan.ToMove(ended.MoveTargets)
+        return ended.MoveTargets.Count > 0 ? SeedPlan.ToAsk(ended.MoveTargets)
             : _formerMembers is null ? SeedPlan.AtStart(_config, ended.Address)
-            : SeedPlan.ToRejoin(_config, ended.Address, _formerMembers);
+            : _outside.IsOpen ? SeedPlan.ToAsk(_formerMembers)
+            : SeedPlan.ToRejoinWithoutElection(_config, ended.Address, _formerMembers);
     }
 
     private async Task JoinAsync(SeedPlan plan)
@@ -200,18 +196,11 @@ internal sealed class RejoiningRuntime : INodeRuntime
         }
     }
 
-    private static async Task GiveUpMoveAsync(MemberSystem member)
-    {
-        await Task.WhenAny(member.Terminated, Task.Delay(MovePatience));
-        if (!member.HasJoined)
-            member.GiveUp();
-    }
-
     // Called on the store's turn.
     private void JoinInstead(IReadOnlyCollection<Address> others)
     {
         var member = _member;
-        if (member.HasJoined)
+        if (member.HasJoined || !member.Membership.Cluster.State.Members.IsEmpty)
             member.MoveTo(others);
         else
             member.AlsoAsk(others);

@@ -30,25 +30,22 @@ internal sealed record SeedPlan(IReadOnlyList<Address> Seeds, TimeSpan Timeout)
     }
 
     /// <summary>
-    /// The plan of a node that was downed: it asks all seeds and former members. It never founds a cluster after a
-    /// time-out, since the others may live on out of reach. Only the head of the list does, once every other has
-    /// answered that it is in none: the first seed; without seeds, a node that starts alone, or the lowest address.
-    /// With discovery it only asks, and the node decides who founds.
+    /// The plan of a downed node on the stock transport, which cannot carry the probes that elect a founder. It asks
+    /// all seeds and former members. The head of that list founds a cluster once all others have answered that they
+    /// are in none: the first seed; without seeds, a node that starts alone, or the lowest address.
     /// </summary>
-    public static SeedPlan ToRejoin(Config config, Address self, IEnumerable<Address> formerMembers)
+    public static SeedPlan ToRejoinWithoutElection(Config config, Address self, IEnumerable<Address> formerMembers)
     {
         var seeds = Configured(config);
         var former = Sorted(formerMembers);
-        if (config.GetString("kv.discovery.name", "") is { Length: > 0 })
-            return ToMove(former.Where(address => address != self));
         Address[] asked = seeds.Count > 0 ? [.. seeds, .. former]
             : config.GetBoolean("kv.cluster.start-alone") ? [self, .. former]
             : [.. Sorted(former.Append(self))];
         return new SeedPlan([.. asked.Distinct()], asked[0] == self ? Never : AskEvery);
     }
 
-    /// <summary>The plan of a node that moves to another cluster: it asks that cluster's members only.</summary>
-    public static SeedPlan ToMove(IEnumerable<Address> members) => new([.. members], AskEvery);
+    /// <summary>The plan of a node that was downed, or moves: it asks other nodes, and founds nothing.</summary>
+    public static SeedPlan ToAsk(IEnumerable<Address> members) => new([.. members], AskEvery);
 
     /// <summary>The plan as Akka.NET's settings.</summary>
     public Config ToConfig() => ConfigurationFactory.ParseString($"""

@@ -174,6 +174,19 @@ public sealed class FileDisk : IDisk
         FileSync.SyncFolder(_folderHandle, Folder);
     }
 
+    /// <summary>As <see cref="WriteAtomically"/>, but on the disk's thread, and a failure is ignored.</summary>
+    internal void WriteHint(string name, byte[] bytes)
+    {
+        lock (_requests)
+        {
+            if (_requests.OfType<Hint>().FirstOrDefault(hint => hint.Name == name) is { } queued)
+                queued.Bytes = bytes;
+            else if (!_closed)
+                _requests.Enqueue(new Hint(name) { Bytes = bytes });
+            Monitor.Pulse(_requests);
+        }
+    }
+
     internal string PathOf(string name) => Path.Combine(Folder, name);
 
     private SafeFileHandle OpenHandle(string name, FileMode mode, long preallocatedBytes = 0) =>
@@ -242,7 +255,8 @@ public sealed class FileDisk : IDisk
         {
             failure = error;
         }
-        Completed?.Invoke(new DiskDone(request, file, failure));
+        if (request is not Hint)
+            Completed?.Invoke(new DiskDone(request, file, failure));
     }
 
     private DiskRequest? Take()
@@ -265,6 +279,9 @@ public sealed class FileDisk : IDisk
     {
         switch (request)
         {
+            case Hint hint:
+                WriteAtomically(hint.Name, hint.Bytes);
+                return null;
             case CreateFile create:
                 return Create(create);
             case KeepDamagedFiles keep:
@@ -315,5 +332,11 @@ public sealed class FileDisk : IDisk
             File.Delete(PathOf(create.Name));
             throw;
         }
+    }
+
+    private sealed record Hint(string Name) : DiskRequest
+    {
+        // Replaced only while the request is queued, so that a hung disk has one for each name.
+        public required byte[] Bytes { get; set; }
     }
 }

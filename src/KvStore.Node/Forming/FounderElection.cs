@@ -6,46 +6,91 @@ namespace KvStore.Node.Forming;
 /// <summary>A node in no cluster, as it describes itself.</summary>
 /// <param name="HasData">It has a complete copy of its group's data.</param>
 /// <param name="Consent">A hash of the addresses with which it would found a new database; null if none.</param>
-internal readonly record struct Candidate(bool HasData, ulong? Consent);
+internal readonly record struct Candidate(bool HasData, ulong? Consent)
+{
+    /// <summary>It is a voter in the group of the node that hears it.</summary>
+    public bool Votes { get; init; }
+
+    /// <summary>It has said that it only waits for its turn.</summary>
+    public bool MayFound { get; init; }
+}
+
+/// <summary>The best cluster that answers a node, but has not admitted it.</summary>
+internal enum NearbyCluster
+{
+    None,
+    Minority,
+    Majority,
+}
+
+/// <summary>The surroundings of a node in no cluster.</summary>
+/// <param name="Listed">The addresses that the name resolves to, or the seeds and the last members.</param>
+/// <param name="Voters">The number of voters in its group.</param>
+internal sealed record FoundingView(IReadOnlyList<string> Listed, int Voters)
+{
+    public bool IsFirstSeed { get; init; }
+
+    public NearbyCluster Cluster { get; init; }
+}
 
 /// <summary>
-/// Decides whether a node that has discovered no cluster founds one. Pure. Nodes with data need only a majority, since
-/// two clusters of one database merge. Two databases do not, so empty nodes must be unanimous.
+/// Decides whether a node in no cluster founds one. Pure. Nodes with data need only a majority of one group, since two
+/// clusters of one database merge: their waits only make that rare. Two databases do not, so empty nodes must be
+/// unanimous.
 /// </summary>
 /// <param name="self">This node's address.</param>
-/// <param name="founders">As <see cref="DiscoverySettings.Founders"/>.</param>
-internal sealed class FounderElection(string self, int founders)
+/// <param name="founders">As <see cref="DiscoverySettings.Founders"/>; null with seeds.</param>
+internal sealed class FounderElection(string self, int? founders)
 {
-    /// <summary>How long an answer counts: three rounds, so that one may be lost.</summary>
+    /// <summary>How long an answer counts: several rounds, so that some may be lost.</summary>
     public const long FreshMs = 3000;
 
-    /// <summary>Time for a node with data to hear of a cluster that another has just founded.</summary>
-    public const long RestartMs = 3000;
+    /// <summary>Time to hear who else may found: a round of probes.</summary>
+    public const long RestartMs = 500;
+
+    /// <summary>More time for a node that has heard nobody yet, since its first connections are slow.</summary>
+    public const long AloneMs = 2500;
+
+    /// <summary>More time for a cluster without a majority to admit this node.</summary>
+    public const long MinorityAdmissionMs = 2000;
+
+    /// <summary>The same for one with another group's majority. A second cluster would interrupt either.</summary>
+    public const long MajorityAdmissionMs = 10_000;
 
     /// <summary>Time for a running cluster to resolve the name and call nodes whose own answers omit it.</summary>
     public const long NewDatabaseMs = 12_000;
 
-    /// <summary>The time that each lower address with data gets to found the cluster; it needs a few seconds.</summary>
-    public const long TurnMs = 30_000;
+    /// <summary>The time that each node ahead of this one gets to found the cluster.</summary>
+    public const long TurnMs = 1000;
 
     private readonly Dictionary<string, (Candidate Node, long HeardMs)> _heard = new(StringComparer.Ordinal);
     private bool _knowsDatabase;
-    private (Candidate As, long SinceMs)? _elected;
-    private long? _majoritySinceMs;
+    private (bool HasData, ulong? Consent, long SinceMs)? _eligible;
     private long _steppedMs;
 
-    /// <summary>Why the last step did not elect this node; null if it only waits for the result to last.</summary>
+    /// <summary>Why this node may not found a cluster, as of the last step; null if it may.</summary>
     public string? Obstacle { get; private set; }
+
+    /// <summary>Whether it only waits for its turn.</summary>
+    public bool MayFound => _eligible is not null;
+
+    /// <summary>This node is in a cluster, so what it has heard is outdated.</summary>
+    public void OnJoined()
+    {
+        _heard.Clear();
+        _eligible = null;
+    }
 
     /// <summary>A database exists. This process never consents to a new one, even if that one disappears.</summary>
     public void OnDatabase() => _knowsDatabase = true;
 
     /// <summary>Records a message from a running cluster. One without data may be about to found a database.</summary>
-    public void OnCluster(bool hasData)
+    public void OnCluster(string address, bool hasData)
     {
+        _heard.Remove(address);
         _knowsDatabase |= hasData;
-        if (_elected is { As.HasData: false })
-            _elected = null;
+        if (_eligible is { HasData: false })
+            _eligible = null;
     }
 
     /// <summary>Records a message from a node in no cluster, whether or not the name resolves to it.</summary>
@@ -57,46 +102,56 @@ internal sealed class FounderElection(string self, int founders)
     }
 
     /// <summary>The <see cref="Candidate.Consent"/> of this node, once it has found its folder empty.</summary>
-    public ulong? ConsentTo(IEnumerable<string> listed) => founders == 0 || _knowsDatabase
+    public ulong? ConsentTo(IEnumerable<string> listed) => founders is null or 0 || _knowsDatabase
         ? null
         : ByteHash.Of(Encoding.UTF8.GetBytes(string.Join(' ', listed.Order(StringComparer.Ordinal))), 0);
 
-    /// <summary>Whether to found a cluster now. Call it every round in which no cluster is in sight.</summary>
+    /// <summary>Whether to found a cluster now. Call it every round.</summary>
     /// <param name="own">This node.</param>
-    /// <param name="listed">The addresses that the name resolves to.</param>
-    /// <param name="voters">The number of voters in this node's group.</param>
+    /// <param name="view">Its surroundings.</param>
     /// <param name="nowMs">The time, on a clock that is never set back.</param>
-    public bool Step(Candidate own, IReadOnlyList<string> listed, int voters, long nowMs)
+    public bool Step(Candidate own, FoundingView view, long nowMs)
     {
         foreach (var (address, (_, heardMs)) in _heard)
         {
             if (nowMs - heardMs > FreshMs)
                 _heard.Remove(address);
         }
-        var silent = listed.FirstOrDefault(address => address != self && !_heard.ContainsKey(address));
-        Obstacle = own.HasData ? ObstacleToRestart(silent, voters, nowMs) : ObstacleToNewDatabase(own, listed, silent);
-        // Time in which this node was paused, or saw a cluster, does not count.
-        if (Obstacle is not null || _elected?.As != own || nowMs - _steppedMs > FreshMs)
-            _elected = Obstacle is null ? (own, nowMs) : null;
+        var silent = view.Listed.FirstOrDefault(address => address != self && !_heard.ContainsKey(address));
+        var isNoneRunning = silent is null && view.Cluster == NearbyCluster.None;
+        Obstacle = view.IsFirstSeed && isNoneRunning ? null
+            : own.HasData ? ObstacleToRestart(own, view.Voters, isNoneRunning)
+            : founders is null ? "it has no complete data, so it waits for the first seed or a majority with data"
+            : ObstacleToNewDatabase(own, view.Listed, silent);
+        // Time in which this node was paused does not count.
+        if (Obstacle is not null || (_eligible?.HasData, _eligible?.Consent) != (own.HasData, own.Consent)
+            || nowMs - _steppedMs > FreshMs)
+            _eligible = Obstacle is null ? (own.HasData, own.Consent, nowMs) : null;
         _steppedMs = nowMs;
-        return nowMs - _elected?.SinceMs >= (own.HasData ? RestartMs : NewDatabaseMs);
+        var isAlone = _heard.Count == 0 && (silent is not null || founders is not null);
+        return nowMs - _eligible?.SinceMs >= WaitMs(own, view.Cluster, isAlone);
     }
 
-    private string? ObstacleToRestart(string? silent, int voters, long nowMs)
+    private long WaitMs(Candidate own, NearbyCluster cluster, bool isAlone)
     {
-        string[] withData = [.. _heard.Where(static h => h.Value.Node.HasData).Select(static h => h.Key)];
-        // Nodes on new disks count only if no address is left at which the cluster could be running.
-        var present = 1 + (silent is null ? _heard.Count : withData.Length);
-        if (present <= voters / 2)
+        if (!own.HasData && founders is not null)
+            return NewDatabaseMs;
+        // Only those that may found take turns: a lower address may never hear a majority.
+        var rank = _heard.Count(h => h.Value.Node.MayFound
+            && (h.Value.Node.HasData == own.HasData ? string.CompareOrdinal(h.Key, self) < 0 : !own.HasData));
+        return RestartMs + (rank * TurnMs) + cluster switch
         {
-            _majoritySinceMs = null;
-            return $"it needs a majority of {voters} voters and sees {present}";
-        }
-        if (_majoritySinceMs is null || nowMs - _steppedMs > FreshMs)
-            _majoritySinceMs = nowMs;
-        // A lower address may never see a majority, because its registry is stale.
-        var rank = withData.Count(address => string.CompareOrdinal(address, self) < 0);
-        return nowMs - _majoritySinceMs < rank * TurnMs ? Lower(withData) : null;
+            NearbyCluster.Majority => MajorityAdmissionMs,
+            NearbyCluster.Minority => MinorityAdmissionMs,
+            _ => isAlone ? AloneMs : 0,
+        };
+    }
+
+    private string? ObstacleToRestart(Candidate own, int voters, bool isNoneRunning)
+    {
+        // Nodes on new disks count only if no address is left at which the cluster could be running.
+        var present = _heard.Values.Select(static h => h.Node).Append(own).Count(node => node.Votes || isNoneRunning);
+        return present > voters / 2 ? null : $"it needs a majority of {voters} voters and sees {present}";
     }
 
     private string? ObstacleToNewDatabase(Candidate own, IReadOnlyList<string> listed, string? silent)

@@ -21,14 +21,21 @@ internal sealed record ClusterPicture(
     /// <summary>The lineage of its slot map, by which different groups recognise each other; 0 without a map.</summary>
     public ulong Lineage { get; init; }
 
+    /// <summary>Whether it has most voters of some group; null from a node of an older release.</summary>
+    public bool? HasMajority { get; init; }
+
+    /// <summary>The node that describes it. It is not encoded, since the receiver knows the sender.</summary>
+    public PicturedMember Author { get; init; }
+
     /// <summary>Equal for two pictures exactly if they show one cluster in one state, whichever node sees it.</summary>
     public ulong Id => ByteHash.Of(HealingCodec.EncodeState(this), HashSeed);
 
     /// <summary>
-    /// True when the two have an address or a replica in common: then they are no two clusters, or not yet.
+    /// True if the two show one cluster: they share a live replica, or each has the other's author. Other shared
+    /// members prove nothing, since both sides of a split may keep a dead one.
     /// </summary>
     public bool Overlaps(ClusterPicture other) =>
-        Members.Any(m => other.Members.Any(o => o.Address == m.Address)) || Replicas.Any(other.Replicas.Contains);
+        Replicas.Any(other.Replicas.Contains) || (Members.Contains(other.Author) && other.Members.Contains(Author));
 }
 
 /// <summary>One member: its address as text, and which incarnation it is.</summary>

@@ -12,6 +12,8 @@ namespace KvStore.Node.Healing;
 /// members  := u16 count | (text address | i32 uid)*
 /// text     := u8 length in bytes | UTF-8
 /// </code>
+/// The last cluster seen may be a mark instead: 1 if the sender's has a majority, 0 if not. Older releases take it for
+/// a cluster that they do not know.
 /// </summary>
 internal static class HealingCodec
 {
@@ -20,6 +22,9 @@ internal static class HealingCodec
 
     /// <summary>What the engine carries to a node outside of the cluster.</summary>
     public const int MaxBytes = 48 * 1024;
+
+    /// <summary>The clusters seen that any release accepts, including the mark.</summary>
+    public const int MaxSeen = 16;
 
     private const int SmallBytes = 512;
     private const int SmallestMemberBytes = 5;
@@ -79,12 +84,12 @@ internal static class HealingCodec
         var picture = sighting.Picture;
         to.Byte(sighting.IsAnswer ? AnswerKind : SightingKind);
         WriteState(to, picture);
-        WriteNumbers(to, picture.Sees);
+        WriteNumbers(to, picture.HasMajority is { } has ? [.. picture.Sees, has ? 1UL : 0UL] : picture.Sees);
         if (picture.Lineage != 0)
             to.UInt64(picture.Lineage);
         return picture.Members.Count <= MaxMembers
             && picture.Replicas.Count <= MaxMembers
-            && picture.Sees.Count <= SplitWatch.MaxOthers;
+            && picture.Sees.Count < MaxSeen;
     }
 
     private static bool Write(ByteWriter to, Move move)
@@ -122,12 +127,18 @@ internal static class HealingCodec
             to.UInt64(number);
     }
 
-    private static ClusterPicture ReadPicture(ref ByteReader from) => new(
-        ReadMembers(ref from),
-        from.Flag(),
-        ReadNumbers(ref from, MaxMembers),
-        from.Int64(),
-        ReadNumbers(ref from, SplitWatch.MaxOthers)) { Lineage = from.IsEmpty ? 0 : from.UInt64() };
+    private static ClusterPicture ReadPicture(ref ByteReader from)
+    {
+        var picture = new ClusterPicture(
+            ReadMembers(ref from),
+            from.Flag(),
+            ReadNumbers(ref from, MaxMembers),
+            from.Int64(),
+            ReadNumbers(ref from, MaxSeen)) { Lineage = from.IsEmpty ? 0 : from.UInt64() };
+        return picture.Sees is [.., <= 1 and var mark]
+            ? picture with { Sees = [.. picture.Sees.SkipLast(1)], HasMajority = mark == 1 }
+            : picture;
+    }
 
     private static PicturedMember[] ReadMembers(ref ByteReader from)
     {

@@ -1,10 +1,16 @@
 namespace KvStore.Node.Healing;
 
-/// <summary>Discovery as <see cref="SplitHealing"/> sees it. The two share the line to nodes outside.</summary>
+/// <summary>The search for a cluster, as <see cref="SplitHealing"/> sees it. They share the line outside.</summary>
 internal interface IClusterFinder
 {
-    /// <summary>The addresses that replace the seeds.</summary>
+    /// <summary>The addresses at which other nodes may be.</summary>
     IReadOnlyList<Address> Contacts { get; }
+
+    /// <summary>Whether they come from a name, which other nodes may resolve differently.</summary>
+    bool UsesDiscovery { get; }
+
+    /// <summary>This node gives up its membership for another cluster.</summary>
+    void OnMove();
 
     /// <summary>Handles a sighting that arrives while this node is in no cluster.</summary>
     /// <param name="sighting">The message.</param>

@@ -2,8 +2,8 @@ namespace KvStore.Node.Healing;
 
 /// <summary>
 /// Which of two clusters of one database gives way. An order without ties, so that both sides come to the same answer
-/// from the same two pictures: more live registered replicas first, then the older, then the one with the lowest
-/// address.
+/// from the same two pictures: a majority of voters first, then more live registered replicas, then the older, then the
+/// one with the lowest address.
 /// </summary>
 internal static class Sides
 {
@@ -15,23 +15,15 @@ internal static class Sides
     {
         if (mine.Members.Count == 0 || theirs.Members.Count == 0 || mine.Overlaps(theirs))
             return null;
+        if (mine.HasMajority is { } here && theirs.HasMajority is { } there && here != there)
+            return there;
         if (mine.Replicas.Count != theirs.Replicas.Count)
             return mine.Replicas.Count < theirs.Replicas.Count;
         if (mine.SinceMs != theirs.SinceMs)
             return mine.SinceMs > theirs.SinceMs;
-        return string.CompareOrdinal(mine.Members[0].Address, theirs.Members[0].Address) > 0;
+        var order = string.CompareOrdinal(mine.Members[0].Address, theirs.Members[0].Address);
+        return order == 0 ? mine.Id > theirs.Id : order > 0;
     }
-
-    /// <summary>
-    /// Whether what the two have said proves that they agree on both pictures: each is settled, this node has
-    /// recognised the other as of its database, and so has the other this one, in the very state that it has now.
-    /// </summary>
-    public static bool Agree(ClusterPicture mine, ClusterPicture theirs, bool isRecognised) =>
-        isRecognised
-            && mine.IsSettled
-            && theirs.IsSettled
-            && theirs.Sees.Contains(mine.Id)
-            && IsLesser(mine, theirs) is not null;
 
     /// <summary>The one to which all others give way; of those that cannot be compared, the first.</summary>
     public static ClusterPicture Greatest(IEnumerable<ClusterPicture> pictures) =>

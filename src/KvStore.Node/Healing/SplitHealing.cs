@@ -15,21 +15,17 @@ namespace KvStore.Node.Healing;
 /// </summary>
 internal sealed class SplitHealing(
     Func<Cluster> current,
-    IReadOnlyList<Address> seeds,
+    IClusterFinder finder,
     IOutsideLine line,
     Replica replica,
     NodeEndpoints endpoints,
-    ILoggingAdapter log,
-    IClusterFinder? discovery = null)
+    ILoggingAdapter log)
 {
-    /// <summary>How often it looks whether anything is due.</summary>
-    private const long LookIntervalMs = 1000;
-
     /// <summary>
     /// Addresses asked in one round; where there are more, they take turns. One that answers says where all of its
     /// cluster are, and each node asks.
     /// </summary>
-    private const int MaxProbes = 8;
+    private const int MaxProbes = 16;
 
     private const string NotOfThisDatabase = "it is a different database or was forgotten, so merging the clusters discards one side's data";
 
@@ -37,6 +33,8 @@ internal sealed class SplitHealing(
     private long _lookAtMs;
     private long _probeAtMs;
     private int _nextTarget;
+    private UniqueAddress? _member;
+    private UniqueAddress? _moved;
     private bool _isAnnounced;
 
     /// <summary>How many other clusters have answered lately; 0 but after a split.</summary>
@@ -46,21 +44,24 @@ internal sealed class SplitHealing(
     /// <param name="nowMs">On a clock that does not run backwards.</param>
     public void Tick(long nowMs)
     {
+        // A founder calls at once, so that nobody else founds a cluster.
+        var member = current().State.Members.IsEmpty ? null : current().SelfUniqueAddress;
+        if (member != _member)
+            (_member, _lookAtMs, _probeAtMs) = (member, 0, 0);
         if (nowMs < _lookAtMs || !line.IsOpen)
             return;
-        _lookAtMs = nowMs + LookIntervalMs;
-        if (_watch.Others.Count == 0 && nowMs < _probeAtMs)
+        _lookAtMs = nowMs + SplitWatch.UrgentProbeIntervalMs;
+        var isDue = nowMs >= _probeAtMs || _watch.Others.Any(static o => o.IsRecognised)
+            || (replica.Groups.Name != SlotMap.SpareGroup && !Majorities.HasOwn(replica));
+        if (!isDue && !_isAnnounced && _watch.Others.Count == 0)
             return;
         var mine = Picture();
         _watch.Tick(mine, nowMs);
         Announce(mine);
-        if (nowMs >= _probeAtMs)
-        {
-            _probeAtMs = nowMs + SplitWatch.ProbeIntervalMs;
-            Probe(mine);
-        }
-        if (_watch.GivesWayTo(mine, nowMs) is { } greater)
-            Send(mine, greater);
+        if (!isDue)
+            return;
+        _probeAtMs = nowMs + SplitWatch.ProbeIntervalMs;
+        Probe(mine);
     }
 
     /// <summary>
@@ -147,7 +148,8 @@ internal sealed class SplitHealing(
         var hasGroups = state.Members.Any(static m => GroupRoles.GroupOf(m.Roles) != SlotMap.DefaultGroup);
         var replicas = hasGroups
             ? LiveNodes().Select(static n => n.ReplicaId)
-            : replica.Status.Replicas.Where(static r => r.State == ReplicaState.Live).Select(static r => r.ReplicaId);
+            : replica.Status.Registry.Current.Where(e => Majorities.IsHeard(replica, e))
+                .Select(static e => e.ReplicaId);
         ulong[] live = [.. replicas.Select(static id => id.Value).Order()];
         var isSettled = state.Unreachable.IsEmpty
             && members.Length == live.Length
@@ -159,6 +161,8 @@ internal sealed class SplitHealing(
         return new ClusterPicture(members, isSettled, live, hasGroups ? 0 : since, _watch.Seen)
         {
             Lineage = replica.Groups.Map.Lineage,
+            HasMajority = Majorities.HasAny(replica),
+            Author = Self(),
         };
     }
 
@@ -168,20 +172,18 @@ internal sealed class SplitHealing(
         return new PicturedMember(self.Address.ToString(), self.Uid);
     }
 
-    // Such a member may have lost its Welcome. If the node that admitted it has died, it has nobody left to ask.
+    // Such a member may have lost its Welcome, or a new process at its address may be in another cluster.
     private IEnumerable<Address> SilentMembers()
     {
-        var heard = replica.Status.Peers.Select(static p => p.Member)
-            .Concat(replica.Groups.Nodes.Select(static n => n.Member))
-            .Append(replica.Member)
+        var heard = LiveNodes().Select(static n => n.Member)
+            .Append(PeerDirectory.Key(current().SelfUniqueAddress))
             .ToHashSet(StringComparer.Ordinal);
         return current().State.Members
             .Where(m => !heard.Contains(PeerDirectory.Key(m.UniqueAddress)))
             .Select(static m => m.Address);
     }
 
-    private IEnumerable<NodeHeartbeat> LiveNodes() =>
-        replica.Groups.Nodes.Where(n => replica.Groups.IsAlive(n.Replica));
+    private IEnumerable<NodeHeartbeat> LiveNodes() => Majorities.LiveNodes(replica);
 
     private bool IsRecognised(ClusterPicture theirs) =>
         Registered(theirs).Count > 0 || (theirs.Lineage != 0 && theirs.Lineage == replica.Groups.Map.Lineage);
@@ -195,21 +197,30 @@ internal sealed class SplitHealing(
 
     private void OnSighting(Sighting sighting, Address from, long nowMs)
     {
-        var theirs = sighting.Picture;
+        var sender = from.ToString();
+        var author = sighting.Picture.Members.FirstOrDefault(m => m.Address == sender, new(sender, Uid: 0));
+        var theirs = sighting.Picture with { Author = author };
         var mine = Picture();
         var isRecognised = IsRecognised(theirs);
-        var isOwn = isRecognised || theirs.Members.Contains(Self());
-        if (discovery is not null && mine.Members.Count == 0)
+        if (mine.Members.Count == 0)
         {
-            discovery.OnSighting(sighting, from, isOwn, nowMs);
+            finder.OnSighting(sighting, from, isOwn: isRecognised || theirs.Members.Contains(Self()), nowMs);
             return;
         }
-        if (MayMoveAtOnce(mine, theirs, isRecognised))
-            Send(mine, theirs);
-        else if (mine.Members.Count > 0)
-            _watch.OnPicture(mine, theirs, isRecognised, nowMs);
-        else if (theirs.Members.Count > 0 && isOwn)
-            line.JoinInstead(AddressesOf(theirs.Members.Select(static m => m.Address)));
+        // A membership that is ending must not attract other nodes.
+        if (_moved == current().SelfUniqueAddress || current().SelfMember.Status == MemberStatus.Down)
+            return;
+        var hasQuorum = Majorities.HasOwn(replica);
+        if (_watch.OnSighting(mine, sighting with { Picture = theirs }, isRecognised, hasQuorum, nowMs)
+            || MayMoveAtOnce(mine, theirs, isRecognised))
+        {
+            // A majority moves as one. Any other node speaks only for itself: its peers may hear what it does not.
+            if (hasQuorum)
+                Send(mine, theirs);
+            else
+                MoveTo(theirs);
+            return;
+        }
         if (!sighting.IsAnswer)
             Tell(from, new Sighting(mine with { Sees = _watch.Seen }, IsAnswer: true));
     }
@@ -218,8 +229,7 @@ internal sealed class SplitHealing(
     private bool MayMoveAtOnce(ClusterPicture mine, ClusterPicture theirs, bool isRecognised) =>
         replica.Administration.AwaitedMajority is not null
             && !(replica.Groups.IsActive && LiveNodes().Any(static n => n.Is(NodeTraits.Serving)))
-            && mine.Members.Count > 0
-            && theirs.Members.Count > 0
+            && Sides.IsLesser(mine, theirs) == true
             && theirs.Replicas.Count > mine.Replicas.Count
             && !theirs.Members.Any(mine.Members.Contains)
             && (isRecognised || replica.Status.Registry.Generation == 0);
@@ -235,7 +245,7 @@ internal sealed class SplitHealing(
             "{0} reports that this node is in the smaller of two clusters: joining the other at {1}",
             from,
             string.Join(", ", to));
-        line.JoinInstead(to);
+        JoinInstead(to);
     }
 
     // No address is asked while all replicas are live: none can be elsewhere then. A forgotten one may be, and may have
@@ -245,11 +255,12 @@ internal sealed class SplitHealing(
         var isNobodyMissing =
             replica.Administration.AwaitedMajority is null
                 && !replica.Groups.IsActive
+                && mine.IsSettled
                 && replica.Status.Replicas.All(static r => r.State == ReplicaState.Live);
-        if (mine.Members.Count == 0 || (isNobodyMissing && discovery is null))
+        if (mine.Members.Count == 0 || (isNobodyMissing && !finder.UsesDiscovery))
             return;
         Address[] targets = [.. (isNobodyMissing ? [] : line.RemovedAddresses)
-            .Concat(discovery?.Contacts ?? seeds)
+            .Concat(finder.Contacts)
             .Concat(AddressesOf(_watch.Others.SelectMany(static o => o.Picture.Members).Select(static m => m.Address)))
             .Distinct()
             .Where(address => !mine.Members.Any(m => m.Address == address.ToString()))
@@ -266,13 +277,28 @@ internal sealed class SplitHealing(
         var self = current().SelfAddress.ToString();
         foreach (var address in AddressesOf(lesser.Members.Select(static m => m.Address).Where(address => address != self)))
             Tell(address, new Move(lesser.Members, to));
-        if (!lesser.Members.Any(m => m.Address == self))
-            return;
+        if (lesser.Author == Self())
+            MoveTo(greater);
+    }
+
+    private void MoveTo(ClusterPicture greater)
+    {
         log.Warning(
             "this node is in the smaller of two clusters: joining the other ({0} members) at {1}",
             greater.Members.Count,
             Places(greater));
-        line.JoinInstead(AddressesOf(to));
+        JoinInstead(AddressesOf(greater.Members.Select(static m => m.Address)));
+    }
+
+    private void JoinInstead(List<Address> others)
+    {
+        // A node that is leaving does not come back.
+        if (current().SelfMember.Status is MemberStatus.Leaving or MemberStatus.Exiting
+            || others.TrueForAll(address => address == current().SelfAddress))
+            return;
+        _moved = current().SelfUniqueAddress;
+        finder.OnMove();
+        line.JoinInstead(others);
     }
 
     private void Tell(Address to, HealingMessage message)

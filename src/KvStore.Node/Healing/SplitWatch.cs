@@ -1,28 +1,34 @@
 namespace KvStore.Node.Healing;
 
 /// <summary>
-/// What a node knows of other clusters of its database, from what their nodes say, and when that is proof enough to
-/// give way to one. Pure: pictures and the time go in. It is conservative, since two sides that both gave way would
-/// chase each other: only what both have said of each other, unchanged for <see cref="StableMs"/>, moves a node.
+/// Tracks the other clusters that a node hears, and decides when it moves to one. A node without its group's majority
+/// has little to lose, and moves after one round trip. Pure: pictures and the time go in.
 /// </summary>
 internal sealed class SplitWatch
 {
-    /// <summary>
-    /// How often those outside are asked. A split that is found some seconds later has lasted for half a minute anyway.
-    /// </summary>
+    /// <summary>How often a node that has its group's majority probes for other clusters.</summary>
     public const long ProbeIntervalMs = 5000;
 
-    /// <summary>Three rounds of probes: what is about to change in one of the clusters has changed by then.</summary>
-    public const long StableMs = 15_000;
+    /// <summary>How often any other node does, and one that has found another cluster of its database.</summary>
+    public const long UrgentProbeIntervalMs = 500;
+
+    /// <summary>How long two sides that each have a group's majority must agree before one is interrupted.</summary>
+    public const long StableMs = 5000;
+
+    /// <summary>Time for a new member to hear its peers, and for a founder to admit those who elected it.</summary>
+    public const long NewMemberMs = 2000;
 
     /// <summary>Two rounds and a half: one lost answer is no silence.</summary>
     public const long SilentMs = 12_500;
 
-    /// <summary>Others remembered at once. A split leaves one, or two; more would be as many nodes alone.</summary>
-    public const int MaxOthers = 16;
+    /// <summary>Others remembered at once: as many as a sighting can list.</summary>
+    public const int MaxOthers = HealingCodec.MaxSeen - 1;
+
+    /// <summary>A longer gap between two answers ends an agreement.</summary>
+    private const long AnswerGapMs = 4 * UrgentProbeIntervalMs;
 
     private readonly List<OtherCluster> _others = [];
-    private ulong _mine;
+    private (PicturedMember Self, long SinceMs) _membership;
 
     /// <summary>The other clusters that were heard lately.</summary>
     public IReadOnlyList<OtherCluster> Others => _others;
@@ -30,78 +36,59 @@ internal sealed class SplitWatch
     /// <summary>The identities of those that this node recognises: what its own picture says that it sees.</summary>
     public IReadOnlyList<ulong> Seen => [.. _others.Where(static o => o.IsRecognised).Select(static o => o.Picture.Id)];
 
-    /// <summary>A node outside has described its cluster.</summary>
-    /// <param name="mine">This node's own, as it is now.</param>
-    /// <param name="theirs">What it said.</param>
-    /// <param name="isRecognised">A replica of it is registered here.</param>
+    /// <summary>Records a sighting, and returns whether this node should move to the sender's cluster now.</summary>
+    /// <param name="mine">This node's own cluster, as it is now.</param>
+    /// <param name="sighting">The message.</param>
+    /// <param name="isRecognised">Whether the sender's cluster has this node's database.</param>
+    /// <param name="hasQuorum">Whether this node hears most voters of its own group.</param>
     /// <param name="nowMs">The time, on a clock that does not run backwards.</param>
-    public void OnPicture(ClusterPicture mine, ClusterPicture theirs, bool isRecognised, long nowMs)
+    public bool OnSighting(ClusterPicture mine, Sighting sighting, bool isRecognised, bool hasQuorum, long nowMs)
     {
-        Compare(mine);
-        // One that still has this node, or one of its members, as a member of its own: they are about to find that out.
-        if (theirs.Members.Count == 0 || theirs.Overlaps(mine))
-            return;
-        var known = _others.Find(o => o.Picture.Id == theirs.Id);
-        // The same cluster in another state, or one that has taken in a part of it.
-        _others.RemoveAll(o => o != known && o.Picture.Overlaps(theirs));
-        if (known is null)
-        {
-            if (_others.Count == MaxOthers)
-                return;
-            _others.Add(known = new OtherCluster(theirs));
-        }
-        var isAgreed = Sides.Agree(mine, theirs, isRecognised);
-        known.AgreedSinceMs = isAgreed ? known.AgreedSinceMs ?? nowMs : null;
-        known.Picture = theirs;
-        known.IsRecognised = isRecognised;
-        known.HeardMs = nowMs;
+        Tick(mine, nowMs);
+        var theirs = sighting.Picture;
+        var known = _others.Find(o => o.Picture.Overlaps(theirs));
+        _others.RemoveAll(o => o.Picture.Overlaps(theirs) || o.Picture.Author.Address == theirs.Author.Address);
+        var isNewMember = nowMs - _membership.SinceMs < NewMemberMs;
+        // Members of a cluster hear of a new one at different times.
+        if (Sides.IsLesser(mine, theirs) is not { } isLesser || _others.Count == MaxOthers
+            || (isNewMember && theirs.Members.Any(mine.Members.Contains))
+            || (theirs.Members.Contains(mine.Author) && !isLesser && !isRecognised))
+            return false;
+        var other = new OtherCluster(theirs, isRecognised, isLesser, nowMs);
+        if (known is not null && known.IsGreater == isLesser && nowMs - known.AnsweredMs <= AnswerGapMs)
+            other = other with { AgreedSinceMs = known.AgreedSinceMs, AnsweredMs = known.AnsweredMs };
+        // An answer shows that both directions work, and that the other side has compared the same two pictures.
+        var isAgreed = sighting.IsAnswer && isRecognised && theirs.Sees.Contains(mine.Id);
+        if (isAgreed)
+            other = other with { AgreedSinceMs = other.AgreedSinceMs ?? nowMs, AnsweredMs = nowMs };
+        _others.Add(other);
+        return isAgreed && isLesser
+            && (hasQuorum ? nowMs - other.AgreedSinceMs >= StableMs : !isNewMember || theirs.HasMajority == true);
     }
 
-    /// <summary>Time has passed: forgets those that are silent.</summary>
+    /// <summary>Time has passed: forgets the clusters that are silent, or have merged with this one.</summary>
     public void Tick(ClusterPicture mine, long nowMs)
     {
-        Compare(mine);
-        _others.RemoveAll(o => nowMs - o.HeardMs > SilentMs);
-    }
-
-    /// <summary>
-    /// The cluster to which this one provably gives way, the greatest of them; null while there is none.
-    /// </summary>
-    public ClusterPicture? GivesWayTo(ClusterPicture mine, long nowMs)
-    {
-        ClusterPicture[] greater =
-            [
-                .. _others.Where(o => nowMs - o.AgreedSinceMs >= StableMs && Sides.IsLesser(mine, o.Picture) == true)
-                    .Select(static o => o.Picture),
-            ];
-        return greater.Length == 0 ? null : Sides.Greatest(greater);
-    }
-
-    // What the others agreed to was another picture than this, or of another cluster.
-    private void Compare(ClusterPicture mine)
-    {
-        if (mine.Id == _mine)
-            return;
-        _mine = mine.Id;
-        foreach (var other in _others)
-            other.AgreedSinceMs = null;
-        _others.RemoveAll(o => o.Picture.Overlaps(mine));
+        if (mine.Members.Count == 0 || _membership.Self != mine.Author)
+        {
+            _membership = (mine.Members.Count == 0 ? default : mine.Author, nowMs);
+            _others.Clear();
+        }
+        _others.RemoveAll(o => nowMs - o.HeardMs > SilentMs || o.Picture.Overlaps(mine)
+            || (mine.IsSettled && mine.Members.Any(m => m.Address == o.Picture.Author.Address)));
     }
 }
 
-/// <summary>Another cluster of the database, as it was heard last.</summary>
-internal sealed class OtherCluster(ClusterPicture picture)
+/// <summary>Another cluster, as it was heard last.</summary>
+/// <param name="Picture">Its own description.</param>
+/// <param name="IsRecognised">It has this node's database.</param>
+/// <param name="IsGreater">It stays when the two merge.</param>
+/// <param name="HeardMs">When it was heard.</param>
+internal sealed record OtherCluster(ClusterPicture Picture, bool IsRecognised, bool IsGreater, long HeardMs)
 {
-    public ClusterPicture Picture { get; set; } = picture;
+    /// <summary>Since when both sides have recognised each other, and agreed which stays; otherwise null.</summary>
+    public long? AgreedSinceMs { get; init; }
 
-    /// <summary>A replica of it is registered here.</summary>
-    public bool IsRecognised { get; set; }
-
-    public long HeardMs { get; set; }
-
-    /// <summary>
-    /// Since when all that it said proves that it and this node hold the same two pictures; null while something did
-    /// not.
-    /// </summary>
-    public long? AgreedSinceMs { get; set; }
+    /// <summary>When it last confirmed that.</summary>
+    public long? AnsweredMs { get; init; }
 }

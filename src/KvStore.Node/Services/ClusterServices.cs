@@ -1,5 +1,8 @@
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
+using KvStore.Node.Disk;
 using KvStore.Node.Forming;
 using KvStore.Node.Healing;
 using KvStore.Node.Replication;
@@ -17,8 +20,7 @@ internal sealed class ClusterServices
     private readonly NodeEnvironment _node;
     private readonly OperatorLog _log;
     private readonly IActorRef _store;
-    private readonly ClusterSearch _search;
-    private readonly ClusterDiscovery? _discovery;
+    private readonly ClusterFinder _finder;
     private readonly Groups _groups;
     private readonly SpareService? _spare;
     private readonly GroupDowning? _downing;
@@ -30,15 +32,9 @@ internal sealed class ClusterServices
     {
         (_node, Link, _log, _store) = (node, link, log, store);
         _startedAt = node.Time.GetTimestamp();
-        var seeds = ClusterAdministration.Seeds(node.Runtime.System);
-        if (node.Settings.Discovery is { } discovery)
-        {
-            var lookup = ActorEngine.Discover(node.Runtime.System, discovery.Name, link.Cluster.SelfAddress);
-            _discovery = new(discovery, lookup, () => link.Cluster, node.Runtime.Outside, shard.Replica, logger);
-        }
-        Healing = new SplitHealing(
-            () => link.Cluster, seeds, node.Runtime.Outside, shard.Replica, node.Endpoints, logger, _discovery);
-        _search = new ClusterSearch(() => link.Cluster, seeds, node.Endpoints, logger);
+        var (line, replica) = (node.Runtime.Outside, shard.Replica);
+        _finder = new(ContactsOf(node, link.Cluster.SelfAddress, replica), () => link.Cluster, line, replica, logger);
+        Healing = new SplitHealing(() => link.Cluster, _finder, line, replica, node.Endpoints, logger);
         _groups = shard.Replica.Groups;
         var settings = shard.Replica.Administration.Settings;
         if (settings.Group is { IsSpare: true, ReplicationFactor: > 0 and var factor })
@@ -75,9 +71,7 @@ internal sealed class ClusterServices
     public void Tick()
     {
         Healing.Tick(ElapsedMs);
-        if (_discovery is null)
-            _search.Tick(ElapsedMs);
-        _discovery?.Tick(ElapsedMs);
+        _finder.Tick(ElapsedMs);
         _spare?.Tick(ElapsedMs);
         _voters.Tick(ElapsedMs);
         if (_groups.IsActive)
@@ -111,5 +105,16 @@ internal sealed class ClusterServices
             default:
                 break;
         }
+    }
+
+    private static ContactList ContactsOf(NodeEnvironment node, Address self, Replica replica)
+    {
+        var (seeds, discovery) = (ClusterAdministration.Seeds(node.Runtime.System), node.Settings.Discovery);
+        var keepsFile = seeds.Count > 0 && replica.Groups.Name != SlotMap.SpareGroup && node.Runtime.Outside.IsOpen;
+        return new(self, seeds, replica, keepsFile && node.Disk is FileDisk disk ? new(disk, self, seeds) : null)
+        {
+            Discovery = discovery,
+            Lookup = discovery is null ? null : ActorEngine.Discover(node.Runtime.System, discovery.Name, self),
+        };
     }
 }

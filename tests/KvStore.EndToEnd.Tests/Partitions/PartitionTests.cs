@@ -52,7 +52,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
         });
 
     [NetworkFact]
-    public async Task A_downed_first_seed_joins_a_cluster_founded_by_a_node_that_it_has_asked_before()
+    public async Task Two_downed_nodes_form_a_cluster_while_the_third_stays_away()
     {
         await using var cluster = new RoutedCluster();
         await cluster.StartAsync(stableAfter: "3s");
@@ -62,18 +62,12 @@ public sealed class PartitionTests(ITestOutputHelper output)
         foreach (var node in cluster.Nodes)
             await node.WaitForLineAsync(static line => line.Contains("out of its cluster", StringComparison.Ordinal));
 
-        // The third stays away, so the first seed may not found a cluster. The two ask each other, and both say no.
-        var heard = await MessagesInAsync(first);
         cluster.Network.Heal(1);
         cluster.Network.Heal(2);
-        await Eventually.AreTrueAsync(async () => await MessagesInAsync(first) > heard + 20, () => first.Output);
-        (await second.AskAsync($"KVCLUSTER JOIN {RoutedNetwork.AddressOf(2)}:4053")).ShouldBe("OK");
 
         await first.UntilInfoAsync("kvstore_members:2");
+        await second.UntilInfoAsync("kvstore_members:2");
     }
-
-    private static async Task<long> MessagesInAsync(RoutedNode node) =>
-        long.Parse((await node.AskAsync("INFO cluster")).Split("remoting_messages_in:")[1].Split('\n')[0]);
 
     private Task DownedAsync(int host) => RunAsync(
         stableAfter: "3s",

@@ -65,7 +65,8 @@ public sealed class TwoClustersTests
     private static async Task RunAsync(bool isTold)
     {
         await using var cluster = new RoutedCluster();
-        await cluster.StartAsync(stableAfter: "3s");
+        // Without a disk the restarted node is a stranger, which only an operator merges.
+        await cluster.StartAsync("3s", isTold ? ["--set", "kv.durability=off"] : []);
         cluster.Network.Cut(1);
         var (alone, majority) = (await cluster.RestartAsync(cluster.Nodes[0]), cluster.Nodes[1]);
         await alone.UntilInfoAsync("kvstore_members:1");
@@ -73,9 +74,11 @@ public sealed class TwoClustersTests
         var writers = new[] { new SteadyWriter(alone), new SteadyWriter(majority) };
 
         cluster.Network.Heal(1);
-        await majority.UntilInfoAsync("clusters_outside:1");
         if (isTold)
+        {
+            await majority.UntilInfoAsync("clusters_outside:1");
             (await majority.AskAsync("KVCLUSTER HEAL")).ShouldContain("told to join the cluster of 2");
+        }
         await cluster.UntilWholeAsync();
 
         var written = await Task.WhenAll(writers.Select(static writer => writer.StopAsync()));

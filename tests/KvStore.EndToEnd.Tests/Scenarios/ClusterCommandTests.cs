@@ -85,7 +85,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task After_a_cold_start_without_the_first_seed_another_node_founds_the_cluster_when_it_is_told_to()
+    public async Task After_a_cold_start_a_minority_founds_the_cluster_only_when_it_is_told_to()
     {
         await using var before = await ClusterUnderTest.StartAsync(3);
         (await before.Nodes[0].AskAsync("SET kept v")).ShouldBe("OK");
@@ -97,14 +97,13 @@ public sealed class ClusterCommandTests
         var (n2, n3) = (before.Nodes[1], before.Nodes[2]);
         await using var second =
             await NodeUnderTest.StartAsync("n2", n2.GatewayPort, n2.Remoting, seeds, n2.DataFolder);
-        await using var third =
-            await NodeUnderTest.StartAsync("n3", n3.GatewayPort, n3.Remoting, seeds, n3.DataFolder);
-        var line = await second.WaitForLineAsync(
-            static l => l.Contains("not in a cluster after", StringComparison.Ordinal));
-        line.ShouldContain($"only the first seed, {seeds[0]}, founds a cluster");
-        line.ShouldEndWith($"kv cluster join {second.Remoting} --at 127.0.0.1:{second.GatewayPort}");
+        var line = await second.WaitForLineAsync(static l => l.Contains("not in a cluster", StringComparison.Ordinal));
+        line.ShouldMatch("it needs a majority of [23] voters");
 
         (await KvAsync(second, "join", second.Remoting)).ShouldBe((0, "OK"));
+        await second.WaitUntilReadyAsync(1);
+        await using var third =
+            await NodeUnderTest.StartAsync("n3", n3.GatewayPort, n3.Remoting, seeds, n3.DataFolder);
         foreach (var node in (NodeUnderTest[])[second, third])
         {
             await node.WaitUntilReadyAsync(2);

@@ -16,7 +16,8 @@ public sealed class SeedPlanTests
     public void A_downed_node_asks_seeds_and_former_members_and_never_founds_a_cluster_after_a_timeout(
         string seeds, bool startsAlone, int self, string former, string asked, bool isHead)
     {
-        var config = SeedPlan.ToRejoin(Settings(seeds, startsAlone), Node(self), Nodes(former)).ToConfig();
+        var config = SeedPlan.ToRejoinWithoutElection(Settings(seeds, startsAlone), Node(self), Nodes(former))
+            .ToConfig();
 
         config.GetStringList("akka.cluster.seed-nodes").Select(Address.Parse).ShouldBe(Nodes(asked));
         config.GetTimeSpan("akka.cluster.seed-node-timeout")
@@ -29,13 +30,6 @@ public sealed class SeedPlanTests
     public void At_its_start_the_first_seed_waits_as_configured_and_any_other_asks_again(int self, int timeoutMs) =>
         SeedPlan.AtStart(Settings("1,2,3", startsAlone: true), Node(self)).Timeout
             .ShouldBe(TimeSpan.FromMilliseconds(timeoutMs));
-
-    [Fact]
-    public void With_discovery_a_downed_node_is_never_its_own_seed()
-    {
-        var config = Settings("", startsAlone: true).WithFallback("kv.discovery.name = nodes");
-        SeedPlan.ToRejoin(config, Node(1), Nodes("3,2")).Seeds.ShouldBe(Nodes("2,3"));
-    }
 
     [Fact]
     public void Without_a_setting_the_first_seed_waits_for_the_others_before_it_founds_a_cluster()

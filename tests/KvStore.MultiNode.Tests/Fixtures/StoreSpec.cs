@@ -59,6 +59,16 @@ public abstract class StoreSpec : ClusterSpec
         await nodes[index].StartStoreAsync($"n{index}", _folder?.FullName);
     }
 
+    /// <summary>Starts a node on the data folder of that name, which an earlier node may have left.</summary>
+    private protected async Task<SpecNode> StartDurableAsync(
+        string name, PeerProxy address, PeerProxy[] seeds, string overrides)
+    {
+        _folder ??= Directory.CreateTempSubdirectory("kvstore-specs-");
+        var node = await StartNodeAsync(address, seeds, overrides);
+        await node.StartStoreAsync(name, _folder.FullName);
+        return node;
+    }
+
     /// <summary>Waits until all stores have that many keys, and the same digest.</summary>
     private protected Task AwaitIdenticalAsync(SpecNode[] nodes, int keys) => AwaitAssertAsync(async () =>
     {

@@ -8,7 +8,7 @@ namespace KvStore.Node.Tests.Forming;
 /// </summary>
 public sealed class FounderElectionTests
 {
-    private const long RoundMs = 1000;
+    private const long RoundMs = SplitWatch.UrgentProbeIntervalMs;
 
     [Theory]
     [InlineData("a:abc b:bca c:cab", 3, "a")]
@@ -51,19 +51,49 @@ public sealed class FounderElectionTests
     {
         const long aloneMs = 100_000;
         var election = new FounderElection(self, founders: 0);
-        var withData = new Candidate(HasData: true, Consent: null);
+        var withData = new Candidate(HasData: true, Consent: null) { Votes = true, MayFound = true };
 
-        var electedMs = Rounds(200).First(nowMs =>
+        var electedMs = Rounds(400).First(nowMs =>
         {
             if (nowMs >= aloneMs)
             {
                 election.OnCandidate("a", withData, nowMs);
                 election.OnCandidate("c", withData, nowMs);
             }
-            return election.Step(withData, ["a", "c", self], voters: 3, nowMs);
+            return election.Step(withData, new(["a", "c", self], Voters: 3), nowMs);
         });
 
         electedMs.ShouldBe(aloneMs + (rank * FounderElection.TurnMs) + FounderElection.RestartMs);
+    }
+
+    [Theory]
+    [InlineData(false, FounderElection.MinorityAdmissionMs)]
+    [InlineData(true, FounderElection.MajorityAdmissionMs)]
+    public void A_cluster_that_admits_nobody_only_delays_a_majority(bool hasMajority, long delayMs)
+    {
+        var election = new FounderElection("b", founders: null);
+        var voter = new Candidate(HasData: true, Consent: null) { Votes = true };
+        var cluster = hasMajority ? NearbyCluster.Majority : NearbyCluster.Minority;
+        Rounds().First(nowMs =>
+        {
+            election.OnCluster("a", hasData: true);
+            election.OnCandidate("c", voter, nowMs);
+            return election.Step(voter, new(["a", "b", "c"], Voters: 3) { Cluster = cluster }, nowMs);
+        }).ShouldBe(FounderElection.RestartMs + delayMs);
+    }
+
+    [Theory]
+    [InlineData(true, "a b", true)]
+    [InlineData(true, "a b c", false)]
+    [InlineData(false, "a b", false)]
+    public void Of_empty_seeds_only_the_first_founds_once_all_answer(bool isFirst, string seeds, bool founds)
+    {
+        var election = new FounderElection("a", founders: null);
+        Rounds().Any(nowMs =>
+        {
+            election.OnCandidate("b", default, nowMs);
+            return election.Step(default, new(seeds.Split(' '), Voters: 3) { IsFirstSeed = isFirst }, nowMs);
+        }).ShouldBe(founds);
     }
 
     [Fact]
@@ -82,16 +112,16 @@ public sealed class FounderElectionTests
         foreach (var nowMs in Rounds())
         {
             if (nowMs % SplitWatch.ProbeIntervalMs == 0)
-                election.OnCluster(hasData: false);
+                election.OnCluster("b", hasData: false);
             StepAlone(election, nowMs).ShouldBeFalse();
         }
     }
 
-    private static IEnumerable<long> Rounds(int count = 30) =>
+    private static IEnumerable<long> Rounds(int count = 60) =>
         Enumerable.Range(0, count).Select(static round => round * RoundMs);
 
     private static bool StepAlone(FounderElection election, long nowMs) =>
-        election.Step(new(HasData: false, election.ConsentTo(["a"])), ["a"], voters: 1, nowMs);
+        election.Step(new(HasData: false, election.ConsentTo(["a"])), new(["a"], Voters: 1), nowMs);
 
     private static string Elect(string description, int founders = 3)
     {
@@ -110,15 +140,19 @@ public sealed class FounderElectionTests
                     asked.Election.OnCandidate(node.Name, node.Own, nowMs);
                     node.Election.OnCandidate(asked.Name, asked.Own, nowMs);
                 }
-                if (node.Election.Step(node.Own, node.Listed, voters: 3, nowMs))
+                if (node.Election.Step(node.Own, new(node.Listed, Voters: 3), nowMs))
                     elected.Add(node.Name);
             }
+            // Nodes with data hear of the founder within their turn. Empty ones must not depend on that.
+            if (elected.Count > 0 && nodes.TrueForAll(static n => n.HasData))
+                break;
         }
         return string.Concat(elected);
     }
 
     private sealed record Voter(string Name, bool HasData, List<string> Listed, FounderElection Election)
     {
-        public Candidate Own => new(HasData, HasData ? null : Election.ConsentTo(Listed));
+        public Candidate Own =>
+            new(HasData, HasData ? null : Election.ConsentTo(Listed)) { Votes = HasData, MayFound = Election.MayFound };
     }
 }

@@ -1,7 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Engine;
-using KvStore.Node.Healing;
 using KvStore.Node.Services;
 
 namespace KvStore.Node.Tests.Healing;
@@ -27,8 +26,7 @@ public sealed class HealTests : NodeSpec
         {
             var cluster = runtime.Membership.Cluster;
             using var replica = new Replica(new ReplicaSettings(), incarnation: new(1), hashSeed: 1, member: "self");
-            var healing =
-                new SplitHealing(() => cluster, [], runtime.Outside, replica, new NodeEndpoints(), system.Log);
+            var healing = LoneHealing.Of(runtime, replica);
             var administration =
                 new ClusterAdministration(() => cluster, new ClusterEventLog(), healing, static _ => "");
             var answer = administration.Heal();

@@ -27,6 +27,18 @@ public sealed class HealingCodecTests
         move.To.ShouldBe(["x:1", "größe:2"]);
     }
 
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void A_majority_travels_as_one_more_cluster_seen_so_that_older_nodes_read_it(bool hasMajority, ulong mark)
+    {
+        var bytes = HealingCodec.TryEncode(new Sighting(s_picture with { HasMajority = hasMajority }, IsAnswer: true));
+        var asOlderNodesSeeIt = s_picture with { Sees = [.. s_picture.Sees, mark] };
+        bytes.ShouldBe(HealingCodec.TryEncode(new Sighting(asOlderNodesSeeIt, IsAnswer: true)));
+        var again = HealingCodec.TryDecode(bytes).ShouldBeOfType<Sighting>().Picture;
+        (again.HasMajority, again.Id, again.Sees.Count).ShouldBe((hasMajority, s_picture.Id, 1));
+    }
+
     [Fact]
     public void What_a_node_sees_elsewhere_is_no_part_of_what_its_cluster_is()
     {

@@ -17,5 +17,6 @@ internal static class Pictures
         isSettled,
         [.. members.Select(static name => (ulong)name)],
         sinceMs,
-        [.. sees.Select(static other => other.Id)]);
+        [.. sees.Select(static other => other.Id)])
+        { Author = new($"akka.tcp://kv@{members.FirstOrDefault()}:1", uid) };
 }

@@ -30,6 +30,12 @@ public sealed class SidesTests
             var cut = random.Next(1, names.Length);
             var here = Pictures.Of(string.Concat(names[..cut].Order()), random.Next(3));
             var there = Pictures.Of(string.Concat(names[cut..].Order()), random.Next(3));
+            // Each may be of an older release, and both may keep a dead member with the lowest address.
+            bool?[] majorities = [null, false, true];
+            var dead = Pictures.Of("0").Members.Take(random.Next(2)).ToList();
+            here = here with { HasMajority = majorities[random.Next(3)], Members = [.. dead, .. here.Members] };
+            there = there with { HasMajority = majorities[random.Next(3)], Members = [.. dead, .. there.Members] };
+            Sides.IsLesser(here, there).ShouldNotBeNull();
             Sides.IsLesser(here, there).ShouldBe(!Sides.IsLesser(there, here));
         }
     }
@@ -40,24 +46,6 @@ public sealed class SidesTests
         var here = Pictures.Of("ab");
         var there = Pictures.Of("cde") with { Replicas = ['a', 'c', 'd'] };
         Sides.IsLesser(here, there).ShouldBeNull();
-    }
-
-    [Fact]
-    public void To_agree_both_have_to_be_settled_and_to_know_each_other_as_they_are_now()
-    {
-        var here = Pictures.Of("ab");
-        var there = Pictures.Of("cde", sees: here);
-        Sides.Agree(here, there, isRecognised: true).ShouldBeTrue();
-        Sides.Agree(here, there, isRecognised: false).ShouldBeFalse("nobody of theirs is registered here");
-        Sides.Agree(here, there with { Sees = [] }, isRecognised: true)
-            .ShouldBeFalse("they have not said that they know this one");
-        Sides.Agree(here with { SinceMs = 7 }, there, isRecognised: true).ShouldBeFalse("they know it as it was");
-        Sides.Agree(Pictures.Of("ab", uid: 2), there, isRecognised: true)
-            .ShouldBeFalse("they know incarnations that are gone");
-        Sides.Agree(here, Pictures.Of("cde", isSettled: false, sees: here), isRecognised: true)
-            .ShouldBeFalse("theirs is about to change");
-        var unsettled = Pictures.Of("ab", isSettled: false);
-        Sides.Agree(unsettled, Pictures.Of("cde", sees: unsettled), isRecognised: true).ShouldBeFalse("so is this one");
     }
 
     [Fact]

@@ -1,8 +1,8 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Engine;
-using KvStore.Node.Healing;
 using KvStore.Node.Services;
+using KvStore.Node.Tests.Healing;
 
 namespace KvStore.Node.Tests.Store;
 
@@ -51,8 +51,7 @@ public sealed class ClusterAdministrationTests : NodeSpec
         {
             var cluster = runtime.Membership.Cluster;
             using var replica = new Replica(new ReplicaSettings(), incarnation: new(1), hashSeed: 1, member: "self");
-            var healing =
-                new SplitHealing(() => cluster, [], runtime.Outside, replica, new NodeEndpoints(), system.Log);
+            var healing = LoneHealing.Of(runtime, replica);
             var administration =
                 new ClusterAdministration(() => cluster, new ClusterEventLog(), healing, static _ => "alone");
             administration.Self.Status.ShouldBe("removed");

@@ -59,7 +59,7 @@ public sealed class TwoClustersTests : IDisposable
         var processes = s_everyone.Select(i => Process(i).Incarnation).ToList();
 
         _cluster.Network.MendAll();
-        Run(TimeSpan.FromSeconds(60));
+        Run(TimeSpan.FromSeconds(5));
         ShouldBeOne();
         greater.Select(i => Membership(i).SelfUniqueAddress).ShouldBe(stays, "the greater side stays as it is");
         s_everyone.Select(i => Process(i).Incarnation).ShouldBe(processes, "nobody was started again");
@@ -67,30 +67,14 @@ public sealed class TwoClustersTests : IDisposable
         Process(here[0]).Replica!.Data.TryGet("there"u8, out _).ShouldBeTrue();
         Process(there[0]).Replica!.Data.TryGet("deleted:here"u8, out _).ShouldBeFalse();
         Process(here[0]).Replica!.Data.TryGet("deleted:there"u8, out _).ShouldBeFalse();
-        _log.Count(static line => line.Contains(": the cluster has split in two.", StringComparison.Ordinal))
-            .ShouldBe(5, "once on each node");
+        _log.Count(static line => line.StartsWith("this node is in the smaller", StringComparison.Ordinal))
+            .ShouldBe(s_everyone.Length - greater.Length, "once on each node that moves");
     }
 
-    [Fact]
-    public void What_an_operator_asks_for_happens_at_once_whichever_side_is_asked()
-    {
-        foreach (var asked in (int[])[0, 4])
-        {
-            Split([0, 1, 2], [3, 4]);
-            _cluster.Network.MendAll();
-            Run(TimeSpan.FromSeconds(7));
-            Membership(0).State.Members.Count.ShouldBe(3, "nothing is proven yet");
-            Tell(asked, "KVCLUSTER HEAL\n");
-            Run(TimeSpan.FromSeconds(7));
-            ShouldBeOne();
-            _log.Count(static line => line.StartsWith("this node is in the smaller", StringComparison.Ordinal))
-                .ShouldBe(asked == 4 ? 1 : 0);
-            _log.Clear();
-        }
-    }
-
-    [Fact]
-    public void One_that_began_anew_in_memory_and_founded_a_cluster_is_a_stranger_until_an_operator_says_otherwise()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void One_that_began_anew_in_memory_is_a_stranger_until_an_operator_asks_either_side(int asked)
     {
         Start();
         Cut([0], [1, 2, 3, 4]);
@@ -107,7 +91,7 @@ public sealed class TwoClustersTests : IDisposable
         _log.ShouldContain(
             static line => line.Contains("none of their replicas is registered here", StringComparison.Ordinal));
 
-        Tell(1, "KVCLUSTER HEAL\n");
+        Tell(asked, "KVCLUSTER HEAL\n");
         Run(TimeSpan.FromSeconds(20));
         ShouldBeOne();
         Process(4).Replica!.Data.TryGet("stranger"u8, out _).ShouldBeTrue();

@@ -34,10 +34,14 @@ internal sealed class Bootstrap(
 {
     public const string MajorityOutOfReach = "the voters have forgotten it, and it cannot reach them to load again";
 
+    /// <summary>A majority waits two status intervals for silent members, and again for each better replica.</summary>
+    private const int TurnIntervals = 2;
+
     private readonly StartQuorum _quorum = new(context, lifecycle, registrations, peers);
     private Peer? _leader;
     private VersionVector _target = VersionVector.Empty;
     private long _readsFromMs;
+    private long? _majoritySinceMs;
 
     /// <inheritdoc cref="Facets.Administration.AwaitedMajority"/>
     public string? AwaitedMajority { get; private set; }
@@ -47,6 +51,8 @@ internal sealed class Bootstrap(
     {
         registrar.HeedForgotten();
         AwaitedMajority = null;
+        var hasMajority = peers.IsSelfUp && !lifecycle.IsRecovering && _quorum.HasCompleteMajority();
+        _majoritySinceMs = hasMajority ? _majoritySinceMs ?? context.ElapsedMs : null;
         if (context.Settings.Group.IsSpare)
             return;
         if (!context.Settings.MergesOnReturn && !lifecycle.IsRecovering)
@@ -65,9 +71,7 @@ internal sealed class Bootstrap(
             AwaitMajority(MajorityOutOfReach);
         else if (_quorum.FindObstacle(contents.Keyspace.Count) is { } obstacle)
             AwaitMajority(obstacle);
-        else if (peers.Members.All(m => HasNothingToGive(m.Key, m.Value))
-            && IsFirstToServe()
-            && (clock.MayStampOrExtend() || MayServeReads()))
+        else if (IsFirstToServe() && (clock.MayStampOrExtend() || MayServeReads()))
             BeginAlone();
     }
 
@@ -96,6 +100,7 @@ internal sealed class Bootstrap(
         contents.Expiry.ExpireRestored();
         lifecycle.Serve();
         _leader = null;
+        _majoritySinceMs = null;
         _target = VersionVector.Empty;
         clock.Extend();
         guard.Check();
@@ -143,7 +148,7 @@ internal sealed class Bootstrap(
     private void CatchUp(Peer donor)
     {
         if (_leader is null || peers.Find(_leader.Replica) != _leader || !_leader.Ready || !peers.IsReachable(_leader)
-            || (_leader.IsStuck && !donor.IsStuck))
+            || !peers.IsHeard(_leader) || (_leader.IsStuck && !donor.IsStuck))
             (_leader, _target) = (donor, donor.Vector);
         if (origins.Vector().Covers(_target))
         {
@@ -160,7 +165,7 @@ internal sealed class Bootstrap(
 
     private Peer? ChooseDonor() =>
         peers.Serving()
-            .Where(p => HoldsCollected(p) && !IsLeftOut(p))
+            .Where(p => HoldsCollected(p) && !IsLeftOut(p) && (!lifecycle.IsComplete || peers.IsHeard(p)))
             .OrderBy(static p => p.IsStuck)
             .ThenBy(p => registrations.IsAgreed(p.Replica) ? 0 : registrations.Registry.IsCurrent(p.Replica) ? 1 : 2)
             .ThenBy(static p => p.FailedTransfers)
@@ -197,15 +202,18 @@ internal sealed class Bootstrap(
     /// <summary>
     /// Where all are loading one must begin: one whose keyspace has served before any that was emptied, then the one
     /// with most entries, which is the survivor of an interrupted transfer if there is one, then the lowest
-    /// incarnation.
+    /// incarnation. A majority with complete copies waits only briefly for a member that is dead or stuck: two of them
+    /// that both begin merge as after a partition.
     /// </summary>
-    private bool IsFirstToServe() =>
-        peers.All
+    private bool IsFirstToServe()
+    {
+        var better = peers.All
             .Where(p => peers.IsReachable(p) && !peers.HasDivergentHistory(p) && HoldsCollected(p) && !IsLeftOut(p))
-            .All(
-                p =>
-                    (p.Complete, p.Entries, context.Identity.Incarnation)
-                        .CompareTo((lifecycle.IsComplete, status.Entries, p.Replica)) < 0);
+            .Count(p => (p.Complete, p.Entries, context.Identity.Incarnation)
+                .CompareTo((lifecycle.IsComplete, status.Entries, p.Replica)) >= 0);
+        return (better == 0 && peers.Members.All(m => HasNothingToGive(m.Key, m.Value)))
+            || context.ElapsedMs - _majoritySinceMs >= (better + 1) * TurnIntervals * context.Settings.StatusIntervalMs;
+    }
 
     /// <summary>
     /// A complete keyspace may be read though this process is not registered, and writes are refused: its disk may be

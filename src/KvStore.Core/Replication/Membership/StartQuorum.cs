@@ -12,6 +12,16 @@ internal sealed class StartQuorum(
 {
     public const string NoCompleteCopy = "no node with a complete copy serves, and kv.discovery.founders is 0";
 
+    /// <summary>Whether this replica is complete, and hears most voters with complete copies of its history.</summary>
+    public bool HasCompleteMajority()
+    {
+        var voters = registrations.Registry.Current.Where(static e => e.Votes)
+            .Concat(registrations.Registry.ReservedVotes).ToList();
+        var present = voters.Count(voter => voter.ReplicaId == context.Identity.ReplicaId || peers.All.Any(
+            p => p.ReplicaId == voter.ReplicaId && p.Complete && peers.IsHeard(p) && !peers.HasDivergentHistory(p)));
+        return lifecycle.IsComplete && 2 * present > Math.Max(voters.Count, context.Settings.LeastVoters);
+    }
+
     /// <summary>Why this replica may not be the first to serve; null if it may.</summary>
     /// <param name="entries">The number of entries in its keyspace.</param>
     public string? FindObstacle(long entries)
@@ -23,6 +33,7 @@ internal sealed class StartQuorum(
         var others = peers.All.Where(peers.IsWitness).ToList();
         // By name, so that a node on a replaced disk stands for the voter that it was.
         var votes = registrations.Registry.Current.Where(static e => e.Complete)
+            .Concat(registrations.Registry.ReservedVotes)
             .ToLookup(static e => e.Name, static e => e.Votes, StringComparer.Ordinal);
         var voters = Math.Max(context.Settings.LeastVoters, votes.Count(static node => node.Contains(true)));
         string[] names = [context.Identity.Name, .. others.Select(static p => p.Name)];

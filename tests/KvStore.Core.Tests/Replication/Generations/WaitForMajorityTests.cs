@@ -64,6 +64,29 @@ public sealed class WaitForMajorityTests
         empty.Administration.AwaitsCompleteCopy.ShouldBeTrue();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restarted_majority_does_not_wait_for_a_dead_member(bool wasHeard)
+    {
+        using var cluster = CollectionTests.Started(3, Waiting, durable: true);
+        var replicas = cluster.Replicas;
+        cluster.Write(replicas[0], "old", 10);
+        cluster.Run(3_000);
+        cluster.Kill(replicas[1]);
+        cluster.Kill(replicas[2]);
+        cluster.Write(replicas[0], "lost", 1);
+        cluster.Loses = (from, _, sent) => from == replicas[0].Incarnation && !(wasHeard && sent is ReplicaStatus);
+        cluster.Restart(replicas[1].Incarnation);
+        cluster.Restart(replicas[2].Incarnation);
+        cluster.Run(500);
+
+        cluster.Crash(replicas[0]);
+        cluster.Run(3_000);
+
+        cluster.ShouldAllServe("old", 10);
+    }
+
     [Fact]
     public void A_single_node_with_one_voter_serves()
     {

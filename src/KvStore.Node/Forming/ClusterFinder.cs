@@ -1,0 +1,208 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Engine.Seam;
+using KvStore.Node.Healing;
+using KvStore.Node.Replication;
+
+namespace KvStore.Node.Forming;
+
+/// <summary>
+/// Finds or founds the cluster. A node in no cluster sends a <see cref="Sighting"/> to all its contacts, asks those in
+/// a cluster to admit it, and follows <see cref="FounderElection"/> until one does. Used on the store's turn.
+/// </summary>
+/// <remarks>
+/// A <see cref="Candidate"/> travels as a picture without members: <see cref="ClusterPicture.Replicas"/> has its
+/// replica if it has data or a reserved vote, <see cref="ClusterPicture.Sees"/> its consent, and
+/// <see cref="ClusterPicture.HasMajority"/> is set if it may found.
+/// </remarks>
+internal sealed class ClusterFinder(
+    ContactList contacts, Func<Cluster> current, IOutsideLine line, Replica replica, ILoggingAdapter log)
+    : IClusterFinder
+{
+    /// <summary>Often enough for an operator who looks at the log later.</summary>
+    private const long WarningIntervalMs = 60_000;
+
+    private readonly Address _self = current().SelfAddress;
+    private readonly FounderElection _election = new(Place(current().SelfAddress), contacts.Discovery?.Founders);
+    private JoinTargets _targets = new();
+    private Address? _target;
+    private UniqueAddress? _searcher;
+    private Candidate _announced;
+    private bool _isMoving;
+    private long _roundAtMs;
+    private long _joinAtMs;
+    private long? _warningAtMs;
+
+    public IReadOnlyList<Address> Contacts => contacts.All;
+
+    public bool UsesDiscovery => contacts.Discovery is not null;
+
+    // A first start takes less, including FounderElection.NewDatabaseMs.
+    private long PatienceMs => UsesDiscovery ? 20_000 : 10_000;
+
+    // The only node of a database that is given other seeds is meant to join them.
+    private int Voters => Math.Max(
+        Majorities.VotersOf(replica),
+        UsesDiscovery || contacts.WasMember || replica.Groups.IsActive || replica.Status.Replicas.Count > 1 ? 1 : 2);
+
+    /// <summary>Time has passed since the start.</summary>
+    public void Tick(long nowMs)
+    {
+        if (current() is not { IsTerminated: false } cluster)
+            return;
+        contacts.Tick(cluster, nowMs);
+        if (!cluster.State.Members.IsEmpty)
+        {
+            _election.OnJoined();
+            if (UsesDiscovery && LacksFirstGroup(cluster))
+                Warn($"no node is in group {SlotMap.DefaultGroup}, which a new cluster with discovery needs", nowMs);
+            else
+                _warningAtMs = null;
+        }
+        else if (line.IsOpen)
+        {
+            Search(cluster, nowMs);
+        }
+        else if (!contacts.WasMember)
+        {
+            WarnOfSearch("only the first seed founds a cluster", nowMs);
+        }
+    }
+
+    public void OnMove() => _isMoving = true;
+
+    public void OnSighting(Sighting sighting, Address from, bool isOwn, long nowMs)
+    {
+        var theirs = sighting.Picture;
+        var hasData = theirs.Replicas.Count > 0;
+        if (theirs.Members.Count > 0)
+        {
+            _election.OnCluster(Place(from), hasData);
+            // An unrelated cluster may call too, if this address once belonged to one of its members.
+            if (sighting.IsAnswer && (isOwn || contacts.Listed.Contains(from)))
+                _targets.OnCluster(from, theirs, nowMs);
+        }
+        else
+        {
+            _targets.Remove(from);
+            var candidate = new Candidate(hasData, theirs.Sees is [var consent] ? consent : null)
+            {
+                Votes = theirs.Replicas.Any(Votes),
+                MayFound = theirs.HasMajority == true,
+            };
+            _election.OnCandidate(Place(from), candidate, nowMs);
+        }
+        // A member that calls is asked back, since only its answer shows that it hears this node.
+        if (!sighting.IsAnswer)
+            line.Tell(from, Encode(Describe(), isAnswer: theirs.Members.Count == 0));
+    }
+
+    private static string Place(Address address) => $"{address.Host}:{address.Port}";
+
+    private void Search(Cluster cluster, long nowMs)
+    {
+        if (_searcher != cluster.SelfUniqueAddress)
+        {
+            // After a move, the runtime is already asking the other cluster.
+            _joinAtMs = _isMoving ? nowMs + JoinTargets.TryMs : 0;
+            (_searcher, _targets, _target, _isMoving, _roundAtMs) = (cluster.SelfUniqueAddress, new(), null, false, 0);
+        }
+        var target = _targets.Choose(nowMs);
+        var own = Describe();
+        var view = new FoundingView([.. contacts.Listed.Select(Place)], Voters)
+        {
+            IsFirstSeed = contacts.IsFirstSeed && !replica.Persistence.IsRecovering,
+            Cluster = _targets.Best,
+        };
+        var isElected = !contacts.AwaitsJoin && _election.Step(own, view, nowMs);
+        Probe(Describe(), nowMs);
+        if (nowMs < _joinAtMs)
+            return;
+        if (isElected)
+        {
+            _joinAtMs = nowMs + JoinTargets.TryMs;
+            log.Info("founding a cluster for {0} database", own.HasData ? "the stored" : "a new");
+            cluster.Join(_self);
+            return;
+        }
+        if (target != _target)
+            Ask(cluster, target);
+        if (target is not null)
+            WarnOfSearch($"{Place(target)} is in one, but has not admitted this node yet", nowMs);
+        else
+            WarnOfSearch(_election.Obstacle ?? "it is about to found one", nowMs);
+    }
+
+    private void Ask(Cluster cluster, Address? target)
+    {
+        _target = target;
+        if (target is not null)
+            cluster.JoinSeedNodes([target]);
+        // The cluster is gone, so a starting first seed may found one after its timeout again.
+        else if (contacts is { IsFirstSeed: true, WasMember: false })
+            cluster.JoinSeedNodes(contacts.Listed);
+    }
+
+    private void Probe(Candidate own, long nowMs)
+    {
+        if (nowMs < _roundAtMs && own == _announced)
+            return;
+        (_roundAtMs, _announced) = (nowMs + SplitWatch.UrgentProbeIntervalMs, own);
+        var question = Encode(own, isAnswer: false);
+        foreach (var contact in Contacts.Union(_targets.All).Where(c => c != _self).Take(DiscoverySettings.MaxNodes))
+            line.Tell(contact, question);
+    }
+
+    private bool Votes(ulong id) =>
+        replica.Status.Registry.Find(new(id)) is { Votes: true, Forgotten: false } or { IsForgottenByVote: true };
+
+    // A forgotten voter that is loading again needs a cluster to take its reserved vote back.
+    private ulong[] OwnIds(bool hasData) => replica.Persistence.IsRecovering ? [] :
+    [
+        .. replica.Status.Registry.ReservedVotes.Where(e => e.Name == replica.Administration.Settings.Name)
+            .Select(static e => e.ReplicaId.Value).Concat(hasData ? [replica.Status.ReplicaId.Value] : []),
+    ];
+
+    private Candidate Describe()
+    {
+        if (replica.Persistence.IsRecovering)
+            return default;
+        var hasData = replica.Status.IsComplete;
+        if (hasData || replica.Status.Registry.Generation != 0 || replica.Groups.Map.Epoch > 0)
+            _election.OnDatabase();
+        return new Candidate(hasData, _election.ConsentTo(contacts.Listed.Select(Place)))
+        {
+            Votes = OwnIds(hasData).Any(Votes),
+            MayFound = _election.MayFound,
+        };
+    }
+
+    private byte[] Encode(Candidate own, bool isAnswer)
+    {
+        ulong[] sees = own.Consent is { } consent ? [consent] : [];
+        var picture = new ClusterPicture([], IsSettled: false, OwnIds(own.HasData), SinceMs: 0, sees)
+        {
+            // Never beside a consent, which older nodes expect to be alone in its list.
+            HasMajority = own is { MayFound: true, Consent: null } ? true : null,
+        };
+        return HealingCodec.TryEncode(new Sighting(picture, isAnswer))!;
+    }
+
+    private bool LacksFirstGroup(Cluster cluster) => replica.Groups.Map.Epoch == 0 && !cluster.State.Members.Any(
+        static m => GroupRoles.GroupOf(m.Roles) is SlotMap.DefaultGroup or SlotMap.SpareGroup);
+
+    private void WarnOfSearch(string obstacle, long nowMs) => Warn(
+        contacts.AwaitsJoin
+            ? $"not in a cluster: this node has no seed nodes, and serves once it is told to join a node, or itself ({_self}), with Cluster.Join or kv cluster join"
+            : $"not in a cluster: {contacts.Describe()}; {obstacle} (docs/operations/cluster.md)",
+        nowMs);
+
+    private void Warn(string text, long nowMs)
+    {
+        _warningAtMs ??= nowMs + PatienceMs;
+        if (nowMs < _warningAtMs)
+            return;
+        _warningAtMs = nowMs + WarningIntervalMs;
+        log.Warning("{0}", text);
+    }
+}

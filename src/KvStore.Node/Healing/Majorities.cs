@@ -1,0 +1,33 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Node.Healing;
+
+/// <summary>Estimates where the voters are, to decide which nodes move. No commit depends on it.</summary>
+internal static class Majorities
+{
+    /// <summary>The number of voters in the replica's group.</summary>
+    public static int VotersOf(Replica replica) => Math.Max(
+        replica.Administration.Settings.LeastVoters,
+        replica.Status.Registry.Current.Where(static e => e.Complete && e.Votes)
+            .Concat(replica.Status.Registry.ReservedVotes)
+            .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count());
+
+    /// <summary>Whether the replica hears most voters of its own group.</summary>
+    public static bool HasOwn(Replica replica) =>
+        2 * replica.Status.Registry.Current.Count(e => e.Votes && IsHeard(replica, e)) > VotersOf(replica);
+
+    /// <summary>Whether it hears most voters of any group. Absent nodes of other groups count as voters.</summary>
+    public static bool HasAny(Replica replica) => HasOwn(replica) || LiveNodes(replica)
+        .Where(n => n.Group != replica.Groups.Name)
+        .GroupBy(static n => n.Group, StringComparer.Ordinal)
+        .Any(static g => g.Count(static n => n.Is(NodeTraits.Voter))
+            > Math.Max(0, g.Max(static n => n.Registered) - g.Count()));
+
+    /// <summary>The nodes of all groups that were heard within the leader timeout, this one included.</summary>
+    public static IEnumerable<NodeHeartbeat> LiveNodes(Replica replica) =>
+        replica.Groups.Nodes.Where(n => replica.Groups.IsAlive(n.Replica));
+
+    public static bool IsHeard(Replica replica, RegisteredReplica entry) =>
+        entry.ReplicaId == replica.Status.ReplicaId || replica.Groups.IsAlive(entry.Incarnation);
+}

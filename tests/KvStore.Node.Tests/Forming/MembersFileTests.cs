@@ -1,0 +1,27 @@
+using KvStore.Node.Disk;
+using KvStore.Node.Forming;
+
+namespace KvStore.Node.Tests.Forming;
+
+/// <summary>The addresses that a data folder remembers.</summary>
+public sealed class MembersFileTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("kvstore-members-");
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public void They_apply_only_to_the_same_address_and_seeds_and_damaged_lines_are_ignored()
+    {
+        using (var first = new FileDisk(_folder.FullName))
+            new MembersFile(first, Node(2), [Node(1)]).Write([Node(3), Node(4)]);
+        File.AppendAllText(Path.Combine(_folder.FullName, MembersFile.Name), "\0x\n\nakka.tcp://kv@\n");
+        using var disk = new FileDisk(_folder.FullName);
+
+        new MembersFile(disk, Node(2), [Node(1)]).Read().ShouldBe([Node(3), Node(4)]);
+        new MembersFile(disk, Node(9), [Node(1)]).Read().ShouldBeEmpty();
+        new MembersFile(disk, Node(2), [Node(9)]).Read().ShouldBeEmpty();
+    }
+
+    private static Address Node(int port) => new("akka.tcp", "kv", "127.0.0.1", port);
+}
