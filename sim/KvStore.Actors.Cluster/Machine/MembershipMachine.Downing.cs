@@ -26,7 +26,7 @@ internal sealed partial class MembershipMachine
     }
 
     private MemberView View(Member member) =>
-        new(member.UniqueAddress, member.Status, _settings.Downing!.VotesIn(member))
+        _settings.Downing!.View(member) with
         {
             HasSeenGossip = _gossip.Seen.Contains(member.UniqueAddress),
             IsSuspected = !_gossip.Reachability.IsReachable(member.UniqueAddress),

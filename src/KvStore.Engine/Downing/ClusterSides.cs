@@ -1,7 +1,8 @@
 namespace KvStore.Engine.Downing;
 
 /// <summary>Counts the members that are connected to the deciding node against those that are silent.</summary>
-internal sealed class ClusterSides(IReadOnlyList<MemberView> connected, IReadOnlyList<MemberView> silent)
+internal sealed class ClusterSides(
+    MemberView self, IReadOnlyList<MemberView> connected, IReadOnlyList<MemberView> silent)
 {
     /// <summary>Whether this side has most members, or most voters of a group. Both sides may.</summary>
     public bool IsKept => HasMostMembers() || Groups(connected).Any(HasMostVoters);
@@ -14,9 +15,13 @@ internal sealed class ClusterSides(IReadOnlyList<MemberView> connected, IReadOnl
         connected.Any(static member => member.Status != MemberStatus.Up)
         && (Groups(connected).Any(AwaitsAdmission) || !Groups(silent).Any(g => 2 * Count(silent, g) > Size(g)));
 
-    /// <summary>Whether a silent member is in a minority of voters that keeps the majority from forming.</summary>
-    public bool BlocksItsGroup(MemberView member) =>
-        member.VotesIn is { } group && AwaitsAdmission(group) && 2 * Count(silent, group) < Size(group);
+    /// <summary>
+    /// Whether a silent member may be downed before a failure detector suspects it, which takes about five seconds. Its
+    /// group must keep a majority without it.
+    /// </summary>
+    public bool CanDoWithout(MemberView member) => member.VotesIn is { } group
+        ? HasMostVoters(group) && ((member.IsUnheard && IsUrgent) || AwaitsAdmission(group))
+        : member.IsUnheard && IsKept && IsUrgent;
 
     private static IEnumerable<string> Groups(IEnumerable<MemberView> members) =>
         members.Select(static member => member.VotesIn).OfType<string>().Distinct(StringComparer.Ordinal);
@@ -27,8 +32,10 @@ internal sealed class ClusterSides(IReadOnlyList<MemberView> connected, IReadOnl
     // Removed voters are left out. A majority of all voters is a majority of the others too.
     private int Size(string group) => Count(connected, group) + Count(silent, group);
 
-    // A joining node may be a voter at a new address. Its store is heard only once it is up.
-    private int Joining(string group) => connected.Count(member => member.IsJoining && member.VotesIn == group);
+    // Only a joining node itself knows whether it is a voter. A new node must not turn a minority into a majority.
+    private int Joining(string group) => self.IsJoining && self.VotesIn == group
+        ? connected.Count(member => member.IsJoining && member.VotesIn == group)
+        : 0;
 
     private bool HasMostVoters(string group) =>
         Size(group) > 0 && 2 * (Count(connected, group) + Joining(group)) > Size(group);

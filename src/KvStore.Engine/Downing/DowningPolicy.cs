@@ -7,7 +7,8 @@ internal sealed class DowningPolicy(long stableAfterMs)
 {
     private const string Resolver = "akka.cluster.split-brain-resolver";
 
-    private volatile Func<Member, string?> _votesIn = static _ => "";
+    private volatile Func<Member, string?> _votesIn = static m => m.Status == MemberStatus.Joining ? null : "";
+    private volatile Func<Member, bool> _isUnheard = static _ => false;
     private volatile bool _hasOlderMembers;
 
     public long StableAfterMs => stableAfterMs;
@@ -26,8 +27,10 @@ internal sealed class DowningPolicy(long stableAfterMs)
             ? new((long)config.GetTimeSpan($"{Resolver}.stable-after", TimeSpan.FromSeconds(20)).TotalMilliseconds)
             : null;
 
-    public string? VotesIn(Member member) => _votesIn(member);
+    /// <summary>A view with the store's knowledge. The caller adds that of the gossip.</summary>
+    public MemberView View(Member member) =>
+        new(member.UniqueAddress, member.Status, _votesIn(member)) { IsUnheard = _isUnheard(member) };
 
-    public void Update(Func<Member, string?> votesIn, bool hasOlderMembers) =>
-        (_votesIn, _hasOlderMembers) = (votesIn, hasOlderMembers);
+    public void Update(Func<Member, string?> votesIn, Func<Member, bool> isUnheard, bool hasOlderMembers) =>
+        (_votesIn, _isUnheard, _hasOlderMembers) = (votesIn, isUnheard, hasOlderMembers);
 }

@@ -49,11 +49,11 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
         CountSilence(connected, silent, stepMs);
         _brokenLinkMs = suspected.Count == 0 ? 0 : _brokenLinkMs + stepMs;
         IsIdle = silent.Count + suspected.Count == 0;
-        if (IsIdle || connected.Find(m => m.Node == self) is not { IsGone: false })
+        if (IsIdle || connected.Find(m => m.Node == self) is not { IsGone: false } own)
             return null;
         if (IsRemovedByHalfOfTheVoters(members))
             return Leave("the others have removed this node from the cluster");
-        return silent.Count > 0 ? ResolveSplit(connected, silent) : ResolveBrokenLinks(members, suspected);
+        return silent.Count > 0 ? ResolveSplit(own, connected, silent) : ResolveBrokenLinks(members, suspected);
     }
 
     private bool IsConnected(MemberView member) =>
@@ -76,15 +76,15 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
         && 2 * count >= members.Count(static m => m.VotesIn is not null && m.IsCounted);
 
     // All silent members are downed together, or one that stayed could carry the decision to the others.
-    private DowningStep.Down? ResolveSplit(List<MemberView> connected, List<MemberView> silent)
+    private DowningStep.Down? ResolveSplit(MemberView own, List<MemberView> connected, List<MemberView> silent)
     {
         var silentMs = _silentMs.Values.Min();
         if (silentMs < SilenceMs)
             return null;
-        var sides = new ClusterSides(connected, silent);
+        var sides = new ClusterSides(own, connected, silent);
         var isStable = silentMs >= policy.StableAfterMs;
         if (!(isStable && silentMs >= UnsuspectedMs)
-            && !silent.TrueForAll(m => IsSuspected(m) || sides.BlocksItsGroup(m)))
+            && !silent.TrueForAll(m => IsSuspected(m) || sides.CanDoWithout(m)))
             return null;
         if (connected.TrueForAll(static m => m.IsJoining) && silent.Exists(static m => m.IsCounted))
             return Leave("this node is joining, and reaches no member that could admit it");

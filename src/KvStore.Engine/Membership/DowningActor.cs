@@ -61,7 +61,7 @@ internal sealed class DowningActor(Cluster cluster, DowningSetup setup) : Untype
     }
 
     private MemberView View(Member member, ClusterEvent.CurrentClusterState state) =>
-        new(member.UniqueAddress, member.Status, setup.Policy.VotesIn(member))
+        setup.Policy.View(member) with
         {
             HasSeenGossip = state.SeenBy.Contains(member.Address),
             IsSuspected = state.Unreachable.Contains(member),

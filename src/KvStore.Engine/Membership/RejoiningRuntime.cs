@@ -106,8 +106,8 @@ internal sealed class RejoiningRuntime : INodeRuntime
         }
     }
 
-    public void ReportVoters(Func<Member, string?> votesIn, bool hasOlderMembers) =>
-        _downing?.Policy.Update(votesIn, hasOlderMembers);
+    public void ReportMembers(Func<Member, string?> votesIn, Func<Member, bool> isUnheard, bool hasOlderMembers) =>
+        _downing?.Policy.Update(votesIn, isUnheard, hasOlderMembers);
 
     public void CountSent(int sizeBytes) => _endpoint?.Backlog.CountSent(sizeBytes);
 

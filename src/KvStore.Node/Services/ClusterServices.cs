@@ -24,7 +24,7 @@ internal sealed class ClusterServices
     private readonly Groups _groups;
     private readonly SpareService? _spare;
     private readonly GroupDowning? _downing;
-    private readonly VoterReport _voters;
+    private readonly MemberReport _members;
     private readonly long _startedAt;
 
     public ClusterServices(
@@ -39,7 +39,7 @@ internal sealed class ClusterServices
         var settings = shard.Replica.Administration.Settings;
         if (settings.Group is { IsSpare: true, ReplicationFactor: > 0 and var factor })
             _spare = new(factor, settings.WaitsForMajority, _groups, shard.Peers, node.Endpoints.Placed, logger);
-        _voters = new VoterReport(node.Runtime, shard.Replica);
+        _members = new MemberReport(node.Runtime, shard.Replica);
         // Without the line, two sides that both survive would never find each other again.
         if (node.Runtime.Outside.IsOpen && !node.Runtime.HasDowningRule)
             _downing = GroupDowning.Create(node.Runtime.System.Settings.Config, logger);
@@ -73,7 +73,7 @@ internal sealed class ClusterServices
         Healing.Tick(ElapsedMs);
         _finder.Tick(ElapsedMs);
         _spare?.Tick(ElapsedMs);
-        _voters.Tick(ElapsedMs);
+        _members.Tick(ElapsedMs);
         if (_groups.IsActive)
             _downing?.Tick(Link.Cluster, _groups.Map, ElapsedMs);
     }

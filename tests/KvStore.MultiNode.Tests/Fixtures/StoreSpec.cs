@@ -51,11 +51,11 @@ public abstract class StoreSpec : ClusterSpec
         return nodes;
     }
 
-    /// <summary>Starts the crashed node of that index again, at its address and on its data.</summary>
-    private protected async Task RestartStoreAsync(SpecNode[] nodes, int index, string overrides)
+    /// <summary>Starts the crashed node of that index again on its data, by default at its address.</summary>
+    private protected async Task RestartStoreAsync(SpecNode[] nodes, int index, string overrides, PeerProxy? at)
     {
         var others = nodes.Where((_, i) => i != index).Select(static node => node.Proxy);
-        nodes[index] = await StartNodeAsync(nodes[index].Proxy, others, overrides);
+        nodes[index] = await StartNodeAsync(at ?? nodes[index].Proxy, others, overrides);
         await nodes[index].StartStoreAsync($"n{index}", _folder?.FullName);
     }
 

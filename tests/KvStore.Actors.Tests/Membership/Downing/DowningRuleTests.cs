@@ -14,7 +14,7 @@ public sealed class DowningRuleTests
     private long _nowMs;
 
     // A letter for each member: Up, Returning, Joining or Leaving and connected; x is suspected and silent, q only
-    // silent, and i suspected but connected. The first member decides.
+    // silent, h silent and unheard, and i suspected but connected. The first member decides.
     [Theory]
     [InlineData("UUx", "aaa", "", "2")]
     [InlineData("Uxx", "aaa", "", "0")]
@@ -25,12 +25,17 @@ public sealed class DowningRuleTests
     [InlineData("URx", "aaa", "2", "2")]
     [InlineData("URq", "aaa", "2", "2")]
     [InlineData("ULx", "aaa", "2", "2")]
-    [InlineData("UJxx", "aaaa", "23", "23")]
-    [InlineData("UJxx", "a-aa", "", "0")]
+    [InlineData("JUxx", "aaaa", "23", "23")]
+    [InlineData("JUxx", "-aaa", "", "0")]
+    [InlineData("JJUxxxx", "aaaaaaa", "3456", "3456")]
+    [InlineData("UJxx", "aaaa", "", "0")]
     [InlineData("Jxx", "aaa", "0", "0")]
     [InlineData("UURxx", "aaaaa", "34", "34")]
     [InlineData("URxxx", "aaaaa", "", "0")]
     [InlineData("UUURq", "aaaaa", "", "")]
+    [InlineData("UUURh", "aaaaa", "4", "4")]
+    [InlineData("UURh", "aaab", "", "")]
+    [InlineData("UUh", "aaa", "", "")]
     [InlineData("UUxxx", "aaa--", "", "234")]
     [InlineData("UURxx", "aaabb", "", "34")]
     [InlineData("URxxx", "aaabb", "234", "234")]
@@ -80,7 +85,7 @@ public sealed class DowningRuleTests
     [InlineData(2, "")]
     public void Beside_an_older_release_a_broken_link_downs_its_higher_end(int decider, string downed)
     {
-        _policy.Update(static _ => "a", hasOlderMembers: true);
+        _policy.Update(static _ => "a", static _ => false, hasOlderMembers: true);
         Run(new DowningRule(Node(decider), _policy), View("iUi"), StableAfterMs).ShouldBe(downed);
     }
 
@@ -142,8 +147,9 @@ public sealed class DowningRuleTests
     [
         .. members.Select((kind, i) => new MemberView(Node(i), StatusOf(kind), groups[i] == '-' ? null : $"{groups[i]}")
         {
-            HasSeenGossip = kind is not ('x' or 'q' or 'R'),
+            HasSeenGossip = kind is not ('x' or 'q' or 'h' or 'R'),
             IsSuspected = kind is 'x' or 'i' or 'R',
+            IsUnheard = kind == 'h',
             HasSuccessor = kind == 'R',
         }),
     ];

@@ -41,6 +41,11 @@ public sealed class DowningSpecs : StoreSpec
     public Task One_of_five_voters_restarts_while_two_are_dead() => RestartBesideDeadAsync(5);
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public Task A_voter_restarts_at_a_new_address_while_another_is_dead() =>
+        RestartBesideDeadAsync(3, ReserveAddresses(1)[0]);
+
+    [Fact]
     public async Task A_broken_link_downs_nobody_and_nodes_still_join_and_leave()
     {
         var nodes = await StartClusterAsync(3, KeepMajority);
@@ -107,14 +112,14 @@ public sealed class DowningSpecs : StoreSpec
     private static bool IsMember(SpecNode observer, SpecNode node) =>
         observer.Cluster.State.Members.Any(member => member.Address == node.Address);
 
-    private async Task RestartBesideDeadAsync(int count)
+    private async Task RestartBesideDeadAsync(int count, PeerProxy? at = null)
     {
         var nodes = await StartVotersAsync(count, Patient);
         var restarted = count / 2;
         var survivors = MembersOf(nodes[(restarted + 1)..]);
         foreach (var node in nodes[..(restarted + 1)])
             await CrashAsync(node);
-        await RestartStoreAsync(nodes, restarted, Patient);
+        await RestartStoreAsync(nodes, restarted, Patient, at);
 
         await AwaitClusterAsync(nodes[restarted..]);
         await CommitAsync(nodes[restarted..]);
