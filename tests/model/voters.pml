@@ -1,7 +1,8 @@
 /*
  * Changes of voters by merged epochs (docs/internals/consensus.md), for Spin. The assertion is that one commit number
  * never gets two entries. Each NO_* macro removes a rule; ./run shows that each of them breaks the assertion.
- * With TERMS=0 nothing is proposed, which allows more changes, and it asserts that installed epochs form a chain.
+ * Fewer terms allow more changes. With TERMS=0, installed epochs must form a chain. With TERMS=1, a node that
+ * installs an epoch must have the entry that was committed below it.
  *
  * A, B and C vote at first. An epoch is a set of the changes below, which nodes learn at any time and in any order.
  * Two terms compete for the number. Lost messages and crashes are steps that are not taken. The sessions of one
@@ -34,7 +35,7 @@
 #define FIRST (A | B | C)
 #endif
 #ifndef TERMS
-#define TERMS 1
+#define TERMS 2
 #endif
 #ifndef LOSSES
 #define LOSSES 0
@@ -159,7 +160,7 @@ inline install() {
       :: else
       fi
     }
-    skip
+    assert(!(TERMS == 1 && ok && committed && (target & ~epoch[1]) && !tail[node]))
   }
 }
 
@@ -249,7 +250,7 @@ init {
       :: else ->
         if
         :: install()
-        :: TERMS -> if :: term = 1 :: term = 2 fi;
+        :: TERMS -> if :: term = 1 :: TERMS > 1; term = 2 fi;
           if
           :: entry[term] == 0 -> prepare()
           :: else -> acknowledge()
