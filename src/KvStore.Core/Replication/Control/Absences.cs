@@ -29,6 +29,9 @@ internal sealed class Absences(
 
     public long StalledMs(ReplicaId replica) => _all.GetValueOrDefault(replica)?.StalledMs ?? 0;
 
+    /// <summary>For how long it has reported that its log makes no progress.</summary>
+    public long StuckMs(ReplicaId replica) => _all.GetValueOrDefault(replica)?.StuckMs ?? 0;
+
     /// <summary>Reads the last statuses.</summary>
     /// <param name="passedMs">The time to count against the replicas that are silent or behind.</param>
     public void Update(long passedMs)
@@ -42,6 +45,8 @@ internal sealed class Absences(
                 _all[entry.ReplicaId] = absence = new();
             var (isHeard, status) = (IsHeard(entry.ReplicaId), registrations.ReportOf(entry.ReplicaId)?.Status);
             absence.SilentMs = isHeard ? 0 : absence.SilentMs + passedMs;
+            var isStuck = peers.All.Any(peer => peer.ReplicaId == entry.ReplicaId && peer.IsStuck);
+            absence.StuckMs = isStuck ? absence.StuckMs + passedMs : 0;
             if (!tombstones.HasAny || Covers(status?.Synced ?? VersionVector.Empty, absence.Target))
                 (absence.Target, absence.TargetMs, absence.StalledMs) = (synced, context.ElapsedMs, 0);
             else if (tombstones.IsUrgent || (isHeard ? !IsLoading(entry) : tombstones.IsSpent))
@@ -63,6 +68,8 @@ internal sealed class Absences(
         public long SilentMs { get; set; }
 
         public long StalledMs { get; set; }
+
+        public long StuckMs { get; set; }
 
         /// <summary>The mutations that were synced here when the replica had last caught up.</summary>
         public VersionVector Target { get; set; } = VersionVector.Empty;

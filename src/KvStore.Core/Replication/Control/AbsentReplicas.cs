@@ -97,7 +97,9 @@ internal sealed class AbsentReplicas(
         return !_unsettled.MayHaveActed(entry.ReplicaId)
             && (silentMs >= settings.ForgetAfterMs
                 || (absentMs >= ReplaceAfterMs && settings.ForgetAfterMs == ReplicaSettings.WhenNeeded && IsAwaited())
-                || (absentMs >= settings.SilenceMs && (tombstones.IsSpent || AreSlotsWaiting())));
+                || (absentMs >= settings.SilenceMs && tombstones.IsSpent)
+                // A replica that is only behind ends the wait sooner by catching up than by loading again.
+                || (Math.Max(silentMs, _absences.StuckMs(entry.ReplicaId)) >= settings.SilenceMs && AreSlotsWaiting()));
     }
 
     private bool HasSuccessor(RegisteredReplica entry) =>
