@@ -47,6 +47,13 @@ internal sealed class Repeats(Replica replica, NodeChooser nodes, OutgoingLinks 
     {
         if (handle.Outcome is not null)
             return true;
+        // A receipt names the caller's incarnation, so after a rebuild the leader would run the request again.
+        if (handle.Link.Link.Address.From != replica.Incarnation)
+        {
+            handle.Client.OnEnded(handle, RunOutcome.Lost);
+            return true;
+        }
+
         if (nodes.LeaderOf(handle.Link.Group, Target.Round) is not { } leader)
             return false;
         links.To(leader, handle.Link.Group).Attach(handle);
