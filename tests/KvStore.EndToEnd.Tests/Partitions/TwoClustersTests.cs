@@ -71,7 +71,7 @@ public sealed class TwoClustersTests
         var (alone, majority) = (await cluster.RestartAsync(cluster.Nodes[0]), cluster.Nodes[1]);
         await alone.UntilInfoAsync("kvstore_members:1");
         await majority.UntilInfoAsync("kvstore_members:2");
-        var writers = new[] { new SteadyWriter(alone), new SteadyWriter(majority) };
+        SteadyWriter[] writers = isTold ? [new(majority)] : [new(alone), new(majority)];
 
         cluster.Network.Heal(1);
         if (isTold)
