@@ -8,7 +8,7 @@ namespace KvStore.Protocol.Peer;
 /// <code>
 /// move  successor 8
 /// busy  replica 8
-/// disk  replica 8, condition 1, delay-ms 8, is-stuck 1
+/// disk  replica 8, condition 1, delay-ms 8, is-stuck 1, asks-peers 1
 /// reach replica 8, receiver 8, sequence 8, sent 8, echo 8, majority 1, is in core 1, coverage 4 × 4, followers 4,
 ///       majority leader 8, voters
 /// </code>
@@ -65,11 +65,15 @@ internal static class LeaderFormats
         to.Byte((byte)report.Condition);
         to.Int64(report.DelayMs);
         to.Flag(report.IsStuck);
+        to.Flag(report.AsksPeers);
     }
 
     private static DiskReport ReadDiskReport(ref ByteReader from)
     {
-        var report = new DiskReport(from.Incarnation(), (DiskCondition)from.Byte(), from.Number(), from.Flag());
+        var report = new DiskReport(from.Incarnation(), (DiskCondition)from.Byte(), from.Number(), from.Flag())
+        {
+            AsksPeers = from.Flag(),
+        };
         return Enum.IsDefined(report.Condition) ? report : throw from.Malformed("an unknown condition of a disk");
     }
 }

@@ -7,6 +7,7 @@ namespace KvStore.Simulator.Checks.Rest;
 internal sealed class QuietAtRest(RunView view) : Invariant(view)
 {
     private const string SegmentManifest = "x";
+    private const string DiskReportManifest = "d";
 
     private readonly RestWatch _watch = new();
     private long _expiring;
@@ -24,9 +25,9 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         var expiringBefore = _expiring;
         _expiring = replicas.Sum(static r => r.Data.ExpiringCount);
 
-        // Links end by themselves once they are unused.
+        // Links end by themselves once they are unused, and disk reports after a stall. Until then nothing rests.
         var (sent, segmentsBefore) = (View.Cluster.Network.StoreMessages(), _segments);
-        _segments = sent.GetValueOrDefault(SegmentManifest);
+        _segments = sent.GetValueOrDefault(SegmentManifest) + sent.GetValueOrDefault(DiskReportManifest);
         var traffic = _watch.Look(
             View.Now,
             changes: _expiring != expiringBefore || _segments != segmentsBefore

@@ -70,9 +70,9 @@ public sealed class Disks
         var (hasSynced, before) = (_timer.Note(reading, _context.ElapsedMs), Own);
         Own = Judge(reading);
         IsAvoided = Own.IsFault && _peers.All.Any(_leadership.IsCandidate);
-        var isCompared = IsSlow(Own) || _peers.All.Any(static peer => IsSlow(peer.Disk));
+        var isCompared = Own.Condition != DiskCondition.Quick || _peers.All.Any(static p => p.Disk?.AsksPeers == true);
         if (isCompared && reading is { IsSyncing: false, IsFull: false } && _probedAtSyncs != reading.Syncs
-            && _timer.NowMs - _timer.SyncedAtMs >= IntervalMs / 2)
+            && _timer.NowMs - _timer.SyncedAtMs >= IntervalMs)
         {
             _probedAtSyncs = reading.Syncs;
             _clock.Repeat();
@@ -109,16 +109,17 @@ public sealed class Disks
         var (self, delayMs) = (_context.Identity.Incarnation, _timer.DelayMs);
         if (reading.IsFull)
             return new(self, DiskCondition.Full, delayMs, IsStuck: reading.HasUnwritten);
-        var bestMs = _peers.All.Where(peer => peer.Disk?.Condition == DiskCondition.Quick)
-            .Where(_leadership.IsCandidate).Min(static peer => peer.Disk?.DelayMs);
+        var bestMs = _peers.All.Where(IsFit).Min(static peer => peer.Disk?.DelayMs);
         var (isSlow, isStuck) = (delayMs >= DiskTimer.SlowMs, _timer.PendingMs >= TimeoutMs);
         var isContradicted = _timer.SlowForMs >= TimeoutMs && bestMs <= delayMs / LaggingFactor;
         if (isContradicted || (isSlow && Own.Condition == DiskCondition.Lagging))
             (_suspectUntilMs, _lastSlowMs) = (_timer.NowMs + ProbationMs, delayMs);
-        return _timer.NowMs < _suspectUntilMs && bestMs is not null
-            ? new(self, DiskCondition.Lagging, _lastSlowMs, isStuck)
-            : new(self, isSlow ? DiskCondition.Slow : DiskCondition.Quick, delayMs, isStuck);
+        var asks = Math.Max(_timer.PendingMs, _timer.LastMs) >= DiskTimer.SlowMs;
+        return _timer.NowMs < _suspectUntilMs && _peers.All.Any(IsFit)
+            ? new(self, DiskCondition.Lagging, _lastSlowMs, isStuck) { AsksPeers = asks }
+            : new(self, isSlow ? DiskCondition.Slow : DiskCondition.Quick, delayMs, isStuck) { AsksPeers = asks };
     }
 
-    private static bool IsSlow(DiskReport? report) => report?.Condition is DiskCondition.Slow or DiskCondition.Lagging;
+    private bool IsFit(Peer peer) =>
+        peer.Disk is null or { Condition: DiskCondition.Quick } && _leadership.IsCandidate(peer);
 }

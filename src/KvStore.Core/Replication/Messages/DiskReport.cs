@@ -20,8 +20,8 @@ public enum DiskCondition : byte
 }
 
 /// <summary>
-/// Lets replicas compare their disks. It is repeated while the sender's disk or a peer's is not quick, and otherwise
-/// not sent. A loss delays a handover by one status interval.
+/// Lets replicas compare their disks. It is repeated while the sender's disk is not quick or a peer asks, and
+/// otherwise not sent. A loss delays a handover by one status interval.
 /// </summary>
 /// <param name="Replica">The sender.</param>
 /// <param name="Condition">The state of its disk.</param>
@@ -32,6 +32,9 @@ public sealed record DiskReport(IncarnationId Replica, DiskCondition Condition, 
 {
     /// <inheritdoc/>
     public override byte SinceProtocol => ProtocolVersion.LastingFaults;
+
+    /// <summary>True while its current or last sync is slow: the peers should sync and report too.</summary>
+    public bool AsksPeers { get; init; }
 
     /// <summary>True if the other replicas should do without this one.</summary>
     public bool IsFault => Condition > DiskCondition.Slow;

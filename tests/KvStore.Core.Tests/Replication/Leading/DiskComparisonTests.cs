@@ -51,8 +51,9 @@ public sealed class DiskComparisonTests : IDisposable
     [Fact]
     public void A_long_mailbox_is_not_blamed_on_the_disk()
     {
+        var reading = new DiskReading(Syncs: 0, IsSyncing: true) { HasUnreadSync = true };
         for (var tick = 0; tick < 30; tick++, _cluster.Run(100))
-            _cluster.Turn(_cluster.Replicas[0], static r => r.Disks.Observe(new(0, true) { HasUnreadSync = true }));
+            _cluster.Turn(_cluster.Replicas[0], r => r.Disks.Observe(reading));
         Own.Condition.ShouldBe(DiskCondition.Quick);
     }
 
@@ -60,15 +61,23 @@ public sealed class DiskComparisonTests : IDisposable
     public void A_lagging_disk_is_trusted_again_only_after_it_has_stayed_quick()
     {
         Run(3_000, Hung, Quick);
-        Run(8_000, Quick, Quick);
+        Run(1_000, Quick, Quick);
+        var reporters = new HashSet<IncarnationId>();
+        _cluster.Loses = (from, _, message) =>
+        {
+            if (message is DiskReport)
+                reporters.Add(from);
+            return false;
+        };
+        Run(7_000, Quick, Quick);
+        reporters.ShouldBe([Own.Replica], "the peers need not sync meanwhile");
         Own.IsFault.ShouldBeTrue();
         Run(5_000, Quick, Quick);
         Own.IsFault.ShouldBeFalse();
 
-        var reports = 0;
-        _cluster.Loses = (_, _, message) => message is DiskReport && ++reports < 0;
+        reporters.Clear();
         Run(3_000, Quick, Quick);
-        reports.ShouldBe(0);
+        reporters.ShouldBeEmpty();
     }
 
     [Fact]
