@@ -212,7 +212,8 @@ internal sealed class SplitHealing(
             return;
         var hasQuorum = Majorities.HasOwn(replica);
         if (_watch.OnSighting(mine, sighting with { Picture = theirs }, isRecognised, hasQuorum, nowMs)
-            || MayMoveAtOnce(mine, theirs, isRecognised))
+            || MayMoveAtOnce(mine, theirs, isRecognised)
+            || SeeksDonor(mine, theirs))
         {
             // A majority moves as one. Any other node speaks only for itself: its peers may hear what it does not.
             if (hasQuorum)
@@ -234,6 +235,13 @@ internal sealed class SplitHealing(
             && !theirs.Members.Any(mine.Members.Contains)
             && (isRecognised || replica.Status.Registry.Generation == 0);
 
+    // A damaged folder may lack the registry by which to recognise a cluster. Its repair checks the database itself.
+    private bool SeeksDonor(ClusterPicture mine, ClusterPicture theirs) =>
+        replica.Persistence is { NeedsDonor: true, IsRecovering: true }
+            && mine.Members.Count == 1
+            && theirs.Replicas.Count > 0
+            && !theirs.Members.Any(mine.Members.Contains);
+
     private void OnMove(Move move, Address from)
     {
         if (!move.Who.Contains(Self()))
@@ -254,6 +262,7 @@ internal sealed class SplitHealing(
     {
         var isNobodyMissing =
             replica.Administration.AwaitedMajority is null
+                && !replica.Persistence.NeedsDonor
                 && !replica.Groups.IsActive
                 && mine.IsSettled
                 && replica.Status.Replicas.All(static r => r.State == ReplicaState.Live);

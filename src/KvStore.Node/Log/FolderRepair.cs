@@ -40,7 +40,7 @@ internal sealed class FolderRepair(
         (_tail, _damage) = (tail, damage);
         var registry = replica.Status.Registry;
         if (!hasContacts && registry.Current.All(entry => entry.ReplicaId == replica.Status.ReplicaId))
-            throw Refusal("This node has no peers to repair it from.");
+            throw Refusal("If this node has peers, start it with one as a seed to repair the folder from them.");
         if (!_isMarked && DamagedFiles.NextPath(settings.Folder) is null)
             throw Refusal(
                 $"It was already repaired {DamagedFiles.MaxFolders} times: check the disk, "

@@ -1,4 +1,6 @@
 using KvStore.Core.Replication;
+using KvStore.Node.Disk;
+using KvStore.Node.Forming;
 using KvStore.Node.Log;
 using KvStore.Node.Observation;
 using KvStore.Node.Replication;
@@ -68,6 +70,7 @@ internal sealed record StoreParts(
 
     private static bool HasContacts(NodeEnvironment node, Cluster cluster) =>
         node.Settings.Discovery is not null
+        || (node.Disk is FileDisk disk && File.Exists(disk.PathOf(MembersFile.Name)))
         || ClusterAdministration.Seeds(node.Runtime.System).Any(seed => !seed.Equals(cluster.SelfAddress));
 
     private static Replica ReplicaOf(NodeEnvironment node, Cluster cluster)

@@ -118,6 +118,28 @@ public sealed class DamageTests
         await sound.ShouldBeIdenticalAsync(2);
     }
 
+    [Fact]
+    public async Task The_only_seed_finds_its_peers_although_its_snapshot_is_damaged()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(1);
+        await cluster.Nodes[0].KillAsync();
+        var first = await cluster.RestartAsFirstSeedAsync(cluster.Nodes[0], emptied: false);
+        await cluster.AddAsync();
+        await cluster.AddAsync();
+        await cluster.WaitUntilReadyAsync();
+        (await first.AskAllAsync(["SET key value", "SAVE"])).ShouldBe(["OK", "OK"]);
+        await cluster.WaitUntilIdenticalAsync(1);
+        await first.KillAsync();
+        var snapshot = LogFiles.Of(first).Snapshots.Single();
+        var (offset, size) = LogFiles.Records(snapshot)[0];
+        LogFiles.FlipBit(snapshot, offset + (size / 2));
+
+        var returned = await cluster.RestartAsFirstSeedAsync(first, emptied: false);
+
+        await returned.WaitForLineAsync(static l => l.Contains("was repaired from", StringComparison.Ordinal));
+        (await returned.AskAsync("GET key")).ShouldBe("value");
+    }
+
     [Theory]
     [InlineData("log-*.kvl", "has format version 99, but this release supports versions up to")]
     [InlineData("identity", "has layout version 7, but this release supports versions up to 2")]
