@@ -101,7 +101,11 @@ class Node:
              "--set", f"kv.data-folder={data or work + '/data'}", *more],
             stdout=self.output, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
         self.port = int(self.wait_for(r"listening gateway=127\.0\.0\.1:(\d+) "))
-        self.wait_for(r"(ready: serving)")
+        # Its peer is stopped, so it would only wait and then exit, which ShortenedLogTests checks.
+        if self.wait_for(r"(ready: serving|for a peer to repair it from)") != "ready: serving":
+            self.process.kill()
+            self.process.wait()
+            raise RuntimeError(self.text())
         self.peer_port = int(self.wait_for(r" remoting=127\.0\.0\.1:(\d+)"))
         self.ports = {"resp": self.port, "text": self.port}
         for kind, pattern in (("tls", r" tls=127\.0\.0\.1:(\d+)"), ("http", r" web=127\.0\.0\.1:(\d+)")):
