@@ -82,6 +82,9 @@ public sealed class SharedKeyEvents : ISharedState
         return fits && mutations.First > _completeAfter.Number ? new NamedMutations(mutations, events) : mutations;
     }
 
+    /// <summary>True while a peer wants events, which travel with published mutations.</summary>
+    public bool IsWanted => Wanted != KeyspaceEventClasses.None;
+
     /// <inheritdoc/>
     public IEnumerable<byte[]> Names(SharedKind kind) => Published == KeyspaceEventClasses.None ? [] : [[]];
 

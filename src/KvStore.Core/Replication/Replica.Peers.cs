@@ -12,6 +12,17 @@ public sealed partial class Replica
     {
         if (!Upgrades.Admit(message) || !_forks.Admit(message))
             return;
+        if (message is Decided decided && Quorum.EntryOf(decided) is { } entry)
+            message = entry;
+        Route(message);
+        Leadership.Receive(message);
+        Quorum.Receive(message);
+        _status.SendIfLeaderChanged();
+        Groups.Receive(message);
+    }
+
+    private void Route(PeerMessage message)
+    {
         switch (message)
         {
             case Mutations mutations:
@@ -21,6 +32,10 @@ public sealed partial class Replica
             case MutationsPart part:
                 Groups.Dependencies.Learn(part.Part.Dependencies);
                 _stream.Receive(part);
+                break;
+            case Marker marker:
+                Markers.Receive(marker);
+                _backfills.RequestAll();
                 break;
             case Acknowledge acknowledge:
                 _stream.OnAcknowledge(acknowledge);
@@ -71,10 +86,6 @@ public sealed partial class Replica
                 OnSyncMessage(message);
                 break;
         }
-        Leadership.Receive(message);
-        Quorum.Receive(message);
-        _status.SendIfLeaderChanged();
-        Groups.Receive(message);
     }
 
     /// <summary>The cluster has a member, this process or another, that is up and reachable.</summary>

@@ -209,6 +209,9 @@ public sealed partial class Replica : IDisposable
     /// <summary>True while more tombstones are due than a tick has collected.</summary>
     public bool HasTombstonesToCollect => _collector.IsBehind;
 
+    /// <inheritdoc cref="Context.Markers"/>
+    public Markers Markers => _context.Markers;
+
     /// <summary>What must be sent.</summary>
     public Outbox Outbox => _context.Outbox;
 
@@ -267,6 +270,7 @@ public sealed partial class Replica : IDisposable
         _contents.Reclaim();
         _contents.Scrub();
         _reads.Tick();
+        Markers.Tick();
         Leadership.Update();
         _status.SendIfLeaderChanged();
         Groups.Tick();

@@ -17,7 +17,7 @@ internal sealed class FrameSender(Stream stream, Cork cork, long maxQueuedBytes,
     /// <summary>A frame's length, kind and checksum.</summary>
     public const int FrameOverheadBytes = Frames.LengthBytes + 1 + FrameChecksum.Bytes;
 
-    /// <summary>Larger writes save no time; a larger message is written alone.</summary>
+    /// <summary>Larger writes save no time; a larger message is written in slices.</summary>
     private const int MaxWriteBytes = 256 * 1024;
 
     /// <summary>A larger write is worth a wake-up of its own.</summary>
@@ -28,12 +28,27 @@ internal sealed class FrameSender(Stream stream, Cork cork, long maxQueuedBytes,
     private readonly List<ReadOnlyMemory<byte>> _batch = [];
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _queuedBytes;
+    private long _takenBytes;
+
+    // Written by the writer, and read by any thread.
+    private long _writtenBytes;
     private bool _isUrgentQueued;
     private bool _isWriting;
     private bool _isClosed;
 
     /// <summary>Completes when a write has failed, or the queue is closed and empty.</summary>
     public Task Ended => _ended.Task;
+
+    /// <summary>The bytes that the stream has taken so far, and those that wait for it.</summary>
+    public (long Sent, long Waiting) Bytes
+    {
+        get
+        {
+            var written = Volatile.Read(ref _writtenBytes);
+            lock (_gate)
+                return (written, _queuedBytes + _takenBytes - written);
+        }
+    }
 
     /// <summary>Queues a message, which must not change afterwards.</summary>
     /// <param name="message">The content of one frame.</param>
@@ -82,7 +97,12 @@ internal sealed class FrameSender(Stream stream, Cork cork, long maxQueuedBytes,
                 Frame(buffer);
                 if (mayWait)
                     cork.Hold();
-                await stream.WriteAsync(buffer.AsMemory(0, bytes));
+                for (var at = 0; at < bytes; at += MaxWriteBytes)
+                {
+                    var slice = buffer.AsMemory(at, Math.Min(MaxWriteBytes, bytes - at));
+                    await stream.WriteAsync(slice);
+                    Volatile.Write(ref _writtenBytes, _writtenBytes + slice.Length);
+                }
                 if (!mayWait)
                     cork.Release();
                 ArrayPool<byte>.Shared.Return(buffer);
@@ -114,6 +134,7 @@ internal sealed class FrameSender(Stream stream, Cork cork, long maxQueuedBytes,
                 _queuedBytes -= next.Length;
                 bytes += FrameOverheadBytes + next.Length;
             }
+            _takenBytes += bytes;
             mayWait = !_isUrgentQueued && bytes <= MaxCorkedBytes;
             _isUrgentQueued &= _queue.Count > 0;
             _isWriting = bytes > 0;

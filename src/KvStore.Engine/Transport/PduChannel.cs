@@ -8,12 +8,24 @@ namespace KvStore.Engine.Transport;
 /// control connection, so that heartbeats and gossip wait neither for a backlog of mutations nor for a busy store.
 /// <code>
 /// AkkaProtocolMessage.payload (1) → AckAndEnvelopeContainer.envelope (2) → RemoteEnvelope.sender (4)
+/// RemoteEnvelope.message (2) → [Payload.message (1) → SelectionEnvelope.payload (1) →] Payload.manifest (3)
 /// </code>
 /// </summary>
 internal static class PduChannel
 {
     public static Channel Of(ReadOnlySpan<byte> pdu) =>
         Field(Field(Field(pdu, 1), 2), 4).IndexOf("/user/node/store"u8) >= 0 ? Channel.Data : Channel.Control;
+
+    /// <summary>
+    /// Whether a message of the store is a sign of life: a status, a heartbeat, or a busy, disk or reach report.
+    /// </summary>
+    public static bool IsStatus(ReadOnlySpan<byte> pdu)
+    {
+        var payload = Field(Field(Field(pdu, 1), 2), 2);
+        // Only an actor selection has no manifest of one letter.
+        var manifest = Field(payload, 3) is [_] direct ? direct : Field(Field(Field(payload, 1), 1), 3);
+        return manifest is [var letter] && "Scbdh"u8.Contains(letter);
+    }
 
     // Empty where the message has no such field.
     private static ReadOnlySpan<byte> Field(ReadOnlySpan<byte> message, int number)

@@ -28,7 +28,8 @@ internal sealed class PeerAssociation(
     /// <summary>Never asks Akka to retry, since its writer would buffer without a bound meanwhile.</summary>
     public override bool Write(ByteString payload)
     {
-        if (_data is { } data && PduChannel.Of(payload.Span) == Channel.Data)
+        if (_data is { } data && PduChannel.Of(payload.Span) == Channel.Data
+            && !(PduChannel.IsStatus(payload.Span) && data.IsBusy))
             data.Sender.Send(payload.Memory, LoopTurns.Current);
         else
             control.Sender.Send(payload.Memory);

@@ -9,8 +9,13 @@ namespace KvStore.Engine.Transport;
 internal sealed class PeerConnection(Socket socket, Stream stream, FrameReader reader, TransportContext context)
     : IAsyncDisposable
 {
+    private readonly SendProgress _progress = new(TimeProvider.System);
+
     // The bytes by which the reader's buffer has grown, and which it has claimed from the shared budget.
     private int _claimedBytes;
+
+    /// <summary>True while a message would wait behind much data that is making progress.</summary>
+    public bool IsBusy => _progress.IsMovingBacklog(SendProgress.WithKernel(socket, Sender.Bytes));
 
     public FrameSender Sender { get; } = new(stream, new Cork(socket), context.MaxQueuedBytes, context.Counters);
 

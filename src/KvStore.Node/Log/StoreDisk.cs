@@ -142,7 +142,7 @@ internal sealed class StoreDisk : IStoreLog
     }
 
     public bool MayReceive(PeerMessage message) =>
-        message is ReplicaStatus or LeaderMove or StillBusy or NodeHeartbeat or DiskReport or ReachReport
+        message is ReplicaStatus or LeaderMove or StillBusy or NodeHeartbeat or DiskReport or ReachReport or Marker
         || Log.Writer is { IsFull: false };
 
     public void Hear(PeerMessage message) => _repair.Hear(message);

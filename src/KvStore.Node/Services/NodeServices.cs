@@ -45,6 +45,8 @@ internal sealed class NodeServices : IDisposable
         SharedSubscriptions.Connect(Messages.Subscriptions, Links);
         var keyEvents = new SharedKeyEvents(Links, _replica);
         shard.AttachEvents = keyEvents.Attach;
+        // A program that embeds the node may subscribe to the mutations.
+        _replica.Quorum.PublishEntriesWhile(() => keyEvents.IsWanted || settings.Replica.PublishesAlone);
         _scripts = new LuaScripts(settings.Scripts, node.Time, node.Identity.ScriptSeed, log.Script);
         var views = CreateViews(shard, log);
         Commands = new CommandParts(StoreCommands.Table, views, settings.Limits);

@@ -27,6 +27,15 @@ internal static class MutationFormats
             static (to, m) => WritePlace(to, m.Replica, m.Origin, m.From),
             static (ref from) => new(from.Incarnation(), from.Incarnation(), from.Number())),
         new ByteFormat<PeerMessage, BackfillEnd>((byte)'E', Write, ReadEnd),
+        new ByteFormat<PeerMessage, Marker>(
+            (byte)'<',
+            static (to, marker) =>
+            {
+                to.Incarnation(marker.Replica);
+                to.Int64(marker.Number);
+                to.Flag(marker.IsEcho);
+            },
+            static (ref from) => new(from.Incarnation(), from.Number(), from.Flag())),
     ];
 
     public static int SizeOf(Mutations message) =>

@@ -14,6 +14,7 @@ namespace KvStore.Protocol.Peer;
 /// Outbid       head
 /// TailRequest  head, from 8
 /// TailPart     head, part
+/// Decided      head, number 8, dependencies
 /// name         number 8, term 16
 /// </code>
 /// </summary>
@@ -36,6 +37,11 @@ internal static class QuorumFormats
             (byte)'?', Write, static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp(), from.Number())),
         new ByteFormat<PeerMessage, TailPart>(
             (byte)'!', Write, ReadPart, static m => HeadBytes + MutationFormats.SizeOf(m.Part.Part)),
+        new ByteFormat<PeerMessage, Decided>(
+            (byte)'=',
+            Write,
+            static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp(), from.Number(), from.Vector()),
+            static m => SizeOf(m, m.Dependencies, entry: null)),
     ];
 
     private enum EntryForm : byte
@@ -55,6 +61,13 @@ internal static class QuorumFormats
         to.Incarnation(message.Replica);
         to.UInt64(message.Registry);
         to.Version(message.Term);
+    }
+
+    private static void Write(ByteWriter to, Decided message)
+    {
+        WriteHead(to, message);
+        to.Int64(message.Number);
+        to.Vector(message.Dependencies);
     }
 
     private static void Write(ByteWriter to, Promise message)

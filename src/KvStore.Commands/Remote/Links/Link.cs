@@ -1,4 +1,5 @@
 using KvStore.Core.Binary;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Remote.Links;
@@ -20,6 +21,9 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     /// <summary>A link that makes no progress for this long is lost, even if its node is heard.</summary>
     private const long MaxStalledMs = 10_000;
 
+    /// <summary>Up to this much is repeated without asking whether it is still in flight.</summary>
+    private const int CheapBytes = 16 * 1024;
+
     private const int PieceHeaderBytes = 5;
     private const int InitialBytes = 4096;
     private const long HeartbeatMs = 500;
@@ -39,6 +43,10 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     private long _unrepeatedMs;
     private long _repeatAfterMs = FirstRepeatMs;
     private long _unacknowledgedMs;
+    private MarkerWait _marker;
+
+    /// <summary>Tells whether overdue segments are lost; null to assume so.</summary>
+    public Markers? Markers { get; init; }
 
     public LinkAddress Address => address;
 
@@ -126,7 +134,7 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
         {
             _acknowledged++;
             _bytesInFlight -= arrived.Length;
-            (_unacknowledgedMs, _unrepeatedMs, _repeatAfterMs) = (0, 0, FirstRepeatMs);
+            (_unacknowledgedMs, _unrepeatedMs, _repeatAfterMs, _marker) = (0, 0, FirstRepeatMs, default);
         }
 
         _owesAcknowledgement |= segment.Number > 0;
@@ -156,7 +164,8 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
             _unrepeatedMs += passedMs;
         }
 
-        if (_unrepeatedMs > _repeatAfterMs)
+        if (_unrepeatedMs > _repeatAfterMs
+            && (_bytesInFlight <= CheapBytes || IsLocal || Markers?.MayRepeat(address.To, ref _marker) != false))
         {
             (_unrepeatedMs, _repeatAfterMs) = (0, Math.Min(2 * _repeatAfterMs, MaxRepeatMs));
             var number = _acknowledged;

@@ -40,7 +40,10 @@ internal sealed class LinkTransport(Replica replica)
 
     public Link Open(LinkAddress address) => new(
         address, Math.Min(MaxSegmentBytes, replica.Administration.Settings.LongestMessageBytes),
-        () => replica.ElapsedMs, Send);
+        () => replica.ElapsedMs, Send)
+    {
+        Markers = replica.Markers,
+    };
 
     /// <summary>Begins a frame, which <see cref="EndFrame"/> must end before the next.</summary>
     /// <param name="kind">Its kind.</param>

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 
@@ -8,6 +9,8 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// </summary>
 internal sealed class SyncRange
 {
+    private MarkerWait _marker;
+
     /// <summary>Asks for digests; else for entries.</summary>
     public bool IsComparing { get; set; }
 
@@ -59,6 +62,8 @@ internal sealed class SyncRange
     public long Answer { get; set; }
 
     public int Part { get; set; }
+
+    public ref MarkerWait Marker => ref _marker;
 
     public int Attempts { get; set; }
 

@@ -22,6 +22,7 @@ internal sealed partial class SyncReceiver
     {
         range.Part = 0;
         range.IsPausing = false;
+        range.Marker = default;
         range.UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;
         context.Outbox.SendAtOnce(session.Donor, range.IsComparing
             ? new DigestRequest(context.Identity.Incarnation, session.Id, range.Partition) { Slots = range.Slots }

@@ -116,6 +116,9 @@ internal sealed partial class SyncReceiver(
         {
             if (range.UntilMs > context.ElapsedMs)
                 continue;
+            if (!range.IsPausing && peers.IsHeard(donor) && !donor.IsStuck
+                && !context.Markers.MayRepeat(donor.Replica, ref range.Marker))
+                continue;
             // A donor that has also stopped sending statuses must not delay the sessions that a change of voters needs.
             var isSilent = lifecycle.IsServing && !peers.IsWitness(donor);
             if (!range.IsPausing && (++range.Attempts >= MaxAttempts || isSilent || donor.IsStuck))

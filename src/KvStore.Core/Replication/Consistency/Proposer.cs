@@ -33,9 +33,6 @@ internal sealed class Proposer(
     /// <summary>A question that was lost, or came to a voter that was not ready, is repeated after this.</summary>
     private const long RepeatMs = 200;
 
-    /// <summary>A question with an entry is given longer, or its copies would congest a slow network.</summary>
-    private const int RepeatBytesPerMs = 16 * 1024;
-
     private Term? _term;
     private long _lastRound;
     private bool _isRecovering;
@@ -45,6 +42,9 @@ internal sealed class Proposer(
 
     /// <summary>The term in which rounds may be proposed; none while there is no such term.</summary>
     public VersionStamp Established => _term is { IsEstablished: true } term ? term.Stamp : VersionStamp.None;
+
+    /// <inheritdoc cref="Quorum.PublishEntriesWhile"/>
+    public Func<bool> MustPublish { get; set; } = static () => false;
 
     public int Majority => (electorate.Size / 2) + 1;
 
@@ -153,7 +153,7 @@ internal sealed class Proposer(
             }
 
             if (context.ElapsedMs >= term.RepeatAtMs || term.Registry != electorate.Registry)
-                Ask();
+                Ask(isRepeat: true);
         }
         else if (leadership.IsLeading && IsTailLeft())
         {
@@ -227,13 +227,30 @@ internal sealed class Proposer(
         if (round.Entry is not { } entry)
             return;
         if (round.Commit is { } commit)
-            commit(entry, stream.Commit);
+            commit(entry, Apply);
         else
-            stream.Commit(entry);
+            Apply(entry);
         _term!.Committed = entry.Last;
     }
 
-    private void Ask()
+    private void Apply(Mutations entry)
+    {
+        var isPublished = entry.Records.Length <= context.Settings.MessageBytes
+            || context.ActiveProtocol < ProtocolVersion.LastingFaults || MustPublish();
+        var term = _term!.Stamp;
+        stream.Commit(entry, isPublished);
+        if (isPublished)
+            return;
+        foreach (var peer in peers.All)
+        {
+            if (electorate.Find(peer.Replica) is null)
+                stream.SendCommitted(peer.Replica, entry);
+            else
+                large.SendDecided(peer, new Proposal(term, entry));
+        }
+    }
+
+    private void Ask(bool isRepeat = false)
     {
         var term = _term!;
         // A voter that restarts may have lost data, and with it its answer.
@@ -243,8 +260,7 @@ internal sealed class Proposer(
             term.Acknowledged.Clear();
         }
 
-        var sentBytes = Open?.Entry is { } entry && !large.IsLarge(entry) ? entry.Records.Length : 0;
-        term.RepeatAtMs = context.ElapsedMs + RepeatMs + (sentBytes / RepeatBytesPerMs);
+        term.RepeatAtMs = context.ElapsedMs + RepeatMs;
         term.Registry = electorate.Registry;
         QuorumMessage question = Open is { } round
             ? new Accept(Self, term.Registry, term.Stamp, round.Id, round.Position, round.Entry)
@@ -257,7 +273,7 @@ internal sealed class Proposer(
             if (term.Promises?.ContainsKey(one.ReplicaId) ?? HasAcknowledged(one))
                 continue;
             if (one.Incarnation != Self)
-                large.Send(one.Incarnation, question);
+                large.Send(one.Incarnation, question, isRepeat);
             else if (question is Accept accept)
                 voter.OnAccept(accept);
             else

@@ -37,7 +37,8 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
         if (context.Protocol().Required < ProtocolVersion.LastingFaults
             || peer?.Protocol.Offered < ProtocolVersion.LastingFaults)
             return true;
-        if (peer is not null && context.ElapsedMs >= fetch.RepeatAtMs)
+        if (peer is not null && context.ElapsedMs >= fetch.RepeatAtMs
+            && (fetch.RepeatAtMs == 0 || context.Markers.MayRepeat(holder, ref fetch.Marker)))
             Ask(holder, fetch);
         return false;
     }
@@ -86,7 +87,7 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
             names.Add(name);
         }
 
-        fetch.RepeatAtMs = context.ElapsedMs + RepeatMs;
+        (fetch.RepeatAtMs, fetch.Marker) = (context.ElapsedMs + RepeatMs, default);
         context.Outbox.SendAtOnce(holder, new ValuesRequest(Self, fetch.Id, fetch.Entry.First, names));
     }
 
@@ -126,6 +127,8 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
 
     private sealed record Fetch(Mutations Entry, List<byte[]> Names)
     {
+        public MarkerWait Marker;
+
         /// <summary>The request for the next names.</summary>
         public long Id { get; set; }
 

@@ -25,6 +25,8 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
 
     public Outbox Outbox { get; } = new();
 
+    public Markers Markers => field ??= new(this);
+
     public ReplicaCounters Counters { get; } = new();
 
     public NodeClock Time { get; } = new(settings);

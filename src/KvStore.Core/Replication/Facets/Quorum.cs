@@ -132,6 +132,9 @@ public sealed class Quorum
         return position[_context.Identity.Incarnation].Number;
     }
 
+    /// <summary>While a condition holds, even large entries are published, although the voters have them.</summary>
+    public void PublishEntriesWhile(Func<bool> isNeeded) => _proposer.MustPublish = isNeeded;
+
     /// <summary>Returns a token for everything that a client of this node may have seen so far.</summary>
     public SessionToken Session() => _sessions.Current();
 
@@ -142,6 +145,9 @@ public sealed class Quorum
 
     /// <inheritdoc cref="Proposer.Decide"/>
     internal void Decide(ReplicaRegistry? registry) => _proposer.Decide(registry);
+
+    /// <inheritdoc cref="LargeEntries.EntryOf"/>
+    internal Mutations? EntryOf(Decided decided) => _large.EntryOf(decided);
 
     internal void Check()
     {

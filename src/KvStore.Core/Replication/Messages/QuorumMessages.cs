@@ -58,6 +58,23 @@ public sealed record TailRequest(IncarnationId Replica, ulong Registry, VersionS
 public sealed record TailPart(IncarnationId Replica, ulong Registry, VersionStamp Term, MutationsPart Part)
     : QuorumMessage(Replica, Registry, Term);
 
+/// <summary>
+/// Replaces the mutations of a large committed entry for a voter that was sent it as a proposal. If either was lost,
+/// the gap shows in the numbers.
+/// </summary>
+/// <param name="Replica">The leader.</param>
+/// <param name="Registry">Unused, since a commit holds under any registry.</param>
+/// <param name="Term">The term in which it was committed.</param>
+/// <param name="Number">The number of its first mutation.</param>
+/// <param name="Dependencies">As in <see cref="Mutations"/>.</param>
+public sealed record Decided(
+    IncarnationId Replica, ulong Registry, VersionStamp Term, long Number, VersionVector Dependencies)
+    : QuorumMessage(Replica, Registry, Term)
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => ProtocolVersion.LastingFaults;
+}
+
 /// <summary>Identifies an entry by the number of its first mutation and the term in which it was proposed.</summary>
 public readonly record struct EntryName(long Number, VersionStamp Term);
 

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Replication.Sharding;
@@ -22,6 +23,7 @@ internal sealed class SlotSender : MoveTask
     private long _lastNumber;
     private long _startedMs;
     private long _repeatAtMs;
+    private MarkerWait _marker;
     private bool _isLastSent;
 
     public SlotSender(SlotMove move, MoveParts parts)
@@ -78,7 +80,8 @@ internal sealed class SlotSender : MoveTask
             Enter(MoveStage.Copied);
         else if (Report.Stage == MoveStage.Copied && !_isLastSent)
             FinishIfFenced();
-        if (_unacknowledged.Count == 0 || _parts.Context.ElapsedMs < _repeatAtMs)
+        if (_unacknowledged.Count == 0 || _parts.Context.ElapsedMs < _repeatAtMs
+            || !_parts.Context.Markers.MayRepeat(Move.Importer, ref _marker))
             return;
         PostponeRepeat();
         foreach (var chunk in _unacknowledged)
@@ -133,5 +136,6 @@ internal sealed class SlotSender : MoveTask
         _parts.Context.Outbox.SendAtOnce(Move.Importer, chunk);
     }
 
-    private void PostponeRepeat() => _repeatAtMs = _parts.Context.ElapsedMs + _parts.Context.Settings.StatusIntervalMs;
+    private void PostponeRepeat() =>
+        (_repeatAtMs, _marker) = (_parts.Context.ElapsedMs + _parts.Context.Settings.StatusIntervalMs, default);
 }

@@ -37,7 +37,7 @@ internal sealed class Backfills(
         if (!progress.HasGap)
             _underWay.Remove(origin);
         else if (progress.Applied > before && _underWay.TryGetValue(origin, out var backfill))
-            backfill.UntilMs = Math.Max(backfill.UntilMs, context.ElapsedMs + context.Settings.RequestTimeoutMs);
+            backfill.NoteProgress(context.ElapsedMs + context.Settings.RequestTimeoutMs);
         else
             Request(origin, progress);
     }
@@ -57,6 +57,7 @@ internal sealed class Backfills(
             _underWay.Remove(end.Origin);
             return null;
         }
+        backfill.IsAnswered = true;
         if (end.Sent > 0 && progress.Applied >= backfill.From)
         {
             backfill.Attempts = 0;
@@ -91,23 +92,39 @@ internal sealed class Backfills(
         if (!_underWay.TryGetValue(origin, out var backfill))
             _underWay.Add(origin, backfill = new Backfill());
         Hedge(origin, progress, backfill);
-        if (backfill.UntilMs > context.ElapsedMs && !HasBetterDonor(origin, progress, backfill))
+        if (backfill.UntilMs > context.ElapsedMs && !HasBetterDonor(origin, progress, peers.Find(backfill.Donor)))
+            return;
+        if (MayBeInFlight(origin, progress, backfill))
             return;
         var donor = ChooseDonor(origin, progress, backfill.Attempts++);
         if (donor == IncarnationId.None)
             return;
-        backfill.Donor = donor;
+        (backfill.Donor, backfill.IsAnswered, backfill.Marker) = (donor, false, default);
         backfill.From = progress.Applied + 1;
         backfill.UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;
         backfill.HedgeAtMs = context.ElapsedMs + HedgeMs;
         Send(donor, origin, progress);
     }
 
+    // Statuses and positions overtake large mutations, and a slow answer outlasts any timeout.
+    private bool MayBeInFlight(IncarnationId origin, OriginProgress progress, Backfill backfill)
+    {
+        var isFirst = backfill.Donor == IncarnationId.None;
+        if (backfill.IsAnswered || (isFirst && (progress.Beyond.Count > 0 || !lifecycle.IsServing))
+            || (isFirst ? SourceOf(origin) : peers.Find(backfill.Donor)) is not { IsStuck: false } sender
+            || !peers.IsHeard(sender) || HasBetterDonor(origin, progress, sender)
+            || context.Markers.MayRepeat(sender.Replica, ref backfill.Marker))
+            return false;
+        backfill.HedgeAtMs = Math.Min(backfill.HedgeAtMs, context.ElapsedMs + context.Settings.LeaderTimeoutMs);
+        return true;
+    }
+
     // A link that has only begun to lose messages still counts as steady.
     private void Hedge(IncarnationId origin, OriginProgress progress, Backfill backfill)
     {
         if (context.ElapsedMs < backfill.HedgeAtMs
-            || peers.All.Where(peer => peer.Replica != backfill.Donor && IsWaiting(peer, origin))
+            || peers.All.Where(peer => peer != (peers.Find(backfill.Donor) ?? SourceOf(origin)))
+                .Where(peer => IsWaiting(peer, origin))
                 .MaxBy(peer => Promptness(peer, origin)) is not { } other)
             return;
         backfill.HedgeAtMs = long.MaxValue;
@@ -123,8 +140,8 @@ internal sealed class Backfills(
     }
 
     // A new leader and its commands wait for these mutations, so a request does not wait for a donor that has failed.
-    private bool HasBetterDonor(IncarnationId origin, OriginProgress progress, Backfill backfill) =>
-        peers.Find(backfill.Donor) is { } donor
+    private bool HasBetterDonor(IncarnationId origin, OriginProgress progress, Peer? donor) =>
+        donor is not null
         && Holders(origin, progress).Any(other => Promptness(other, origin) > Promptness(donor, origin));
 
     // If all links have been down, a peer that waits with another's writes is likelier to answer than their origin.
@@ -150,18 +167,30 @@ internal sealed class Backfills(
     /// <summary>The origin first, or the leader for committed entries, and then the peers that hold more.</summary>
     private IEnumerable<Peer> Holders(IncarnationId origin, OriginProgress progress)
     {
-        var source = peers.Find(origin == registrations.CommitOrigin ? context.Leader.Leader : origin);
+        var source = SourceOf(origin);
         var others = peers.All.Where(peer => peer != source && peer.Ready
             && Math.Max(peer.Vector[origin].Number, peer.Position[origin].Number) > progress.Applied);
         return source is null ? others : others.Prepend(source);
     }
 
+    private Peer? SourceOf(IncarnationId origin) =>
+        peers.Find(origin == registrations.CommitOrigin ? context.Leader.Leader : origin);
+
     private sealed class Backfill
     {
+        public MarkerWait Marker;
+        public bool IsAnswered;
         public IncarnationId Donor;
         public long From;
         public int Attempts;
         public long UntilMs;
         public long HedgeAtMs = long.MaxValue;
+
+        public void NoteProgress(long untilMs)
+        {
+            Marker = default;
+            if (Donor != IncarnationId.None)
+                UntilMs = Math.Max(UntilMs, untilMs);
+        }
     }
 }

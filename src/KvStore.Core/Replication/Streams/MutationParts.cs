@@ -48,7 +48,7 @@ internal sealed class MutationParts(ReplicaContext context)
             || arrival.Records.Length > context.Settings.LongestAtomicBytes - part.Records.Length)
             return null;
         arrival.Records.Add(part.Records.Span, part.Count);
-        arrival.UntilMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;
+        arrival.UntilMs = context.ElapsedMs + context.Settings.SilenceMs;
         if (part.Last < arrival.Last)
             return null;
         _arriving.Remove(part.Origin);

@@ -130,17 +130,26 @@ internal sealed partial class MutationStream(
         EndTransaction();
     }
 
-    /// <summary>Applies an entry that this replica has committed as the leader, and publishes it.</summary>
-    public void Commit(Mutations entry)
+    /// <summary>Applies an entry that this replica has committed as the leader, and usually publishes it.</summary>
+    public void Commit(Mutations entry, bool isPublished)
     {
         context.Settings.MutationTap?.Invoke(entry);
         entry = ForPeers(entry);
         Take(entry);
         context.Counters.Published += entry.Count - 1;
         context.Counters.MessagesPublished++;
+        if (!isPublished)
+            return;
         // A majority has it on disk, so it need not wait for this replica's log.
         foreach (var part in _parts.Split(entry))
             context.Outbox.PublishAtOnce(part);
+    }
+
+    /// <summary>Sends one peer a committed entry that is not published.</summary>
+    public void SendCommitted(IncarnationId peer, Mutations entry)
+    {
+        foreach (var part in _parts.Split(ForPeers(entry)))
+            context.Outbox.SendAtOnce(peer, part);
     }
 
     /// <summary>Time has passed.</summary>

@@ -110,6 +110,23 @@ public sealed class VoterTests
     }
 
     [Fact]
+    public void A_commit_notice_does_not_apply_another_terms_entry_of_the_same_number()
+    {
+        using var stage = WithTerm(settings: new() { MessageBytes = 100 });
+        var old = stage.N1.Incarnation;
+        stage.Isolate(stage.N1);
+        var number = stage.Propose(stage.N1, new string('a', 200)).Entry!.First;
+        var term = stage.N1.Quorum.Sequencer.Term;
+        var later = new Decided(stage.N2.Incarnation, 0, new(term.Clock + 1, old), number, VersionVector.Empty);
+
+        stage.Cluster.Turn(stage.N1, r => r.Receive(later));
+        stage.Values()[0].ShouldBeNull();
+
+        stage.Cluster.Turn(stage.N1, r => r.Receive(later with { Term = term }));
+        stage.Values()[0].ShouldNotBeNull();
+    }
+
+    [Fact]
     public void A_node_that_cannot_hear_the_leader_gets_no_promise_from_its_followers()
     {
         using var stage = WithTerm();
