@@ -45,7 +45,7 @@ internal sealed class Generations(
             // By name: a node whose disk was replaced is registered twice until its old store is forgotten.
             var nodes = registry.Current.Where(static e => e.Complete)
                 .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count();
-            var isWritten = rebuild.HasContents
+            var isWritten = rebuild.WasWritten
                 || origins.Pending.Last > 0
                 || users.Registry.HasContents
                 || peers.Serving().Any(static p => p.Entries > 0);

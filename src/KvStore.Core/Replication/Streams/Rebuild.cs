@@ -44,6 +44,16 @@ internal sealed class Rebuild(
             || contents.Keyspace.FlushVersion != default
             || origins.Others.Values.Any(static p => p.Mark.Number > 0);
 
+    /// <summary>
+    /// As <see cref="HasContents"/>, without the entries of consensus that write nothing. A committed write leaves an
+    /// entry, or a watermark once that is collected.
+    /// </summary>
+    public bool WasWritten =>
+        contents.Keyspace.Count > 0
+            || contents.Keyspace.FlushVersion != default
+            || watermark.Clock > 0
+            || origins.Others.Any(o => o.Key != registrations.CommitOrigin && o.Value.Mark.Number > 0);
+
     /// <summary>The first step: it no longer serves, and is another store and another origin from now on.</summary>
     /// <param name="isRestOnPeers">True if the majority has all but the writes that this replica holds.</param>
     public void Begin(bool isRestOnPeers)
