@@ -17,10 +17,10 @@ internal sealed class MajorityDowningProvider(ActorSystem system, Cluster cluste
 }
 
 /// <summary>Connects the downing provider of each membership to its node.</summary>
-internal sealed class DowningSetup(DowningPolicy policy, Func<Address, bool> isCalling) : Setup
+internal sealed class DowningSetup(DowningPolicy policy, Func<Address, TimeSpan, bool> hasHeard) : Setup
 {
     public DowningPolicy Policy => policy;
 
-    /// <summary>Whether a process at that address has a connection to this node.</summary>
-    public bool IsCalling(Address address) => isCalling(address);
+    /// <summary>Whether a process at that address is in contact. One that wants to join asks every second.</summary>
+    public bool IsCalling(Address address) => hasHeard(address, TimeSpan.FromMilliseconds(DowningRule.SilenceMs));
 }

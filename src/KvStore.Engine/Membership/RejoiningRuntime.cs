@@ -51,7 +51,7 @@ internal sealed class RejoiningRuntime : INodeRuntime
         // The rule may keep both sides of a split, and only this transport lets them merge again.
         if (_endpoint is not null && DowningPolicy.From(config) is { } policy)
         {
-            _downing = new DowningSetup(policy, _endpoint.IsCalledBy);
+            _downing = new DowningSetup(policy, _endpoint.HasHeard);
             _config = MajorityDowningProvider.Selection.WithFallback(_config);
         }
         _endpoint?.OnStopped = peer => _store?.Tell(new PeerStopped(peer), ActorRefs.NoSender);

@@ -19,11 +19,15 @@ internal sealed class PeerAssociation(
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile PeerConnection? _data;
+    private long _receivedAt;
 
     /// <summary>Completes when the peer's first PDU has been passed to Akka.</summary>
     public Task Answered => _answered.Task;
 
     public Task Ended => _ended.Task;
+
+    /// <summary>The time since the peer's last PDU.</summary>
+    public TimeSpan Silence => TimeProvider.System.GetElapsedTime(Volatile.Read(ref _receivedAt));
 
     /// <summary>Never asks Akka to retry, since its writer would buffer without a bound meanwhile.</summary>
     public override bool Write(ByteString payload)
@@ -120,6 +124,7 @@ internal sealed class PeerAssociation(
         var copy = GC.AllocateUninitializedArray<byte>(bytes.Length);
         bytes.CopyTo(copy);
         var pdu = UnsafeByteOperations.UnsafeWrap(copy);
+        Volatile.Write(ref _receivedAt, TimeProvider.System.GetTimestamp());
         var isFirst = !Answered.IsCompleted;
         if (isFirst && isInbound)
             AssociatePdu.RequireOrigin(pdu, RemoteAddress);

@@ -103,11 +103,11 @@ internal sealed class PeerEndpoint : Setup, IDisposable
         }
     }
 
-    /// <summary>Whether an association that the node at that address has opened is running.</summary>
-    public bool IsCalledBy(Address peer)
+    /// <summary>Whether a node has sent anything that recently. A connection outlives a cut network.</summary>
+    public bool HasHeard(Address peer, TimeSpan within)
     {
         lock (_gate)
-            return _inbound.Keys.Any(caller => caller.Address == peer);
+            return _inbound.Any(call => call.Key.Address == peer && call.Value.Silence < within);
     }
 
     /// <summary>Sends a message to a node that need not be in this cluster. It may be lost.</summary>

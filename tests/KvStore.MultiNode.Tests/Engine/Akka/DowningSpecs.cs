@@ -9,16 +9,16 @@ public sealed class DowningSpecs : StoreSpec
     private const string Patient = KeepMajority + "akka.cluster.split-brain-resolver.stable-after = 10m\n";
 
     [Theory]
-    [InlineData(3)]
-    [InlineData(5)]
+    [InlineData(3, false)]
+    [InlineData(5, true)]
     [Trait("Category", "Slow")]
-    public async Task A_membership_leader_that_flaps_and_dies_ends_no_other_membership(int count)
+    public async Task A_node_that_flaps_and_dies_ends_no_other_membership(int count, bool isMembershipLeader)
     {
-        var nodes = await StartVotersAsync(count, KeepMajority + "akka.cluster.split-brain-resolver.stable-after = 5s");
-        var sick = nodes.Single(static node => node.Cluster.State.Leader == node.Address);
+        var nodes = await StartVotersAsync(count, KeepMajority + "akka.cluster.split-brain-resolver.stable-after = 8s");
+        var sick = nodes.Last(node => node.Address.Equals(node.Cluster.State.Leader) == isMembershipLeader);
         SpecNode[] healthy = [.. nodes.Except([sick])];
         var members = MembersOf(healthy);
-        for (var round = 0; round < 5; round++)
+        for (var round = 0; round < 7; round++)
         {
             var (next, previous) = (healthy[round % 2], healthy[(round + 1) % 2]);
             Partition([sick], [next]);
@@ -101,6 +101,20 @@ public sealed class DowningSpecs : StoreSpec
         await AwaitClusterAsync(nodes[..2]);
         MembersOf(nodes[..2]).ShouldBe(members);
         await CommitAsync(nodes[..2]);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_downed_member_whose_connection_lingers_does_not_count_for_a_minority()
+    {
+        var nodes = await StartClusterAsync(5, KeepMajority + "akka.cluster.split-brain-resolver.stable-after = 5s");
+        var events = await SubscribeAsync<ClusterEvent.MemberDowned>(nodes[4]);
+        Partition(nodes[..4], nodes[4..]);
+        await AwaitReachableAsync(nodes[4]);
+        foreach (var node in nodes[2..4])
+            nodes[4].Cluster.Down(node.Address);
+        foreach (var node in nodes[2..])
+            (await events.ExpectMsgAsync<ClusterEvent.MemberDowned>()).Member.Address.ShouldBe(node.Address);
     }
 
     private static List<UniqueAddress> MembersOf(SpecNode[] nodes) =>
