@@ -33,6 +33,17 @@ public sealed class FaultyDiskTests
     }
 
     [Fact]
+    public void A_forwarded_write_that_has_not_run_moves_with_the_role()
+    {
+        using var stage = new FaultyDiskStage(3);
+        Hang(stage.Leader);
+
+        stage.Count(stage.Followers[0], "leader", times: 1).ShouldBe(["1"]);
+
+        stage.LongestWait.ShouldBeLessThan(2);
+    }
+
+    [Fact]
     public void A_forwarded_write_whose_sync_hangs_gets_a_timeout_that_names_the_disk()
     {
         using var stage = new FaultyDiskStage(3, FsyncPolicy.Always);
