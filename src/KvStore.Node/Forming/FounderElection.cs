@@ -136,8 +136,8 @@ internal sealed class FounderElection(string self, int? founders)
     {
         if (!own.HasData && founders is not null)
             return NewDatabaseMs;
-        // Only those that may found take turns: a lower address may never hear a majority.
-        var rank = _heard.Count(h => h.Value.Node.MayFound
+        // Voters of this group get their turn unasked, since a busy one is late to announce that it may found.
+        var rank = _heard.Count(h => (h.Value.Node.MayFound || h.Value.Node.Votes)
             && (h.Value.Node.HasData == own.HasData ? string.CompareOrdinal(h.Key, self) < 0 : !own.HasData));
         return RestartMs + (rank * TurnMs) + cluster switch
         {

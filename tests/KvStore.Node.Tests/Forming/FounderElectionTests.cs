@@ -51,7 +51,7 @@ public sealed class FounderElectionTests
     {
         const long aloneMs = 100_000;
         var election = new FounderElection(self, founders: 0);
-        var withData = new Candidate(HasData: true, Consent: null) { Votes = true, MayFound = true };
+        var withData = new Candidate(HasData: true, Consent: null) { Votes = true };
 
         var electedMs = Rounds(400).First(nowMs =>
         {
