@@ -108,7 +108,10 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
             _brokenLinkMs = 0;
             return new DowningStep.Down([highest], "it has a broken link, which older members do not tolerate");
         }
-        return members.Any(static m => m.Status != MemberStatus.Up) ? new DowningStep.WithdrawSuspicion(ends) : null;
+        // An older member withdraws nothing, and takes the withdrawals of others for flapping.
+        return !policy.HasOlderMembers && members.Any(static m => m.Status != MemberStatus.Up)
+            ? new DowningStep.WithdrawSuspicion(ends)
+            : null;
     }
 
     // Only itself: gossip could carry any other decision of a minority to healthy members.

@@ -90,6 +90,17 @@ public sealed class DowningRuleTests
     }
 
     [Theory]
+    [InlineData("UUi", false, false)]
+    [InlineData("UJi", false, true)]
+    [InlineData("UJi", true, false)]
+    public void Suspicion_is_withdrawn_for_a_join_unless_a_member_is_older(string members, bool isOlder, bool withdraws)
+    {
+        _policy.Update(static _ => "a", static _ => false, isOlder);
+        var step = new DowningRule(Node(0), _policy).Decide(View(members), TickMs);
+        (step is DowningStep.WithdrawSuspicion).ShouldBe(withdraws);
+    }
+
+    [Theory]
     [InlineData("stable-after = 3s", true)]
     [InlineData("down-all-when-unstable = off", true)]
     [InlineData("down-all-when-unstable = on", false)]
