@@ -1,8 +1,6 @@
-using KvStore.Actors.Configuration;
-using KvStore.Actors.Membership;
 using KvStore.Engine.Downing;
 
-namespace KvStore.Actors.Tests.Membership.Downing;
+namespace KvStore.Engine.Tests.Membership;
 
 /// <summary>The rule of both engines. A node's uid is its index.</summary>
 public sealed class DowningRuleTests
