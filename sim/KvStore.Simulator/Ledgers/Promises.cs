@@ -31,7 +31,8 @@ internal sealed class Promises
     /// <summary>What a replica lacks of it, in words; null when nothing.</summary>
     /// <param name="replica">The replica.</param>
     /// <param name="isGone">Whether a key can be absent since something no older than a version took it away.</param>
-    public string? WhatIsMissing(Replica replica, Func<Written, bool> isGone)
+    /// <param name="keys">All writes. One that a return has merged may take the place of a collected key.</param>
+    public string? WhatIsMissing(Replica replica, Func<Written, bool> isGone, KeyHistories keys)
     {
         if (replica.Data.FlushVersion < _flushVersion)
             return $"the FLUSHALL {_flushVersion}: its flush version is {replica.Data.FlushVersion}";
@@ -41,14 +42,19 @@ internal sealed class Promises
                 continue;
             if (!NodeInspection.KeyspaceOf(replica).TryGet(Encoding.Latin1.GetBytes(written.Key), out var entry))
             {
-                if (written.Version.Clock > replica.Status.CollectedClock || !isGone(written))
+                if (!IsCollected(written))
                     return $"{written}: it has nothing of that key, its flush version is {replica.Data.FlushVersion}, collected up to {replica.Status.CollectedClock >> 16}";
             }
-            else if (entry.Version < written.Version)
+            else if (entry.Version < written.Version && !(IsCollected(written) && IsMerged(written, entry.Version)))
             {
                 return $"{written}: it has {entry.Kind} {entry.Version}";
             }
         }
         return null;
+
+        bool IsCollected(Written written) => written.Version.Clock <= replica.Status.CollectedClock && isGone(written);
+
+        bool IsMerged(Written written, VersionStamp found) =>
+            keys.Of(written.Key).Writes.Any(other => other.IsMerged && other.Version == found);
     }
 }

@@ -140,7 +140,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
         Checked();
         foreach (var machine in View.Recovered)
         {
-            if (_committed.WhatIsMissing(machine.Process!.Replica!, IsGone) is { } missing)
+            if (_committed.WhatIsMissing(machine.Process!.Replica!, IsGone, View.Keys) is { } missing)
                 Fail($"{machine} lacks in the end {missing}");
         }
     }
@@ -176,7 +176,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     {
         if (_holdings[machine].Promises.Count > 0)
             Checked();
-        if (_holdings[machine].Promises.WhatIsMissing(replica, IsGone) is { } missing)
+        if (_holdings[machine].Promises.WhatIsMissing(replica, IsGone, View.Keys) is { } missing)
             Fail($"{how} {missing}");
     }
 
