@@ -72,6 +72,22 @@ public sealed class LinkTests
         inFlight.ShouldContain(static segment => segment.Number == 1);
     }
 
+    [Fact]
+    public void A_small_segment_is_repeated_without_backoff_while_the_peer_is_heard()
+    {
+        List<LinkSegment> inFlight = [];
+        var link = Open(Address, inFlight);
+        link.Write("frame"u8);
+        link.Flush();
+        for (var tick = 0; tick < 30; tick++)
+        {
+            link.Receive(new(Address.Reversed(), Number: 0, Acknowledged: 0, CalleeMs: 1, default), static _ => { });
+            link.Tick(100);
+        }
+
+        inFlight.Count(static segment => segment.Number == 1).ShouldBe(11);
+    }
+
     private static Link Open(LinkAddress address, List<LinkSegment> inFlight) =>
         new(address, SegmentBytes, static () => 1, message => inFlight.Add((LinkSegment)message));
 

@@ -125,8 +125,9 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
         if (IsStalled || IsAbandoned)
             return;
 
-        // The network is whole again, so the backoff is over.
-        if (SilentMs >= 2 * HeartbeatMs)
+        // The network is whole again, so the backoff is over. Nor is it worth its delay while the other end is heard
+        // and little is in flight: a few unlucky repeats on a lossy link would take seconds.
+        if (SilentMs >= 2 * HeartbeatMs || _bytesInFlight <= CheapBytes)
             _repeatAfterMs = FirstRepeatMs;
         SilentMs = 0;
         Lease.Receive(segment.CalleeMs);
