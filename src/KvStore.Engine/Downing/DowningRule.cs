@@ -63,10 +63,12 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
 
     private bool IsSuspected(MemberView member) => member.IsSuspected || _removedBy.Contains(member.Node);
 
+    private static bool IsLost(MemberView member) => member is { IsUnheard: true, HasSuccessor: false };
+
     private void CountSilence(List<MemberView> connected, List<MemberView> silent, long stepMs)
     {
         // A member that returns may be connected to the others: perhaps this node was the one that was cut off.
-        if (connected.Exists(m => !m.HasSuccessor && _silentMs.GetValueOrDefault(m.Node) >= SilenceMs))
+        if (connected.Exists(m => !m.HasSuccessor && !m.IsUnheard && _silentMs.GetValueOrDefault(m.Node) >= SilenceMs))
             _silentMs.Clear();
         _silentMs = silent.ToDictionary(static m => m.Node, m => _silentMs.GetValueOrDefault(m.Node) + stepMs);
     }
@@ -90,6 +92,9 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
             return Leave("this node is joining, and reaches no member that could admit it");
         if (!sides.IsKept)
             return isStable || _removedBy.Count > 0 ? Leave("this node is cut off from the majority") : null;
+        // A node that has just gone deaf has an outdated view, and the others would still hear its decision.
+        if (silentMs < UnsuspectedMs && connected.Count > 1 && connected.TrueForAll(m => m.Node == self || IsLost(m)))
+            return null;
         List<UniqueAddress> nodes = [.. silent.Select(static m => m.Node)];
         if (isStable)
             return new(nodes, "no contact with this majority for stable-after");

@@ -15,7 +15,7 @@ internal sealed record MemberView(UniqueAddress Node, MemberStatus Status, strin
     /// <summary>Whether any member's failure detector suspects it. That member may be the faulty one.</summary>
     public bool IsSuspected { get; init; }
 
-    /// <summary>Whether its store was heard once, but not within the leader timeout.</summary>
+    /// <summary>Whether its store was heard once, but has not answered within the leader timeout.</summary>
     public bool IsUnheard { get; init; }
 
     /// <summary>Whether it is down, and a process at its address is in contact. That waits for its removal.</summary>

@@ -1,3 +1,4 @@
+using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine.Seam;
@@ -51,13 +52,20 @@ internal sealed class MemberReport(INodeRuntime runtime, Replica replica)
         {
             // New nodes have no registry yet, and must not hurry to down those that have the data.
             var votes = voters.Count == 0 ? peer.Ready : voters.Contains(peer.Name);
-            yield return new(peer.Member, peer.Name, votes, peer.SilentMs < settings.LeaderTimeoutMs);
+            var isHeard = peer.SilentMs < settings.LeaderTimeoutMs && (!peer.Ready || Answers(peer.Replica));
+            yield return new(peer.Member, peer.Name, votes, isHeard);
         }
         if (!groups.IsActive)
             yield break;
         foreach (var node in groups.Nodes.Where(node => node.Group != groups.Name))
-            yield return new(node.Member, node.Name, node.Is(NodeTraits.Voter), groups.IsAlive(node.Replica));
+        {
+            var isHeard = groups.IsAlive(node.Replica) && (!node.Is(NodeTraits.Serving) || Answers(node.Replica));
+            yield return new(node.Member, node.Name, node.Is(NodeTraits.Voter), isHeard);
+        }
     }
+
+    // A deaf or very slow member still sends, and holds up the gossip as a dead one does.
+    private bool Answers(IncarnationId node) => replica.Leadership.LinkTo(node) != LinkState.Down;
 
     private readonly record struct KnownNode(string Member, string Name, bool Votes, bool IsHeard);
 }

@@ -12,7 +12,7 @@ public sealed class DowningRuleTests
     private long _nowMs;
 
     // A letter for each member: Up, Returning, Joining or Leaving and connected; x is suspected and silent, q only
-    // silent, h silent and unheard, and i suspected but connected. The first member decides.
+    // silent, h silent and unheard, u only unheard, and i suspected but connected. The first member decides.
     [Theory]
     [InlineData("UUx", "aaa", "", "2")]
     [InlineData("Uxx", "aaa", "", "0")]
@@ -34,6 +34,8 @@ public sealed class DowningRuleTests
     [InlineData("UUURh", "aaaaa", "4", "4")]
     [InlineData("UURh", "aaab", "", "")]
     [InlineData("UUh", "aaa", "", "")]
+    [InlineData("Uux", "aaa", "", "")]
+    [InlineData("UUuux", "aaaaa", "", "4")]
     [InlineData("UUxxx", "aaa--", "", "234")]
     [InlineData("UURxx", "aaabb", "", "34")]
     [InlineData("URxxx", "aaabb", "234", "234")]
@@ -158,7 +160,7 @@ public sealed class DowningRuleTests
         {
             HasSeenGossip = kind is not ('x' or 'q' or 'h' or 'R'),
             IsSuspected = kind is 'x' or 'i' or 'R',
-            IsUnheard = kind == 'h',
+            IsUnheard = kind is 'h' or 'u',
             HasSuccessor = kind == 'R',
         }),
     ];
