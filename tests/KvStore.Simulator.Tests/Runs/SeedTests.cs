@@ -53,6 +53,10 @@ public sealed class SeedTests
         " --groups");
 
     [Fact]
+    public void Seeds_with_lasting_faults_pass() =>
+        Pass(Sweep, static seed => LivenessGenerator.Draw(seed), " --liveness");
+
+    [Fact]
     public void Every_kind_of_fault_is_drawn()
     {
         var drawn = Enumerable.Range(1, 200)

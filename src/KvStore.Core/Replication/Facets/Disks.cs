@@ -115,7 +115,9 @@ public sealed class Disks
         if (isContradicted || (isSlow && Own.Condition == DiskCondition.Lagging))
             (_suspectUntilMs, _lastSlowMs) = (_timer.NowMs + ProbationMs, delayMs);
         var asks = Math.Max(_timer.PendingMs, _timer.LastMs) >= DiskTimer.SlowMs;
-        return _timer.NowMs < _suspectUntilMs && _peers.All.Any(IsFit)
+        // A disk that is quick again skips its probation if some nodes can reach no other leader.
+        return _timer.NowMs < _suspectUntilMs
+            && _peers.All.Any(peer => IsFit(peer) && (asks || !_leadership.Connectivity.CoversLess(peer.Replica)))
             ? new(self, DiskCondition.Lagging, _lastSlowMs, isStuck) { AsksPeers = asks }
             : new(self, isSlow ? DiskCondition.Slow : DiskCondition.Quick, delayMs, isStuck) { AsksPeers = asks };
     }

@@ -59,6 +59,9 @@ internal sealed class Connectivity(ReplicaContext context, Lifecycle lifecycle, 
     public bool IsPoorlyConnected(IncarnationId peer) =>
         StateOf(peer) != LinkState.Steady || Of(peer)?.Coverage.CoreVoters < _sent.Reach.Coverage.CoreVoters;
 
+    /// <summary>Whether a peer would serve fewer nodes as the leader than this replica.</summary>
+    public bool CoversLess(IncarnationId peer) => Of(peer)?.Coverage.CoreNodes < _sent.Reach.Coverage.CoreNodes;
+
     /// <summary>Whether a majority of the voters follows a node, which may be this one.</summary>
     public bool HasMajority(IncarnationId node) => node == Self
         ? IsOn && _upVoters.Count(Follows) >= _needed

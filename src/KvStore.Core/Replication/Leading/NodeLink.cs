@@ -44,11 +44,14 @@ internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdM
     /// <summary>True while it is up. One that flaps must first stay up for the leader timeout.</summary>
     public bool IsUsable => IsUp && UsableMs >= 0;
 
-    /// <summary>True once it has been usable for the leader timeout.</summary>
-    public bool IsSettled => IsUp && UsableMs >= timeoutMs;
+    /// <summary>True once it has been usable for the leader timeout, or a third of it for an established node.</summary>
+    public bool IsSettled => IsUp && UsableMs >= (IsEstablished ? timeoutMs / 3 : timeoutMs);
 
     /// <summary>True if it has recently broken again, soon after an outage.</summary>
     public bool IsFlapping => _nowMs - _flappedMs < MemoryMs;
+
+    // A first link to a node that has long been running: this replica is the newcomer, and may bridge a cut.
+    private bool IsEstablished => _brokenMs == Never && Report?.SentMs >= MemoryMs;
 
     private long UsableMs => _nowMs - _upSinceMs - (IsFlapping ? timeoutMs : 0);
 

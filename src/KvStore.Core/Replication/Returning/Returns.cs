@@ -188,8 +188,8 @@ internal sealed class Returns(
         var reports = registrations.AgreedReports() is { } all && all.TrueForAll(static r => r.Status.Complete)
             ? all
             : null;
-        var patienceMs = peers.All.Any(MayMergeFirst) ? context.Settings.SilenceMs
-            : reports is null && Majority(registrations.Registry).TrueForAll(IsHeard)
+        var patienceMs = peers.All.Any(peer => MayMergeFirst(peer) && !IsDeaf(peer)) ? context.Settings.SilenceMs
+            : reports is null && Majority(registrations.Registry).TrueForAll(IsHeard) && !peers.All.Any(IsDeaf)
                 ? context.Settings.RequestTimeoutMs
             : 0;
         if (context.ElapsedMs < (_waitsSinceMs ??= context.ElapsedMs) + patienceMs)
@@ -203,6 +203,12 @@ internal sealed class Returns(
         peers.All.Any(other => other.Name == entry.Name && !other.Complete && peers.IsHeard(other));
 
     private bool IsHeard(RegisteredReplica entry) => peers.Find(entry.Incarnation) is { } one && peers.IsHeard(one);
+
+    // It hears none of those that have this registry, so it is as far from agreeing as a silent peer.
+    private bool IsDeaf(Peer peer) =>
+        registrations.ReportOf(peer.ReplicaId)?.Status.Unheard is { Count: > 0 } unheard
+        && peers.Serving().Where(other => registrations.IsAgreed(other.Replica)).ToList() is { Count: > 0 } agreed
+        && agreed.TrueForAll(other => unheard.Contains(other.Replica));
 
     // Replicas that return together merge in the order in which they have loaded.
     private bool MayMergeFirst(Peer peer)
