@@ -92,6 +92,9 @@ internal sealed class NodeClock
     /// </summary>
     public long StartOf(long timeToLiveMs)
     {
+        // A node that starts now is not set back by less than the drift, and would expire the value early.
+        if (StepMs <= _settings.MaxDriftMs)
+            return LatestMs;
         if (HeldStep is not { } step || timeToLiveMs <= 0)
             return LatestMs;
         // A peer that woke earlier is ahead, and has reported its step up to an interval late.

@@ -45,9 +45,12 @@ public sealed class Disks
     /// <summary>True if this node's own clients should stop waiting too, and use another node.</summary>
     public bool IsHung => IsOverdue && _timer.PendingMs >= _context.Settings.ForwardTimeoutMs;
 
-    /// <summary>The time to add to a round's timeout, because the best disk is slow and yet makes progress.</summary>
+    /// <summary>The time to add to a round's timeout, because most disks are slow and yet make progress.</summary>
     public long PatienceMs =>
-        Own.Condition == DiskCondition.Slow && _timer.LastMs >= DiskTimer.SlowMs ? SyncsPerRequest * _timer.LastMs : 0;
+        Own.Condition == DiskCondition.Slow && _timer.LastMs >= DiskTimer.SlowMs ? SyncsPerRequest * _timer.LastMs
+        : 2 * SlowPeers.Count(static disk => !disk.IsStuck) > _peers.All.Count
+            ? SyncsPerRequest * SlowPeers.Min(static disk => disk.DelayMs)
+            : 0;
 
     /// <summary>The disks of this group that are at fault or have been slow for a while, by node name.</summary>
     public IEnumerable<(string Node, DiskReport Report)> Problems => _peers.All
@@ -55,6 +58,10 @@ public sealed class Disks
         .Select(static peer => (Node: peer.Name, Report: peer.Disk!))
         .Concat(Own.IsFault || _timer.SlowForMs >= TimeoutMs ? [(Node: _context.Identity.Name, Report: Own)] : [])
         .OrderBy(static disk => disk.Node, StringComparer.Ordinal);
+
+    private IEnumerable<DiskReport> SlowPeers =>
+        _peers.All.Select(static peer => peer.Disk).OfType<DiskReport>()
+            .Where(static disk => disk.Condition is DiskCondition.Slow or DiskCondition.Lagging);
 
     private long TimeoutMs => _context.Settings.LeaderTimeoutMs;
 

@@ -221,7 +221,7 @@ internal sealed class Election(
             && !MayBeCutOff();
         var missing = _targets.Where(t => IsReached(peers.Find(t.Key)) && !causality.Covers(t.Value)).ToList();
         // A peer cannot send what it cannot log, and has acknowledged none of that.
-        missing.RemoveAll(t => waitedMs >= TimeoutMs && peers.Find(t.Key)!.HasDiskFault);
+        missing.RemoveAll(t => waitedMs >= TimeoutMs && peers.Find(t.Key)!.Disk is { IsStuck: true });
         foreach (var (holder, target) in missing)
             causality.Fetch(target, holder);
         // A peer that keeps returning with new writes must not hold up a majority, or be handed the role.

@@ -101,7 +101,7 @@ internal sealed class MapProposer(
     {
         var registry = registrations.Registry;
         var acceptors = store.Map.Acceptors.Select(HolderOf)
-            .Where(k => registry.Find(k) is not { Forgotten: true } or { KeepsVote: true, Votes: true })
+            .Where(k => registry.Find(k) is null or { Forgotten: false } or { KeepsVote: true, Votes: true })
             .Distinct().ToArray();
         var majority = (store.Map.Acceptors.Count / 2) + 1;
         if (acceptors.Count(k => Agrees(k) && !_damaged.Contains(k)) >= majority)

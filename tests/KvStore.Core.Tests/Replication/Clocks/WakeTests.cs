@@ -52,6 +52,23 @@ public sealed class WakeTests
         second.NowMs.ShouldBe(cluster.NowMs);
     }
 
+    [Fact]
+    public void A_node_that_starts_after_a_short_suspension_does_not_expire_a_new_key()
+    {
+        using var cluster = Woken(3, awake: 0);
+        foreach (var replica in cluster.Replicas)
+            cluster.StepMs[replica] = 15_000;
+        cluster.Run(1_000);
+        Set(cluster, cluster.Replicas[0], 10_000);
+
+        var late = cluster.StartUnseen();
+        cluster.AheadMs[late] = 15_000;
+        cluster.Join(late);
+        cluster.Run(3_000);
+
+        ReplicaCluster.Get(late, "k").ShouldNotBeNull();
+    }
+
     private static ReplicaCluster Woken(int nodes, int awake)
     {
         var cluster = new ReplicaCluster(nodes, new ReplicaSettings { StepDelayMs = DelayMs, Durable = true });
