@@ -58,7 +58,8 @@ internal sealed class NodeProcess
         _time = time;
         Incarnation = identity.Incarnation;
         _system = ActorSystem.Create(SystemName, setup);
-        settings = settings with { Replica = settings.Replica with { MutationTap = OnAccepted, PublishesAlone = false } };
+        settings =
+            settings with { Replica = settings.Replica with { MutationTap = OnAccepted, PublishesAlone = false } };
         _node = new StoreNode(_system, settings, identity, time, disk);
         Store = _system.ActorSelection("/user/node/store");
     }

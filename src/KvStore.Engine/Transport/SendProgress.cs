@@ -11,6 +11,9 @@ internal sealed class SendProgress(TimeProvider time)
     /// <summary>Less is no backlog, and less within <see cref="Patience"/> is no progress.</summary>
     private const long StepBytes = 64 * 1024;
 
+    /// <summary>A backlog that would take more seconds than this is stuck too: commands time out behind it.</summary>
+    private const long MaxSteps = 6;
+
     // struct tcp_info of <linux/tcp.h>: tcpi_bytes_acked and tcpi_notsent_bytes.
     private const int TcpInfo = 11;
     private const int AcknowledgedAt = 120;
@@ -19,7 +22,8 @@ internal sealed class SendProgress(TimeProvider time)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private long _sentBytes;
-    private long _movedAt = time.GetTimestamp();
+    private long _judgedAt = time.GetTimestamp();
+    private bool _isMoving = true;
 
     /// <summary>Adds the kernel's buffer, which may hold megabytes, to a sender's counts. Only Linux tells.</summary>
     public static (long Sent, long Waiting) WithKernel(Socket socket, (long Sent, long Waiting) bytes)
@@ -41,8 +45,10 @@ internal sealed class SendProgress(TimeProvider time)
     /// <summary>Takes the connection's current counts.</summary>
     public bool IsMovingBacklog((long Sent, long Waiting) bytes)
     {
-        if (bytes.Waiting < StepBytes || bytes.Sent - _sentBytes >= StepBytes)
-            (_sentBytes, _movedAt) = (bytes.Sent, time.GetTimestamp());
-        return bytes.Waiting >= StepBytes && time.GetElapsedTime(_movedAt) < Patience;
+        var hasMoved =
+            bytes.Waiting < StepBytes || bytes.Sent - _sentBytes >= Math.Max(StepBytes, bytes.Waiting / MaxSteps);
+        if (hasMoved || time.GetElapsedTime(_judgedAt) >= Patience)
+            (_isMoving, _sentBytes, _judgedAt) = (hasMoved, bytes.Sent, time.GetTimestamp());
+        return bytes.Waiting >= StepBytes && _isMoving;
     }
 }

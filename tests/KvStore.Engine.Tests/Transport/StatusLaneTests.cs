@@ -22,7 +22,8 @@ public sealed class StatusLaneTests
     [Theory]
     [InlineData(1_000_000, 8_000_000, true)]
     [InlineData(1_000_000, 100, false)]
-    [InlineData(1_000, 8_000_000, false)]
+    [InlineData(100_000, 8_000_000, false)]
+    [InlineData(20_000, 100_000, false)]
     public void They_overtake_only_a_backlog_that_is_moving(long stepBytes, long waitingBytes, bool overtakes)
     {
         var time = new SteppedTime();

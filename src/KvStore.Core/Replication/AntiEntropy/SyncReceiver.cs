@@ -116,7 +116,7 @@ internal sealed partial class SyncReceiver(
         {
             if (range.UntilMs > context.ElapsedMs)
                 continue;
-            if (!range.IsPausing && peers.IsHeard(donor) && !donor.IsStuck
+            if (!range.IsPausing && peers.MayEcho(donor)
                 && !context.Markers.MayRepeat(donor.Replica, ref range.Marker))
                 continue;
             // A donor that has also stopped sending statuses must not delay the sessions that a change of voters needs.

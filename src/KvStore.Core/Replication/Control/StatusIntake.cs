@@ -41,6 +41,7 @@ internal sealed class StatusIntake(
         peer.Note(status);
         guard.Note(peer, status);
         peer.HeardMs = context.ElapsedMs;
+        peer.IsDeaf = status.Unheard.Contains(context.Identity.Incarnation);
         if (forks.Rejects(peer))
             return false;
         if (peers.HasDivergentHistory(peer))

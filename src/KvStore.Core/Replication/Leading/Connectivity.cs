@@ -20,7 +20,7 @@ internal sealed class Connectivity(ReplicaContext context, Lifecycle lifecycle, 
     private int _needed = 1;
     private long _nowMs;
     private long _sentMs;
-    private long _sequence;
+    private bool _hasTicked;
 
     /// <summary>Returns the known voters, and the number of which a majority is needed.</summary>
     public Func<(IReadOnlyList<RegisteredReplica> Voters, int Size)> Electorate { get; set; } = static () => ([], 1);
@@ -92,11 +92,14 @@ internal sealed class Connectivity(ReplicaContext context, Lifecycle lifecycle, 
 
     public void OnStillBusy(IncarnationId node) => _links.GetValueOrDefault(node)?.OnStillBusy(_nowMs);
 
+    /// <inheritdoc cref="NodeLink.Suspend"/>
+    public void Suspend(IncarnationId node) => _links.GetValueOrDefault(node)?.Suspend();
+
     /// <summary>Judges the links, before the election's rules are applied.</summary>
     public void Update(long runningMs, Func<Peer?, bool> isAlive)
     {
         // An echo of 0 means none.
-        _nowMs = runningMs + 1;
+        (_hasTicked, _nowMs) = (runningMs >= _nowMs, runningMs + 1);
         if (!IsOn)
             _links.Clear();
         var (voters, size) = Electorate();
@@ -129,7 +132,7 @@ internal sealed class Connectivity(ReplicaContext context, Lifecycle lifecycle, 
         var reach = new Reach(Majority, IsInCore, coverage, _links.Values.Count(Follows), MajorityLeader);
         var voters = SettledVoters.Select(static link => link.Node);
         // Beside a status, a report costs its receiver no wake-up of its own.
-        var isDue = _nowMs - _sentMs >= (context.ElapsedMs >= context.NextStatusMs ? 1 : IntervalMs)
+        var isDue = _nowMs - _sentMs >= IntervalMs || (_hasTicked && context.ElapsedMs >= context.NextStatusMs)
             || (reach.MajorityLeader == Self) != (_sent.Reach.MajorityLeader == Self);
         if (!isDue && reach == _sent.Reach && voters.SequenceEqual(_sent.Voters))
             return;
@@ -159,5 +162,5 @@ internal sealed class Connectivity(ReplicaContext context, Lifecycle lifecycle, 
     }
 
     private void Send(NodeLink link) => context.Outbox.SendWithoutData(link.Node, new ReachReport(
-        Self, link.Node, ++_sequence, _nowMs, link.Echo(_nowMs, context.ElapsedMs), _sent.Reach, _sent.Voters));
+        Self, link.Node, link.NextSequence(), _nowMs, link.Echo(_nowMs, context.ElapsedMs), _sent.Reach, _sent.Voters));
 }

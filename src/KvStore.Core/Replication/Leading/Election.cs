@@ -36,6 +36,7 @@ internal sealed class Election(
     private readonly BetterLeader _better = new(context, links);
     private long _lastTickMs;
     private long _resumedAtMs;
+    private long _contentAtMs;
     private long _claims;
     private long _claimedAtMs = -1;
 
@@ -92,6 +93,7 @@ internal sealed class Election(
             _resumedAtMs = context.ElapsedMs;
         if (hasPaused && IsClaiming)
             Claim();
+        LeaveUnsteadyLeader();
         Update();
     }
 
@@ -149,6 +151,16 @@ internal sealed class Election(
         CorruptStateException.ThrowUnless(
             View.Term == 0 || IsClaiming || (IsAlive(Followed) && Claims(Followed!)),
             "This replica follows a peer that is not alive or does not claim the role.");
+    }
+
+    // Over a lossy link, a leader may never learn that it should hand over, or its successor that it has.
+    private void LeaveUnsteadyLeader()
+    {
+        var unserved = Live.Where(peer => peer.Link == LinkState.Steady && peer.Leader.Leader != View.Leader);
+        if (Followed is null || !IsEligible || !unserved.Any() || !links.AreMajority(unserved.Select(p => p.Replica)))
+            _contentAtMs = RunningMs;
+        else if (RunningMs - _contentAtMs >= TimeoutMs && Followed.Link == LinkState.Unsteady)
+            links.Suspend(View.Leader);
     }
 
     // The leader that a majority follows without this replica. Hearsay counts only for one that is out of reach.

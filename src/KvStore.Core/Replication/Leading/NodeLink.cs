@@ -13,12 +13,18 @@ internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdM
 
     private const long Never = long.MinValue / 2;
 
+    private readonly long _createdMs = createdMs;
     private long _heardMs = Never;
     private long _confirmedMs = Never;
     private long _downMs = Never;
     private long _brokenMs = Never;
     private long _flappedMs = Never;
+    private long _suspendedMs = Never;
+    private long _gapMs = Never;
     private long _upSinceMs;
+
+    // Above the numbers of any earlier link to the same node.
+    private long _sequence = createdMs << 10;
     private long _nowMs;
 
     // On the monotonic clock: a pause of this replica is not part of the other's round trip.
@@ -59,11 +65,16 @@ internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdM
     public long Echo(long nowMs, long elapsedMs) =>
         Report is { } last && nowMs - _heardMs < timeoutMs ? last.SentMs + elapsedMs - _arrivedMs : 0;
 
+    public long NextSequence() => ++_sequence;
+
     /// <summary>Takes in a report. True if its sender should get an echo at once, because it had none.</summary>
     public bool Receive(ReachReport report, long nowMs, long elapsedMs)
     {
         if (report.Sequence <= Report?.Sequence)
             return false;
+        // One gap may only be a report that has overtaken another.
+        if (IsUp && report.Sequence > Report?.Sequence + 1)
+            (_downMs, _gapMs) = (nowMs - _gapMs < 2 * timeoutMs ? nowMs : _downMs, nowMs);
         var isDue = nowMs - _heardMs >= timeoutMs;
         (Report, _heardMs, _arrivedMs) = (report, nowMs, elapsedMs);
         _confirmedMs = report.EchoMs == 0 ? Never : Math.Clamp(report.EchoMs, _confirmedMs, nowMs);
@@ -77,14 +88,17 @@ internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdM
             _heardMs = _confirmedMs = ServedMs = nowMs;
     }
 
+    /// <summary>Counts the link as down for the leader timeout.</summary>
+    public void Suspend() => _suspendedMs = _nowMs;
+
     public void Update(long nowMs, bool isAlive)
     {
-        var isUp = isAlive && nowMs - _confirmedMs < timeoutMs;
+        var isUp = isAlive && nowMs - _confirmedMs < timeoutMs && nowMs - _suspendedMs >= timeoutMs;
         if (IsUp && !isUp)
             (_flappedMs, _brokenMs) = (nowMs - _brokenMs < MemoryMs ? nowMs : _flappedMs, nowMs);
         else if (isUp && !IsUp)
             _upSinceMs = nowMs;
-        if (!isUp && nowMs - createdMs >= timeoutMs)
+        if (!isUp && nowMs - _createdMs >= timeoutMs)
             _downMs = nowMs;
         (IsUp, _nowMs) = (isUp, nowMs);
     }

@@ -30,6 +30,9 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>True if its port has refused a connection since its last status.</summary>
     public bool HasStopped { get; set; }
 
+    /// <summary>True if its last status said that it does not hear this replica.</summary>
+    public bool IsDeaf { get; set; }
+
     /// <summary>The state of the link to it, as the election judges it.</summary>
     public LinkState Link { get; set; } = LinkState.Steady;
 

@@ -33,6 +33,9 @@ internal sealed class Peers(ReplicaContext context, Registrations registrations)
     public bool IsHeard(Peer peer) =>
         !peer.HasStopped && context.ElapsedMs - peer.HeardMs < context.Settings.LeaderTimeoutMs;
 
+    /// <summary>Whether a peer can echo a marker, so that it is worth waiting for one.</summary>
+    public bool MayEcho(Peer peer) => IsHeard(peer) && IsReachable(peer) && peer is { IsStuck: false, IsDeaf: false };
+
     /// <summary>Whether what a peer says is as of now.</summary>
     public bool IsWitness(Peer peer) =>
         IsReachable(peer) && context.ElapsedMs - peer.HeardMs < WitnessIntervals * context.Settings.StatusIntervalMs;

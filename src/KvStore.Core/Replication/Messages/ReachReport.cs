@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Messages;
 /// </summary>
 /// <param name="Replica">The sender.</param>
 /// <param name="Receiver">Any other incarnation ignores the message.</param>
-/// <param name="Sequence">Grows with each report, so that a late one does not undo a newer one.</param>
+/// <param name="Sequence">Grows by one with each report to this receiver, which shows late and lost ones.</param>
 /// <param name="SentMs">The sender's running time.</param>
 /// <param name="EchoMs">The receiver's last such time, plus the time since it came; 0 if that is too long ago.</param>
 /// <param name="Reach">The sender's standing in the election.</param>
@@ -25,7 +25,7 @@ public enum LinkState : byte
     /// <summary>No round trip has ended within the leader timeout.</summary>
     Down,
 
-    /// <summary>It is up, but has been down recently.</summary>
+    /// <summary>It is up, but has recently been down or lost reports.</summary>
     Unsteady,
 
     /// <summary>It is up.</summary>

@@ -111,8 +111,8 @@ internal sealed class Backfills(
     {
         var isFirst = backfill.Donor == IncarnationId.None;
         if (backfill.IsAnswered || (isFirst && (progress.Beyond.Count > 0 || !lifecycle.IsServing))
-            || (isFirst ? SourceOf(origin) : peers.Find(backfill.Donor)) is not { IsStuck: false } sender
-            || !peers.IsHeard(sender) || HasBetterDonor(origin, progress, sender)
+            || (isFirst ? SourceOf(origin) : peers.Find(backfill.Donor)) is not { } sender
+            || !peers.MayEcho(sender) || HasBetterDonor(origin, progress, sender)
             || context.Markers.MayRepeat(sender.Replica, ref backfill.Marker))
             return false;
         backfill.HedgeAtMs = Math.Min(backfill.HedgeAtMs, context.ElapsedMs + context.Settings.LeaderTimeoutMs);
