@@ -50,7 +50,7 @@ internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdM
     /// <summary>True while it is up. One that flaps must first stay up for the leader timeout.</summary>
     public bool IsUsable => IsUp && UsableMs >= 0;
 
-    /// <summary>True once it has been usable for the leader timeout, or a third of it for an established node.</summary>
+    /// <summary>True once it has been usable for the leader timeout; a third for an established node.</summary>
     public bool IsSettled => IsUp && UsableMs >= (IsEstablished ? timeoutMs / 3 : timeoutMs);
 
     /// <summary>True if it has recently broken again, soon after an outage.</summary>
