@@ -119,12 +119,13 @@ internal sealed class Backfills(
         return true;
     }
 
-    // A link that has only begun to lose messages still counts as steady.
+    // A link that has only begun to lose messages still counts as steady, as all do while this replica loads.
     private void Hedge(IncarnationId origin, OriginProgress progress, Backfill backfill)
     {
         if (context.ElapsedMs < backfill.HedgeAtMs
             || peers.All.Where(peer => peer != (peers.Find(backfill.Donor) ?? SourceOf(origin)))
-                .Where(peer => IsWaiting(peer, origin))
+                .Where(peer => IsWaiting(peer, origin)
+                    || (!lifecycle.IsServing && peer.Ready && peer.Vector[origin].Number > progress.Applied))
                 .MaxBy(peer => Promptness(peer, origin)) is not { } other)
             return;
         backfill.HedgeAtMs = long.MaxValue;
