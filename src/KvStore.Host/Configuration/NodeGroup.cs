@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Node;
 using KvStore.Node.Disk;
+using KvStore.Node.Forming;
 using KvStore.Node.Replication;
 
 namespace KvStore.Host.Configuration;
@@ -48,8 +49,9 @@ internal static class NodeGroup
         string[] seeds = [.. config.GetStringList(SeedsSetting)];
         if (seeds.Length == 0 && (spare.FormerMembers.Count == 0 || config.ReadSwitch("kv.cluster.start-alone")))
             seeds = [self.ToString()];
-        return placed.WithFallback(
-            WithList(config, SeedsSetting, [.. seeds, .. spare.FormerMembers.Select(static a => a.ToString())]));
+        string[] added = [.. spare.FormerMembers.Except(seeds.Select(Address.Parse)).Select(static a => a.ToString())];
+        return WithList(placed, PlacedSeeds.Path, added)
+            .WithFallback(WithList(config, SeedsSetting, [.. seeds, .. added]));
     }
 
     private static Config WithList(Config config, string path, IEnumerable<string> items)

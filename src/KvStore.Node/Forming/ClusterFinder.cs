@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Engine.Seam;
 using KvStore.Node.Healing;
 using KvStore.Node.Replication;
+using KvStore.Node.Shards;
 
 namespace KvStore.Node.Forming;
 
@@ -24,6 +25,7 @@ internal sealed class ClusterFinder(
 
     private readonly Address _self = current().SelfAddress;
     private readonly FounderElection _election = new(Place(current().SelfAddress), contacts.Discovery?.Founders);
+    private readonly OutsideCopies _copies = new();
     private JoinTargets _targets = new();
     private Address? _target;
     private UniqueAddress? _searcher;
@@ -51,6 +53,9 @@ internal sealed class ClusterFinder(
         if (current() is not { IsTerminated: false } cluster)
             return;
         contacts.Tick(cluster, nowMs);
+        if (!_copies.IsEmpty)
+            DropJoinedCopies(cluster);
+        replica.Persistence.ReportOutsideCopy(_copies.Awaited is { } copy ? Place(copy) : null);
         if (!cluster.State.Members.IsEmpty)
         {
             _election.OnJoined();
@@ -71,6 +76,15 @@ internal sealed class ClusterFinder(
 
     public void OnMove() => _isMoving = true;
 
+    public bool HasApplied(Address node) => _copies.HasApplied(node);
+
+    public void NoteCopy(Address from, ClusterPicture picture)
+    {
+        // With discovery, the election itself keeps empty nodes from founding.
+        if (!UsesDiscovery && contacts.Listed.Contains(from))
+            _copies.OnSighting(from, picture);
+    }
+
     public void OnSighting(Sighting sighting, Address from, bool isOwn, long nowMs)
     {
         var theirs = sighting.Picture;
@@ -80,7 +94,7 @@ internal sealed class ClusterFinder(
             _election.OnCluster(Place(from), hasData);
             // An unrelated cluster may call too, if this address once belonged to one of its members.
             if (sighting.IsAnswer && (isOwn || contacts.Listed.Contains(from)))
-                _targets.OnCluster(from, theirs, nowMs);
+                _targets.OnCluster(from, theirs, nowMs, isStranger: hasData && !isOwn);
         }
         else
         {
@@ -98,6 +112,17 @@ internal sealed class ClusterFinder(
     }
 
     private static string Place(Address address) => $"{address.Host}:{address.Port}";
+
+    private void DropJoinedCopies(Cluster cluster)
+    {
+        var nodes = Majorities.LiveNodes(replica).ToList();
+        if (replica.Ready || nodes.Exists(static n => n.Is(NodeTraits.Serving)))
+            _copies.OnDatabase();
+        var heard = nodes.Select(static n => n.Member).Concat(replica.Status.Peers.Select(static p => p.Member))
+            .ToHashSet(StringComparer.Ordinal);
+        foreach (var member in cluster.State.Members.Where(m => heard.Contains(PeerDirectory.Key(m.UniqueAddress))))
+            _copies.Remove(member.Address);
+    }
 
     private void Search(Cluster cluster, long nowMs)
     {
@@ -153,8 +178,8 @@ internal sealed class ClusterFinder(
             line.Tell(contact, question);
     }
 
-    private bool Votes(ulong id) =>
-        replica.Status.Registry.Find(new(id)) is { Votes: true, Forgotten: false } or { IsForgottenByVote: true };
+    private bool Votes(ulong id) => replica.Status.Registry.ReservedVotes.Any(e => e.ReplicaId.Value == id)
+        || (replica.Status.Registry.Find(new(id)) is { } entry && Majorities.Votes(replica.Status.Registry, entry));
 
     // A forgotten voter that is loading again needs a cluster to take its reserved vote back.
     private ulong[] OwnIds(bool hasData) => replica.Persistence.IsRecovering ? [] :

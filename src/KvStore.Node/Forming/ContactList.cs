@@ -64,7 +64,7 @@ internal sealed class ContactList(Address self, IReadOnlyList<Address> seeds, Re
     private void Remember(Address[] members)
     {
         _lastMembers = members;
-        var others = members.Union(IsEveryoneAmong(members) ? [] : _known).Except([self, .. seeds]);
+        var others = members.Union(IsEveryoneAmong(members) ? [] : _known).Except([self, .. file?.Seeds ?? seeds]);
         Address[] known = [.. others.Take(KnownMembers.MaxAddresses)];
         if (!known.ToHashSet().SetEquals(_known))
             file?.Write(known);

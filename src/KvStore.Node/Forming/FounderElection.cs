@@ -21,6 +21,9 @@ internal enum NearbyCluster
     None,
     Minority,
     Majority,
+
+    /// <summary>It has another database, so a second cluster might not merge with it.</summary>
+    Stranger,
 }
 
 /// <summary>The surroundings of a node in no cluster.</summary>
@@ -55,7 +58,10 @@ internal sealed class FounderElection(string self, int? founders)
     public const long MinorityAdmissionMs = 2000;
 
     /// <summary>The same for one with another group's majority. A second cluster would interrupt either.</summary>
-    public const long MajorityAdmissionMs = 10_000;
+    public const long MajorityAdmissionMs = 3000;
+
+    /// <summary>The same for a <see cref="NearbyCluster.Stranger"/>, such as a first seed on a new disk.</summary>
+    public const long StrangerAdmissionMs = 10_000;
 
     /// <summary>Time for a running cluster to resolve the name and call nodes whose own answers omit it.</summary>
     public const long NewDatabaseMs = 12_000;
@@ -141,6 +147,7 @@ internal sealed class FounderElection(string self, int? founders)
             && (h.Value.Node.HasData == own.HasData ? string.CompareOrdinal(h.Key, self) < 0 : !own.HasData));
         return RestartMs + (rank * TurnMs) + cluster switch
         {
+            NearbyCluster.Stranger => StrangerAdmissionMs,
             NearbyCluster.Majority => MajorityAdmissionMs,
             NearbyCluster.Minority => MinorityAdmissionMs,
             _ => isAlone ? AloneMs : 0,

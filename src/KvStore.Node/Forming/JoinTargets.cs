@@ -14,21 +14,22 @@ internal sealed class JoinTargets
     /// <summary>How long an answer counts: three rounds of probes, so that one may be lost.</summary>
     public const long FreshMs = 3 * SplitWatch.UrgentProbeIntervalMs;
 
-    private readonly Dictionary<Address, (ClusterPicture Picture, long HeardMs, long? AskedMs)> _members = [];
+    private readonly Dictionary<Address, Target> _members = [];
     private Address? _chosen;
 
     /// <summary>The members that have answered lately.</summary>
     public IEnumerable<Address> All => _members.Keys;
 
     /// <summary>The best of their clusters.</summary>
-    public NearbyCluster Best => _members.Count == 0 ? NearbyCluster.None
-        : _members.Values.All(static m => m.Picture.HasMajority == false) ? NearbyCluster.Minority
-        : NearbyCluster.Majority;
+    public NearbyCluster Best => _members.Count == 0 ? NearbyCluster.None : _members.Values.Max(static m => m.Kind);
 
-    public void OnCluster(Address member, ClusterPicture picture, long nowMs)
+    public void OnCluster(Address member, ClusterPicture picture, long nowMs, bool isStranger = false)
     {
+        // An older release does not say. Without groups, the only majority is the one that a founder has around it.
+        var hasMajority = picture.HasMajority ?? (picture.Lineage != 0);
+        var kind = isStranger ? NearbyCluster.Stranger : hasMajority ? NearbyCluster.Majority : NearbyCluster.Minority;
         if (_members.TryGetValue(member, out var known) || _members.Count < DiscoverySettings.MaxNodes)
-            _members[member] = (picture, nowMs, known.AskedMs);
+            _members[member] = new(picture, kind, nowMs, known.AskedMs);
     }
 
     public void Remove(Address member) => _members.Remove(member);
@@ -52,4 +53,6 @@ internal sealed class JoinTargets
             _members[_chosen] = _members[_chosen] with { AskedMs = nowMs };
         return _chosen;
     }
+
+    private readonly record struct Target(ClusterPicture Picture, NearbyCluster Kind, long HeardMs, long? AskedMs);
 }

@@ -17,6 +17,9 @@ internal sealed class MembersFile(FileDisk disk, Address self, IReadOnlyList<Add
 
     private readonly string _header = $"1 {self} {string.Join(' ', seeds)}";
 
+    /// <summary>The seeds that the next start has too.</summary>
+    public IReadOnlyList<Address> Seeds => seeds;
+
     /// <summary>Empty if the file is missing, unreadable or of another configuration.</summary>
     public IReadOnlyList<Address> Read()
     {

@@ -13,7 +13,7 @@ namespace KvStore.Node.Healing;
 /// text     := u8 length in bytes | UTF-8
 /// </code>
 /// The last cluster seen may be a mark instead: 1 if the sender's has a majority, 0 if not. Older releases take it for
-/// a cluster that they do not know.
+/// a cluster that they do not know. An automatic move ends with an empty address, which they ignore.
 /// </summary>
 internal static class HealingCodec
 {
@@ -68,7 +68,7 @@ internal static class HealingCodec
             {
                 SightingKind => new Sighting(ReadPicture(ref from), IsAnswer: false),
                 AnswerKind => new Sighting(ReadPicture(ref from), IsAnswer: true),
-                MoveKind => new Move(ReadMembers(ref from), ReadAddresses(ref from)),
+                MoveKind => ReadMove(ref from),
                 _ => null,
             };
             return from.IsEmpty ? message : null;
@@ -96,8 +96,9 @@ internal static class HealingCodec
     {
         to.Byte(MoveKind);
         WriteMembers(to, move.Who);
-        to.UInt16(move.To.Count);
-        foreach (var address in move.To)
+        IReadOnlyList<string> addresses = move.IsAutomatic ? [.. move.To.Take(MaxMembers - 1), ""] : move.To;
+        to.UInt16(addresses.Count);
+        foreach (var address in addresses)
             to.ShortText(address);
         return move.Who.Count <= MaxMembers && move.To.Count <= MaxMembers;
     }
@@ -138,6 +139,12 @@ internal static class HealingCodec
         return picture.Sees is [.., <= 1 and var mark]
             ? picture with { Sees = [.. picture.Sees.SkipLast(1)], HasMajority = mark == 1 }
             : picture;
+    }
+
+    private static Move ReadMove(ref ByteReader from)
+    {
+        var (who, to) = (ReadMembers(ref from), ReadAddresses(ref from));
+        return to is [.. var addresses, ""] ? new(who, addresses) { IsAutomatic = true } : new(who, to);
     }
 
     private static PicturedMember[] ReadMembers(ref ByteReader from)

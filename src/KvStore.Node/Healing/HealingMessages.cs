@@ -17,4 +17,8 @@ internal sealed record Sighting(ClusterPicture Picture, bool IsAnswer) : Healing
 /// </summary>
 /// <param name="Who">The members that it is meant for, with uids: not for what they are once they have moved.</param>
 /// <param name="To">Addresses of the other cluster's members.</param>
-internal sealed record Move(IReadOnlyList<PicturedMember> Who, IReadOnlyList<string> To) : HealingMessage;
+internal sealed record Move(IReadOnlyList<PicturedMember> Who, IReadOnlyList<string> To) : HealingMessage
+{
+    /// <summary>No operator has asked for it, so a node with a quorum follows only if it reaches the target.</summary>
+    public bool IsAutomatic { get; init; }
+}

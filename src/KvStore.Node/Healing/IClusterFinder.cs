@@ -12,6 +12,12 @@ internal interface IClusterFinder
     /// <summary>This node gives up its membership for another cluster.</summary>
     void OnMove();
 
+    /// <summary>Records whether the sender of any sighting has data.</summary>
+    void NoteCopy(Address from, ClusterPicture picture);
+
+    /// <summary>Whether a seed with data has looked for a cluster here, and has not joined this one since.</summary>
+    bool HasApplied(Address node);
+
     /// <summary>Handles a sighting that arrives while this node is in no cluster.</summary>
     /// <param name="sighting">The message.</param>
     /// <param name="from">Its sender.</param>

@@ -14,8 +14,12 @@ internal static class Majorities
             .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count());
 
     /// <summary>Whether the replica hears most voters of its own group.</summary>
-    public static bool HasOwn(Replica replica) =>
-        2 * replica.Status.Registry.Current.Count(e => e.Votes && IsHeard(replica, e)) > VotersOf(replica);
+    public static bool HasOwn(Replica replica) => VotersOf(replica)
+        < 2 * replica.Status.Registry.Current.Count(e => Votes(replica.Status.Registry, e) && IsHeard(replica, e));
+
+    /// <summary>Whether a replica has a vote, or one is reserved for its name.</summary>
+    public static bool Votes(ReplicaRegistry registry, RegisteredReplica entry) =>
+        entry is { Votes: true, Forgotten: false } || registry.ReservedVotes.Any(e => e.Name == entry.Name);
 
     /// <summary>Whether it hears most voters of any group. Absent nodes of other groups count as voters.</summary>
     public static bool HasAny(Replica replica) => HasOwn(replica) || LiveNodes(replica)

@@ -25,6 +25,16 @@ internal static class Sides
         return order == 0 ? mine.Id > theirs.Id : order > 0;
     }
 
+    /// <summary>
+    /// Whether a lone node with a damaged folder may join the sender. It may have lost its registry, so it is enough
+    /// that the sender recognises it.
+    /// </summary>
+    public static bool IsDonor(ClusterPicture mine, Sighting sighting, bool isRecognised) =>
+        sighting is { IsAnswer: true, Picture: { Members.Count: > 0, Replicas.Count: > 0 } theirs }
+            && mine.Members.Count == 1
+            && !theirs.Members.Any(mine.Members.Contains)
+            && (isRecognised || theirs.Sees.Contains(mine.Id));
+
     /// <summary>The one to which all others give way; of those that cannot be compared, the first.</summary>
     public static ClusterPicture Greatest(IEnumerable<ClusterPicture> pictures) =>
         pictures.Aggregate(static (greatest, next) => IsLesser(greatest, next) == true ? next : greatest);

@@ -40,6 +40,8 @@ internal sealed class SplitHealing(
     /// <summary>How many other clusters have answered lately; 0 but after a split.</summary>
     public int ClustersOutside => _watch.Others.Count;
 
+    private bool SeeksDonor => replica.Persistence is { NeedsDonor: true, IsRecovering: true };
+
     /// <summary>Time has passed.</summary>
     /// <param name="nowMs">On a clock that does not run backwards.</param>
     public void Tick(long nowMs)
@@ -79,7 +81,7 @@ internal sealed class SplitHealing(
                 OnSighting(sighting, outside.From, nowMs);
                 break;
             case Move move:
-                OnMove(move, outside.From);
+                OnMove(move, outside.From, nowMs);
                 break;
         }
         return true;
@@ -104,7 +106,7 @@ internal sealed class SplitHealing(
         ClusterPicture[] lesser = [.. all.Where(side => side != greatest)];
         // Its own last: from then on this node is in no cluster.
         foreach (var side in lesser.OrderBy(side => side == mine))
-            Send(side, greatest);
+            Send(side, greatest, isAutomatic: false);
         var moving = lesser.Sum(static side => side.Members.Count);
         var warning = _watch.Others.Any(other => !IsRecognised(other.Picture)) ? "; " + NotOfThisDatabase : "";
         return AdministrationAnswer.Done(
@@ -150,6 +152,9 @@ internal sealed class SplitHealing(
             ? LiveNodes().Select(static n => n.ReplicaId)
             : replica.Status.Registry.Current.Where(e => Majorities.IsHeard(replica, e))
                 .Select(static e => e.ReplicaId);
+        // The peers know the folder's id, even if its own registry is unreadable.
+        if (SeeksDonor)
+            replicas = replicas.DefaultIfEmpty(replica.Persistence.Folder);
         ulong[] live = [.. replicas.Select(static id => id.Value).Order()];
         var isSettled = state.Unreachable.IsEmpty
             && members.Length == live.Length
@@ -202,6 +207,7 @@ internal sealed class SplitHealing(
         var theirs = sighting.Picture with { Author = author };
         var mine = Picture();
         var isRecognised = IsRecognised(theirs);
+        finder.NoteCopy(from, theirs);
         if (mine.Members.Count == 0)
         {
             finder.OnSighting(sighting, from, isOwn: isRecognised || theirs.Members.Contains(Self()), nowMs);
@@ -213,11 +219,12 @@ internal sealed class SplitHealing(
         var hasQuorum = Majorities.HasOwn(replica);
         if (_watch.OnSighting(mine, sighting with { Picture = theirs }, isRecognised, hasQuorum, nowMs)
             || MayMoveAtOnce(mine, theirs, isRecognised)
-            || SeeksDonor(mine, theirs))
+            || (sighting.IsAnswer && !isRecognised && FollowsApplicant(mine, theirs, from))
+            || (SeeksDonor && Sides.IsDonor(mine, sighting, isRecognised)))
         {
             // A majority moves as one. Any other node speaks only for itself: its peers may hear what it does not.
             if (hasQuorum)
-                Send(mine, theirs);
+                Send(mine, theirs, isAutomatic: true);
             else
                 MoveTo(theirs);
             return;
@@ -235,16 +242,17 @@ internal sealed class SplitHealing(
             && !theirs.Members.Any(mine.Members.Contains)
             && (isRecognised || replica.Status.Registry.Generation == 0);
 
-    // A damaged folder may lack the registry by which to recognise a cluster. Its repair checks the database itself.
-    private bool SeeksDonor(ClusterPicture mine, ClusterPicture theirs) =>
-        replica.Persistence is { NeedsDonor: true, IsRecovering: true }
-            && mine.Members.Count == 1
-            && theirs.Replicas.Count > 0
-            && !theirs.Members.Any(mine.Members.Contains);
+    // A first seed on a new disk is a stranger to voters that founded a cluster before it could admit them.
+    private bool FollowsApplicant(ClusterPicture mine, ClusterPicture theirs, Address from) =>
+        finder.HasApplied(from)
+            && !SeeksDonor
+            && mine.Replicas.Count <= 1
+            && theirs.HasMajority == true
+            && Sides.IsLesser(mine, theirs) == true;
 
-    private void OnMove(Move move, Address from)
+    private void OnMove(Move move, Address from, long nowMs)
     {
-        if (!move.Who.Contains(Self()))
+        if (!move.Who.Contains(Self()) || !_watch.Obeys(move, Majorities.HasOwn(replica), nowMs))
             return;
         var to = AddressesOf(move.To);
         if (to.Count == 0)
@@ -280,12 +288,12 @@ internal sealed class SplitHealing(
         _nextTarget = targets.Length == 0 ? 0 : (_nextTarget + count) % targets.Length;
     }
 
-    private void Send(ClusterPicture lesser, ClusterPicture greater)
+    private void Send(ClusterPicture lesser, ClusterPicture greater, bool isAutomatic)
     {
         string[] to = [.. greater.Members.Select(static m => m.Address)];
         var self = current().SelfAddress.ToString();
         foreach (var address in AddressesOf(lesser.Members.Select(static m => m.Address).Where(address => address != self)))
-            Tell(address, new Move(lesser.Members, to));
+            Tell(address, new Move(lesser.Members, to) { IsAutomatic = isAutomatic });
         if (lesser.Author == Self())
             MoveTo(greater);
     }

@@ -66,6 +66,10 @@ internal sealed class SplitWatch
             && (hasQuorum ? nowMs - other.AgreedSinceMs >= StableMs : !isNewMember || theirs.HasMajority == true);
     }
 
+    /// <summary>Whether to obey a move. Its sender may be the only node that reaches the target.</summary>
+    public bool Obeys(Move move, bool hasQuorum, long nowMs) => !move.IsAutomatic || !hasQuorum || _others.Exists(
+        o => nowMs - o.AnsweredMs <= AnswerGapMs && move.To.Contains(o.Picture.Author.Address, StringComparer.Ordinal));
+
     /// <summary>Time has passed: forgets the clusters that are silent, or have merged with this one.</summary>
     public void Tick(ClusterPicture mine, long nowMs)
     {

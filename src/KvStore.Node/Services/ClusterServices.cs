@@ -110,8 +110,9 @@ internal sealed class ClusterServices
     private static ContactList ContactsOf(NodeEnvironment node, Address self, Replica replica)
     {
         var (seeds, discovery) = (ClusterAdministration.Seeds(node.Runtime.System), node.Settings.Discovery);
-        var keepsFile = seeds.Count > 0 && replica.Groups.Name != SlotMap.SpareGroup && node.Runtime.Outside.IsOpen;
-        return new(self, seeds, replica, keepsFile && node.Disk is FileDisk disk ? new(disk, self, seeds) : null)
+        var kept = PlacedSeeds.Configured(node.Runtime.System.Settings.Config, seeds);
+        var keepsFile = kept.Length > 0 && replica.Groups.Name != SlotMap.SpareGroup && node.Runtime.Outside.IsOpen;
+        return new(self, seeds, replica, keepsFile && node.Disk is FileDisk disk ? new(disk, self, kept) : null)
         {
             Discovery = discovery,
             Lookup = discovery is null ? null : ActorEngine.Discover(node.Runtime.System, discovery.Name, self),

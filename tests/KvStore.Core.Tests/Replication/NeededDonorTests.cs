@@ -42,6 +42,21 @@ public sealed class NeededDonorTests
         replicas.ShouldAllBe(static r => !r.Ready && r.Status.Registry.Generation == 0);
     }
 
+    [Fact]
+    public void No_database_is_founded_while_a_copy_outside_the_cluster_is_known()
+    {
+        using var cluster = CollectionTests.Started(0, durable: true);
+        var empty = cluster.StartUnseen();
+        empty.Persistence.ReportOutsideCopy("b:1");
+        cluster.Join(empty);
+        cluster.Run(60_000);
+        empty.Ready.ShouldBeFalse();
+
+        empty.Persistence.ReportOutsideCopy(address: null);
+        cluster.Run(3_000);
+        empty.Ready.ShouldBeTrue();
+    }
+
     private static Replica JoinDamaged(ReplicaCluster cluster, Replica replica)
     {
         replica.Persistence.RequireDonor();

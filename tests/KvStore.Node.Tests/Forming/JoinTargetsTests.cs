@@ -6,6 +6,18 @@ namespace KvStore.Node.Tests.Forming;
 /// <summary>Which member a node asks to admit it.</summary>
 public sealed class JoinTargetsTests
 {
+    [Theory]
+    [InlineData(0UL, false, nameof(NearbyCluster.Minority))]
+    [InlineData(7UL, false, nameof(NearbyCluster.Majority))]
+    [InlineData(0UL, true, nameof(NearbyCluster.Stranger))]
+    public void An_older_release_is_a_minority_unless_it_has_groups_or_another_database(
+        ulong lineage, bool isStranger, string expected)
+    {
+        var targets = new JoinTargets();
+        targets.OnCluster(new("akka.tcp", "kv", "a", 1), Pictures.Of("a") with { Lineage = lineage }, 0, isStranger);
+        targets.Best.ToString().ShouldBe(expected);
+    }
+
     [Fact]
     public void The_majority_is_asked_first_and_a_member_that_admits_nobody_loses_its_turn()
     {

@@ -23,5 +23,10 @@ public sealed class MembersFileTests : IDisposable
         new MembersFile(disk, Node(2), [Node(9)]).Read().ShouldBeEmpty();
     }
 
+    [Fact]
+    public void Seeds_that_a_placement_added_do_not_count_as_configured() => PlacedSeeds
+        .Configured(ConfigurationFactory.ParseString($"{PlacedSeeds.Path} = [\"{Node(3)}\"]"), [Node(1), Node(3)])
+        .ShouldBe([Node(1)]);
+
     private static Address Node(int port) => new("akka.tcp", "kv", "127.0.0.1", port);
 }

@@ -99,6 +99,34 @@ public sealed class SplitWatchTests
         _watch.Others.Count.ShouldBe(SplitWatch.MaxOthers);
     }
 
+    [Fact]
+    public void A_node_with_a_quorum_obeys_an_automatic_move_only_after_its_own_fresh_answer()
+    {
+        var theirs = Pictures.Of("cde", sees: _mine);
+        var told = new Move(_mine.Members, [.. theirs.Members.Select(static m => m.Address)]);
+        var automatic = HealingCodec.TryDecode(HealingCodec.TryEncode(told with { IsAutomatic = true }))
+            .ShouldBeOfType<Move>();
+        _watch.Obeys(told, hasQuorum: true, _nowMs).ShouldBeTrue();
+        _watch.Obeys(automatic, hasQuorum: false, _nowMs).ShouldBeTrue();
+        _watch.Obeys(automatic, hasQuorum: true, _nowMs).ShouldBeFalse();
+        Moves(theirs, hasQuorum: true);
+        _watch.Obeys(automatic, hasQuorum: true, _nowMs).ShouldBeTrue();
+        _watch.Obeys(automatic with { To = ["x:1"] }, hasQuorum: true, _nowMs).ShouldBeFalse();
+        Pass(SplitWatch.ProbeIntervalMs);
+        _watch.Obeys(automatic, hasQuorum: true, _nowMs).ShouldBeFalse();
+    }
+
+    [Theory]
+    [InlineData(true, true, false, true)]
+    [InlineData(true, false, true, true)]
+    [InlineData(true, false, false, false)]
+    [InlineData(false, true, true, false)]
+    public void A_damaged_node_needs_an_answer_and_recognition(bool isAnswer, bool knows, bool isKnown, bool moves)
+    {
+        var mine = Pictures.Of("a");
+        Sides.IsDonor(mine, new(Pictures.Of("cd", sees: isKnown ? [mine] : []), isAnswer), knows).ShouldBe(moves);
+    }
+
     private bool Moves(ClusterPicture theirs, bool isRecognised = true, bool hasQuorum = false) =>
         _watch.OnSighting(_mine, new(theirs, IsAnswer: true), isRecognised, hasQuorum, _nowMs);
 

@@ -65,6 +65,9 @@ internal sealed class Lifecycle
     /// <inheritdoc cref="Facets.Persistence.NeedsDonor"/>
     public bool NeedsDonor { get; set; }
 
+    /// <summary>The address of a node outside the cluster that has a complete copy; null if none is known.</summary>
+    public string? OutsideCopy { get; set; }
+
     private LifecycleState Behind => State is Recovering recovering ? recovering.Then : State;
 
     public void BeginRecovery()

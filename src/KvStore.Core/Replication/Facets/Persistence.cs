@@ -152,6 +152,10 @@ public sealed class Persistence
         ForgetVote();
     }
 
+    /// <summary>Reports a complete copy outside the cluster, beside which this replica founds no database.</summary>
+    /// <param name="address">Its node; null if none is known.</param>
+    public void ReportOutsideCopy(string? address) => _lifecycle.OutsideCopy = address;
+
     /// <summary>Logs a new clock reservation with the next flush, unless a sufficient one is in flight.</summary>
     public void ExtendClockReservation() => _clock.Extend();
 

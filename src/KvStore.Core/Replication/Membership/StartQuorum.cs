@@ -17,8 +17,11 @@ internal sealed class StartQuorum(
     {
         var voters = registrations.Registry.Current.Where(static e => e.Votes)
             .Concat(registrations.Registry.ReservedVotes).ToList();
-        var present = voters.Count(voter => voter.ReplicaId == context.Identity.ReplicaId || peers.All.Any(
-            p => p.ReplicaId == voter.ReplicaId && p.Complete && peers.IsHeard(p) && !peers.HasDivergentHistory(p)));
+        // A node that has loaded again has a new id, so its reserved vote goes by its name.
+        var present = peers.All.Where(p => p.Complete && peers.IsHeard(p) && !peers.HasDivergentHistory(p))
+            .Select(static p => (p.ReplicaId, p.Name)).Append((context.Identity.ReplicaId, context.Identity.Name))
+            .Where(node => voters.Exists(v => v.ReplicaId == node.ReplicaId || (v.KeepsVote && v.Name == node.Name)))
+            .DistinctBy(static node => node.Name, StringComparer.Ordinal).Count();
         return lifecycle.IsComplete && 2 * present > Math.Max(voters.Count, context.Settings.LeastVoters);
     }
 
@@ -28,6 +31,8 @@ internal sealed class StartQuorum(
     {
         if (!context.Settings.MayFoundDatabase && !lifecycle.IsComplete && !context.IsNewGroup())
             return NoCompleteCopy;
+        if (!context.IsNewGroup() && lifecycle is { IsComplete: false, OutsideCopy: { } address })
+            return $"it is waiting for {address}, which has the data; if that node is lost, restart this one";
         if (!context.Settings.WaitsForMajority)
             return null;
         var others = peers.All.Where(peers.IsWitness).ToList();

@@ -1,0 +1,45 @@
+using KvStore.Node.Healing;
+
+namespace KvStore.Node.Forming;
+
+/// <summary>
+/// The seeds and last members that have reported data, and have not joined this node since. Silence does not remove
+/// one, since it may only be cut off. Pure.
+/// </summary>
+internal sealed class OutsideCopies
+{
+    private readonly HashSet<Address> _awaited = [];
+    private readonly HashSet<Address> _applicants = [];
+
+    /// <summary>A node beside which a new database would be a second one; null if there is none.</summary>
+    public Address? Awaited => _awaited.FirstOrDefault();
+
+    public bool IsEmpty => _awaited.Count == 0 && _applicants.Count == 0;
+
+    /// <summary>Whether that node was looking for a cluster.</summary>
+    public bool HasApplied(Address node) => _applicants.Contains(node);
+
+    public void OnSighting(Address from, ClusterPicture picture)
+    {
+        if (picture.Replicas.Count > 0)
+        {
+            _awaited.Add(from);
+            if (picture.Members.Count == 0)
+                _applicants.Add(from);
+        }
+        else if (picture.Members.Count == 0)
+        {
+            Remove(from);
+        }
+    }
+
+    /// <summary>That node has lost its data, or the replica hears it as a member.</summary>
+    public void Remove(Address node)
+    {
+        _awaited.Remove(node);
+        _applicants.Remove(node);
+    }
+
+    /// <summary>This node's cluster has a database.</summary>
+    public void OnDatabase() => _awaited.Clear();
+}
