@@ -46,7 +46,7 @@ internal sealed class MembershipLineage
     /// <summary>Joins through seeds, which later incarnations ask too.</summary>
     public void JoinSeedNodes(IReadOnlyList<Address> seeds, long nowMs)
     {
-        if (_isLast)
+        if (_isLast && HasElection)
             return;
         _seeds = seeds;
         Machine.JoinSeedNodes(seeds, nowMs);

@@ -66,7 +66,7 @@ public sealed class WakeTests
         cluster.Join(late);
         cluster.Run(3_000);
 
-        ReplicaCluster.Get(late, "k").ShouldNotBeNull();
+        ReplicaCluster.Get(late, "new").ShouldNotBeNull();
     }
 
     private static ReplicaCluster Woken(int nodes, int awake)
