@@ -19,7 +19,7 @@ internal sealed class OutgoingLink(
     private const long MaxStrandedMs = 300;
 
     private readonly Dictionary<long, SessionHandle> _handles = [];
-    private readonly PositionQueue<(SessionHandle Handle, RunOutcome Outcome)> _replies =
+    private readonly PositionQueue<(SessionHandle Handle, RunOutcome Outcome, long Attempt)> _replies =
         new(replica, isStrict: group == replica.Groups.Name);
 
     private long _lastHandle;
@@ -134,7 +134,7 @@ internal sealed class OutgoingLink(
         // A former leader's position may name mutations that it cannot log, and so cannot send.
         var isStuck = replica.Disks.IsStuck(Node) && replica.Leadership.Followed != Node;
         while (_replies.TryTake(isOpen: true, isRefused: isStuck, out var reply, out var reached))
-            Deliver(reply.Handle, reply.Outcome, reached, otherwise: isStuck ? RunOutcome.Lost : RunOutcome.Overdue);
+            Deliver(reply, reached, otherwise: isStuck ? RunOutcome.Lost : RunOutcome.Overdue);
     }
 
     public void Tick(long passedMs)
@@ -199,10 +199,10 @@ internal sealed class OutgoingLink(
 
     private void DeliverAll(Func<SessionHandle, bool> isWanted)
     {
-        foreach (var ((handle, outcome), position) in _replies.All.Where(reply => isWanted(reply.Item.Handle)))
+        foreach (var (reply, position) in _replies.All.Where(queued => isWanted(queued.Item.Handle)))
         {
             var reached = position is not null && _replies.HasReached(position) ? position : null;
-            Deliver(handle, outcome, reached, otherwise: RunOutcome.Lost);
+            Deliver(reply, reached, otherwise: RunOutcome.Lost);
         }
     }
 
@@ -233,16 +233,18 @@ internal sealed class OutgoingLink(
 
         var isBarrier = handle.IsBarrier && outcome == RunOutcome.Ran;
         if ((handle.Replies.Count > 0 || isBarrier) && (!IsPeer || handle.Target is Target.Leader or Target.Round))
-            _replies.Add((handle, outcome));
+            _replies.Add((handle, outcome, handle.Attempt));
         else
             Finish(handle, outcome);
     }
 
     // Without the leader's mutations, the client would not read its own write, which may even be lost. A pop is
     // delivered all the same: a job that runs twice is better than one that is lost. So is what is committed.
-    private void Deliver(SessionHandle handle, RunOutcome outcome, Position? reached, RunOutcome otherwise)
+    private void Deliver((SessionHandle, RunOutcome, long) reply, Position? reached, RunOutcome otherwise)
     {
-        if (handle.IsClosed || handle.Outcome is not null)
+        // A reply that was delivered early stays queued, and must not end the session's next request.
+        var (handle, outcome, attempt) = reply;
+        if (handle.IsClosed || handle.Outcome is not null || handle.Attempt != attempt)
             return;
         var isInRound = handle.Target == Target.Round;
         if (handle.Unrepeatable > 0 && handle.Replies.Count > 0)
@@ -259,6 +261,7 @@ internal sealed class OutgoingLink(
 
     private void Finish(SessionHandle handle, RunOutcome outcome)
     {
+        handle.Attempt++;
         // Only a round can tell that an earlier attempt was not committed.
         if (handle.Repeats > 0 && outcome != RunOutcome.Ran && handle.Replies.Count == 0)
             outcome = RunOutcome.InDoubt;

@@ -93,6 +93,9 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>How often that request has been in doubt, since a leader last said that it is blocked.</summary>
     public int Repeats { get; set; }
 
+    /// <summary>Counts the requests and repeats that a link has finished for it.</summary>
+    public long Attempt { get; set; }
+
     /// <summary>When the first of those times was, in the replica's running time.</summary>
     public long DoubtSinceMs { get; set; }
 
