@@ -189,7 +189,8 @@ internal sealed class Returns(
             ? all
             : null;
         var patienceMs = peers.All.Any(peer => MayMergeFirst(peer) && !IsDeaf(peer)) ? context.Settings.SilenceMs
-            : reports is null && Majority(registrations.Registry).TrueForAll(IsHeard) && !peers.All.Any(IsDeaf)
+            : reports is null && Majority(registrations.Registry).TrueForAll(IsHeard)
+                && !peers.All.Any(peer => IsDeaf(peer) || IsSlow(peer))
                 ? context.Settings.RequestTimeoutMs
             : 0;
         if (context.ElapsedMs < (_waitsSinceMs ??= context.ElapsedMs) + patienceMs)
@@ -204,6 +205,9 @@ internal sealed class Returns(
 
     private bool IsHeard(RegisteredReplica entry) => peers.Find(entry.Incarnation) is { } one && peers.IsHeard(one);
 
+    // It reports a registry only once that is synced, but sends its receipts at once.
+    private static bool IsSlow(Peer peer) => peer.Disk is { Condition: not DiskCondition.Quick };
+
     // It hears none of those that have this registry, so it is as far from agreeing as a silent peer.
     private bool IsDeaf(Peer peer) =>
         registrations.ReportOf(peer.ReplicaId)?.Status.Unheard is { Count: > 0 } unheard
@@ -217,9 +221,10 @@ internal sealed class Returns(
         if (!peers.IsHeard(peer) || registry.FindCurrent(peer.Replica) is not { } entry || !peers.Serving().Any())
             return false;
         return peer.Ready
-            ? !registrations.IsAgreed(peer.Replica) || MergeReceipt.In(registry).Any(
+            ? (!registrations.IsAgreed(peer.Replica) && !IsSlow(peer)) || MergeReceipt.In(registry).Any(
                 receipt => receipt.Last.Incarnation == peer.Replica && origins.AppliedOf(peer.Replica) < receipt.Number)
-            : !entry.Complete || RegisteredReplica.ByAge.Compare(entry, registry.Find(context.Identity.ReplicaId)) < 0;
+            : !peer.IsStuck && (!entry.Complete
+                || RegisteredReplica.ByAge.Compare(entry, registry.Find(context.Identity.ReplicaId)) < 0);
     }
 
     private sealed record Run(Merge Merge, IEnumerator<HeldWrite> Writes);
