@@ -88,7 +88,7 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
         if (!(isStable && silentMs >= UnsuspectedMs)
             && !silent.TrueForAll(m => IsSuspected(m) || sides.CanDoWithout(m)))
             return null;
-        if (connected.TrueForAll(static m => m.IsJoining) && silent.Exists(static m => m.IsCounted))
+        if (connected.TrueForAll(static m => m.IsJoining || m.IsGone) && silent.Exists(static m => m.IsCounted))
             return Leave("this node is joining, and reaches no member that could admit it");
         if (!sides.IsKept)
             return isStable || _removedBy.Count > 0 ? Leave("this node is cut off from the majority") : null;
