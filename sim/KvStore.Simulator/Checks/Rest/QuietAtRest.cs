@@ -1,3 +1,5 @@
+using KvStore.Core.Replication.Messages;
+
 namespace KvStore.Simulator.Checks.Rest;
 
 /// <summary>
@@ -28,9 +30,12 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         // Links end by themselves once they are unused, and disk reports after a stall. Until then nothing rests.
         var (sent, segmentsBefore) = (View.Cluster.Network.StoreMessages(), _segments);
         _segments = sent.GetValueOrDefault(SegmentManifest) + sent.GetValueOrDefault(DiskReportManifest);
+        // Each node reports once more when it stops holding an outage against a link.
+        var recalls = replicas.Exists(
+            r => r.Status.Peers.Any(peer => r.Leadership.LinkTo(peer.Replica) != LinkState.Steady));
         var traffic = _watch.Look(
             View.Now,
-            changes: _expiring != expiringBefore || _segments != segmentsBefore
+            changes: _expiring != expiringBefore || _segments != segmentsBefore || recalls
                 || replicas.Exists(static r => r.Data.Tombstones > 0),
             compares: replicas.Exists(static r => r.Status.CurrentSyncSession is not null),
             sent);
