@@ -79,7 +79,9 @@ internal sealed class MachineFaults(
         if (period.Rest(fault) > SimulatedCluster.HeartbeatPause * 2)
             coverage.Hit("paused for longer than the failure detector waits");
         var process = machine.Process!;
-        process.Lifetime.PausedUntil = queue.Now + period.Rest(fault);
+        // The events that a longer pause has postponed stay postponed, so the process would only half wake up.
+        if (process.Lifetime.PausedUntil < queue.Now + period.Rest(fault))
+            process.Lifetime.PausedUntil = queue.Now + period.Rest(fault);
         queue.After(period.Rest(fault), () => NoteIfDowned(process));
         return true;
     }
