@@ -16,10 +16,14 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
     /// <summary>A longer gap between two calls is this node's pause, and not the silence of others.</summary>
     private const long LongestStepMs = 250;
 
-    // Both are bounded by the membership.
+    private const string Stranded = "this node is joining, and reaches no member that could admit it";
+
+    // These are bounded by the membership.
     private readonly HashSet<UniqueAddress> _removedBy = [];
     private Dictionary<UniqueAddress, long> _silentMs = [];
+    private UniqueAddress[] _unheard = [];
     private long _brokenLinkMs;
+    private long _strandedMs;
     private long _calledAtMs;
 
     /// <summary>True while another call with the same view would do nothing.</summary>
@@ -48,11 +52,16 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
             [.. members.Where(m => m.IsSuspected && !m.IsGone && m.Node != self).Select(static m => m.Node)];
         CountSilence(connected, silent, stepMs);
         _brokenLinkMs = suspected.Count == 0 ? 0 : _brokenLinkMs + stepMs;
-        IsIdle = silent.Count + suspected.Count == 0;
+        var isStranded = connected.TrueForAll(static m => m.IsJoining || m.IsGone)
+            && members.Any(static m => m.IsCounted);
+        _strandedMs = isStranded ? _strandedMs + stepMs : 0;
+        IsIdle = silent.Count + suspected.Count == 0 && !isStranded;
         if (IsIdle || connected.Find(m => m.Node == self) is not { IsGone: false } own)
             return null;
         if (IsRemovedByHalfOfTheVoters(members))
             return Leave("the others have removed this node from the cluster");
+        if (silent.Count == 0 && isStranded)
+            return _strandedMs >= SilenceMs ? Leave(Stranded) : null;
         return silent.Count > 0 ? ResolveSplit(own, connected, silent) : ResolveBrokenLinks(members, suspected);
     }
 
@@ -71,6 +80,10 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
         if (connected.Exists(m => !m.HasSuccessor && !m.IsUnheard && _silentMs.GetValueOrDefault(m.Node) >= SilenceMs))
             _silentMs.Clear();
         _silentMs = silent.ToDictionary(static m => m.Node, m => _silentMs.GetValueOrDefault(m.Node) + stepMs);
+        // The store notices a healed link seconds before the gossip does.
+        foreach (var node in silent.Where(static m => !m.IsUnheard).Select(static m => m.Node).Intersect(_unheard))
+            _silentMs[node] = Math.Min(_silentMs[node], Math.Max(SilenceMs, policy.StableAfterMs / 2));
+        _unheard = [.. silent.Where(static m => m.IsUnheard).Select(static m => m.Node)];
     }
 
     private bool IsRemovedByHalfOfTheVoters(IReadOnlyList<MemberView> members) =>
@@ -89,7 +102,7 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
             && !silent.TrueForAll(m => IsSuspected(m) || sides.CanDoWithout(m)))
             return null;
         if (connected.TrueForAll(static m => m.IsJoining || m.IsGone) && silent.Exists(static m => m.IsCounted))
-            return Leave("this node is joining, and reaches no member that could admit it");
+            return Leave(Stranded);
         if (!sides.IsKept)
             return isStable || _removedBy.Count > 0 ? Leave("this node is cut off from the majority") : null;
         // A node that has just gone deaf has an outdated view, and the others would still hear its decision.

@@ -29,6 +29,7 @@ public sealed class DowningRuleTests
     [InlineData("UJxx", "aaaa", "", "0")]
     [InlineData("Jxx", "aaa", "0", "0")]
     [InlineData("JRx", "aaa", "0", "0")]
+    [InlineData("JRR", "aaa", "0", "0")]
     [InlineData("UURxx", "aaaaa", "34", "34")]
     [InlineData("URxxx", "aaaaa", "", "0")]
     [InlineData("UUURq", "aaaaa", "", "")]
@@ -55,6 +56,16 @@ public sealed class DowningRuleTests
         var rule = new DowningRule(Node(0), _policy);
         Run(rule, View("Uxx"), StableAfterMs - TickMs).ShouldBe("");
         Run(rule, View("UUx"), StableAfterMs - TickMs).ShouldBe("");
+    }
+
+    [Fact]
+    public void A_node_whose_store_hears_the_others_again_gives_the_gossip_time_to_follow()
+    {
+        var rule = new DowningRule(Node(0), _policy);
+        var cutOff = Array.ConvertAll(View("Uxx"), static member => member with { IsUnheard = member.IsSuspected });
+        Run(rule, cutOff, StableAfterMs - TickMs).ShouldBe("");
+        Run(rule, View("Uxx"), StableAfterMs / 2).ShouldBe("");
+        Run(rule, View("Uxx"), TickMs).ShouldBe("0");
     }
 
     [Fact]
