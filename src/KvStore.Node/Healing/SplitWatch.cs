@@ -62,6 +62,10 @@ internal sealed class SplitWatch
         if (isAgreed)
             other = other with { AgreedSinceMs = other.AgreedSinceMs ?? nowMs, AnsweredMs = nowMs };
         _others.Add(other);
+        // A majority that shares a member with this cluster has removed this node, which needs no agreement.
+        if (sighting.IsAnswer && isLesser && !hasQuorum && theirs.HasMajority == true
+            && !theirs.Members.Contains(mine.Author) && theirs.Members.Any(mine.Members.Contains))
+            return true;
         return isAgreed && isLesser
             && (hasQuorum ? nowMs - other.AgreedSinceMs >= StableMs : !isNewMember || theirs.HasMajority == true);
     }

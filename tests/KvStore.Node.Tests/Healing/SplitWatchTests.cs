@@ -26,6 +26,17 @@ public sealed class SplitWatchTests
         Moves(theirs).ShouldBeTrue();
     }
 
+    [Theory]
+    [InlineData("bc", true, true)]
+    [InlineData("bc", false, false)]
+    [InlineData("cd", true, false)]
+    public void Only_a_node_that_a_majority_has_removed_moves_before_that_has_noticed_it(
+        string members, bool hasMajority, bool moves)
+    {
+        _mine = _mine with { Replicas = ['a'], HasMajority = false };
+        Moves(Pictures.Of(members) with { HasMajority = hasMajority }).ShouldBe(moves);
+    }
+
     [Fact]
     public void A_majority_never_moves_to_a_larger_cluster_without_one()
     {
