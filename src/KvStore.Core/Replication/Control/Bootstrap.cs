@@ -42,6 +42,7 @@ internal sealed class Bootstrap(
     private VersionVector _target = VersionVector.Empty;
     private long _readsFromMs;
     private long? _majoritySinceMs;
+    private long? _majorityLoadsSinceMs;
 
     /// <inheritdoc cref="Facets.Administration.AwaitedMajority"/>
     public string? AwaitedMajority { get; private set; }
@@ -53,6 +54,8 @@ internal sealed class Bootstrap(
         AwaitedMajority = null;
         var hasMajority = peers.IsSelfUp && !lifecycle.IsRecovering && _quorum.HasCompleteMajority();
         _majoritySinceMs = hasMajority ? _majoritySinceMs ?? context.ElapsedMs : null;
+        if (!hasMajority || _quorum.HasCompleteMajority(ofLoading: true))
+            _majorityLoadsSinceMs = hasMajority ? _majorityLoadsSinceMs ?? context.ElapsedMs : null;
         if (context.Settings.Group.IsSpare)
             return;
         if (!context.Settings.MergesOnReturn && !lifecycle.IsRecovering)
@@ -60,8 +63,13 @@ internal sealed class Bootstrap(
         if (!peers.IsSelfUp
             || lifecycle.IsRecovering
             || returns.Held.BlocksLoading
-            || lifecycle.HasUnsavedContents
-            || receiver.SyncSession is not null)
+            || lifecycle.HasUnsavedContents)
+            return;
+        // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
+        if (context.ElapsedMs - _majorityLoadsSinceMs >= context.Settings.LeaderTimeoutMs
+            && _leader is not null)
+            BecomeReady();
+        if (lifecycle.IsServing || receiver.SyncSession is not null)
             return;
         if (ChooseDonor() is { } donor)
             LoadFrom(donor);
@@ -100,7 +108,7 @@ internal sealed class Bootstrap(
         contents.Expiry.ExpireRestored();
         lifecycle.Serve();
         _leader = null;
-        _majoritySinceMs = null;
+        _majoritySinceMs = _majorityLoadsSinceMs = null;
         _target = VersionVector.Empty;
         clock.Extend();
         guard.Check();
@@ -171,6 +179,8 @@ internal sealed class Bootstrap(
             .ThenBy(static p => p.FailedTransfers)
             // A peer whose clock is wrong is not eligible.
             .ThenBy(static p => !p.Leader.IsEligible)
+            // One that has just started may be in a crash loop.
+            .ThenBy(p => context.NowMs - p.StartedMs < context.Settings.SilenceMs)
             .ThenBy(static p => p.Member, StringComparer.Ordinal)
             .FirstOrDefault();
 

@@ -13,12 +13,14 @@ internal sealed class StartQuorum(
     public const string NoCompleteCopy = "no node with a complete copy serves, and kv.discovery.founders is 0";
 
     /// <summary>Whether this replica is complete, and hears most voters with complete copies of its history.</summary>
-    public bool HasCompleteMajority()
+    /// <param name="ofLoading">Whether to count only the replicas that do not serve.</param>
+    public bool HasCompleteMajority(bool ofLoading = false)
     {
         var voters = registrations.Registry.Current.Where(static e => e.Votes)
             .Concat(registrations.Registry.ReservedVotes).ToList();
         // A node that has loaded again has a new id, so its reserved vote goes by its name.
         var present = peers.All.Where(p => p.Complete && peers.IsHeard(p) && !peers.HasDivergentHistory(p))
+            .Where(p => !ofLoading || !p.Ready)
             .Select(static p => (p.ReplicaId, p.Name)).Append((context.Identity.ReplicaId, context.Identity.Name))
             .Where(node => voters.Exists(v => v.ReplicaId == node.ReplicaId || (v.KeepsVote && v.Name == node.Name)))
             .DistinctBy(static node => node.Name, StringComparer.Ordinal).Count();
