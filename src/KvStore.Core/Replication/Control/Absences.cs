@@ -57,7 +57,9 @@ internal sealed class Absences(
                 (absence.Target, absence.TargetMs, absence.StalledMs) = (synced, context.ElapsedMs, 0);
             else if (tombstones.IsSpent || (isHeard && !IsLoading(entry)))
                 absence.StalledMs += passedMs;
-            if (!awaitsRegistry || !tombstones.IsSpent)
+            if (tombstones.IsSpent && !isHeard)
+                absence.DisagreedMs += passedMs;
+            else if (!awaitsRegistry || !tombstones.IsSpent)
                 absence.DisagreedMs = tombstones.IsSpent ? Math.Max(0, absence.DisagreedMs - passedMs) : 0;
             else if (registrations.Synced.Hash == registry.Hash && !registrations.IsAgreed(entry.Incarnation))
                 absence.DisagreedMs += passedMs;
@@ -81,7 +83,7 @@ internal sealed class Absences(
 
         public long StuckMs { get; set; }
 
-        /// <summary>Its time without the registry, less the time in which all had it: a moment is too short.</summary>
+        /// <summary>Its time silent or without the registry, less the time in which all had that.</summary>
         public long DisagreedMs { get; set; }
 
         /// <summary>The mutations that were synced here when the replica had last caught up.</summary>
