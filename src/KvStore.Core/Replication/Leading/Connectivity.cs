@@ -73,6 +73,12 @@ internal sealed class Connectivity(ReplicaContext context, Lifecycle lifecycle, 
         _links.GetValueOrDefault(peer) is { IsUp: true, Report: { } report } && !report.Voters.Contains(node)
         && (_voters.Contains(node) || report.Reach.Coverage.Nodes < _sent.Reach.Coverage.Nodes);
 
+    /// <summary>Whether a peer seems to reach more nodes only because it still counts some that have stopped.</summary>
+    public bool CountsStopped(IncarnationId peer, IEnumerable<Peer> stopped) =>
+        _links.GetValueOrDefault(peer)?.Report is { } report
+        && stopped.Count(other => report.Voters.Contains(other.Replica)) is > 0 and var count
+        && report.Reach.Coverage.Nodes - count <= Coverage.Nodes;
+
     /// <summary>Whether a majority of the voters follows a node, which may be this one.</summary>
     public bool HasMajority(IncarnationId node) => node == Self
         ? IsOn && _upVoters.Count(Follows) >= _needed

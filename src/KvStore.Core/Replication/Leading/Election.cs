@@ -80,6 +80,8 @@ internal sealed class Election(
 
     private IEnumerable<Peer> Live => peers.All.Where(IsReached);
 
+    private IEnumerable<Peer> JustStopped => peers.All.Where(peer => peer.HasStopped && !IsSilent(peer));
+
     /// <summary>Whether a peer serves the same database, and it and this replica hear each other.</summary>
     public bool IsAlive(Peer? peer) =>
         peer is { Ready: true, HasStopped: false } && !IsSilent(peer) && !peers.HasDivergentHistory(peer);
@@ -218,11 +220,14 @@ internal sealed class Election(
             Follow(rival.Replica, rival.Leader.Term);
         else if (!IsEligible && Oldest() is var successor && IsCandidate(peers.Find(successor)) && IsSettled)
             Follow(successor, term: 0);
-        else if (_better.Choose(Live.Where(p => p.Leader.Leader == Self && IsCandidate(p)), RunningMs) is { } better)
+        else if (_better.Choose(Live.Where(MaySucceed), RunningMs) is { } better)
             Follow(better.Replica, term: 0);
         else if (!View.IsActive)
             CatchUp();
     }
+
+    private bool MaySucceed(Peer peer) =>
+        peer.Leader.Leader == Self && IsCandidate(peer) && !links.CountsStopped(peer.Replica, JustStopped);
 
     // A replica that claimed the role because its candidate did not must not hand it straight back.
     private bool IsSettled => Live.Any(peer => peer.Leader.Leader == Self);
@@ -269,8 +274,7 @@ internal sealed class Election(
     private bool IsSilent(Peer peer) => RunningMs - peer.AliveAtMs >= TimeoutMs;
 
     // A firewall or a proxy can refuse connections too, so only a majority acts on that before the timeout.
-    private bool MayBeCutOff() =>
-        peers.All.Count(peer => peer.HasStopped && !IsSilent(peer)) > Live.Count();
+    private bool MayBeCutOff() => JustStopped.Count() > Live.Count();
 
     // A member that has never been heard counts as dead after the same silence as a peer.
     private bool MayBeAlive(OtherMember member) =>
