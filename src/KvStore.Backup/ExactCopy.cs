@@ -1,4 +1,5 @@
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Backups;
+using KvStore.Core.Replication.Sharding;
 
 namespace KvStore.Backup;
 

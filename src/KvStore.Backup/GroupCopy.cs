@@ -1,5 +1,5 @@
 using KvStore.Core.Backup;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Backups;
 
 namespace KvStore.Backup;
 

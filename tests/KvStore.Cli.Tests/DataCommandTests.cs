@@ -1,5 +1,6 @@
 using KvStore.Cli.Errors;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Cli.Tests;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests;
 

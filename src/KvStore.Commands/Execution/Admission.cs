@@ -4,8 +4,9 @@ using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Statistics;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -3,7 +3,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;

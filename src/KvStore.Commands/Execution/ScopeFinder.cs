@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using KvStore.Commands.Sessions;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 

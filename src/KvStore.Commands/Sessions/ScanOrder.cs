@@ -1,5 +1,5 @@
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
 
 namespace KvStore.Commands.Sessions;

@@ -1,5 +1,5 @@
 using KvStore.Core.Memory;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 

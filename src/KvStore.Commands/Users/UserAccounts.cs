@@ -2,7 +2,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Operations;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Users;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using KvStore.Core;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
 
 namespace KvStore.Commands.Views;

@@ -1,5 +1,4 @@
-using KvStore.Core.Replication.Facets;
-using KvStore.Core.Replication.Streams;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Views;

@@ -1,5 +1,5 @@
 using KvStore.Commands.Views.Types;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Views;
 
@@ -36,7 +37,7 @@ public interface IDataAdministration
     /// <summary>The replicas that deletions are kept for, and those that were forgotten, ordered by name.</summary>
     IReadOnlyList<RegisteredView> Replicas { get; }
 
-    /// <inheritdoc cref="Core.Replication.Facets.Quorum.PendingVoters"/>
+    /// <inheritdoc cref="Core.Replication.Consensus.Quorum.PendingVoters"/>
     string? PendingVoters { get; }
 
     /// <summary>Compares the data with every peer's, and exchanges what differs.</summary>
@@ -51,9 +52,9 @@ public interface IDataAdministration
     /// <summary>Stops keeping deletions for a replica that does not come back.</summary>
     string? Forget(string name);
 
-    /// <inheritdoc cref="Core.Replication.Facets.Administration.KeepGeneration"/>
+    /// <inheritdoc cref="Core.Replication.Operations.Administration.KeepGeneration"/>
     string? Keep();
 
-    /// <inheritdoc cref="Core.Replication.Facets.Administration.ChangeVoters"/>
+    /// <inheritdoc cref="Core.Replication.Operations.Administration.ChangeVoters"/>
     string? ChangeVoters(string? added, string? removed);
 }

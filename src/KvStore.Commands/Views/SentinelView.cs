@@ -1,5 +1,5 @@
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Leading;
+using KvStore.Core.Replication.Election;
 
 namespace KvStore.Commands.Views;
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using KvStore.Core.Binary;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

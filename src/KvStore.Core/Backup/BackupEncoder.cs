@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Backup;

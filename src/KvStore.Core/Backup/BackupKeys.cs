@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Backup;

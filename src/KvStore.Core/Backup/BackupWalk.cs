@@ -1,6 +1,4 @@
 using System.Buffers;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 

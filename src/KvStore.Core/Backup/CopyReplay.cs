@@ -1,7 +1,4 @@
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Facets;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Backup;

@@ -1,6 +1,4 @@
 using System.Buffers;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Returning;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

@@ -1,14 +1,3 @@
-using KvStore.Core.Replication.AntiEntropy;
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Control;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Facets;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Returning;
-using KvStore.Core.Replication.Sharding;
-using KvStore.Core.Replication.Streams;
-
 namespace KvStore.Core.Replication;
 
 /// <summary>
@@ -44,10 +33,10 @@ namespace KvStore.Core.Replication;
 public sealed partial class Replica : IDisposable
 {
     private readonly ReplicaContext _context;
-    private readonly Lifecycle _lifecycle = new();
+    private readonly ReplicaStage _lifecycle = new();
     private readonly ClockReservation _clock;
     private readonly Peers _peers;
-    private readonly ClockGuard _guard;
+    private readonly WriteGuard _guard;
     private readonly Contents _contents;
     private readonly RecentReads _reads;
     private readonly Origins _origins;
@@ -58,7 +47,7 @@ public sealed partial class Replica : IDisposable
     private readonly TombstoneCollector _collector;
     private readonly SyncReceiver _receiver;
     private readonly SyncScheduler _scheduler;
-    private readonly SyncIntake _syncs;
+    private readonly Repairs _syncs;
     private readonly ReplicatedUsers _users;
     private readonly StatusBoard _status;
     private readonly Registrar _registrar;

@@ -1,4 +1,4 @@
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Node.Replication;
 using KvStore.Node.Shards;
 

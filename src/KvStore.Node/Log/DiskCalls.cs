@@ -1,4 +1,4 @@
-using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Election;
 
 namespace KvStore.Node.Log;
 

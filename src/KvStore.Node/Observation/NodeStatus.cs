@@ -1,6 +1,7 @@
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Shards;
 using KvStore.Commands.Views.Statistics;
+using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 

@@ -1,5 +1,5 @@
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Node.Reporting;

@@ -1,6 +1,7 @@
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Operations;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Engine;
 using KvStore.Node.Disk;
 using KvStore.Node.Forming;

@@ -1,5 +1,5 @@
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Membership;
+using KvStore.Core.Replication.Operations;
 using KvStore.Node.Clients;
 
 namespace KvStore.Node.Shards;

@@ -2,7 +2,7 @@ using System.Text;
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Backups;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;

@@ -6,6 +6,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Replication.Tombstones;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Replication;

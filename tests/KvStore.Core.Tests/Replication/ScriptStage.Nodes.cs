@@ -2,14 +2,14 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
-using KvStore.Core.Tests.Replication.Consistency;
+using KvStore.Core.Tests.Replication.Consensus;
 
 namespace KvStore.Core.Tests.Replication;
 

@@ -62,7 +62,7 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
     }
 
     // Every key has the place of the longest prefix that either map pins, or is pinned by neither.
-    private static bool ServeOneKey(Core.Replication.Facets.Groups one, Core.Replication.Facets.Groups other) =>
+    private static bool ServeOneKey(Core.Replication.Sharding.Groups one, Core.Replication.Sharding.Groups other) =>
         !one.Served.Unpinned.Within(other.Served.Unpinned).IsEmpty
         || one.Map.Pins.All.Concat(other.Map.Pins.All).Any(
             pin => !one.Served[one.Map.Pins.NumberOf(pin.Database, pin.PrefixBytes())]

@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 using KvStore.Simulator.Cluster;

@@ -1,5 +1,5 @@
 using KvStore.Commands.Sessions;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 
 namespace KvStore.Commands.Execution.Blocking;
 

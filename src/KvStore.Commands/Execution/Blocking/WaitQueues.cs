@@ -1,8 +1,8 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

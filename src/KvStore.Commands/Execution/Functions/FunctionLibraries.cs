@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Operations;
 
 namespace KvStore.Commands.Execution.Functions;
 

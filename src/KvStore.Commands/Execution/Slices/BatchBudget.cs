@@ -1,5 +1,5 @@
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Writes;
 
 namespace KvStore.Commands.Execution.Slices;
 

@@ -1,6 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

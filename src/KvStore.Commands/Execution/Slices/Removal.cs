@@ -1,6 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

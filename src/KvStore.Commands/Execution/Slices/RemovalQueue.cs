@@ -1,6 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Core.Memory;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 
 namespace KvStore.Commands.Execution.Slices;
 

@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Core.Backup;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Backups;
 
 namespace KvStore.Commands.Families.Administration;
 

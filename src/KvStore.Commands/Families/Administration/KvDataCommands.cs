@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 

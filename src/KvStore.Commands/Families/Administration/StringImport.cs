@@ -1,7 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Backup;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

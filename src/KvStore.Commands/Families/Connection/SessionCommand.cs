@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Transactions;
-using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.MutationStreams;
 
 namespace KvStore.Commands.Families.Connection;
 

@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Keys;

@@ -1,8 +1,9 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Backups;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

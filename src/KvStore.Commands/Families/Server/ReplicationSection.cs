@@ -2,7 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Operations;
 
 namespace KvStore.Commands.Families.Server;
 

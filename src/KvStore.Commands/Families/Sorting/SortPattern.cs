@@ -1,6 +1,6 @@
 using System.Buffers;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

@@ -3,7 +3,7 @@ using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Callee;

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using KvStore.Core;
 using KvStore.Core.Binary;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Versioning;
 

@@ -6,8 +6,8 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 using KvStore.Core;
 using KvStore.Core.Binary;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 

@@ -4,8 +4,8 @@ using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Remote.Callee;

@@ -5,7 +5,7 @@ using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

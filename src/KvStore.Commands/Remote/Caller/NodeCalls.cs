@@ -1,7 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Remote.Links;
-using KvStore.Core.Replication.Facets;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Sharding;
 
 namespace KvStore.Commands.Remote.Caller;
 

@@ -2,7 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller;

@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 
 namespace KvStore.Commands.Remote.Caller;
 

@@ -4,7 +4,7 @@ using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Sharding;
 
 namespace KvStore.Commands.Remote.Caller;
 

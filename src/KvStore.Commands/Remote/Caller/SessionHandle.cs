@@ -1,4 +1,5 @@
 using KvStore.Commands.Remote.Links;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Slots;
 

@@ -1,4 +1,4 @@
-using KvStore.Core.Replication.Facets;
+using KvStore.Core.Replication.Operations;
 
 namespace KvStore.Commands.Views.Settings;
 

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 
 namespace KvStore.Core.Replication.AntiEntropy;

@@ -1,8 +1,4 @@
 using KvStore.Core.Memory;
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Streams;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
@@ -20,7 +16,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// </para>
 /// </summary>
 internal sealed class SuspectRepair(
-    ReplicaContext context, Lifecycle lifecycle, Watermark watermark, Contents contents, MutationStream stream)
+    ReplicaContext context, ReplicaStage lifecycle, Watermark watermark, Contents contents, MutationStream stream)
 {
     /// <summary>
     /// After a session that left a slot suspect the next peer is asked so much later: what was in doubt was under way,

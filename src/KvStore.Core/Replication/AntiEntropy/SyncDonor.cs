@@ -1,8 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.AntiEntropy;
@@ -14,7 +9,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// </summary>
 internal sealed class SyncDonor(
     ReplicaContext context,
-    Lifecycle lifecycle,
+    ReplicaStage lifecycle,
     Registrations registrations,
     Peers peers,
     Watermark watermark,

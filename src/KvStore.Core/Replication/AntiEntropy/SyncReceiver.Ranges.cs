@@ -1,7 +1,3 @@
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;

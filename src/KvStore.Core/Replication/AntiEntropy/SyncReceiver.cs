@@ -1,9 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Streams;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
@@ -16,7 +10,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// </summary>
 internal sealed partial class SyncReceiver(
     ReplicaContext context,
-    Lifecycle lifecycle,
+    ReplicaStage lifecycle,
     LogQueue log,
     Registrations registrations,
     Peers peers,

@@ -1,8 +1,4 @@
 using KvStore.Core.Memory;
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 
 namespace KvStore.Core.Replication.AntiEntropy;
@@ -12,7 +8,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// </summary>
 internal sealed class SyncScheduler(
     ReplicaContext context,
-    Lifecycle lifecycle,
+    ReplicaStage lifecycle,
     Registrations registrations,
     Peers peers,
     Contents contents,

@@ -1,5 +1,3 @@
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

@@ -1,5 +1,3 @@
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>What a power cut would leave: told to the others, who collect nothing that it does not cover.</summary>

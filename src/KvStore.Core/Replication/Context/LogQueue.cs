@@ -1,5 +1,3 @@
-using KvStore.Core.Replication.LogItems;
-
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>

@@ -1,5 +1,3 @@
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>

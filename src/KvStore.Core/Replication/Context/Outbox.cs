@@ -1,6 +1,3 @@
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>How an effect leaves.</summary>

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Context;

@@ -1,6 +1,3 @@
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>The protocol versions in a replica's log. They take effect only once they are on disk.</summary>

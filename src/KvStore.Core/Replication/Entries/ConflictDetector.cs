@@ -1,6 +1,4 @@
 using KvStore.Core.Memory;
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -13,7 +11,7 @@ namespace KvStore.Core.Replication.Entries;
 /// there. A lost expiry entry is no lost value, and is not recorded.
 /// </summary>
 internal sealed class ConflictDetector(
-    ReplicaContext context, Lifecycle lifecycle, Keyspace keyspace, DisplacedEntry displaced)
+    ReplicaContext context, ReplicaStage lifecycle, Keyspace keyspace, DisplacedEntry displaced)
 {
     private readonly OwnWrites _ownWrites = new();
 

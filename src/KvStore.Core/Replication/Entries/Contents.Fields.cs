@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Sets;
 

@@ -1,5 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -31,7 +29,7 @@ internal sealed partial class Contents : IDisposable
         _context = context;
         _watermark = watermark;
         Keyspace = new Keyspace(context.HashSeed);
-        Expiry = new Expiry(context, log, Keyspace);
+        Expiry = new KeyExpiry(context, log, Keyspace);
         Renewals = new UndecidedRenewals(log, this);
         Unsent = new UnsentEntries(context);
         TombstoneBudget = new TombstoneBudget(context, this);
@@ -42,7 +40,7 @@ internal sealed partial class Contents : IDisposable
 
     public TombstoneBudget TombstoneBudget { get; }
 
-    public Expiry Expiry { get; }
+    public KeyExpiry Expiry { get; }
 
     public UndecidedRenewals Renewals { get; }
 

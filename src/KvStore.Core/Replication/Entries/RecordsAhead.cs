@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Entries;

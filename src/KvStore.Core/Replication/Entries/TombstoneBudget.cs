@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Entries;

@@ -1,6 +1,5 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Log;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.LogItems;

@@ -1,5 +1,3 @@
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Membership;
 
 /// <summary>What is known of one other replica that the cluster has as a member.</summary>

@@ -1,6 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Membership;
 
 /// <summary>The others: who is there, whether they can be reached, and what they said of themselves.</summary>

@@ -1,7 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Membership;
 
 /// <summary>What a registered replica said last.</summary>

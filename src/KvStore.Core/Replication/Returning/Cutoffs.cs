@@ -1,6 +1,3 @@
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Streams;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Returning;

@@ -1,6 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.LogItems;
-
 namespace KvStore.Core.Replication.Returning;
 
 /// <summary>The writes that a replica had and the majority lacked, when it learned that it was forgotten.</summary>
@@ -25,7 +22,7 @@ public sealed class HeldReturn
 /// Keeps the unfinished returns of a replica in memory and in its log, oldest first. There are several only if it is
 /// forgotten again, or its owner cannot write their files.
 /// </summary>
-internal sealed class HeldReturns(ReplicaContext context, Lifecycle lifecycle, LogQueue log)
+internal sealed class HeldReturns(ReplicaContext context, ReplicaStage lifecycle, LogQueue log)
 {
     /// <summary>Only a node without a log runs on while it cannot write a file. It then drops the oldest.</summary>
     private const int MaxUnsaved = 16;

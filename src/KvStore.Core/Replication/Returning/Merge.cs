@@ -1,6 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

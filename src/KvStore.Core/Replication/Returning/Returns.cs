@@ -1,9 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Streams;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Returning;
@@ -15,7 +9,7 @@ namespace KvStore.Core.Replication.Returning;
 /// </summary>
 internal sealed class Returns(
     ReplicaContext context,
-    Lifecycle lifecycle,
+    ReplicaStage lifecycle,
     Registrations registrations,
     Peers peers,
     Contents contents,

@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Core.Binary;
-using KvStore.Core.Replication.Entries;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

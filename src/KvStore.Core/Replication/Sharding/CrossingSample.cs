@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;

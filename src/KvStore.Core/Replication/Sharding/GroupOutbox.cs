@@ -1,6 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>

@@ -1,7 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Control;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
@@ -11,7 +7,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// Writes this node's <see cref="NodeHeartbeat"/>, and sends it when it is due or others wait for it.
 /// </summary>
 internal sealed class Heartbeats(
-    Lifecycle lifecycle,
+    ReplicaStage lifecycle,
     Registrations registrations,
     ReplicatedUsers users,
     StatusBoard status,

@@ -1,14 +1,10 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>
 /// The acceptor of Paxos for the next slot map. It answers with its whole vote, once that is on disk.
 /// </summary>
 internal sealed class MapAcceptor(
-    ReplicaContext context, Lifecycle lifecycle, Registrations registrations, MapStore store, GroupOutbox outbox)
+    ReplicaContext context, ReplicaStage lifecycle, Registrations registrations, MapStore store, GroupOutbox outbox)
 {
     // Bounded by the replicas of the group that believe that they lead it.
     private readonly HashSet<IncarnationId> _proposers = [];

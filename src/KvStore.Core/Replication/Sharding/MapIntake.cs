@@ -1,8 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>
@@ -11,7 +6,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// </summary>
 internal sealed class MapIntake(
     ReplicaContext context,
-    Lifecycle lifecycle,
+    ReplicaStage lifecycle,
     Registrations registrations,
     Peers peers,
     Contents contents,

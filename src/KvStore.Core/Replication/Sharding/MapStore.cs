@@ -1,7 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 
 namespace KvStore.Core.Replication.Sharding;

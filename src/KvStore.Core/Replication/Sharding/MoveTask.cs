@@ -1,8 +1,3 @@
-using KvStore.Core.Replication.AntiEntropy;
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Streams;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;

@@ -1,10 +1,7 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>Runs the <see cref="MoveTask"/> that the current map gives this replica, if any.</summary>
-internal sealed class Mover(Lifecycle lifecycle, MoveParts parts)
+internal sealed class Mover(ReplicaStage lifecycle, MoveParts parts)
 {
     private MoveTask? _task;
 

@@ -1,7 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Streams;
-
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>

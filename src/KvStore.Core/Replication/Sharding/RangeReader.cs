@@ -1,6 +1,4 @@
 using KvStore.Core.Binary;
-using KvStore.Core.Replication.Entries;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 

@@ -1,6 +1,3 @@
-using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Membership;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 

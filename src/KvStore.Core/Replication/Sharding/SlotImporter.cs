@@ -1,5 +1,4 @@
 using KvStore.Core.Binary;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Replication.Sharding;
 

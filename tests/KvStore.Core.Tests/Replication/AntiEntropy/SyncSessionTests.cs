@@ -1,7 +1,6 @@
 using System.Text;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;

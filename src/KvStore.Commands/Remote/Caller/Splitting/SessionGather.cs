@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 

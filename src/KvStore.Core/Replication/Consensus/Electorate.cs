@@ -1,0 +1,310 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using KvStore.Core.Memory;
+
+namespace KvStore.Core.Replication.Consensus;
+
+/// <summary>
+/// The voters, whether they can be reached or not: the registered replicas that were given the vote (<see
+/// cref="VoterRoll"/>). They are named by their data and not by their processes, so a restart from disk changes
+/// nothing, and one that has lost its data is another voter. One that the voters forgot keeps its vote (<see
+/// cref="ReservedVote"/>). The epoch is a hash of the names of all that have ever voted, so that none comes back when
+/// the voters are those of before: some of them may have missed what others decided meanwhile. Questions are answered
+/// between replicas that know the same registry only.
+/// <para>
+/// After the voters change, a replica must install the new epoch before it votes: it completes sync sessions, begun
+/// when both sides knew that epoch, with enough of the earlier voters (<see cref="VoterChange"/>), or with one replica
+/// that has installed it. Those answer no question of an earlier epoch again, so everything that an earlier majority
+/// acknowledged is then stored here. docs/internals/consensus.md has the argument.
+/// </para>
+/// </summary>
+internal sealed class Electorate(
+    ReplicaContext context,
+    ReplicaStage lifecycle,
+    LogQueue log,
+    Tail tail,
+    Registrations registrations,
+    Peers peers,
+    RenewedValues renewed)
+{
+    private const ulong HashSeed = 0x2545f4914f6cdd1d;
+
+    // The replicas with which a session was completed in the current epoch, and what each had said before it.
+    private readonly Dictionary<ReplicaId, VoteState> _gathered = [];
+
+    // The last entry that each of them had applied or stored at its first session.
+    private readonly Dictionary<ReplicaId, long> _lastEntries = [];
+    private RegisteredReplica[] _voters = [];
+    private RegisteredReplica[] _everVoted = [];
+    private int _reserved;
+    private ReplicaId _identity;
+    private ulong _registry;
+    private ulong _epoch;
+
+    // The registry in which the last epoch was installed.
+    private ReplicaRegistry _installed = ReplicaRegistry.Empty;
+
+    // The identity that lost data. A replica that has been rebuilt since has another, and has acknowledged nothing.
+    private ReplicaId _damaged;
+
+    /// <summary>The voters that this replica knows, except those whose votes are reserved.</summary>
+    public IReadOnlyList<RegisteredReplica> Voters
+    {
+        get
+        {
+            Refresh();
+            return _voters;
+        }
+    }
+
+    /// <summary>
+    /// The epoch under which this replica votes: it holds all that the others held when it began. 0 for none.
+    /// </summary>
+    public ulong VotesUnder => registrations.Vote.Epoch;
+
+    /// <summary>Equal on two replicas exactly when the voters are that they know.</summary>
+    public ulong Epoch
+    {
+        get
+        {
+            Refresh();
+            return _epoch;
+        }
+    }
+
+    /// <summary>How many voters there are, those included that are only said to be.</summary>
+    public int Size => Math.Max(Voters.Count + _reserved, context.Settings.LeastVoters);
+
+    /// <summary>The acknowledgements that level all needs. A forgotten voter has no copy to wait for.</summary>
+    public int Everyone => Math.Max(Voters.Count, context.Settings.LeastVoters);
+
+    /// <inheritdoc cref="Quorum.AwaitsVote"/>
+    public bool AwaitsVote => Self is { } self && (self.Votes ? VotesUnder == 0 : IsReplacement(self));
+
+    /// <summary>
+    /// The hash of the registry that this replica knows, and would know after a power cut; 0 while that is another one.
+    /// Replicas that were told of unlike numbers of voters have unlike hashes.
+    /// </summary>
+    public ulong Registry => registrations.Synced.Hash == registrations.Registry.Hash
+        ? ByteHash.Mix(registrations.Registry.Hash, HashSeed + (ulong)context.Settings.LeastVoters)
+        : 0;
+
+    /// <summary>Whether this replica votes at the moment.</summary>
+    public bool IsVoting => lifecycle.IsServing && VotesUnder == Epoch && Self is { Votes: true };
+
+    /// <summary>Whether this replica may lack writes that it has acknowledged.</summary>
+    public bool IsDamaged => _damaged == context.Identity.ReplicaId;
+
+    /// <summary>
+    /// What a snapshot must store before the current registry, so that a change of voters can go on after a restart.
+    /// </summary>
+    public IEnumerable<LogItem> UnfinishedChange => VotesUnder != Epoch && Basis is { } basis
+        ? [new RegistryItem(basis.Bytes), new VoterItem(VotesUnder)]
+        : [];
+
+    /// <summary>Which running voters cannot vote yet, and for whom they wait; null if all of them can.</summary>
+    public string? Pending
+    {
+        get
+        {
+            var waiting = Voters.Where(v => StateOf(v) is { } state && state.Epoch != _epoch).ToList();
+            if (waiting.Count == 0 && !AwaitsVote)
+                return null;
+            var reason = waiting.Count == 0
+                ? $"{context.Identity.Name} needs a majority of the voters to take the vote of its earlier data folder"
+                : waiting.TrueForAll(v => StateOf(v) is { IsDamaged: true })
+                ? $"{Names(waiting)} lost data and must sync with a majority of intact voters before voting"
+                : $"the voters are changing, and {Names(waiting)} must sync with a majority of the old and new voters "
+                    + "before voting";
+            var absent = Array.FindAll(_everVoted, v => StateOf(v) is null);
+            return absent.Length == 0 ? reason : $"{reason} (not reachable: {Names(absent)})";
+        }
+    }
+
+    private RegisteredReplica? Self =>
+        registrations.Registry.Find(context.Identity.ReplicaId) is { Forgotten: false } self ? self : null;
+
+    // An epoch that was installed under an earlier identity says nothing about the present contents.
+    private ReplicaRegistry? Basis =>
+        !IsDamaged && _installed.Find(context.Identity.ReplicaId) is not null ? _installed : null;
+
+    /// <summary>Whether this replica may answer one that knows a registry.</summary>
+    public bool MayVote(ulong registry) => registry != 0 && registry == Registry && IsVoting;
+
+    /// <summary>
+    /// Whether a peer's registry shows that this replica has lost its log. A replica syncs its registration before it
+    /// loads, so one that has loaded and does not know of that has kept only its identity.
+    /// </summary>
+    public bool IsLossShownBy(ReplicaRegistry theirs) =>
+        !IsDamaged
+        && registrations.Registry.Find(context.Identity.ReplicaId) is null
+        && theirs.Find(context.Identity.ReplicaId) is { Complete: true, Forgotten: false };
+
+    /// <summary>Whether a running voter has installed the current epoch.</summary>
+    public bool HasInstalled(RegisteredReplica voter) => StateOf(voter)?.Epoch == Epoch;
+
+    /// <summary>The voter whose present process has this id; null where none has.</summary>
+    public RegisteredReplica? Find(IncarnationId replica)
+    {
+        Refresh();
+        return Array.Find(_voters, v => v.Incarnation == replica);
+    }
+
+    /// <summary>
+    /// Installs the current epoch, or schedules the sessions that it needs. A removed voter takes part too: new voters
+    /// may have no other replica to get the epoch from.
+    /// </summary>
+    public void Check()
+    {
+        if (VotesUnder == Epoch || !lifecycle.IsServing || !registrations.IsRegistered || Self!.VoteChanges == 0)
+            return;
+        if (HasSyncedWithAll() || HasSyncedWithInstalled() || HasSyncedWithMajorities())
+        {
+            // So the terms of this epoch are above those of earlier ones.
+            var promised = _gathered.Values.Select(static donor => donor.Promised).DefaultIfEmpty().Max();
+            if (promised > tail.Promised)
+                tail.Promise(promised);
+            tail.NoteInstalled();
+            Record(_epoch);
+            return;
+        }
+        foreach (var other in _everVoted)
+        {
+            if (other.Forgotten || peers.Find(other.Incarnation) is not { } peer)
+                continue;
+            if (_gathered.TryGetValue(other.ReplicaId, out var donor) && !tail.Includes(donor.Undecided))
+                context.Outbox.SendAtOnce(peer.Replica, new Prepare(context.Identity.Incarnation, Registry, default));
+            else if (Gathered(other.ReplicaId) is null || (peer.Vote.Epoch == _epoch && donor.Epoch != _epoch))
+                peer.ScheduleSync(SyncSessionReason.Returned);
+        }
+    }
+
+    /// <summary>What the donor held when the session began is held here.</summary>
+    public void OnCompleted(SyncSession session)
+    {
+        if (VotesUnder == Epoch
+            || session.IsPartial
+            || session.Registry != registrations.Registry.Hash
+            || registrations.Registry.FindCurrent(session.Donor) is not { VoteChanges: > 0 } donor)
+            return;
+        var committed = session.Vector![registrations.CommitOrigin].Number;
+        if (!_gathered.ContainsKey(donor.ReplicaId))
+            _lastEntries[donor.ReplicaId] = Math.Max(committed, session.DonorVote.Undecided.Number);
+        _gathered[donor.ReplicaId] = session.DonorVote;
+        Check();
+    }
+
+    /// <summary>Takes over the tail of a replica with which a session was completed.</summary>
+    public void OnTail(Promise answer)
+    {
+        if (VotesUnder != Epoch && answer.Registry == Registry && answer.Tail?.Entry.First == tail.Committed + 1
+            && renewed.TryGather(answer.Replica, answer.Tail.Entry) && tail.Accept(answer.Tail))
+            Check();
+    }
+
+    /// <summary>
+    /// Votes no more before it has completed a session with each of the others, this process or the next.
+    /// </summary>
+    public void Forget()
+    {
+        _gathered.Clear();
+        Record(epoch: 0);
+    }
+
+    /// <summary>Takes back under which epoch an earlier process voted, from the same data; 0 if it lost data.</summary>
+    public void Restore(ulong epoch)
+    {
+        _damaged = epoch == 0 ? context.Identity.ReplicaId : ReplicaId.None;
+        registrations.Vote = new VoteState(epoch, IsDamaged);
+        tail.Suspended = null;
+        if (epoch == Epoch)
+            _installed = registrations.Registry;
+    }
+
+    private void Record(ulong epoch)
+    {
+        Restore(epoch);
+        log.Persist(new VoterItem(epoch));
+        context.NextStatusMs = 0;
+    }
+
+    // Where only an operator can forget the predecessor, a script may wait for readiness before it does.
+    private bool IsReplacement(RegisteredReplica self) =>
+        self.VoteChanges == 0
+        && context.Settings is { TakesVote: true, Durable: true, ForgetAfterMs: > 0 }
+        && registrations.Registry.EverVoted.Any(e => e.Name == self.Name && e.Votes && (e.Forgotten || Size > 2));
+
+    // Needs no earlier epoch, and is the only way when a majority was forgotten or is damaged.
+    private bool HasSyncedWithAll()
+    {
+        foreach (var one in _everVoted)
+        {
+            if (one.ReplicaId != context.Identity.ReplicaId && Gathered(one.ReplicaId) is null)
+                return false;
+        }
+        return true;
+    }
+
+    // A damaged replica may have lost writes of the current epoch, which a single peer need not have.
+    private bool HasSyncedWithInstalled() => IsDamaged
+        ? 2 * _voters.Count(voter => Gathered(voter.ReplicaId)?.Epoch == _epoch) > Size
+        : _gathered.Keys.Any(id => Gathered(id)?.Epoch == _epoch);
+
+    private bool HasSyncedWithMajorities() =>
+        Basis is { } basis
+        && VoterChange.IsCovered(
+            basis,
+            registrations.Registry,
+            voter => Array.Find(_everVoted, e => e.VoterId == voter) is { ReplicaId: var id }
+                && (id == context.Identity.ReplicaId || Gathered(id) is { IsDamaged: false }));
+
+    // A session carries only what is applied. The donor's tail may be committed too.
+    private VoteState? Gathered(ReplicaId id) =>
+        _gathered.TryGetValue(id, out var donor) && tail.Includes(donor.Undecided) && HasValuesOf(id) ? donor : null;
+
+    // The session that brings a renewal may not bring its values.
+    private bool HasValuesOf(ReplicaId id) => renewed.HasCommitted(
+        registrations.Registry.Find(id)?.Incarnation ?? IncarnationId.None, Math.Min(_lastEntries[id], tail.Committed));
+
+    // Null for a replica that has not been heard lately.
+    private VoteState? StateOf(RegisteredReplica replica) =>
+        replica.ReplicaId == context.Identity.ReplicaId ? registrations.Vote
+            : peers.Find(replica.Incarnation) is { } peer && peers.IsWitness(peer) ? peer.Vote
+            : null;
+
+    private static string Names(IEnumerable<RegisteredReplica> replicas) =>
+        string.Join(", ", replicas.Select(static r => r.Name).Order(StringComparer.Ordinal));
+
+    private void Refresh()
+    {
+        // A rebuild discards what the sessions have brought.
+        if (_identity != context.Identity.ReplicaId)
+            _gathered.Clear();
+        _identity = context.Identity.ReplicaId;
+        var registry = registrations.Registry;
+        if (registry.Hash == _registry)
+            return;
+        _registry = registry.Hash;
+        _everVoted = [.. registry.EverVoted.Where(static e => !e.Forgotten).Concat(registry.ReservedVotes)];
+        _reserved = registry.ReservedVotes.Count();
+        _voters = Array.FindAll(_everVoted, static e => e.Votes && !e.Forgotten);
+        var names = new List<byte>();
+        Add(names, registry.Generation);
+        foreach (var entry in registry.EverVoted)
+        {
+            Add(names, entry.VoterId.Value);
+            Add(names, ((ulong)entry.VoteChanges << 1) + (entry.IsGone ? 1UL : 0));
+        }
+        var epoch = Math.Max(1, ByteHash.Of(CollectionsMarshal.AsSpan(names), HashSeed));
+        if (epoch != _epoch)
+            _gathered.Clear();
+        _epoch = epoch;
+    }
+
+    private static void Add(List<byte> names, ulong value)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes, value);
+        names.AddRange(bytes);
+    }
+}

@@ -1,0 +1,186 @@
+namespace KvStore.Core.Replication.Consensus;
+
+/// <summary>
+/// Carries a large entry over each link once. Only the first <see cref="Accept"/> includes it, if it fits. Other
+/// messages name it, and a receiver that lacks it fetches it from the sender's tail, one part at a time.
+/// </summary>
+internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tail)
+{
+    /// <summary>Small enough not to delay other messages for long, and large enough for a distant voter.</summary>
+    private const int PartBytes = 4 * 1024 * 1024;
+
+    /// <summary>A part that has not come by then is requested again, when its entry is named again.</summary>
+    private const long RepeatMs = 500;
+
+    /// <summary>An entry below this fraction of a message is cheaper to repeat than to fetch.</summary>
+    private const int RepeatedDivisor = 16;
+
+    // One for each peer, until its entry has not been named for a while.
+    private readonly Dictionary<IncarnationId, Fetch> _fetches = [];
+    private Offer? _offered;
+
+    private IncarnationId Self => context.Identity.Incarnation;
+
+    /// <summary>Sends a message to a peer, without its entry if that does not fit or may be there already.</summary>
+    public void Send(IncarnationId to, QuorumMessage message, bool isRepeat = false) =>
+        context.Outbox.SendAtOnce(to, message switch
+        {
+            Accept { Entry: { } entry } accept when !Fits(entry) || (isRepeat && IsLarge(entry)) =>
+                accept with { Entry = null, Omitted = new(entry.First, accept.Term) },
+            Promise { Tail: { } own } promise when IsLarge(own.Entry) =>
+                promise with { Tail = null, Omitted = new(own.Entry.First, own.Term) },
+            _ => message,
+        });
+
+    /// <summary>Tells a voter that a proposal is committed, after the parts that it has not fetched yet.</summary>
+    public void SendDecided(Peer voter, Proposal proposal)
+    {
+        var (term, entry) = proposal;
+        if (!Fits(entry))
+        {
+            var offer = OfferOf(proposal);
+            foreach (var part in offer.Parts.Where(p => p.Part.First > offer.Sent.GetValueOrDefault(voter.Replica)))
+                context.Outbox.SendAtOnce(voter.Replica, new TailPart(Self, Registry: 0, term, part));
+        }
+        var decided = new Decided(Self, Registry: 0, term, entry.First, context.Dependencies());
+        context.Outbox.SendAtOnce(voter.Replica, decided);
+    }
+
+    /// <summary>The mutations for which a message stands; null if this replica does not have them.</summary>
+    public Mutations? EntryOf(Decided decided)
+    {
+        var name = new EntryName(decided.Number, decided.Term);
+        var entry = _fetches.GetValueOrDefault(decided.Replica) is { Whole: { } whole } fetch && fetch.Name == name
+            ? whole
+            : OwnTail(name);
+        return entry is null ? null : entry with { Sender = decided.Replica, Dependencies = decided.Dependencies };
+    }
+
+    /// <summary>Takes in a peer's message. Returns the complete message that is now due; null for none.</summary>
+    public QuorumMessage? Receive(QuorumMessage message) => message switch
+    {
+        TailRequest request => OnRequest(request),
+        TailPart part => OnPart(part),
+        { Omitted: { } name } => OnNamed(message, name),
+        Accept { Entry: { } entry } when IsLarge(entry) => OnIncluded(message, entry),
+        _ => message,
+    };
+
+    /// <summary>Frees the entries that nobody needs any more.</summary>
+    public void Tick()
+    {
+        if (_offered?.Whole != tail.Proposal)
+            _offered = null;
+        foreach (var (peer, fetch) in _fetches)
+        {
+            var keptMs = fetch.Whole is null ? context.Settings.SilenceMs : context.Settings.QuorumTimeoutMs;
+            if (context.ElapsedMs - fetch.UsedAtMs > keptMs)
+                _fetches.Remove(peer);
+        }
+    }
+
+    private bool Fits(Mutations entry) => entry.Records.Length <= context.Settings.LongestMessageBytes;
+
+    private bool IsLarge(Mutations entry) =>
+        !Fits(entry) || entry.Records.Length > context.Settings.MessageBytes / RepeatedDivisor;
+
+    private Mutations? OwnTail(EntryName name) =>
+        tail.Proposal is { } own && own.Entry.First == name.Number && own.Term == name.Term ? own.Entry : null;
+
+    private Offer OfferOf(Proposal proposal) => _offered = _offered?.Whole == proposal
+        ? _offered
+        : new(proposal, MutationParts.Cut(proposal.Entry, Math.Min(PartBytes, context.Settings.LongestMessageBytes)));
+
+    // It becomes the tail only once this voter has the leader's position.
+    private QuorumMessage OnIncluded(QuorumMessage message, Mutations entry)
+    {
+        if (peers.Find(message.Replica) is not null)
+            _fetches[message.Replica] =
+                new Fetch(new(entry.First, message.Term), message) { Whole = entry, UsedAtMs = context.ElapsedMs };
+        return message;
+    }
+
+    private QuorumMessage? OnNamed(QuorumMessage message, EntryName name)
+    {
+        if (OwnTail(name) is { } own)
+            return Complete(message, own);
+        if (peers.Find(message.Replica) is null)
+            return null;
+        if (_fetches.GetValueOrDefault(message.Replica) is not { } fetch || fetch.Name != name)
+            Ask(_fetches[message.Replica] = fetch = new Fetch(name, message), name);
+        (fetch.Waiting, fetch.UsedAtMs) = (message, context.ElapsedMs);
+        if (fetch.Whole is { } whole)
+            return Complete(message, whole);
+        if (context.ElapsedMs - fetch.AskedAtMs >= RepeatMs
+            && context.Markers.MayRepeat(message.Replica, ref fetch.Marker))
+            Ask(fetch, name);
+        return null;
+    }
+
+    private QuorumMessage? OnRequest(TailRequest request)
+    {
+        if (tail.Proposal is not { } own || own.Term != request.Term)
+            return null;
+        var offer = OfferOf(own);
+        if (offer.Parts.Find(part => part.Part.First == request.From) is not { } found)
+            return null;
+        if (peers.Find(request.Replica) is not null)
+            offer.Sent[request.Replica] = request.From;
+        context.Outbox.SendAtOnce(request.Replica, new TailPart(Self, request.Registry, own.Term, found));
+        return null;
+    }
+
+    private QuorumMessage? OnPart(TailPart message)
+    {
+        var (name, part) = (new EntryName(message.Part.First, message.Term), message.Part.Part);
+        if (_fetches.GetValueOrDefault(message.Replica) is not { Whole: null } fetch
+            || fetch.Name != name
+            || part.First != name.Number + fetch.Records.Count
+            || part.Records.Length > context.Settings.LongestAtomicBytes - fetch.Records.Length)
+            return null;
+        fetch.Records.Add(part.Records.Span, part.Count);
+        fetch.UsedAtMs = context.ElapsedMs;
+        if (part.Last < message.Part.Last)
+        {
+            Ask(fetch, name);
+            return null;
+        }
+
+        fetch.Whole = new Mutations(part.Origin, name.Number, fetch.Records.Count, fetch.Records.Take());
+        return Complete(fetch.Waiting, fetch.Whole);
+    }
+
+    private void Ask(Fetch fetch, EntryName name)
+    {
+        (fetch.AskedAtMs, fetch.Marker) = (context.ElapsedMs, default);
+        var request = new TailRequest(Self, fetch.Waiting.Registry, name.Term, name.Number + fetch.Records.Count);
+        context.Outbox.SendAtOnce(fetch.Waiting.Replica, request);
+    }
+
+    private static QuorumMessage Complete(QuorumMessage message, Mutations entry) => message is Accept accept
+        ? accept with { Entry = entry, Omitted = null }
+        : (Promise)message with { Tail = new Proposal(message.Omitted!.Value.Term, entry), Omitted = null };
+
+    private sealed record Offer(Proposal Whole, List<MutationsPart> Parts)
+    {
+        /// <summary>The first number of the last part that each peer was sent.</summary>
+        public Dictionary<IncarnationId, long> Sent { get; } = [];
+    }
+
+    private sealed class Fetch(EntryName name, QuorumMessage waiting)
+    {
+        public RecordBuffer Records = new();
+        public MarkerWait Marker;
+
+        public EntryName Name => name;
+
+        /// <summary>The last message that named the entry.</summary>
+        public QuorumMessage Waiting { get; set; } = waiting;
+
+        public Mutations? Whole { get; set; }
+
+        public long AskedAtMs { get; set; }
+
+        public long UsedAtMs { get; set; }
+    }
+}

@@ -1,0 +1,234 @@
+namespace KvStore.Core.Replication.Consensus;
+
+/// <summary>
+/// Everything for which a client waits on other replicas: consensus, acknowledgements (WAIT) and session tokens.
+/// </summary>
+public sealed class Quorum
+{
+    private readonly ReplicaContext _context;
+    private readonly Registrations _registrations;
+    private readonly Peers _peers;
+    private readonly MutationStream _stream;
+    private readonly Origins _origins;
+    private readonly ClientSessions _sessions;
+    private readonly DefinitionQuorum _definitions;
+    private readonly LargeEntries _large;
+    private readonly RenewedValues _renewed;
+    private readonly Voter _voter;
+    private readonly Proposer _proposer;
+
+    internal Quorum(
+        ReplicaContext context,
+        ReplicaStage lifecycle,
+        LogQueue log,
+        ClockReservation clock,
+        Registrations registrations,
+        Peers peers,
+        Watermark watermark,
+        Contents contents,
+        Origins origins,
+        MutationStream stream,
+        ClientWrites writes,
+        Tail tail,
+        Draft draft,
+        Leadership leadership)
+    {
+        (_context, _registrations, _peers, _stream, _origins) = (context, registrations, peers, stream, origins);
+        _sessions = new(context, registrations, watermark, contents, origins);
+        _renewed = new(context, peers, contents, tail);
+        Electorate = new(context, lifecycle, log, tail, registrations, peers, _renewed);
+        Reserved = new(context, lifecycle, registrations, peers, contents, leadership.Causality, tail);
+        _definitions = new(context, peers, Electorate);
+        leadership.Connectivity.Electorate = () => (Electorate.Voters, Electorate.Size);
+        _large = new(context, peers, tail);
+        var outOfOrder = new OutOfOrderWrites(context, registrations, peers, watermark, origins);
+        _voter = new(context, Electorate, tail, _large, origins, leadership.Causality, outOfOrder, _renewed);
+        _proposer = new(
+            context, clock, registrations, peers, Electorate, leadership, tail, _large, outOfOrder, _renewed, _voter,
+            stream);
+        Sequencer = new(context, registrations, Electorate, leadership, _proposer, tail, draft, writes, stream);
+    }
+
+    /// <summary>Commits the rounds of commands above level leader.</summary>
+    public Sequencer Sequencer { get; }
+
+    /// <summary>Whether this replica votes at the levels above one.</summary>
+    public bool IsVoting => Electorate.IsVoting;
+
+    /// <summary>Which running voters cannot vote yet, and for whom they wait; null if all of them can.</summary>
+    public string? PendingVoters => Electorate.Pending;
+
+    /// <summary>True while this voter's answer waits for a sync, whatever the fsync policy is.</summary>
+    public bool AwaitsSync => _voter.AwaitsSync || _definitions.AwaitsSync || Reserved.AwaitsSync;
+
+    /// <summary>True while this replica stands in the place of a voter, but cannot vote yet.</summary>
+    public bool AwaitsVote => Electorate.AwaitsVote;
+
+    /// <summary>True once this replica votes, if it is meant to, and no running voter is still changing.</summary>
+    public bool AreVotersSettled => (IsVoting || HasLostVote || !_context.Settings.TakesVote) && PendingVoters is null;
+
+    /// <summary>Whether an operator removed this replica from the voters.</summary>
+    internal bool HasLostVote =>
+        _registrations.Registry.Find(_context.Identity.ReplicaId) is { VoteChanges: > 0, Votes: false };
+
+    internal Electorate Electorate { get; }
+
+    internal ReservedVote Reserved { get; }
+
+    /// <summary>Asks the voters of a level above leader to confirm the current users and libraries.</summary>
+    public Confirmation ConfirmDefinitions(ConsistencyLevel level) => _definitions.Begin(level);
+
+    /// <summary>Asks peers to acknowledge with the next flush, instead of at most ten times a second.</summary>
+    /// <param name="forwarded">Writes on a leader that the peers are asked about too.</param>
+    public void AskAcknowledgements(ForwardedWrites? forwarded = null)
+    {
+        _stream.AskAcknowledgements();
+        if (forwarded is { Marks: [.., var last] })
+            _stream.AskAcknowledgementsOf(last.Leader, last.Number);
+    }
+
+    /// <summary>
+    /// Counts the serving peers that have applied and logged this replica's mutations up to a number, and a
+    /// connection's forwarded writes.
+    /// </summary>
+    public int CountHolding(long number, ForwardedWrites? forwarded = null) =>
+        CountPeers(number, forwarded, onDisk: false);
+
+    /// <summary>Counts the serving peers that have synced them. Peers report this twice a second.</summary>
+    public int CountSynced(long number, ForwardedWrites? forwarded = null) =>
+        CountPeers(number, forwarded, onDisk: true);
+
+    /// <summary>Whether this replica has synced them. False without a log.</summary>
+    public bool IsSynced(long number, ForwardedWrites? forwarded = null) =>
+        _context.Settings.Durable
+        && _origins.Synced is var synced
+        && synced[_context.Identity.Incarnation].Number >= number
+        && (forwarded is null || forwarded.Marks.All(mark => Includes(synced, mark)));
+
+    /// <summary>The writes of a connection as a position, for <see cref="NoteAsWritten"/>.</summary>
+    public VersionVector PositionOf(long number, ForwardedWrites forwarded)
+    {
+        ArgumentNullException.ThrowIfNull(forwarded);
+        return new(forwarded.Marks.Append((Leader: _context.Identity.Incarnation, Number: number))
+            .Where(static mark => mark.Number > 0)
+            .GroupBy(static mark => mark.Leader, static mark => mark.Number)
+            .Select(static origin => KeyValuePair.Create(origin.Key, new OriginMark(origin.Max(), Clock: 0))));
+    }
+
+    /// <summary>Adds a position to a connection's writes, and returns its number for this replica's own.</summary>
+    public long NoteAsWritten(VersionVector position, ForwardedWrites forwarded)
+    {
+        ArgumentNullException.ThrowIfNull(position);
+        ArgumentNullException.ThrowIfNull(forwarded);
+        foreach (var (origin, mark) in position.Marks)
+        {
+            if (origin != _context.Identity.Incarnation)
+                forwarded.Note(origin, mark.Number);
+        }
+        return position[_context.Identity.Incarnation].Number;
+    }
+
+    /// <summary>While a condition holds, even large entries are published, although the voters have them.</summary>
+    public void PublishEntriesWhile(Func<bool> isNeeded) => _proposer.MustPublish = isNeeded;
+
+    /// <summary>Returns a token for everything that a client of this node may have seen so far.</summary>
+    public SessionToken Session() => _sessions.Current();
+
+    /// <summary>Tells whether this replica has everything that a client saw on another.</summary>
+    /// <param name="token">The client's token.</param>
+    /// <param name="isLate">Whether the client's timeout has passed.</param>
+    public SessionStanding StandingOf(SessionToken token, bool isLate = false) => _sessions.StandingOf(token, isLate);
+
+    /// <inheritdoc cref="Proposer.Decide"/>
+    internal void Decide(ReplicaRegistry? registry) => _proposer.Decide(registry);
+
+    /// <inheritdoc cref="LargeEntries.EntryOf"/>
+    internal Mutations? EntryOf(Decided decided) => _large.EntryOf(decided);
+
+    internal void Check()
+    {
+        Electorate.Check();
+        _large.Tick();
+        _renewed.Tick();
+        _voter.Tick();
+        _proposer.Tick();
+        _definitions.Tick();
+        Settle();
+    }
+
+    /// <summary>Takes in any peer message, after the rest of the replica has.</summary>
+    internal void Receive(PeerMessage message)
+    {
+        _renewed.Receive(message);
+        _definitions.Receive(message);
+        switch (message is QuorumMessage sent ? _large.Receive(sent) : null)
+        {
+            case Prepare question:
+                _voter.OnPrepare(question);
+                break;
+            case Accept question:
+                _voter.OnAccept(question);
+                break;
+            case Promise { Term.Clock: 0 } answer:
+                Electorate.OnTail(answer);
+                break;
+            case QuorumMessage answer:
+                _proposer.Receive(answer);
+                break;
+            default:
+                break;
+        }
+        Settle();
+    }
+
+    internal void SyncStarting()
+    {
+        _voter.SyncStarting();
+        _definitions.SyncStarting();
+        Reserved.SyncStarting();
+    }
+
+    internal void SyncDone()
+    {
+        _voter.SyncDone();
+        _definitions.SyncDone();
+        Reserved.SyncDone();
+    }
+
+    internal void SyncClaimed()
+    {
+        _voter.SyncClaimed();
+        _definitions.SyncClaimed();
+        Reserved.SyncClaimed();
+        Settle();
+    }
+
+    private void Settle()
+    {
+        _voter.Settle();
+        _proposer.Settle();
+    }
+
+    private int CountPeers(long number, ForwardedWrites? forwarded, bool onDisk)
+    {
+        var count = 0;
+        foreach (var peer in _peers.All)
+        {
+            var reached = onDisk ? peer.Synced[_context.Identity.Incarnation].Number : peer.Acknowledged;
+            if (peer.Ready && reached >= number && _peers.IsReachable(peer) && Has(peer, forwarded, onDisk))
+                count++;
+        }
+        return count;
+    }
+
+    private bool Has(Peer peer, ForwardedWrites? forwarded, bool onDisk) =>
+        forwarded is null || forwarded.Marks.All(mark => onDisk
+            ? Includes(peer.Synced, mark)
+            : peer.Replica == mark.Leader
+                || (peer.LastReport.Origin == mark.Leader && peer.LastReport.Applied >= mark.Number)
+                || Includes(peer.Vector, mark));
+
+    // This replica applied the writes before it answered, and forgets an origin only once every replica has synced it.
+    private bool Includes(VersionVector vector, (IncarnationId Leader, long Number) mark) =>
+        vector[mark.Leader].Number >= mark.Number || _origins.Find(mark.Leader) is null;
+}

@@ -1,0 +1,81 @@
+namespace KvStore.Core.Replication.Consensus;
+
+/// <summary>
+/// Carries a vote through the rebuild of a replica that the voters forgot. The replica keeps its promise, and is the
+/// same voter again once everything that it had acknowledged is back on its disk. The voters do not change, so that
+/// needs no majority.
+/// </summary>
+internal sealed class ReservedVote(
+    ReplicaContext context,
+    ReplicaStage lifecycle,
+    Registrations registrations,
+    Peers peers,
+    Contents contents,
+    Causality causality,
+    Tail tail)
+{
+    private Phase _phase;
+    private ReplicaId _caughtUp;
+
+    private enum Phase
+    {
+        Behind,
+        CaughtUp,
+        Syncing,
+        Unclaimed,
+        Durable,
+    }
+
+    /// <summary>True while only a sync keeps this replica from taking its vote back.</summary>
+    public bool AwaitsSync => _phase is > Phase.Behind and < Phase.Durable;
+
+    /// <summary>Logs what this voter has acknowledged, if a peer's registry is about to make it rebuild.</summary>
+    public void OnRegistry(ReplicaRegistry theirs)
+    {
+        var id = context.Identity.ReplicaId;
+        if (theirs.Find(id) is not { KeepsVote: true } entry
+            || (!entry.Votes && registrations.Registry.Find(id) is not { Votes: true })
+            || !lifecycle.IsComplete
+            || lifecycle.IsRecovering
+            || registrations.Vote.IsDamaged)
+            return;
+        // Writes below consensus that no peer has come back by the merge, under other numbers.
+        tail.Suspend(peers.All
+            .Where(peer => peer.Complete && peers.IsHeard(peer) && theirs.IsCurrent(peer.Replica))
+            .Select(static peer => peer.Vector)
+            .Aggregate(VersionVector.Empty, VersionVector.Max));
+    }
+
+    /// <summary>Returns a registry in which this replica has its vote again; null unless it may take it now.</summary>
+    public ReplicaRegistry? TryResume()
+    {
+        var (registry, id) = (registrations.Registry, context.Identity.ReplicaId);
+        if (tail.Suspended is not { } owed
+            || !lifecycle.IsServing
+            || registry.Find(id) is not { VoteChanges: 0, Forgotten: false } self
+            || registry.ReservedVotes.FirstOrDefault(e => e.ReplicaId == owed.Id) is not { } former)
+            return null;
+        if (_caughtUp != id)
+        {
+            if (!causality.Covers(owed.Position) || (owed.NeedsValues && contents.Keyspace.Missing.Now > 0))
+                return null;
+            tail.Resume(owed);
+            (_caughtUp, _phase) = (id, Phase.CaughtUp);
+        }
+        return _phase == Phase.Durable
+            ? registry.With(self with { FirstId = former.VoterId, VoteChanges = former.VoteChanges })
+            : null;
+    }
+
+    public void SyncStarting() => Leave(Phase.CaughtUp);
+
+    public void SyncDone() => Leave(Phase.Syncing);
+
+    public void SyncClaimed() => Leave(Phase.Unclaimed);
+
+    private void Leave(Phase phase)
+    {
+        if (_phase == phase)
+            _phase++;
+    }
+}

@@ -1,0 +1,160 @@
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Consensus;
+
+/// <summary>
+/// The acceptor of Paxos. It answers leaders, this replica included. What it acknowledges is on its disk under every
+/// fsync policy: a majority that forgets with a power cut would be none.
+/// </summary>
+internal sealed class Voter(
+    ReplicaContext context,
+    Electorate electorate,
+    Tail tail,
+    LargeEntries large,
+    Origins origins,
+    Causality causality,
+    OutOfOrderWrites outOfOrder,
+    RenewedValues renewed)
+{
+    /// <summary>Answers that wait for the disk. Beyond this the leader must ask again.</summary>
+    private const int MaxUnsynced = 1024;
+
+    // In order. The first _syncing are covered by the sync in flight, and the first _synced by one that has ended.
+    private readonly List<(IncarnationId Leader, QuorumMessage Answer)> _unsynced = [];
+    private int _syncing;
+    private int _synced;
+
+    // A later round of a leader covers its earlier ones, so only the last waits for missing mutations.
+    private (Accept Question, long SinceMs)? _waiting;
+
+    /// <summary>The answers to this replica's own leader.</summary>
+    public Queue<QuorumMessage> OwnAnswers { get; } = new();
+
+    /// <summary>Whether a leader waits for the log to be synced, whatever the policy.</summary>
+    public bool AwaitsSync => _unsynced.Count > 0;
+
+    private IncarnationId Self => context.Identity.Incarnation;
+
+    public void OnPrepare(Prepare question)
+    {
+        if (question.Term == VersionStamp.None)
+        {
+            if (question.Registry == electorate.Registry)
+                Send(question.Replica, PromiseFor(question));
+            return;
+        }
+
+        // A node that is cut off from the leader must not take the term from it.
+        if (context.Leader.Leader != question.Replica || !MayAnswer(question))
+            return;
+        tail.Promise(question.Term);
+        AnswerAfterSync(question.Replica, PromiseFor(question));
+    }
+
+    public void OnAccept(Accept question)
+    {
+        if (_waiting?.Question is not { } last
+            || (last.Term, last.Round).CompareTo((question.Term, question.Round)) < 0)
+            _waiting = (question, context.ElapsedMs);
+        else if (last.Term == question.Term && last.Round == question.Round)
+            _waiting = (question, _waiting.Value.SinceMs);
+        Settle();
+    }
+
+    /// <summary>Answers the waiting question once this replica has all that its leader had.</summary>
+    public void Settle()
+    {
+        if (_waiting?.Question is not { } question)
+            return;
+        var mayAnswer = MayAnswer(question);
+        if (mayAnswer && !HasAllOf(question))
+            return;
+        _waiting = null;
+        if (!mayAnswer)
+            return;
+
+        tail.NoteAcknowledged(question.Position, question.Entry?.First ?? 0);
+        var answer = new Accepted(Self, question.Registry, question.Term, question.Round);
+        if (question is { Entry: null, Beyond.Count: 0 } && IsSynced(question.Position))
+        {
+            Send(question.Replica, answer);
+        }
+        else if (!_unsynced.Contains((question.Replica, answer)))
+        {
+            if (question.Entry is not { } entry || !tail.Accept(new Proposal(question.Term, entry)))
+                tail.Promise(question.Term);
+            AnswerAfterSync(question.Replica, answer);
+        }
+    }
+
+    /// <summary>Fetches the mutations that are overdue.</summary>
+    public void Tick()
+    {
+        if (_waiting is not var (question, sinceMs) || context.ElapsedMs - sinceMs < context.Settings.OverdueMs)
+            return;
+        causality.Fetch(question.Position, question.Replica);
+        outOfOrder.Fetch(question.Replica, question.Beyond);
+    }
+
+    public void SyncStarting() => _syncing = _unsynced.Count;
+
+    public void SyncDone() => _synced = _syncing;
+
+    /// <summary>Recovery would now notice a loss of what was synced, so others may count on it.</summary>
+    public void SyncClaimed()
+    {
+        for (var i = 0; i < _synced; i++)
+            Send(_unsynced[i].Leader, _unsynced[i].Answer);
+        _unsynced.RemoveRange(0, _synced);
+        (_syncing, _synced) = (_syncing - _synced, 0);
+    }
+
+    private bool MayAnswer(QuorumMessage question)
+    {
+        if (!electorate.MayVote(question.Registry))
+            return false;
+        if (question.Term >= tail.Promised)
+            return true;
+        Send(question.Replica, new Outbid(Self, question.Registry, tail.Promised));
+        return false;
+    }
+
+    private bool HasAllOf(Accept question) =>
+        causality.Covers(question.Position) && outOfOrder.Covers(question.Replica, question.Beyond)
+        && renewed.TryGather(question.Replica, question.Entry);
+
+    private Promise PromiseFor(Prepare question) =>
+        new(Self, question.Registry, question.Term, causality.Position(), tail.Proposal)
+        {
+            Beyond = outOfOrder.Held(),
+        };
+
+    private bool IsSynced(VersionVector position)
+    {
+        var synced = origins.Synced;
+        foreach (var (origin, mark) in position.Marks)
+        {
+            // The numbers of a closed origin may have a gap that nobody can fill.
+            if (synced[origin].Number < Math.Min(mark.Number, origins.AppliedOf(origin)))
+                return false;
+        }
+
+        return true;
+    }
+
+    private void AnswerAfterSync(IncarnationId leader, QuorumMessage answer)
+    {
+        if (!context.Settings.Durable)
+            Send(leader, answer);
+        else if (_unsynced.Count < MaxUnsynced)
+            _unsynced.Add((leader, answer));
+    }
+
+    private void Send(IncarnationId leader, QuorumMessage answer)
+    {
+        if (leader == Self)
+            OwnAnswers.Enqueue(answer);
+        else
+            large.Send(leader, answer);
+    }
+}

@@ -1,0 +1,98 @@
+namespace KvStore.Core.Replication.Consensus;
+
+/// <summary>
+/// Who is given the vote. A change needs majorities of the old and the new voters, and a new voter enlarges the
+/// majority; so a change begins only while all are there. Taking a reserved vote enlarges nothing, and needs a
+/// majority. Until then a replica that has loaded is a learner: it has all data and accepts every command.
+/// </summary>
+internal sealed class VoterRoll(ReplicaContext context, Registrations registrations, Peers peers)
+{
+    private ReplicaRegistry Registry => registrations.Registry;
+
+    /// <summary>Whether this replica, which has loaded, may become an additional voter.</summary>
+    public bool MayTake()
+    {
+        var self = context.Identity.ReplicaId;
+        if (Registry.Find(self) is { VoteChanges: > 0 } || Registry.ReservedVotes.Any())
+            return false;
+        var others = Registry.Current.Where(e => e.ReplicaId != self).ToList();
+        // With the first replica the generation has begun. Where all voters were forgotten, one is the first again.
+        return others.Exists(static e => e.VoteChanges > 0)
+            ? context.Settings.TakesVote && FindAbsent(Registry) is null
+            : others.Count == 0 || (registrations.AgreedReports() is not null
+                && !others.Exists(e => e.Complete && e.ReplicaId < self));
+    }
+
+    /// <summary>A registry in which this learner has a new or a reserved vote; null if it may take none.</summary>
+    /// <param name="electorate">Tells who could finish the change.</param>
+    public ReplicaRegistry? Take(Electorate electorate)
+    {
+        if (Registry.Find(context.Identity.ReplicaId) is not { VoteChanges: 0 } self)
+            return null;
+        var hasMajority =
+            2 * electorate.Voters.Count(e => IsPresent(e) && electorate.HasInstalled(e)) > electorate.Size;
+        if (MayTake() || (hasMajority && electorate.AwaitsVote && RefillsGroup(self)))
+            return Registry.With(self with { VoteChanges = 1 });
+        // A node that is loading may be about to take its own vote back.
+        var reserved = Registry.ReservedVotes
+            .Where(e => !peers.All.Any(peer => peer.Name == e.Name && !peer.Ready && peers.IsHeard(peer)))
+            .MinBy(e => e.Name != self.Name);
+        // If its own predecessor still votes, that vote is the one to take.
+        if (reserved is null || !context.Settings.TakesVote || HasPredecessor(self))
+            return null;
+        // Without a majority here, the owner of the vote may have returned to one elsewhere.
+        return hasMajority || (reserved.Name == self.Name && FindAbsent(Registry) is null)
+            ? Registry.Release([reserved]).With(self with { VoteChanges = 1 })
+            : null;
+    }
+
+    /// <summary>Gives a replica the vote, or takes it from one, or both in one step.</summary>
+    /// <param name="added">The name of the one that is to vote; null for none.</param>
+    /// <param name="removed">The name of the one that is not to vote any more; null for none.</param>
+    /// <param name="changed">The registry that says so.</param>
+    /// <returns>Null when it is done, otherwise why not.</returns>
+    public string? Change(string? added, string? removed, out ReplicaRegistry changed)
+    {
+        changed = Registry.Release(Registry.ReservedVotes);
+        foreach (var (name, votes) in ((string?, bool)[])[(added, true), (removed, false)])
+        {
+            if (name is null)
+                continue;
+            var named = Registry.Current.Where(e => e.Name == name).ToList();
+            if (named.Find(e => e.Complete && e.Votes != votes) is not { } entry)
+                return named.Count == 0 ? $"No replica is registered as '{name}'."
+                    : votes ? $"'{name}' is already a voter, or is still loading."
+                    : $"'{name}' is not a voter.";
+            changed = changed.With(entry with { VoteChanges = entry.VoteChanges + 1 });
+        }
+        if (FindAbsent(changed) is { } absent)
+            return $"Changing the voters requires all of them to be reachable, and '{absent.Name}' is not: "
+                + $"'kv forget {absent.Name}' if it is gone for good.";
+        var left = changed.Current.Count(static e => e.Votes);
+        var size = Math.Max(left, context.Settings.LeastVoters);
+        // Where most were forgotten, those that come step by step are not a majority yet.
+        return left > size / 2 || left >= Registry.Current.Count(static e => e.Votes)
+            ? null
+            : $"Only {left} would remain, which is not a majority of {size} (kv.consistency.voters).";
+    }
+
+    /// <summary>
+    /// One that votes, or has voted, and serves nobody at the moment, or does not know yet what this replica knows.
+    /// </summary>
+    private RegisteredReplica? FindAbsent(ReplicaRegistry registry) => registry.Current.FirstOrDefault(
+        e => e.VoteChanges > 0 && e.ReplicaId != context.Identity.ReplicaId && !IsPresent(e));
+
+    // Its predecessor's vote is gone, and one more than an even number of voters have the same majority.
+    private bool RefillsGroup(RegisteredReplica self) =>
+        !Registry.ReservedVotes.Any()
+        && !HasPredecessor(self)
+        && Registry.Current.Count(static e => e.Votes) % 2 == 0;
+
+    private bool HasPredecessor(RegisteredReplica self) => Registry.Current.Any(e => e.Votes && e.Name == self.Name);
+
+    private bool IsPresent(RegisteredReplica entry) =>
+        peers.Find(entry.Incarnation) is { Ready: true } peer
+        && peers.IsReachable(peer)
+        && peers.IsHeard(peer)
+        && registrations.IsAgreed(entry.Incarnation);
+}

@@ -1,0 +1,85 @@
+namespace KvStore.Core.Replication.Election;
+
+/// <summary>The state of a replica's log at one tick.</summary>
+/// <param name="Syncs">The number of completed syncs.</param>
+/// <param name="IsSyncing">True while one is in flight.</param>
+public sealed record DiskReading(long Syncs, bool IsSyncing)
+{
+    /// <summary>The throughput that is expected of any disk. A large write is not slow for taking that long.</summary>
+    public const long BytesPerMs = 50_000;
+
+    /// <summary>True if the disk has finished a sync, and a busy owner has not heard of it yet.</summary>
+    public bool HasUnreadSync { get; init; }
+
+    /// <summary>The bytes that are written and not synced.</summary>
+    public long UnsyncedBytes { get; init; }
+
+    /// <summary>The longest that a call of the disk has blocked the owner since the last reading.</summary>
+    public long BlockedMs { get; init; }
+
+    /// <summary>True while there is no space for the log.</summary>
+    public bool IsFull { get; init; }
+
+    /// <summary>True while items wait to be written.</summary>
+    public bool HasUnwritten { get; init; }
+}
+
+/// <summary>Times the log's syncs in ticks, so that a long command or a pause is not blamed on the disk.</summary>
+internal sealed class DiskTimer
+{
+    /// <summary>Far above a working disk's sync, and half of what a clock reservation covers.</summary>
+    public const long SlowMs = 500;
+
+    /// <summary>The most that one tick counts.</summary>
+    private const long MaxTickMs = 200;
+
+    /// <summary>A slow sync is remembered, so that of disks which recover together none blames the last.</summary>
+    private const long MemoryMs = 2_000;
+
+    private long _tickedMs;
+    private long _syncs;
+    private long? _dueMs;
+    private long _blockedMs;
+    private long _slowRunMs;
+    private (long TookMs, long UntilMs) _lastSlow;
+
+    /// <summary>The time for which the replica has been running.</summary>
+    public long NowMs { get; private set; }
+
+    /// <summary>When the last sync ended.</summary>
+    public long SyncedAtMs { get; private set; }
+
+    /// <summary>How long the last sync took, or the longest write before it.</summary>
+    public long LastMs { get; private set; }
+
+    /// <summary>The same for the next sync, so far.</summary>
+    public long PendingMs => Math.Max(NowMs - _dueMs ?? 0, _blockedMs);
+
+    /// <summary>The longest of that, the last one, and a recent slow one.</summary>
+    public long DelayMs => Math.Max(PendingMs, Math.Max(LastMs, NowMs < _lastSlow.UntilMs ? _lastSlow.TookMs : 0));
+
+    /// <summary>The total of the slow syncs since the last quick one.</summary>
+    public long SlowForMs => _slowRunMs + (PendingMs >= SlowMs ? PendingMs : 0);
+
+    /// <summary>Takes in a tick's reading, and returns true if a sync has ended since the last.</summary>
+    public bool Note(DiskReading reading, long elapsedMs)
+    {
+        var passedMs = Math.Min(elapsedMs - _tickedMs, MaxTickMs);
+        NowMs += passedMs;
+        if (reading.HasUnreadSync)
+            _dueMs += passedMs;
+        (_tickedMs, _blockedMs) = (elapsedMs, Math.Max(_blockedMs, reading.BlockedMs));
+        var hasSynced = reading.Syncs != _syncs;
+        if (hasSynced)
+        {
+            LastMs = PendingMs;
+            if (LastMs >= SlowMs)
+                _lastSlow = (LastMs, NowMs + MemoryMs);
+            _slowRunMs = LastMs >= SlowMs ? _slowRunMs + LastMs : 0;
+            (_syncs, SyncedAtMs, _dueMs, _blockedMs) = (reading.Syncs, NowMs, null, 0);
+        }
+        if (reading.IsSyncing)
+            _dueMs ??= NowMs + (reading.UnsyncedBytes / DiskReading.BytesPerMs);
+        return hasSynced;
+    }
+}

@@ -1,0 +1,205 @@
+namespace KvStore.Core.Replication.Election;
+
+/// <summary>The elected leader.</summary>
+public sealed class Leadership
+{
+    private readonly ReplicaContext _context;
+    private readonly Registrations _registrations;
+    private readonly Peers _peers;
+    private readonly Origins _origins;
+    private readonly Elector _election;
+    private readonly RecentWrites _recent;
+    private readonly RenewalHorizon _renewals;
+
+    internal Leadership(
+        ReplicaContext context,
+        ReplicaStage lifecycle,
+        Registrations registrations,
+        Peers peers,
+        WriteGuard guard,
+        Watermark watermark,
+        Origins origins,
+        Tail tail,
+        Backfills backfills,
+        MutationStream stream,
+        SyncScheduler scheduler)
+    {
+        (_context, _registrations, _peers, _origins) = (context, registrations, peers, origins);
+        Causality = new(context, watermark, origins, backfills);
+        Connectivity = new(context, lifecycle, peers);
+        _election = new(context, lifecycle, peers, guard, Causality, scheduler, Connectivity);
+        _recent = new(context, origins, stream);
+        _renewals = new(context, registrations, peers, origins, tail, _election);
+    }
+
+    /// <summary>Orders messages after the writes that their sender had applied.</summary>
+    public Causality Causality { get; }
+
+    /// <summary>True if commands at level leader may run here now.</summary>
+    public bool IsLeading => _election.IsLeading;
+
+    /// <summary>True if this replica has the role, even if it may not run commands yet.</summary>
+    public bool IsClaiming => _election.IsClaiming;
+
+    /// <summary>The peer that this replica follows; null if it has the role itself, or during an election.</summary>
+    public IncarnationId? Followed => _election.Followed?.Replica;
+
+    /// <summary>Grows whenever this replica's view of the leadership changes.</summary>
+    public long Changes => _election.View.Sequence;
+
+    /// <summary>The requests that this node has sent to leaders, and has run as one.</summary>
+    public ForwardCounters Forwards { get; } = new();
+
+    /// <summary>The name of the leader as this replica sees it; null during an election.</summary>
+    public string? LeaderName => _election.IsClaiming ? _context.Identity.Name : _election.Followed?.Name;
+
+    /// <summary>
+    /// Set it while the node is stopping or its disk is at fault. From the next tick on, this replica hands the role
+    /// over and does not take it, unless no other can.
+    /// </summary>
+    public bool Declines
+    {
+        get => _election.Declines;
+        set => _election.Declines = value;
+    }
+
+    /// <summary>
+    /// True if no live peer depends on this replica as its leader, so that it can stop without errors. A successor
+    /// depends on it until it is active, because it may be fetching values that only this replica has.
+    /// </summary>
+    public bool HasHandedOver => !_peers.All.Where(_election.IsAlive).Any(p =>
+        p.Leader.IsEligible && (p.Leader.Leader == Self || (p.Leader.Leader == p.Replica && !p.Leader.IsActive)));
+
+    /// <summary>
+    /// True while this replica has writes of a live peer out of order, from beyond a gap or from anti-entropy. A read
+    /// could then see half of a transaction.
+    /// </summary>
+    public bool HasWritesOutOfOrder
+    {
+        get
+        {
+            foreach (var peer in _peers.All)
+            {
+                if (_origins.HoldsBeyond(peer.Replica) && _election.IsAlive(peer))
+                    return true;
+            }
+            return false;
+        }
+    }
+
+    /// <summary>How the peers contradict this replica's clock; null if they do not, or none is fit to lead.</summary>
+    public string? ClockContradiction => !_peers.All.Any(IsCandidate) ? null
+        : _context.Time.Fault ?? (_election.IsTimeOff ? "its time is more than 2 s from its group's median" : null);
+
+    /// <summary>Why this replica has had no leader for a while although a majority has one; otherwise null.</summary>
+    public string? LeaderOutOfReach =>
+        _election.OutOfReach is var (leader, sinceMs)
+        && _election.RunningMs - sinceMs >= 2 * _context.Settings.LeaderTimeoutMs
+            ? $"this node cannot reach {_registrations.Registry.FindCurrent(leader)?.Name ?? "a node"}, "
+                + "the leader that a majority follows"
+            : null;
+
+    internal Connectivity Connectivity { get; }
+
+    private IncarnationId Self => _context.Identity.Incarnation;
+
+    /// <summary>Whether a node of any group answers in time, and a majority of its voters follows it.</summary>
+    public bool HasMajority(IncarnationId node) => Connectivity.HasMajority(node);
+
+    /// <summary>The state of the link to a node of any group; steady if nothing is known.</summary>
+    public LinkState LinkTo(IncarnationId node) => Connectivity.StateOf(node);
+
+    /// <summary>Whether a round trip to a node of any group has ended within the leader timeout.</summary>
+    public bool Reaches(IncarnationId node) => Connectivity.Of(node) is not null;
+
+    /// <summary>The worse of the links from here to a node of any group, and from there to its majority.</summary>
+    public LinkState PathTo(IncarnationId node) =>
+        Connectivity.Of(node) is { } reach && reach.Majority < LinkTo(node) ? reach.Majority : LinkTo(node);
+
+    /// <summary>Whether this replica reaches a majority, and follows or awaits another leader than that peer.</summary>
+    public bool HasLeft(IncarnationId peer) => Followed != peer && Connectivity.Majority > LinkState.Down;
+
+    /// <summary>Whether a peer serves, and has been heard within the leader timeout.</summary>
+    public bool IsAlive(IncarnationId peer) => _election.IsAlive(_peers.Find(peer));
+
+    /// <summary>
+    /// Whether a leader may have written a storage key after its mutation <paramref name="number"/>. Only a leader that
+    /// half of the replicas follow can rule that out for another, which may otherwise lead a larger side.
+    /// </summary>
+    public bool MayHaveWritten(IncarnationId leader, long number, ReadOnlySpan<byte> key)
+    {
+        var side = 1 + _peers.All.Count(peer => _election.IsAlive(peer) && peer.Leader.Leader == Self);
+        return (leader != Self && 2 * side < _registrations.Registry.Current.Count())
+            || _recent.MayTouch(leader, number, key);
+    }
+
+    /// <inheritdoc cref="RenewalHorizon.Advance"/>
+    public long SettleRenewals() => _renewals.Advance();
+
+    /// <summary>Asks the leader to hand over to a node. <see cref="LeaderName"/> shows when it has.</summary>
+    /// <returns>Null if the request was made, otherwise why not.</returns>
+    public string? MoveTo(string name)
+    {
+        if (name == LeaderName)
+            return null;
+        var peer = _peers.All.FirstOrDefault(p => p.Name == name && _election.IsAlive(p));
+        var isSelf = name == _context.Identity.Name;
+        if (!isSelf && peer is null)
+            return $"'{name}' is not the name of a node that is reachable and serving";
+        if (!(isSelf ? _election.View : peer!.Leader).IsEligible)
+            return $"{name} cannot lead, because it is loading, stopping or refusing writes, its disk is slow, "
+                + "or its clock is wrong";
+        var successor = isSelf ? Self : peer!.Replica;
+        if (_election.Followed is { } leader)
+            _context.Outbox.SendAtOnce(leader.Replica, new LeaderMove(successor));
+        else if (_election.IsClaiming)
+            _election.HandOver(successor);
+        else
+            return "an election is in progress; try again in a moment";
+        return null;
+    }
+
+    internal bool IsCandidate(Peer peer) => peer.Leader.IsEligible && _election.IsAlive(peer);
+
+    internal MajorityView Among(IReadOnlyList<RegisteredReplica> voters, int size) =>
+        MajorityView.Of(_context, _peers, _election, voters, size);
+
+    internal void Tick()
+    {
+        _election.Tick();
+        _recent.Forget();
+    }
+
+    /// <summary>Applies the election's rules again, after the replica's own state may have changed.</summary>
+    internal void Update() => _election.Update();
+
+    /// <summary>Takes in any peer message, after the rest of the replica has.</summary>
+    internal void Receive(PeerMessage message)
+    {
+        switch (message)
+        {
+            case ReplicaStatus status:
+                _election.OnStatus(status);
+                break;
+            case StillBusy busy:
+                _election.OnStillBusy(busy.Replica);
+                break;
+            case NodeHeartbeat node when node.Group != _context.Settings.Group.Name && node.Is(NodeTraits.Serving):
+                Connectivity.OnServing(node.Replica, node.Protocol, isPeer: false);
+                break;
+            case ReachReport report:
+                Connectivity.OnReport(report);
+                if (_peers.Find(report.Replica) is not null)
+                    _election.Update();
+                break;
+            case LeaderMove move:
+                _election.HandOver(move.Successor);
+                break;
+            default:
+                // It may have brought what a new leader waits for, or completed a load.
+                if (_election.View is { IsActive: false } view && (view.Term == 0 || _election.IsClaiming))
+                    _election.Update();
+                break;
+        }
+    }
+}

@@ -1,0 +1,25 @@
+namespace KvStore.Core.Replication.Election;
+
+/// <summary>The election among the voters that one replica hears. It may be one leader timeout old.</summary>
+/// <param name="Voters">The number of voters, reachable or not.</param>
+/// <param name="Heard">Those that are alive, this replica included if it votes.</param>
+/// <param name="Leader">The active leader that a majority of all voters follows; null if none is known.</param>
+public readonly record struct MajorityView(int Voters, int Heard, IncarnationId? Leader)
+{
+    /// <summary>The size of a majority.</summary>
+    public int Majority => (Voters / 2) + 1;
+
+    internal static MajorityView Of(
+        ReplicaContext context, Peers peers, Elector election, IReadOnlyList<RegisteredReplica> voters, int size)
+    {
+        var views = peers.All.Where(election.IsAlive).ToDictionary(static p => p.Replica, static p => p.Leader);
+        views[context.Identity.Incarnation] = election.View with { IsActive = election.IsLeading };
+        var votes = voters.Where(v => views.ContainsKey(v.Incarnation)).Select(v => views[v.Incarnation]).ToList();
+        foreach (var (replica, view) in views)
+        {
+            if (view.IsActive && 2 * votes.Count(vote => vote.Leader == replica && vote.Term == view.Term) > size)
+                return new(size, votes.Count, replica);
+        }
+        return new(size, votes.Count, Leader: null);
+    }
+}

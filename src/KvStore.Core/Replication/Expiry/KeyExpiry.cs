@@ -1,0 +1,159 @@
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Expiry;
+
+/// <summary>
+/// Expiry, which each replica judges by its own time, and which writes nothing that others see: a value that has
+/// expired becomes a tombstone of the same version. A clock that is set back shows no value again that was found
+/// expired: not in this process, and not in the next one, which learns from the log up to which time values had
+/// expired. Only the peers' time can overrule that (<see cref="MarkEarly"/>), until the expiry is <see cref="Final"/>.
+/// </summary>
+internal sealed class KeyExpiry(ReplicaContext context, LogQueue log, Keyspace keyspace)
+{
+    /// <summary>
+    /// How many buckets one tick looks at for expired keys. Ten ticks a second make about 100,000 buckets a second, so
+    /// that a million keys are passed in ten seconds at well under a percent of a core.
+    /// </summary>
+    private const int BucketsPerTick = 10_000;
+
+    /// <summary>The replica does not lead during this walk, so it is faster than the sweep.</summary>
+    private const int BucketsMarkedPerTick = 50_000;
+
+    /// <summary>A value that expired less early than this would be due by the time it was fetched.</summary>
+    private const long EarlyMs = 2_000;
+
+    // The values that were found expired here.
+    private readonly List<ExpiryBound> _expired = [];
+
+    // The same for the times that peers may have been told, whether or not anything was found expired.
+    private readonly List<ExpiryBound> _reported = [];
+    private ulong _cursor;
+    private ulong _earlyCursor;
+    private ClockStepItem? _loggedStep;
+
+    public FinalExpiry Final { get; } = new(context, log, keyspace);
+
+    /// <summary>What a snapshot has to say.</summary>
+    public IEnumerable<LogItem> Expired =>
+    [
+        .. _expired.Select(static bound => new ExpiredItem(bound)),
+        .. Final.Bounds.Select(static bound => new FinalExpiryItem(bound)),
+        .. StorableStep is { } step ? [step] : Array.Empty<LogItem>(),
+    ];
+
+    private ClockStepItem? StorableStep =>
+        context.Time.HeldStep is { } step && context.ActiveProtocol >= ProtocolVersion.LastingFaults ? step : null;
+
+    /// <inheritdoc cref="NodeClock.StartOf"/>
+    public long StartOf(long timeToLiveMs)
+    {
+        LogStep();
+        return _loggedStep is null ? context.Time.LatestMs : context.Time.StartOf(timeToLiveMs);
+    }
+
+    /// <summary>Logs a step that is held, since a restart that followed it would expire new keys early.</summary>
+    public void LogStep()
+    {
+        var step = StorableStep;
+        if (step is not null && step != _loggedStep)
+            log.Persist(step);
+        _loggedStep = step;
+    }
+
+    /// <summary>Makes a tombstone of a value that a read found expired.</summary>
+    public void ExpireRead(ReadOnlySpan<byte> key)
+    {
+        keyspace.ExpireKey(key);
+        NoteFound(1);
+    }
+
+    /// <summary>Values that a read found expired are tombstones now.</summary>
+    public void NoteFound(int count)
+    {
+        context.Counters.Expired += count;
+        Note();
+    }
+
+    /// <summary>Walks on over the keyspace, and makes tombstones of what has expired.</summary>
+    public void ExpireDue()
+    {
+        var expired = 0;
+        _cursor = keyspace.Expire(_cursor, BucketsPerTick, context.NowMs, ref expired);
+        context.Counters.Expired += expired;
+        if (expired > 0)
+            Note();
+    }
+
+    /// <summary>
+    /// Marks as missing the values that have expired here, or on a donor, before the nodes' agreed time has reached
+    /// their deadlines. Does one slice of the walk, and returns false if there is none to do.
+    /// </summary>
+    public bool MarkEarly()
+    {
+        if (context.Time.AgreedMs is not { } agreedMs
+            || (_earlyCursor == 0 && keyspace.LatestExpiredMs <= agreedMs + EarlyMs))
+            return false;
+        ForgetEarly(agreedMs);
+        _earlyCursor = keyspace.MarkEarly(_earlyCursor, BucketsMarkedPerTick, agreedMs, Final.Bounds);
+        return true;
+    }
+
+    /// <summary>Takes back what an earlier process noted; false where it was known.</summary>
+    public bool Restore(ExpiryBound bound) => bound.AddTo(_expired);
+
+    /// <summary>Notes a time that peers may take as passed here, for all entries so far.</summary>
+    public void NoteReported(long timeMs) => new ExpiryBound(timeMs, context.Clock.Last).AddTo(_reported);
+
+    /// <summary>Whether peers may take a deadline as passed here, for an entry with this clock.</summary>
+    public bool HasReported(long deadlineMs, ulong clock)
+    {
+        foreach (var item in _reported)
+        {
+            if (deadlineMs <= item.TimeMs && clock <= item.Clock)
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>What an earlier process of this node had found expired is so before the first client reads.</summary>
+    public void ExpireRestored()
+    {
+        if (context.Time.AgreedMs is { } agreedMs)
+            ForgetEarly(agreedMs);
+        var expired = 0;
+        foreach (var item in _expired)
+        {
+            if (item.TimeMs > context.NowMs)
+                keyspace.Expire(0, int.MaxValue, item.TimeMs, ref expired, item.Clock);
+        }
+        context.Counters.Expired += expired;
+        Final.Enforce();
+    }
+
+    /// <summary>The keyspace is empty: the walk begins anew.</summary>
+    public void Clear()
+    {
+        (_cursor, _earlyCursor) = (0, 0);
+        Final.Clear();
+    }
+
+    // Otherwise each restart would expire the values again.
+    private void ForgetEarly(long agreedMs)
+    {
+        foreach (var early in _expired.FindAll(item => item.TimeMs > agreedMs + EarlyMs))
+        {
+            _expired.Remove(early);
+            Restore(early with { TimeMs = agreedMs });
+        }
+    }
+
+    private void Note()
+    {
+        if (!context.Settings.Durable)
+            return;
+        var item = new ExpiryBound(context.NowMs, context.Clock.Last);
+        if (Restore(item))
+            log.Persist(new ExpiredItem(item));
+    }
+}

@@ -1,0 +1,42 @@
+namespace KvStore.Core.Replication.Expiry;
+
+/// <summary>
+/// Tells up to which time no renewal of an expired key is in flight. A peer that has reported a time past a deadline
+/// does not renew that key, so the expiry is settled once its earlier writes have arrived. Unlike
+/// <see cref="ExpiryHorizon"/>, this does not wait for a minority of the replicas that is silent.
+/// </summary>
+internal sealed class RenewalHorizon(
+    ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Tail tail, Elector election)
+{
+    private List<(Peer Peer, long Number, long Commit)> _awaited = [];
+    private long _ownTail;
+    private long _candidateMs;
+    private long _settledMs;
+
+    /// <summary>Moves the horizon as far as the last statuses allow, and returns it in Unix milliseconds.</summary>
+    public long Advance()
+    {
+        var live = peers.All.Where(peer => election.IsAlive(peer) && !peer.IsStuck).ToList();
+        // The other side of a partition goes on renewing.
+        if (2 * (live.Count + 1) < registrations.Registry.Current.Count() || !TrySettle(live))
+            return _settledMs;
+        _candidateMs = live.Aggregate(context.NowMs, static (least, peer) => Math.Min(least, peer.ClockMs));
+        _awaited = live.ConvertAll(peer => (
+            peer,
+            peer.Vector[peer.Replica].Number,
+            Math.Max(peer.Vector[registrations.CommitOrigin].Number, peer.Vote.Undecided.Number)));
+        _ownTail = tail.Undecided.Number;
+        TrySettle(live);
+        return _settledMs;
+    }
+
+    private bool TrySettle(List<Peer> live)
+    {
+        // A tail that only a dead peer has is not decided until the next command above level leader.
+        if (tail.Committed < _ownTail || _awaited.Exists(awaited => live.Contains(awaited.Peer)
+            && (origins.AppliedOf(awaited.Peer.Replica) < awaited.Number || tail.Committed < awaited.Commit)))
+            return false;
+        _settledMs = _candidateMs;
+        return true;
+    }
+}

@@ -1,0 +1,171 @@
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Forgetting;
+
+/// <summary>
+/// Forgets an absent replica once a majority of the voters agree to stop waiting for it. Each voter judges by its own
+/// budgets, and repeats its vote for as long as it holds. The leader commits the result, so every later majority knows
+/// of it. docs/internals/replication.md has the rules.
+/// </summary>
+internal sealed class AbsentReplicas(
+    ReplicaContext context,
+    Registrations registrations,
+    Peers peers,
+    Origins origins,
+    TombstoneBudget tombstones,
+    Quorum quorum,
+    Registrar registrar,
+    StatusRelay relay,
+    Func<(SlotMap Map, bool HasSpare)> layout)
+{
+    /// <summary>Long enough for a reboot or a repair, after which a copy to another node would be wasted.</summary>
+    private const long ReplaceAfterMs = TimeSpan.MillisecondsPerHour;
+
+    private readonly Absences _absences = new(context, registrations, peers, origins, tombstones);
+    private readonly UnsettledVotes _unsettled = new(context, registrations);
+
+    // Bounded by the registry.
+    private readonly Dictionary<ReplicaId, (ForgetVote Vote, long UntilMs)> _votes = [];
+
+    // The replicas that took no vote when all were there.
+    private ReplicaId[] _unwilling = [];
+    private long _checkedMs;
+
+    // The count of collected tombstones, and when it last rose.
+    private (long Count, long AtMs) _collected;
+
+    private ReplicaRegistry Registry => registrations.Registry;
+
+    private Electorate Electorate => quorum.Electorate;
+
+    private bool UsesConsensus => context.ActiveProtocol >= ProtocolVersion.LastingFaults;
+
+    private long VoteLifetimeMs => context.Settings.LeaderTimeoutMs;
+
+    public void OnVote(ForgetVote vote)
+    {
+        if (Electorate.Find(vote.Replica) is { } voter)
+            _votes[voter.ReplicaId] = (vote, context.ElapsedMs + VoteLifetimeMs);
+    }
+
+    /// <summary>Applies a committed decision. Its leader may have received more writes since the proposal.</summary>
+    public void OnDecision(ReplicaRegistry decided, IncarnationId sender)
+    {
+        var forgotten = decided.Entries.Where(
+            e => e.IsForgottenByVote && Registry.Find(e.ReplicaId) is { Forgotten: false });
+        registrar.OnDecision(sender == context.Identity.Incarnation ? forgotten.Aggregate(decided, Forget) : decided);
+    }
+
+    public void Tick()
+    {
+        var intervalMs = context.Settings.StatusIntervalMs;
+        var passedMs = context.ElapsedMs - _checkedMs;
+        if (passedMs < intervalMs || Registry.Entries.Count < 2)
+            return;
+        _checkedMs = context.ElapsedMs;
+        if (_collected.Count != context.Counters.Collected)
+            _collected = (context.Counters.Collected, context.ElapsedMs);
+        var silent = Registry.Current.Where(entry => !IsHeard(entry.ReplicaId)).ToList();
+        if (silent.Count == 0)
+            _unwilling = [.. Learners()];
+        // Neither a pause of this node counts, nor time in a minority: when a network heals, some nodes meet first.
+        var hearsMajority = IsMajority(Electorate.Voters.Count - silent.Count(static entry => entry.Votes));
+        _absences.Update(hearsMajority ? Math.Min(passedMs, 2 * intervalMs) : 0);
+        var isLinkBroken = relay.Send();
+        tombstones.Note(
+            silent.Count > 0 || _absences.IsAnyBehind || isLinkBroken, peers.All.Any(static peer => !peer.Ready));
+        _unsettled.Settle();
+        if (MayVote() && Registry.Current.Where(IsOverdue).Select(static e => e.ReplicaId).ToArray() is [_, ..] overdue)
+            Vote(overdue);
+        Count();
+    }
+
+    private bool MayVote() =>
+        context.Settings.ForgetAfterMs > 0
+        && context.ActiveProtocol >= ProtocolVersion.AutomaticForgetting
+        && Electorate.MayVote(Electorate.Registry);
+
+    private bool IsMajority(int voters) => voters > Electorate.Size / 2;
+
+    private bool IsHeard(ReplicaId replica) => _absences.IsHeard(replica);
+
+    private bool IsOverdue(RegisteredReplica entry)
+    {
+        var (settings, silentMs) = (context.Settings, _absences.SilentMs(entry.ReplicaId));
+        if (silentMs >= settings.LeaderTimeoutMs && HasSuccessor(entry))
+            return true;
+        var absentMs = Math.Max(silentMs, UsesConsensus ? _absences.StalledMs(entry.ReplicaId) : 0);
+        return !_unsettled.MayHaveActed(entry.ReplicaId)
+            && (silentMs >= settings.ForgetAfterMs
+                || (absentMs >= ReplaceAfterMs && settings.ForgetAfterMs == ReplicaSettings.WhenNeeded && IsAwaited())
+                || (absentMs >= PatienceMs(entry) && tombstones.IsSpent)
+                // A replica that is only behind ends the wait sooner by catching up than by loading again.
+                || (Math.Max(silentMs, _absences.StuckMs(entry.ReplicaId)) >= settings.SilenceMs && AreSlotsWaiting()));
+    }
+
+    // A node that was just forgotten may have returned before the others could collect enough. A collection that
+    // is still running does not wait for it.
+    private long PatienceMs(RegisteredReplica entry)
+    {
+        var fullMs = context.Settings.SilenceMs;
+        var isBack = registrations.Forgotten.Any(f => f.Name == entry.Name && context.ElapsedMs - f.AtMs < fullMs / 2);
+        return isBack && context.ElapsedMs - _collected.AtMs >= context.Settings.LeaderTimeoutMs
+            ? fullMs / 5
+            : fullMs;
+    }
+
+    private bool HasSuccessor(RegisteredReplica entry) =>
+        Registry.Current.Any(other => other.Name == entry.Name && other.Complete && IsHeard(other.ReplicaId));
+
+    // A spare waits for a place in a group, a replica that has joined since for a vote, and an upgrade for all.
+    private bool IsAwaited() =>
+        layout().HasSpare || Learners().Except(_unwilling).Any(IsHeard)
+        || context.Protocol().Offered > context.ActiveProtocol;
+
+    private IEnumerable<ReplicaId> Learners() =>
+        Registry.Current.Where(static e => e is { Complete: true, VoteChanges: 0 }).Select(static e => e.ReplicaId);
+
+    private bool AreSlotsWaiting()
+    {
+        var (slots, group) = (layout().Map, context.Settings.Group.Name);
+        return slots[group].Owned != slots[group].Target || slots.Move?.DroppedBy == group;
+    }
+
+    private void Vote(ReplicaId[] overdue)
+    {
+        var vote = new ForgetVote(context.Identity.Incarnation, Electorate.Registry, overdue);
+        OnVote(vote);
+        var listeners = Registry.Current
+            .Where(e => UsesConsensus ? e.Incarnation == context.Leader.Leader : e.Votes)
+            .Where(e => e.Incarnation != vote.Replica && IsHeard(e.ReplicaId))
+            .ToList();
+        if (!UsesConsensus)
+            _unsettled.Add(overdue, listeners.Select(static e => e.ReplicaId));
+        foreach (var listener in listeners)
+            context.Outbox.SendAtOnce(listener.Incarnation, vote);
+    }
+
+    private void Count()
+    {
+        foreach (var voter in _votes.Keys.Where(id => _votes[id].UntilMs < context.ElapsedMs))
+            _votes.Remove(voter);
+        var votes = _votes.Values.Select(static cast => cast.Vote).Where(cast => cast.Registry == Electorate.Registry);
+        var outvoted = Registry.Current
+            .Where(e => e.ReplicaId != context.Identity.ReplicaId && (UsesConsensus || (MayVote() && IsOverdue(e))))
+            .Where(e => IsMajority(votes.Count(cast => cast.Absent.Contains(e.ReplicaId))))
+            // A learner too, since it may take a vote before the decision is committed.
+            .Select(e => e with { KeepsVote = UsesConsensus && Registry.Current.All(static c => c.Durable) })
+            .ToList();
+        var changed = outvoted.Count > 0 ? outvoted.Aggregate(Registry, Forget) : null;
+        if (UsesConsensus)
+            quorum.Decide(changed);
+        else if (changed is not null)
+            registrar.Announce(changed);
+    }
+
+    private ReplicaRegistry Forget(ReplicaRegistry registry, RegisteredReplica entry) => registry.With(entry with
+    {
+        Forgotten = true,
+        Cutoff = new VersionStamp(origins.Find(entry.Incarnation)?.Clock ?? 0, entry.Incarnation),
+    });
+}

@@ -1,0 +1,231 @@
+namespace KvStore.Core.Replication.Lifecycle;
+
+/// <summary>
+/// From the start of the process to its first answer. A replica without data receives a peer's keyspace. One that has
+/// recovered a keyspace which was complete asks a peer only for what it has missed. Where no replica serves, the one
+/// with most to give begins.
+/// </summary>
+internal sealed class Bootstrap(
+    ReplicaContext context,
+    ReplicaStage lifecycle,
+    LogQueue log,
+    ClockReservation clock,
+    Registrations registrations,
+    Peers peers,
+    Watermark watermark,
+    Contents contents,
+    Origins origins,
+    Backfills backfills,
+    WriteGuard guard,
+    StatusBoard status,
+    SyncReceiver receiver,
+    Registrar registrar,
+    Returns returns,
+    Func<SlotMap> map)
+{
+    public const string MajorityOutOfReach = "the voters have forgotten it, and it cannot reach them to load again";
+
+    /// <summary>A majority waits two status intervals for silent members, and again for each better replica.</summary>
+    private const int TurnIntervals = 2;
+
+    private readonly StartQuorum _quorum = new(context, lifecycle, registrations, peers);
+    private Peer? _leader;
+    private VersionVector _target = VersionVector.Empty;
+    private long _readsFromMs;
+    private long? _majoritySinceMs;
+    private long? _majorityLoadsSinceMs;
+
+    /// <inheritdoc cref="Administration.AwaitedMajority"/>
+    public string? AwaitedMajority { get; private set; }
+
+    /// <summary>Goes on towards the first answer, as far as what the peers have said allows.</summary>
+    public void Load()
+    {
+        registrar.HeedForgotten();
+        AwaitedMajority = null;
+        var hasMajority = peers.IsSelfUp && !lifecycle.IsRecovering && _quorum.HasCompleteMajority();
+        _majoritySinceMs = hasMajority ? _majoritySinceMs ?? context.ElapsedMs : null;
+        if (!hasMajority || _quorum.HasCompleteMajority(ofLoading: true))
+            _majorityLoadsSinceMs = hasMajority ? _majorityLoadsSinceMs ?? context.ElapsedMs : null;
+        if (context.Settings.Group.IsSpare)
+            return;
+        if (!context.Settings.MergesOnReturn && !lifecycle.IsRecovering)
+            returns.Abandon(MergeObstacle.Setting);
+        if (!peers.IsSelfUp
+            || lifecycle.IsRecovering
+            || returns.Held.BlocksLoading
+            || lifecycle.HasUnsavedContents)
+            return;
+        // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
+        if (context.ElapsedMs - _majorityLoadsSinceMs >= context.Settings.LeaderTimeoutMs
+            && _leader is not null)
+            BecomeReady();
+        if (lifecycle.IsServing || receiver.SyncSession is not null)
+            return;
+        if (ChooseDonor() is { } donor)
+            LoadFrom(donor);
+        else if (lifecycle.NeedsDonor)
+            AwaitMajority("its data folder is damaged, and no peer serves to repair it from");
+        else if (returns.AwaitsMajority)
+            AwaitMajority(MajorityOutOfReach);
+        else if (_quorum.FindObstacle(contents.Keyspace.Count) is { } obstacle)
+            AwaitMajority(obstacle);
+        else if (IsFirstToServe() && (clock.MayStampOrExtend() || MayServeReads()))
+            BeginAlone();
+    }
+
+    /// <summary>
+    /// The keyspace is complete: the replica serves as soon as it is registered, or may be read without.
+    /// </summary>
+    public void BecomeReady()
+    {
+        if (lifecycle.IsServing)
+            return;
+        if (!lifecycle.IsComplete)
+        {
+            lifecycle.Complete();
+            // From now on a sync covers what is held, and the peers are told of it: a start must not take it for half
+            // a keyspace.
+            log.Persist(new ReadyItem());
+        }
+        if (!registrar.EnsureRegistered() && !MayServeReads())
+            return;
+        if (!context.IsMapCurrent())
+            return;
+        if (returns.MergeSlice(map()) is { } receipts)
+            registrar.Announce(receipts);
+        if (lifecycle.HasUnmergedWrites)
+            return;
+        contents.Expiry.ExpireRestored();
+        lifecycle.Serve();
+        _leader = null;
+        _majoritySinceMs = _majorityLoadsSinceMs = null;
+        _target = VersionVector.Empty;
+        clock.Extend();
+        guard.Check();
+        status.Send();
+        status.Publish();
+    }
+
+    private void LoadFrom(Peer donor)
+    {
+        // Its registry is on its way, it is about to learn that it is not in it any more, or it can't register: then
+        // not for long.
+        if (!registrations.Registry.IsCurrent(donor.Replica))
+            return;
+        if (!lifecycle.IsComplete && !registrations.IsRegistered)
+            registrations.Donor = donor.ReplicaId;
+        if ((!registrar.EnsureRegistered() && !MayServeReads()) || !registrations.IsAgreed(donor.Replica))
+            return;
+        if (lifecycle.IsComplete)
+            CatchUp(donor);
+        else
+            receiver.Start(donor, SyncSessionReason.Loading);
+    }
+
+    private void AwaitMajority(string obstacle)
+    {
+        AwaitedMajority = obstacle;
+        // The rest of a split cluster recognises this node by its registration.
+        if (lifecycle.IsComplete)
+            registrar.EnsureRegistered();
+    }
+
+    private void BeginAlone()
+    {
+        // Of a keyspace that is not complete no vector says what it lacks: it must not pass for one of the generation
+        // that it was to load from.
+        if (registrations.Registry.Generation == 0 || !lifecycle.IsComplete)
+            registrar.BeginGeneration();
+        BecomeReady();
+    }
+
+    /// <summary>
+    /// What the peer held when it was first seen is asked for by number. Where no backlog reaches back that far, a
+    /// session begins.
+    /// </summary>
+    private void CatchUp(Peer donor)
+    {
+        if (_leader is null || peers.Find(_leader.Replica) != _leader || !_leader.Ready || !peers.IsReachable(_leader)
+            || !peers.IsHeard(_leader) || (_leader.IsStuck && !donor.IsStuck))
+            (_leader, _target) = (donor, donor.Vector);
+        if (origins.Vector().Covers(_target))
+        {
+            BecomeReady();
+            return;
+        }
+        foreach (var (origin, mark) in _target)
+        {
+            if (origin != context.Identity.Incarnation)
+                origins.Of(origin).Announce(mark.Number);
+        }
+        backfills.RequestAll();
+    }
+
+    private Peer? ChooseDonor() =>
+        peers.Serving()
+            .Where(p => HoldsCollected(p) && !IsLeftOut(p) && (!lifecycle.IsComplete || peers.IsHeard(p)))
+            .OrderBy(static p => p.IsStuck)
+            .ThenBy(p => registrations.IsAgreed(p.Replica) ? 0 : registrations.Registry.IsCurrent(p.Replica) ? 1 : 2)
+            .ThenBy(static p => p.FailedTransfers)
+            // A peer whose clock is wrong is not eligible.
+            .ThenBy(static p => !p.Leader.IsEligible)
+            // One that has just started may be in a crash loop.
+            .ThenBy(p => context.NowMs - p.StartedMs < context.Settings.SilenceMs)
+            .ThenBy(static p => p.Member, StringComparer.Ordinal)
+            .FirstOrDefault();
+
+    // One that serves a keyspace which lacks what was collected here gives that up as soon as another serves.
+    private bool HoldsCollected(Peer peer) => !lifecycle.IsComplete || peer.Vector.CoversCollected(watermark.Collected);
+
+    /// <summary>
+    /// Whether a peer serves a keyspace that can be asked for nothing, as one does that can't register because its disk
+    /// is full: one that has a complete keyspace itself does not wait for it for ever.
+    /// </summary>
+    private bool IsLeftOut(Peer peer) =>
+        lifecycle.IsComplete
+            && (peer.IsStuck || context.ElapsedMs - peer.UnregisteredSinceMs >= context.Settings.SilenceMs);
+
+    /// <summary>
+    /// Whether a member need not be waited for: it says that it is loading too, or it has been silent for so long that
+    /// waiting on would only keep all waiting.
+    /// </summary>
+    private bool HasNothingToGive(string member, OtherMember state)
+    {
+        var peer = peers.All.FirstOrDefault(p => p.Member == member);
+        var isLoadingToo = state.Reachable
+            && peer is not null
+            && (!peer.Ready || peers.HasDivergentHistory(peer) || !HoldsCollected(peer) || IsLeftOut(peer));
+        var isSilent = context.ElapsedMs - Math.Max(peer?.HeardMs ?? 0, state.SinceMs) >= context.Settings.SilenceMs;
+        return isLoadingToo || isSilent;
+    }
+
+    /// <summary>
+    /// Where all are loading one must begin: one whose keyspace has served before any that was emptied, then the one
+    /// with most entries, which is the survivor of an interrupted transfer if there is one, then the lowest
+    /// incarnation. A majority with complete copies waits only briefly for a member that is dead or stuck: two of them
+    /// that both begin merge as after a partition.
+    /// </summary>
+    private bool IsFirstToServe()
+    {
+        var better = peers.All
+            .Where(p => peers.IsReachable(p) && !peers.HasDivergentHistory(p) && HoldsCollected(p) && !IsLeftOut(p))
+            .Count(p => (p.Complete, p.Entries, context.Identity.Incarnation)
+                .CompareTo((lifecycle.IsComplete, status.Entries, p.Replica)) >= 0);
+        return (better == 0 && peers.Members.All(m => HasNothingToGive(m.Key, m.Value)))
+            || context.ElapsedMs - _majoritySinceMs >= (better + 1) * TurnIntervals * context.Settings.StatusIntervalMs;
+    }
+
+    /// <summary>
+    /// A complete keyspace may be read though this process is not registered, and writes are refused: its disk may be
+    /// full, so that a registration can't be stamped, or another live node has its name or its data.
+    /// </summary>
+    private bool MayServeReads()
+    {
+        if (!lifecycle.IsComplete)
+            return false;
+        if (_readsFromMs == 0)
+            _readsFromMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;
+        return peers.Duplicate is not null || context.ElapsedMs >= _readsFromMs;
+    }
+}

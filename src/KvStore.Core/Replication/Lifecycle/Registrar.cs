@@ -1,0 +1,329 @@
+using KvStore.Core.Binary;
+
+namespace KvStore.Core.Replication.Lifecycle;
+
+/// <summary>
+/// Registers this replica, and keeps the registry one with the others': every status carries a hash of it, and where
+/// two differ they exchange them. What the registry says of this replica, that it was forgotten, it heeds.
+/// </summary>
+internal sealed class Registrar(
+    ReplicaContext context,
+    ReplicaStage lifecycle,
+    ClockReservation clock,
+    Registrations registrations,
+    Peers peers,
+    ReplicaDirectory directory,
+    StatusBoard status,
+    SyncReceiver receiver,
+    Rebuild rebuild,
+    Returns returns,
+    VoterRoll voters)
+{
+    // Not before: one that has just given up takes in first what others have to say of that, and identities do not
+    // follow each other in a storm.
+    private long _registersAtMs;
+    private ulong _leftGeneration;
+
+    /// <summary>Why this replica gave up what it had the last time, for the log; null where it never has.</summary>
+    public string? RebuildReason { get; private set; }
+
+    /// <summary>Whether this store was part of its generation, under this process or an earlier one.</summary>
+    private bool HasTakenPart =>
+        registrations.HasRegistered
+        || registrations.Registry.Find(context.Identity.ReplicaId) is not null
+        || rebuild.HasContents;
+
+    /// <inheritdoc cref="Administration.Forget"/>
+    public string? Forget(string name)
+    {
+        var named = registrations.Registry.Current.Where(e => e.Name == name).ToList();
+        var away = named.Where(e => peers.StateOf(e) == ReplicaState.Away).ToList();
+        // The voters were faster than the operator's script.
+        var isDone = registrations.Registry.Entries.Any(e => e.Name == name && e.IsForgottenByVote);
+        if (named.Count == 0 && !isDone)
+            return $"No replica is registered as '{name}'.";
+        if (away.Count == 0 && !isDone)
+            return $"'{name}' is a live member of the cluster: only a replica that is away can be forgotten.";
+        // The voters that an operator leaves must be able to go on by themselves.
+        var released = registrations.Registry.Release(
+            registrations.Registry.ReservedVotes.Where(e => e.Name == name || away.Exists(static a => a.Votes)));
+        Announce(away.Aggregate(released, static (registry, entry) => registry.Forget(entry.ReplicaId)));
+        return null;
+    }
+
+    /// <inheritdoc cref="Administration.ChangeVoters"/>
+    public string? ChangeVoters(string? added, string? removed)
+    {
+        if (voters.Change(added, removed, out var changed) is { } refusal)
+            return refusal;
+        Announce(changed);
+        return null;
+    }
+
+    /// <summary>Takes the vote for this replica if it could not when it registered, and can now.</summary>
+    public void TakeVote(Electorate electorate, ReservedVote own)
+    {
+        if (lifecycle.IsServing
+            && registrations.IsRegistered
+            && (own.TryResume() ?? (own.AwaitsSync ? null : voters.Take(electorate))) is { } registry)
+            Announce(registry);
+    }
+
+    /// <summary>
+    /// Merges a registry that consensus has decided. A replica that it forgets waits to hear that from a peer, which
+    /// then has the entry too.
+    /// </summary>
+    public void OnDecision(ReplicaRegistry decided)
+    {
+        if (!lifecycle.IsComplete
+            || !registrations.IsRegistered
+            || registrations.Registry.DivergesFrom(decided.Generation))
+            return;
+        var merged = registrations.Registry.Merge(decided);
+        if (!IsOutdated(merged) && merged.IsCurrent(context.Identity.Incarnation))
+            Set(WithoutStrangers(merged));
+    }
+
+    /// <summary>
+    /// Registers this process, before it receives the first entry, so that from then on the others wait for it with
+    /// what they collect. One that shares its name or data with another does not fight it for the entry. False where it
+    /// is not registered yet.
+    /// </summary>
+    public bool EnsureRegistered()
+    {
+        var registry = registrations.Registry;
+        var (store, incarnation) = (context.Identity.ReplicaId, context.Identity.Incarnation);
+        if (registry.FindCurrent(incarnation) is { } entry
+            && entry.ReplicaId == store
+            && (entry.Complete || !lifecycle.IsComplete))
+            return true;
+        // A registry without a generation is no cluster's: the peers are about to send theirs.
+        if (!peers.IsSelfUp
+            || peers.Duplicate is not null
+            || registry.Generation == 0
+            || context.ElapsedMs < _registersAtMs
+            || !MayRegister())
+            return false;
+        // A live process that has this data is a duplicate, which two of its statuses tell.
+        if (registry.Find(store) is { } registered
+            && registered.Incarnation != incarnation
+            && peers.StateOf(registered) == ReplicaState.Live)
+            return false;
+        // Another process has registered for this data, so this one's origin is gone for those who know it.
+        if (registrations.HasRegistered && !registrations.IsRegistered)
+            rebuild.BeginIncarnation();
+        Register();
+        return true;
+    }
+
+    /// <summary>
+    /// The memory of a process is gone with it: once this one serves under the same name, and the other has been silent
+    /// for as long as it takes to find that two have one name, no replica waits for it.
+    /// </summary>
+    public void ForgetPredecessors()
+    {
+        if (!lifecycle.IsServing || peers.Duplicate is not null)
+            return;
+        var name = ByteWriter.CutToShort(context.Identity.Name);
+        var longAway = Peers.WitnessIntervals * context.Settings.StatusIntervalMs;
+        var former = registrations.Registry.Current.Where(
+            e => !e.Durable && e.Name == name && peers.StateOf(e) == ReplicaState.Away);
+        foreach (var entry in former.ToList())
+        {
+            if (directory.AwayMs(entry) >= longAway)
+                Announce(registrations.Registry.Forget(entry.ReplicaId));
+        }
+    }
+
+    /// <summary>
+    /// A forgotten replica gives up what it has, in whatever state it is, and comes back as another: what is gone never
+    /// comes again. What is still being read from disk is judged when it is here.
+    /// </summary>
+    public void HeedForgotten()
+    {
+        // The log has the held writes before the registry that caused them.
+        var id = context.Identity.ReplicaId;
+        if (!lifecycle.IsRecovering
+            && (registrations.Registry.Find(id) is { Forgotten: true } || returns.Held.Find(id) is not null))
+            BeginRebuild("it was forgotten");
+    }
+
+    /// <summary>Gives up what this replica has.</summary>
+    /// <param name="why">What it can no longer tell, behind "since".</param>
+    public void BeginRebuild(string why)
+    {
+        RebuildReason = why;
+        // A process that has only just started cannot be in a loop of rebuilds, and its vote may be needed.
+        var isStarting = lifecycle is { IsComplete: true, IsServing: false } && context.Counters.Rebuilds == 0;
+        _registersAtMs = context.ElapsedMs + (context.Settings.StatusIntervalMs / (isStarting ? 5 : 1));
+        var given = context.Identity.ReplicaId;
+        receiver.Abandon();
+        rebuild.Begin(isRestOnPeers: returns.Held.Find(given) is not null
+            || (!lifecycle.IsComplete && registrations.Registry.Find(given) is { IsForgottenByVote: true }));
+        returns.OnRebuild();
+        // With held writes, the voters have forgotten it, and forgetting it here too would give up its vote. And a
+        // reserved voter may have loaded from it and committed, which only a majority is sure to know.
+        if (registrations.Registry.Find(given) is { Forgotten: false }
+            && returns.Held.Find(given) is null
+            && !registrations.Registry.ReservedVotes.Any())
+            Announce(registrations.Registry.Forget(given));
+        status.Send();
+    }
+
+    /// <summary>Begins a generation of its own, where there is nothing to load from.</summary>
+    public void BeginGeneration()
+    {
+        returns.Abandon(MergeObstacle.OtherDatabase);
+        // What is registered in one generation is none of another: its mutations would pass the origin filter of both.
+        if (HasTakenPart)
+            rebuild.BecomeAnother();
+        registrations.ForgetReports();
+        Set(ReplicaRegistry.Begin(context.Identity.Incarnation.Value, Math.Max(context.NowMs, 1)));
+    }
+
+    /// <summary>Leaves this generation in order to load another.</summary>
+    /// <param name="why">The reason, for the log.</param>
+    public void LeaveGeneration(string why)
+    {
+        _leftGeneration = registrations.Registry.Generation;
+        returns.Abandon(MergeObstacle.OtherDatabase);
+        // A keyspace that is complete, and empty, would else pass for a complete one of the other generation.
+        if (HasTakenPart || lifecycle.IsComplete)
+            BeginRebuild(why);
+        registrations.ForgetReports();
+        Set(ReplicaRegistry.Empty);
+    }
+
+    /// <summary>
+    /// Takes in what a peer knows of the registry; true where this one's is another now, which the others wait to be
+    /// told.
+    /// </summary>
+    public bool OnUpdate(RegistryUpdate update)
+    {
+        if (registrations.Registry.DivergesFrom(update.Registry.Generation))
+            return false;
+        // Into a generation a serving replica takes one in: another may have just left it.
+        if (registrations.Registry.Generation == 0 && !IsTakenIn(update))
+            return false;
+        var merged = registrations.Registry.Merge(update.Registry);
+        var isOutdated = IsOutdated(merged);
+        merged = WithoutStrangers(merged);
+        // The sender repeats it for as long as the registries differ.
+        if (!returns.Prepare(merged))
+            return false;
+        Set(merged);
+        if (isOutdated)
+            BeginRebuild($"more than {ReplicaRegistry.MaxEntries} replicas came and were forgotten while it was away");
+        // What the sender does not know yet it gets at once, and not with its next status.
+        if (registrations.Registry.Hash != update.Registry.Hash)
+            context.Outbox.SendAtOnce(
+                update.Replica, new RegistryUpdate(context.Identity.Incarnation, registrations.Registry));
+        return context.NextStatusMs <= 0;
+    }
+
+    /// <summary>Sends the registry to a replica that knows another.</summary>
+    public void Answer(ReplicaStatus theirs)
+    {
+        // By the status it can tell which of its writes are here.
+        if (registrations.Registry.Find(theirs.ReplicaId) is { IsForgottenByVote: true })
+            status.SendTo(theirs.Replica);
+        if (theirs.Registry != registrations.Registry.Hash && registrations.Registry.Entries.Count > 0)
+            context.Outbox.SendAtOnce(
+                theirs.Replica, new RegistryUpdate(context.Identity.Incarnation, registrations.Registry));
+    }
+
+    // It returns to the generation that it left only if no other is served: else it would load and leave in a loop.
+    private bool IsTakenIn(RegistryUpdate update) =>
+        peers.Find(update.Replica) is { Ready: true } peer
+            && peer.Generation == update.Registry.Generation
+            && (peer.Generation != _leftGeneration || peers.Serving().All(p => p.Generation == _leftGeneration));
+
+    /// <summary>A registration is stamped, and what is stamped stays below the reservation that is on disk.</summary>
+    private bool MayRegister()
+    {
+        if (registrations.Registry.IsFull
+            && registrations.Registry.Find(context.Identity.ReplicaId) is not { Forgotten: false })
+            return false;
+        // The entry must be the newest of its store, whatever the clocks of those who wrote the others.
+        foreach (var other in registrations.Registry.Entries)
+            context.Clock.Observe(other.Clock);
+        return clock.MayStampOrExtend();
+    }
+
+    private void Register()
+    {
+        var registry = registrations.Registry;
+        registrations.HasRegistered = true;
+        var identity = context.Identity;
+        var donor = registrations.Donor != ReplicaId.None
+            ? registrations.Donor
+            : registry.Find(identity.ReplicaId)?.Donor ?? ReplicaId.None;
+        Announce(registry.With(new RegisteredReplica(
+            identity.ReplicaId,
+            ByteWriter.CutToShort(identity.Name),
+            identity.Incarnation,
+            context.Clock.Tick(context.NowMs),
+            donor,
+            context.Settings.Durable,
+            lifecycle.IsComplete,
+            Forgotten: false) { VoteChanges = lifecycle.IsComplete && voters.MayTake() ? 1 : 0 }));
+    }
+
+    /// <summary>Adopts a registry that this replica has changed, and tells the peers.</summary>
+    public void Announce(ReplicaRegistry registry)
+    {
+        Set(registry);
+        if (peers.HasMembers)
+            context.Outbox.BroadcastAtOnce(new RegistryUpdate(context.Identity.Incarnation, registrations.Registry));
+    }
+
+    private void Set(ReplicaRegistry registry)
+    {
+        if (!registrations.Set(registry))
+            return;
+        receiver.OnRegistryChanged();
+        HeedForgotten();
+    }
+
+    /// <summary>
+    /// A replica that is new here and has loaded from one that was known to be forgotten is forgotten as well. The
+    /// marks of the donor would have kept every watermark below what the new one writes, had the donor not been
+    /// forgotten; so it may have written below one.
+    /// </summary>
+    private ReplicaRegistry WithoutStrangers(ReplicaRegistry merged)
+    {
+        // One that knows no replica yet has agreed to no watermark.
+        if (registrations.Registry.Generation == 0)
+            return merged;
+        foreach (var entry in merged.Current.Where(e => FindKnownDonor(e, merged) is { Forgotten: true }).ToList())
+            merged = merged.Forget(entry.ReplicaId);
+        return merged;
+    }
+
+    /// <summary>
+    /// Whether a replica is registered whose chain of donors leads to none that was known here: so many were forgotten
+    /// since that the registry remembers no longer who, and this replica might be one of them.
+    /// </summary>
+    private bool IsOutdated(ReplicaRegistry merged) =>
+        registrations.Registry.Generation != 0
+            && lifecycle.IsComplete
+            && merged.Current.Any(e => FindKnownDonor(e, merged) is null);
+
+    /// <summary>Follows the donors back to a replica that was known before; null where none of them was.</summary>
+    private RegisteredReplica? FindKnownDonor(RegisteredReplica entry, ReplicaRegistry merged)
+    {
+        for (var steps = 0; steps <= merged.Entries.Count; steps++)
+        {
+            if (registrations.Registry.Find(entry.ReplicaId) is { } known
+                && (known.Forgotten || known.Complete || known.Donor == entry.Donor))
+                return known;
+            // A generation has one founder. A second has loaded nothing of it, and no replica gives way to that.
+            if (entry.Donor == ReplicaId.None && merged.NamesDonors && lifecycle.IsComplete)
+                return entry with { Forgotten = true };
+            if (merged.Find(entry.Donor) is not { } donor)
+                return null;
+            entry = donor;
+        }
+        return null;
+    }
+}

@@ -1,0 +1,59 @@
+namespace KvStore.Core.Replication.Lifecycle;
+
+/// <summary>
+/// Applies <see cref="ReplicaSettings.WaitsForMajority"/> and <see cref="ReplicaSettings.MayFoundDatabase"/> to a
+/// replica that finds no serving peer. Without them, a node that starts out of reach of its cluster would serve stale
+/// data, or found a second database.
+/// </summary>
+internal sealed class StartQuorum(
+    ReplicaContext context, ReplicaStage lifecycle, Registrations registrations, Peers peers)
+{
+    public const string NoCompleteCopy = "no node with a complete copy serves, and kv.discovery.founders is 0";
+
+    /// <summary>Whether this replica is complete, and hears most voters with complete copies of its history.</summary>
+    /// <param name="ofLoading">Whether to count only the replicas that do not serve.</param>
+    public bool HasCompleteMajority(bool ofLoading = false)
+    {
+        var voters = registrations.Registry.Current.Where(static e => e.Votes)
+            .Concat(registrations.Registry.ReservedVotes).ToList();
+        // A node that has loaded again has a new id, so its reserved vote goes by its name.
+        var present = peers.All.Where(p => p.Complete && peers.IsHeard(p) && !peers.HasDivergentHistory(p))
+            .Where(p => !ofLoading || !p.Ready)
+            .Select(static p => (p.ReplicaId, p.Name)).Append((context.Identity.ReplicaId, context.Identity.Name))
+            .Where(node => voters.Exists(v => v.ReplicaId == node.ReplicaId || (v.KeepsVote && v.Name == node.Name)))
+            .DistinctBy(static node => node.Name, StringComparer.Ordinal).Count();
+        return lifecycle.IsComplete && 2 * present > Math.Max(voters.Count, context.Settings.LeastVoters);
+    }
+
+    /// <summary>Why this replica may not be the first to serve; null if it may.</summary>
+    /// <param name="entries">The number of entries in its keyspace.</param>
+    public string? FindObstacle(long entries)
+    {
+        if (!context.Settings.MayFoundDatabase && !lifecycle.IsComplete && !context.IsNewGroup())
+            return NoCompleteCopy;
+        if (!context.IsNewGroup() && lifecycle is { IsComplete: false, OutsideCopy: { } address })
+            return $"it is waiting for {address}, which has the data; if that node is lost, restart this one";
+        if (!context.Settings.WaitsForMajority)
+            return null;
+        var others = peers.All.Where(peers.IsWitness).ToList();
+        // By name, so that a node on a replaced disk stands for the voter that it was.
+        var votes = registrations.Registry.Current.Where(static e => e.Complete)
+            .Concat(registrations.Registry.ReservedVotes)
+            .ToLookup(static e => e.Name, static e => e.Votes, StringComparer.Ordinal);
+        var voters = Math.Max(context.Settings.LeastVoters, votes.Count(static node => node.Contains(true)));
+        string[] names = [context.Identity.Name, .. others.Select(static p => p.Name)];
+        // Nodes without a vote count only when nobody is missing: some may have stopped before they could take it.
+        var present = votes.All(node => names.Contains(node.Key, StringComparer.Ordinal))
+            ? names.Length
+            : names.Count(name => !votes.Contains(name) || votes[name].Contains(true));
+        if (present <= voters / 2)
+            return $"it is waiting for a majority of {voters} voters and sees {present} (kv.cluster.wait-for-majority)";
+        // Incomplete contents show that a database exists, and an absent node may have a complete copy of it.
+        var wouldFoundOnLeftovers = !lifecycle.IsComplete
+            && !others.Exists(static p => p.Complete)
+            && (entries > 0 || others.Exists(static p => p.Entries > 0));
+        return wouldFoundOnLeftovers && present < voters
+            ? $"it is waiting for all {voters} voters, because the {present} that it sees have only incomplete data"
+            : null;
+    }
+}

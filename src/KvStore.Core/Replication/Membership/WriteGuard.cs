@@ -1,0 +1,102 @@
+namespace KvStore.Core.Replication.Membership;
+
+/// <summary>
+/// When this node must not accept writes: its clock is wrong, another live node has its name or its data, or more nodes
+/// have other limits. A mutation that others have accepted is never refused, since that would be a gap for ever.
+/// </summary>
+internal sealed class WriteGuard(ReplicaContext context, ReplicaStage lifecycle, Registrations registrations, Peers peers)
+{
+    /// <summary>A majority against one needs two others: of two nodes none can say whose clock is wrong.</summary>
+    private const int MinWitnesses = 2;
+
+    /// <summary>Why client writes are refused, in a sentence; null while they are not. As of the last check.</summary>
+    public string? Refusal { get; private set; }
+
+    /// <summary>Compares a peer's clock and identity with this replica's.</summary>
+    public void Note(Peer peer, ReplicaStatus status)
+    {
+        peer.AheadMs = status.WallMs - context.Time.WallMs;
+        peer.StartedMs = status.StartedMs;
+        NoteDuplicateIdentity(peer, status);
+        peer.ClockMs = status.NowMs;
+    }
+
+    public void Check() => Refusal = DuplicateRefusal() ?? RegistrationRefusal() ?? ClockRefusal() ?? LimitsRefusal();
+
+    /// <summary>
+    /// A status of a process that is gone may be late. So a duplicate is one that reports twice, an interval apart and
+    /// with its clock moving on, while its member is up; of the two the one that came later has to go.
+    /// </summary>
+    private void NoteDuplicateIdentity(Peer peer, ReplicaStatus status)
+    {
+        if (status.Name != context.Identity.Name && status.ReplicaId != context.Identity.ReplicaId)
+        {
+            (peer.DuplicateIdentitySinceMs, peer.IsDuplicateIdentity) = (0, false);
+            return;
+        }
+        if (peer.DuplicateIdentitySinceMs == 0)
+        {
+            peer.DuplicateIdentitySinceMs = Math.Max(context.ElapsedMs, 1);
+            return;
+        }
+        if (status.NowMs <= peer.ClockMs
+            || context.ElapsedMs - peer.DuplicateIdentitySinceMs < context.Settings.StatusIntervalMs / 2)
+            return;
+        var mine = (!lifecycle.IsServing, context.StartedMs, context.Identity.Incarnation);
+        peer.IsDuplicateIdentity = (!status.Ready, status.StartedMs, status.Replica).CompareTo(mine) < 0;
+    }
+
+    private string? DuplicateRefusal() => peers.Duplicate is not { } duplicate ? null
+        : duplicate.ReplicaId == context.Identity.ReplicaId
+            ? $"This node and {duplicate.Member} use copies of the same data folder. "
+                + "Stop one of them and empty its folder."
+            : $"This node and {duplicate.Member} are both named '{context.Identity.Name}'. "
+                + "Give each a unique kv.node.name.";
+
+    private string? RegistrationRefusal()
+    {
+        if (registrations.IsRegistered)
+            return null;
+        if (registrations.Registry.IsFull)
+            return $"This node cannot register: the limit of {ReplicaRegistry.MaxEntries} replicas is reached. "
+                + "List them with 'kv replicas', and remove one that will not return with 'kv forget NAME'.";
+        return lifecycle.IsServing ? "This node is not registered as a replica yet. Try again shortly." : null;
+    }
+
+    private string? ClockRefusal()
+    {
+        var bound = context.Settings.MaxDriftMs;
+        var witnesses = peers.All.Where(p => p.ClockMs != 0 && peers.IsWitness(p)).ToList();
+        var against = witnesses.Count(p => Math.Abs(p.AheadMs) > bound);
+        return witnesses.Count >= MinWitnesses && against * 2 > witnesses.Count
+            ? $"This node's clock is more than {bound} ms off from {against} of {witnesses.Count} peers. "
+                + "Correct the clock to resume writes."
+            : null;
+    }
+
+    /// <summary>
+    /// Of the nodes that serve, those accept writes whose limits most of them have; of as many, those with the process
+    /// that started first. All nodes rank by the same numbers, so that in a rolling change, as at any time, some
+    /// accept. One that loads accepts nothing yet, and so stands for nothing.
+    /// </summary>
+    private string? LimitsRefusal()
+    {
+        var mine = context.Settings.Limits;
+        // While a change of the cluster's settings spreads, the limits differ for a moment.
+        var serving = peers.All.Where(p => p.Ready && peers.IsWitness(p) && p.UsersHash == context.UsersHash).ToList();
+        if (serving.TrueForAll(p => p.Limits == mine))
+            return null;
+        var prevailing = serving
+            .Select(static p => (p.Limits, p.StartedMs, p.Replica, p.Name))
+            .Append((Limits: mine, context.StartedMs, Replica: context.Identity.Incarnation, context.Identity.Name))
+            .OrderBy(static n => n.StartedMs)
+            .ThenBy(static n => n.Replica)
+            .GroupBy(static n => n.Limits)
+            .MaxBy(static g => g.Count())!;
+        if (mine.FirstDifference(prevailing.Key) is not var (setting, here, there))
+            return null;
+        var more = prevailing.Count() > 1 ? $" and {prevailing.Count() - 1} more" : "";
+        return $"{setting} is {here} on this node but {there} on '{prevailing.First().Name}'{more}. "
+            + "Set the same value on all nodes to resume writes.";
+    }
+}

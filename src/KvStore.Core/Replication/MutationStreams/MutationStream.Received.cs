@@ -1,0 +1,278 @@
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.MutationStreams;
+
+/// <content>What comes from other replicas: by its numbers, by a session, or out of the log.</content>
+internal sealed partial class MutationStream
+{
+    // The committed entries that a session last brought without their receipts.
+    private (IncarnationId Origin, long First, long Last) _covered;
+
+    // What a loading replica has from its donor so far is as of this clock; anything older that matters comes with a
+    // chunk.
+    private ulong LoadedClock => lifecycle.Source?.Clock ?? watermark.Clock;
+
+    /// <summary>Is given each <see cref="RegistryDecision"/> as it is applied, and the replica that sent it.</summary>
+    public Action<ReplicaRegistry, IncarnationId>? OnDecision { get; set; }
+
+    /// <summary>Whether no mutation of a version's origin up to its clock can still arrive.</summary>
+    public bool HasAllBefore(VersionStamp version) =>
+        version.Incarnation == context.Identity.Incarnation
+        || origins.Find(version.Incarnation) is not { } progress
+        || progress.Mark.Clock >= version.Clock;
+
+    /// <summary>Takes in what another replica accepted.</summary>
+    public void Receive(Mutations message)
+    {
+        // Published messages come back to their publisher.
+        if (message.Origin == context.Identity.Incarnation || message.Sender == context.Identity.Incarnation)
+            return;
+        context.Counters.Received += message.Count;
+        if (MayTake(message))
+            Take(message);
+        else
+            context.Counters.Late += message.Count;
+    }
+
+    private void Take(Mutations message)
+    {
+        var progress = origins.Of(message.Origin);
+        if (progress.Holds(message.First, message.Last) || progress.IsClosed)
+        {
+            context.Counters.Superseded += message.Count;
+            KeepIfCovered(message);
+            return;
+        }
+        var before = progress.Applied;
+        if (progress.CanAdd(message.First, message.Last))
+        {
+            var clock = Apply(message, progress);
+            progress.Add(message.First, message.Last, clock);
+            _backlog.Add(message);
+            log.Persist(new MutationsItem(message));
+            NoteTerm(message, progress);
+            _acknowledge.Add(message.Origin);
+            _forwardedWaits.OnApplied();
+            contents.Renewals.OnApplied(message.Origin, progress.Applied);
+            if (message.Origin == registrations.CommitOrigin && RegistryDecision.Read(message) is { } decided)
+                OnDecision?.Invoke(decided, message.Sender);
+        }
+        else
+        {
+            context.Counters.Dropped++;
+            progress.Announce(message.Last);
+        }
+        backfills.NoteReceived(message.Origin, progress, before);
+    }
+
+    /// <summary>Takes in a part of a large transaction, and applies the whole with the last one.</summary>
+    public void Receive(MutationsPart message)
+    {
+        if (message.Part.Origin == context.Identity.Incarnation || !MayTake(message.Part))
+            return;
+        // A status may overtake the parts, and a sync session for the gap would show the transaction bit by bit.
+        backfills.Postpone(message.Part.Origin);
+        if (_parts.Join(message) is { } whole)
+            Receive(whole);
+    }
+
+    /// <summary>
+    /// Takes in an entry that came outside of the numbered stream; true when the keyspace is another now.
+    /// </summary>
+    public bool Merge(in EntryRecord record)
+    {
+        if (contents.IsCollected(record))
+        {
+            context.Clock.Observe(record.WrittenClock);
+            context.Counters.Refused++;
+            return false;
+        }
+        if (record.Version.Incarnation != context.Identity.Incarnation)
+            origins.Of(record.Version.Incarnation).Saw(record.WrittenClock);
+        var diverged = context.Counters.Diverged;
+        if (!contents.Apply(record, out var previous))
+            return context.Counters.Diverged > diverged;
+        conflicts.NoteOverwritten(record, previous);
+        return true;
+    }
+
+    /// <summary>Takes back mutations that an earlier process had applied.</summary>
+    public void Restore(Mutations message)
+    {
+        var progress = origins.Of(message.Origin);
+        var records = RecordsOf(message);
+        ulong clock = 0;
+        var isWhole = true;
+        for (var i = 0; i < message.Count; i++)
+        {
+            var record = records.Read();
+            if (!contents.IsPossible(record.WrittenClock))
+            {
+                isWhole = false;
+                continue;
+            }
+            clock = record.WrittenClock;
+            if (FirstFormat.IsUnconverted(record.Key))
+            {
+                record = FirstFormat.Convert(record);
+                isWhole = false;
+            }
+            if (!contents.IsCollected(record))
+                contents.Apply(record, out _);
+        }
+        // What lies beyond too many gaps is in the keyspace, and asked for again.
+        if (!progress.CanAdd(message.First, message.Last))
+        {
+            progress.Saw(clock);
+            progress.Announce(message.Last);
+            return;
+        }
+        progress.Add(message.First, message.Last, clock);
+        contents.Renewals.OnApplied(message.Origin, progress.Applied);
+        // A peer would refuse what was left out.
+        if (!isWhole)
+            return;
+        NoteTerm(message, progress);
+        _backlog.Add(message);
+    }
+
+    /// <summary>A session is complete: this keyspace dominates what the donor held.</summary>
+    public void Cover(VersionVector vector, IncarnationId donor)
+    {
+        RequestReceipts(vector, donor);
+        var advanced = false;
+        foreach (var (origin, mark) in vector)
+        {
+            if (origin == context.Identity.Incarnation)
+                continue;
+            var progress = origins.Of(origin);
+            if (mark.Number > progress.Applied)
+            {
+                advanced = true;
+                _acknowledge.Add(origin);
+            }
+            advanced |= mark.IsClosed && !progress.IsClosed;
+            progress.CoverUpTo(mark);
+            contents.Renewals.OnApplied(origin, progress.Applied);
+        }
+        if (advanced)
+            log.Persist(new CoveredItem(vector));
+    }
+
+    /// <summary>
+    /// What is closed here has no number that another registered replica that has loaded has and this one has not;
+    /// logged, as every number is.
+    /// </summary>
+    public void NoteClosed(VersionVector theirs)
+    {
+        List<KeyValuePair<IncarnationId, OriginMark>>? raised = null;
+        foreach (var (origin, mark) in theirs)
+        {
+            if (origins.Find(origin) is { } progress && progress.ObserveClosed(mark.Number))
+                (raised ??= []).Add(new(origin, progress.Mark));
+        }
+        if (raised is not null)
+            log.Persist(new CoveredItem(new VersionVector(raised)));
+    }
+
+    /// <summary>
+    /// A status may overtake mutations that are still on their way, so only what its sender held at the status before
+    /// is taken as missed if it is not here by now.
+    /// </summary>
+    public void NoteMissed(VersionVector before, VersionVector now)
+    {
+        foreach (var (origin, mark) in now)
+        {
+            if (origin != context.Identity.Incarnation && mark.Number > 0)
+                origins.Of(origin).Announce(Math.Min(mark.Number, before[origin].Number));
+        }
+    }
+
+    // A session closes a gap without filling the backlog, where this replica looks for receipts if it comes to lead.
+    private void RequestReceipts(VersionVector vector, IncarnationId donor)
+    {
+        var origin = registrations.CommitOrigin;
+        var first = origins.AppliedOf(origin) + 1;
+        if (!lifecycle.IsServing || vector[origin].Number < first)
+            return;
+        _covered = (origin, first, vector[origin].Number);
+        context.Counters.BackfillsRequested++;
+        context.Outbox.SendAtOnce(donor, new BackfillRequest(context.Identity.Incarnation, origin, first));
+    }
+
+    private void KeepIfCovered(Mutations entry)
+    {
+        if (entry.Origin != _covered.Origin || entry.First < _covered.First || entry.Last > _covered.Last)
+            return;
+        _backlog.Add(entry);
+        if (entry.First == _covered.First)
+            _covered.First = entry.Last + 1;
+    }
+
+    /// <summary>The origin filter, and what a replica that loads must not take.</summary>
+    private bool MayTake(Mutations message)
+    {
+        // The first chunk would clear it anyway, and until then the keyspace may hold contents to set aside.
+        if (!lifecycle.IsComplete && lifecycle.Source is null)
+            return false;
+        // To a replica that loads, what is older than its donor's watermark comes with a chunk, or was deleted. It is
+        // not noted as held: the transfer may end before.
+        if (!lifecycle.IsComplete && LoadedClock > 0 && ClockOfFirst(message) <= LoadedClock)
+            return false;
+        // Voters that were forgotten may go on committing, under the numbers that the others use too.
+        if (message.Origin == registrations.CommitOrigin)
+            return registrations.Registry.IsCurrent(message.Sender);
+        // A late registration costs nothing: what was refused shows as a gap, and is asked for again.
+        return registrations.Registry.IsCurrent(message.Origin)
+            || registrations.IsHeldByRegistered(message.Origin, message.Last);
+    }
+
+    private void NoteTerm(Mutations message, OriginProgress progress)
+    {
+        if (message.Origin == registrations.CommitOrigin)
+            progress.Terms.Note(message);
+    }
+
+    private static ulong ClockOfFirst(Mutations message)
+    {
+        var records = message.Records.Span;
+        return EntryRecord.Read(ref records, message.Origin).WrittenClock;
+    }
+
+    // Returns the clock of the last one.
+    private ulong Apply(Mutations message, OriginProgress progress)
+    {
+        var records = RecordsOf(message);
+        ulong clock = 0;
+        for (var number = message.First; number <= message.Last; number++)
+        {
+            var record = records.Read();
+            clock = record.WrittenClock;
+            // A write may replace what has expired, which observers must learn of as such.
+            if (!(contents.Keyspace.UsesFieldDeadlines && contents.ExpireReplacedField(record))
+                && record.Kind == RecordKind.Deleted && message.Origin == registrations.CommitOrigin
+                && !contents.ExpireFieldSlice(record.Key))
+                contents.Exists(record.Key);
+            if (record.Kind == RecordKind.Receipt)
+                context.Clock.Observe(clock);
+            else if (progress.Holds(number))
+                context.Counters.Superseded++;
+            else if (contents.IsCollected(record))
+                NoteBelowCollected();
+            else if (contents.Apply(record, out var previous))
+                conflicts.NoteApplied(record, previous);
+            else
+                conflicts.NoteSuperseded(record, previous);
+        }
+        return clock;
+    }
+
+    private RecordsAhead RecordsOf(Mutations message) =>
+        new(contents.Keyspace, message.Records.Span, message.Count, message.Origin);
+
+    private void NoteBelowCollected()
+    {
+        context.Counters.Superseded++;
+        context.Counters.BelowCollected++;
+    }
+}

@@ -1,0 +1,211 @@
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Persisting;
+
+/// <summary>
+/// The replica as its log sees it: recovery, sync notifications, the clock reservation and snapshots. The calling order
+/// is described on <see cref="Replica"/>.
+/// </summary>
+public sealed class Persistence
+{
+    private readonly ReplicaContext _context;
+    private readonly ReplicaStage _lifecycle;
+    private readonly LogQueue _log;
+    private readonly ClockReservation _clock;
+    private readonly Durability _durability;
+    private readonly Registrations _registrations;
+    private readonly Contents _contents;
+    private readonly Origins _origins;
+    private readonly Rebuild _rebuild;
+    private readonly Returns _returns;
+    private readonly Quorum _quorum;
+    private readonly Groups _groups;
+    private readonly ReplicaSnapshot _snapshot;
+    private readonly ReplicaRecovery _recovery;
+
+    internal Persistence(
+        ReplicaContext context,
+        ReplicaStage lifecycle,
+        LogQueue log,
+        ClockReservation clock,
+        Durability durability,
+        Registrations registrations,
+        Contents contents,
+        Origins origins,
+        Rebuild rebuild,
+        Returns returns,
+        Quorum quorum,
+        Groups groups,
+        ReplicaSnapshot snapshot,
+        ReplicaRecovery recovery)
+    {
+        _context = context;
+        _lifecycle = lifecycle;
+        _log = log;
+        _clock = clock;
+        _durability = durability;
+        _registrations = registrations;
+        _contents = contents;
+        _origins = origins;
+        _rebuild = rebuild;
+        _returns = returns;
+        _quorum = quorum;
+        _groups = groups;
+        _snapshot = snapshot;
+        _recovery = recovery;
+    }
+
+    /// <summary>Whether the replica has a log.</summary>
+    public bool IsDurable => _context.Settings.Durable;
+
+    /// <summary>The identity of the data folder, or of this process if there is no folder.</summary>
+    public ReplicaId Folder => _context.Identity.Folder;
+
+    /// <summary>Set while the log is replayed. Meanwhile the replica neither requests nor donates data.</summary>
+    public bool IsRecovering
+    {
+        get => _lifecycle.IsRecovering;
+        set
+        {
+            if (value)
+                _lifecycle.BeginRecovery();
+            else
+                _rebuild.EndRecovery();
+            _context.NeedsTick |= !value;
+        }
+    }
+
+    /// <summary>True if some changes reach the outbox, and so the log, only with the next flush.</summary>
+    public bool HasUnwritten => IsDurable && HasPendingItems;
+
+    /// <summary>
+    /// Whether the clock reservation has room for a batch of writes. If not, call <see cref="ExtendClockReservation"/>
+    /// and wait for the sync, to avoid <see cref="HasUnreservedVersions"/>.
+    /// </summary>
+    public bool MayStamp => _clock.MayStamp;
+
+    /// <summary>
+    /// True while a version exceeds the clock reservation on disk. Until the next sync, the owner must release no reply
+    /// and no effect marked <see cref="Effect.AfterWrite"/>.
+    /// </summary>
+    public bool HasUnreservedVersions => _clock.IsExceeded;
+
+    /// <summary>
+    /// True if the keyspace was discarded or flushed since <see cref="BeginSnapshot"/>. Later chunks lack data that the
+    /// claims cover, so the snapshot must not be published unless its last chunk was taken before.
+    /// </summary>
+    public bool IsSnapshotVoid => _contents.IsSnapshotVoid;
+
+    /// <summary>
+    /// True while the owner must save the keyspace in a synced backup and then call <see cref="CompleteSetAside"/>.
+    /// Meanwhile the keyspace does not change and the replica does not load.
+    /// </summary>
+    public bool MustSetAside => _lifecycle.HasUnsavedContents;
+
+    /// <summary>
+    /// True while this replica or a peer has tombstones. Their collection depends on what every replica has synced, so
+    /// the owner must sync now and then, whatever its policy.
+    /// </summary>
+    public bool CollectionAwaitsSync => _contents.Tombstones > 0 || _registrations.HasReportedTombstones();
+
+    /// <summary>True while a replica with a damaged log has not caught up. It cannot be the first to serve.</summary>
+    public bool NeedsDonor => _lifecycle.NeedsDonor;
+
+    /// <summary>True during a rebuild that keeps only the writes which the peers lack.</summary>
+    public bool KnowsUnreplicated => _rebuild.IsOnPeers;
+
+    /// <summary>Writes that the owner must save in a synced backup, and then pass to <see cref="Release"/>.</summary>
+    public HeldReturn? UnsavedReturn => _returns.Held.Unsaved;
+
+    /// <summary>The version of the last FLUSHALL that a rebuild has undone, because the peers may lack it.</summary>
+    public VersionStamp UnreplicatedFlush => _returns.Flush;
+
+    /// <summary>The returns that have not been released.</summary>
+    internal IReadOnlyList<HeldReturn> HeldReturns => _returns.Held.All;
+
+    /// <inheritdoc cref="Returning.HeldReturns.Last"/>
+    internal ReturnItem? LastReturn => _returns.Held.Last;
+
+    private bool HasPendingItems => _origins.Pending.Length > 0 || _log.HasUnwritten;
+
+    /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>
+    public void Restore(LogItem item) => _recovery.Restore(item);
+
+    /// <summary>Reports that stored data may be lost. The replica is in no majority until it has caught up.</summary>
+    public void ForgetVote()
+    {
+        _quorum.Electorate.Forget();
+        _groups.LoseVotes();
+    }
+
+    /// <summary>Reports a loss that no operator has accepted: see <see cref="NeedsDonor"/>.</summary>
+    public void RequireDonor()
+    {
+        _lifecycle.NeedsDonor = true;
+        ForgetVote();
+    }
+
+    /// <summary>Reports a complete copy outside the cluster, beside which this replica founds no database.</summary>
+    /// <param name="address">Its node; null if none is known.</param>
+    public void ReportOutsideCopy(string? address) => _lifecycle.OutsideCopy = address;
+
+    /// <summary>Logs a new clock reservation with the next flush, unless a sufficient one is in flight.</summary>
+    public void ExtendClockReservation() => _clock.Extend();
+
+    /// <summary>Reports that a sync begins. The replica must be flushed and its outbox written.</summary>
+    public void SyncStarting()
+    {
+        if (HasPendingItems)
+            throw new CorruptStateException("A sync began with unwritten changes, which its vector would cover.");
+        // A restart discards an incomplete keyspace, so nothing in it counts as synced.
+        _durability.SyncStarting(
+            _lifecycle.IsComplete ? _origins.Vector() : VersionVector.Empty, _registrations.Registry);
+        _contents.Expiry.Final.SyncStarting();
+        _quorum.SyncStarting();
+        _groups.SyncStarting();
+        _context.StoredProtocol.SyncStarting();
+    }
+
+    /// <summary>Reports that everything written before the last <see cref="SyncStarting"/> is on disk.</summary>
+    public void SyncDone()
+    {
+        _durability.SyncDone();
+        _context.NeedsTick |= !_lifecycle.IsServing;
+        _contents.Expiry.Final.SyncDone();
+        _quorum.SyncDone();
+        _groups.SyncDone();
+        _context.StoredProtocol.SyncDone();
+    }
+
+    /// <summary>
+    /// Reports that the last <see cref="SyncDone"/> is itself recorded on disk. Recovery would now detect a loss of the
+    /// synced data, so peers may rely on it.
+    /// </summary>
+    public void SyncClaimed()
+    {
+        _durability.SyncClaimed();
+        _contents.Expiry.Final.SyncClaimed();
+        _quorum.SyncClaimed();
+        _groups.SyncClaimed();
+    }
+
+    /// <summary>
+    /// Begins a snapshot; everything applied so far must be in the log. Returns its claims (vectors, registry, users),
+    /// to be stored after the last chunk so that no vector precedes its data.
+    /// </summary>
+    public IReadOnlyList<LogItem> BeginSnapshot() => _snapshot.Begin();
+
+    /// <summary>Returns the next entries of the snapshot, valid until the next call.</summary>
+    /// <param name="cursor">0 to begin. It is advanced, and is 0 again after the last chunk.</param>
+    /// <param name="maxBytes">The approximate size; one record may exceed it.</param>
+    public EntriesItem SnapshotChunk(ref ulong cursor, int maxBytes) => _snapshot.Next(ref cursor, maxBytes);
+
+    /// <summary>Ends a snapshot. A failed one must be ended too, or it blocks tombstone collection for ever.</summary>
+    public void EndSnapshot() => _snapshot.End();
+
+    /// <summary>Reports that the backup which <see cref="MustSetAside"/> asked for is on disk.</summary>
+    public void CompleteSetAside() => _lifecycle.HasUnsavedContents = false;
+
+    /// <summary>Reports that the backup of an <see cref="UnsavedReturn"/> is on disk.</summary>
+    public void Release(HeldReturn saved) => _returns.Held.Enter(saved, ReturnPhase.Done);
+}

@@ -1,0 +1,120 @@
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Replication.Persisting;
+
+/// <summary>
+/// Snapshots, taken chunk by chunk between batches. What changes meanwhile is in the log behind the snapshot's
+/// beginning, and replaying it is harmless, so that the two together are exact.
+/// </summary>
+internal sealed class ReplicaSnapshot(
+    ReplicaContext context,
+    ReplicaStage lifecycle,
+    ClockReservation clock,
+    Registrations registrations,
+    ReplicatedUsers users,
+    Watermark watermark,
+    Contents contents,
+    Origins origins,
+    Electorate electorate,
+    Tail tail,
+    HeldReturns returns,
+    MapStore maps)
+{
+    private const int LastPartition = Keyspace.Partitions - 1;
+
+    private const int EntriesPerStep = 64;
+
+    /// <summary>
+    /// A chunk ends after as many, for instance where a walk over members meets few: about a millisecond.
+    /// </summary>
+    private const int MaxStepsPerChunk = 200;
+
+    private byte[] _chunk = [];
+
+    private KeptValues Kept => contents.Keyspace.Kept;
+
+    /// <inheritdoc cref="Persistence.BeginSnapshot"/>
+    public IReadOnlyList<LogItem> Begin()
+    {
+        // While chunks are taken nothing goes that the claims do not name as collected: the log is replayed from before
+        // them, and an old value in it that had lost to a tombstone would find nothing in its way.
+        watermark.SnapshotClock = watermark.Clock;
+        contents.IsSnapshotVoid = false;
+        var claims = new List<LogItem>
+        {
+            new FlushVersionItem(contents.Keyspace.FlushVersion),
+            new CoveredItem(origins.Vector()),
+            new ClockReservationItem(clock.Greatest),
+            new CollectedItem(watermark.Collected, watermark.Clock),
+        };
+        if (context.StoredProtocol.Item is { } protocol)
+            claims.Insert(0, protocol);
+        claims.AddRange(electorate.UnfinishedChange);
+        claims.Add(new RegistryItem(registrations.Registry.Bytes));
+        if (users.Registry != UserRegistry.Empty)
+            claims.Add(new UsersItem(users.Registry.Bytes));
+        if (maps.Item is { } map)
+            claims.Add(map);
+        // A folder whose contents were never given up is the store that its identity says.
+        if (context.Identity.ReplicaId != context.Identity.Folder)
+            claims.Insert(0, new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: false));
+        claims.AddRange(contents.Expiry.Expired);
+        claims.AddRange(tail.Items);
+        claims.AddRange(returns.Items);
+        foreach (var (origin, progress) in origins.Others)
+            claims.AddRange(progress.Beyond.Select(r => new BeyondItem(origin, r.First, r.Last, r.Clock)));
+        // As ranges of one mutation, which earlier releases read and find covered.
+        foreach (var (number, startClock) in origins.Find(registrations.CommitOrigin)?.Terms.All ?? [])
+            claims.Add(new BeyondItem(registrations.CommitOrigin, number, number, startClock));
+        if (lifecycle.IsComplete)
+            claims.Add(new ReadyItem());
+        else if (lifecycle.Source is { } source)
+            claims.Add(new LoadingItem(source.Collected, source.Clock));
+        if (electorate.VotesUnder != 0 || electorate.IsDamaged)
+            claims.Add(new VoterItem(electorate.VotesUnder));
+        return claims;
+    }
+
+    /// <inheritdoc cref="Persistence.SnapshotChunk"/>
+    public EntriesItem Next(ref ulong cursor, int maxBytes)
+    {
+        var writer = new ChunkWriter(this);
+        var steps = 0;
+        do
+            cursor = contents.Keyspace.ScanSlots(cursor, LastPartition, SlotSet.All, EntriesPerStep, ref writer);
+        while (cursor != 0 && writer.Length < maxBytes && ++steps < MaxStepsPerChunk);
+        if (cursor == 0)
+            End();
+        return new EntriesItem(writer.Count, _chunk.AsMemory(0, writer.Length));
+    }
+
+    /// <inheritdoc cref="Persistence.EndSnapshot"/>
+    public void End() => watermark.SnapshotClock = OriginMark.ClosedClock;
+
+    private struct ChunkWriter(ReplicaSnapshot snapshot) : IEntryVisitor
+    {
+        public int Length { get; private set; }
+
+        public int Count { get; private set; }
+
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
+        {
+            if (snapshot.IsStray(key))
+                return;
+            var record = EntryRecord.Of(key, snapshot.Kept.Unexpired(key, entry));
+            Length += record.Write(
+                snapshot.Room(Length, EntryRecord.MaxSize(key.Length, record.Value.Length)), IncarnationId.None);
+            Count++;
+        }
+    }
+
+    private bool IsStray(ReadOnlySpan<byte> key) => contents.IsStray(key);
+
+    private Span<byte> Room(int length, int size)
+    {
+        if (_chunk.Length - length < size)
+            Array.Resize(ref _chunk, Math.Max(_chunk.Length * 2, length + size));
+        return _chunk.AsSpan(length);
+    }
+}

@@ -1,0 +1,139 @@
+namespace KvStore.Core.Replication.Returning;
+
+/// <summary>
+/// A replica that was forgotten, has lost what it had synced, or is of a generation that gives way, cannot tell in its
+/// contents what was deleted meanwhile from what is new. It gives up all of them, and joins as one that comes for the
+/// first time.
+/// <para>
+/// In two steps, since there may be no replica to join: first it stops serving, as another store and another origin
+/// (what was given up stays forgotten), and keeps its keyspace; the keyspace goes when the first chunk of another
+/// replica's has come. Where all have stopped serving, the one with most begins again, with a generation of its own.
+/// </para>
+/// <para>
+/// Between the two steps a durable replica's owner sets the contents aside in a backup, since they may include
+/// writes that no other replica has.
+/// </para>
+/// </summary>
+internal sealed class Rebuild(
+    ReplicaContext context,
+    ReplicaStage lifecycle,
+    LogQueue log,
+    Durability durability,
+    Registrations registrations,
+    Peers peers,
+    Watermark watermark,
+    Contents contents,
+    Origins origins,
+    Tail tail,
+    MutationStream stream,
+    TombstoneCollector collector,
+    Func<bool> hasLibraries)
+{
+    /// <summary>True if the last rebuild kept only the writes that the majority lacks.</summary>
+    public bool IsOnPeers { get; private set; }
+
+    /// <summary>A keyspace may be empty because all was deleted: then there are claims.</summary>
+    public bool HasContents =>
+        contents.Keyspace.Count > 0
+            || contents.Keyspace.FlushVersion != default
+            || origins.Others.Values.Any(static p => p.Mark.Number > 0);
+
+    /// <summary>
+    /// As <see cref="HasContents"/>, without the entries of consensus that write nothing. A committed write leaves an
+    /// entry, or a watermark once that is collected.
+    /// </summary>
+    public bool WasWritten =>
+        contents.Keyspace.Count > 0
+            || contents.Keyspace.FlushVersion != default
+            || watermark.Clock > 0
+            || origins.Others.Any(o => o.Key != registrations.CommitOrigin && o.Value.Mark.Number > 0);
+
+    /// <summary>The first step: it no longer serves, and is another store and another origin from now on.</summary>
+    /// <param name="isRestOnPeers">True if the majority has all but the writes that this replica holds.</param>
+    public void Begin(bool isRestOnPeers)
+    {
+        context.Counters.Rebuilds++;
+        var replicated = peers.All.Select(static p => p.Acknowledged).DefaultIfEmpty().Max();
+        context.Counters.Lost += Math.Max(0, origins.Pending.Last - replicated);
+        // Half a transfer counts too, since its donor may be gone. Any other contents were dealt with before.
+        var hasContents = lifecycle.IsComplete || lifecycle.Source is not null || IsOnPeers;
+        IsOnPeers = hasContents && isRestOnPeers;
+        if (hasContents && !isRestOnPeers)
+            RequireSetAside();
+        lifecycle.Rebuild();
+        BecomeAnother();
+    }
+
+    /// <summary>
+    /// Ends recovery. Contents that are neither complete nor part of a transfer were discarded by an earlier process,
+    /// which may have died before it had set them aside.
+    /// </summary>
+    public void EndRecovery()
+    {
+        lifecycle.EndRecovery();
+        tail.NoteAcknowledged(origins.Vector(), tail.Undecided.Number);
+        IsOnPeers = lifecycle.HasUnmergedWrites;
+        if (!lifecycle.IsComplete && lifecycle.Source is null && !IsOnPeers)
+            RequireSetAside();
+    }
+
+    /// <summary>It is another store and another origin, and claims nothing.</summary>
+    public void BecomeAnother()
+    {
+        BeginIncarnation();
+        ForgetClaims();
+        context.Identity.ReplicaId = ReplicaId.Of(context.Identity.Incarnation);
+        registrations.Donor = ReplicaId.None;
+        // Before anything that only the new store may promise: a start that found these contents complete would serve
+        // them.
+        log.Persist(new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: true));
+    }
+
+    /// <summary>
+    /// The mutations of the old incarnation stay what they are; what is accepted from now on is another origin's.
+    /// </summary>
+    public void BeginIncarnation()
+    {
+        stream.PublishPending();
+        origins.BeginIncarnation();
+        registrations.HasRegistered = false;
+        foreach (var peer in peers.All)
+            peer.Acknowledged = 0;
+    }
+
+    /// <summary>The second step: a keyspace begins to come, and what is here goes.</summary>
+    public void ClearContents()
+    {
+        if (HasContents || watermark.Clock > 0)
+        {
+            log.Persist(new RebuildItem());
+            log.Persist(new RegistryItem(registrations.Registry.Bytes));
+        }
+        Clear();
+    }
+
+    /// <summary>What is held no longer counts, so that no peer may take it for held by a registered replica.</summary>
+    public void ForgetClaims()
+    {
+        origins.Clear();
+        tail.Clear();
+        stream.Clear();
+        watermark.ForgetCollected();
+        durability.Forget();
+        registrations.Vote = default;
+        foreach (var peer in peers.All)
+            peer.GatheredBeyond = VersionVector.Empty;
+    }
+
+    public void Clear()
+    {
+        ForgetClaims();
+        contents.Clear();
+        collector.Clear();
+        watermark.Clear();
+        lifecycle.Empty();
+    }
+
+    private void RequireSetAside() =>
+        lifecycle.HasUnsavedContents = context.Settings.Durable && (contents.Keyspace.Live > 0 || hasLibraries());
+}

@@ -1,0 +1,189 @@
+namespace KvStore.Core.Replication.Context;
+
+/// <summary>The bounds and intervals of a <see cref="Replica"/>.</summary>
+public sealed record ReplicaSettings
+{
+    /// <summary>The node's name, for people; <c>kv.node.name</c>.</summary>
+    public string Name { get; init; } = "node";
+
+    /// <summary>Its group, and how slots are rebalanced.</summary>
+    public GroupSettings Group { get; init; } = new();
+
+    /// <summary>Whether what happens is to be written to a log.</summary>
+    public bool Durable { get; init; }
+
+    /// <summary>
+    /// A client's write that finds more than this in <see cref="Storage.Keyspace.MemoryBytes"/> is refused, or evicts; 0 for no
+    /// limit; <c>kv.limits.memory</c>.
+    /// </summary>
+    public long MemoryLimitBytes { get; init; }
+
+    /// <summary>What such a write does; <c>kv.limits.eviction</c>.</summary>
+    public EvictionPolicy Eviction { get; init; }
+
+    /// <summary>
+    /// The longest key and value that the owner takes from a client, for comparison with the peers'; 0 where it has no
+    /// such limit.
+    /// </summary>
+    public (int Key, int Value) LongestBytes { get; init; }
+
+    /// <summary>What all nodes should have the same.</summary>
+    public WriteLimits Limits => new(MemoryLimitBytes, Eviction, LongestBytes.Key, LongestBytes.Value);
+
+    /// <summary>A message of mutations or of a transfer is closed at this size; one record may exceed it.</summary>
+    public int MessageBytes { get; init; } = 256 * 1024;
+
+    /// <summary>
+    /// What a frame between nodes holds beside its head. A transaction that writes more is sent in parts.
+    /// </summary>
+    public int LongestMessageBytes { get; init; } = (16 * 1024 * 1024) - (64 * 1024);
+
+    /// <summary>
+    /// The most bytes of a transaction that are logged and applied as one: half of the largest log record.
+    /// </summary>
+    public int LongestAtomicBytes { get; init; } = 256 * 1024 * 1024;
+
+    /// <summary>A batch of commands yields to other clients once it has written this much.</summary>
+    public int BatchBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>
+    /// A string that is changed in place becomes chunks above this length. Up to it, writing all of it is as cheap.
+    /// </summary>
+    public int ChunkedAboveBytes { get; init; } = 2 * 1024;
+
+    /// <summary>Mutations kept for backfills, in bytes over all origins; <c>kv.replication.backlog</c>.</summary>
+    public long BacklogBytes { get; init; } = 16L * 1024 * 1024;
+
+    /// <summary>Gives the simulator each message of this replica's own mutations, before the log has it.</summary>
+    internal Action<Mutations>? MutationTap { get; init; }
+
+    /// <summary>
+    /// Whether a replica without peers or a log publishes its mutations, which only an actor in its own process could
+    /// receive. False saves encoding them.
+    /// </summary>
+    public bool PublishesAlone { get; init; } = true;
+
+    /// <summary>
+    /// One backfill answer is about this large: the asker asks on when it has applied it, which is the flow control.
+    /// </summary>
+    public int BackfillBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>
+    /// How often a <see cref="ReplicaStatus"/> is sent; what was lost is noticed within two of these.
+    /// </summary>
+    public long StatusIntervalMs { get; init; } = 500;
+
+    /// <summary>
+    /// A leader that is silent for this long is replaced. It spans at least three statuses;
+    /// <c>kv.consistency.leader-timeout</c>.
+    /// </summary>
+    public long LeaderTimeoutMs { get; init; } = 1_500;
+
+    /// <summary>The bound on each wait of a forwarded command. It outlasts a failover.</summary>
+    public long ForwardTimeoutMs => Math.Max(5_000, 3 * LeaderTimeoutMs);
+
+    /// <summary>Mutations that a forwarded command has awaited for this long are fetched as if lost.</summary>
+    public long OverdueMs { get; init; } = 100;
+
+    /// <summary>
+    /// A request that brought nothing for this long is made again, of another replica if there is one.
+    /// </summary>
+    public long RequestTimeoutMs { get; init; } = 2_000;
+
+    /// <summary>
+    /// The voters are as many at least, though fewer are registered: a node that was started apart from the others, and
+    /// knows of none, has no majority by itself; <c>kv.consistency.voters</c>.
+    /// </summary>
+    public int LeastVoters { get; init; } = 1;
+
+    /// <summary>
+    /// Whether the replica takes the vote by itself when it has loaded; else an operator gives it. The first one always
+    /// votes; <c>kv.consistency.votes</c>.
+    /// </summary>
+    public bool TakesVote { get; init; } = true;
+
+    /// <summary>
+    /// Whether a replica that finds no serving peer waits for a majority of the voters before it serves or founds a
+    /// database; <c>kv.cluster.wait-for-majority</c>.
+    /// </summary>
+    public bool WaitsForMajority { get; init; }
+
+    /// <summary>False if only a new group may start without data; <c>kv.discovery.founders = 0</c>.</summary>
+    public bool MayFoundDatabase { get; init; } = true;
+
+    /// <summary>
+    /// The highest protocol version that this node agrees to activate; <c>kv.cluster.protocol-limit</c>, 0 for any.
+    /// </summary>
+    public int ProtocolLimit { get; init; }
+
+    /// <summary>The newest protocol version of this build. Tests change it to play another build.</summary>
+    public byte NewestProtocol { get; init; } = ProtocolVersion.Newest;
+
+    /// <summary>The bound on each wait of a command for the voters; <c>kv.consistency.timeout</c>.</summary>
+    public long QuorumTimeoutMs { get; init; } = 5_000;
+
+    /// <summary>Has no effect. Programs written for 0.1.0 may set it.</summary>
+    public int BallotMs { get; init; } = 400;
+
+    /// <summary>
+    /// A node whose wall clock is further than this from the clocks of most of its live peers refuses client writes:
+    /// its versions would beat, or lose to, all others for as long; <c>kv.replication.max-drift</c>.
+    /// </summary>
+    public long MaxDriftMs { get; init; } = 60_000;
+
+    /// <summary>
+    /// How long a step of the wall clock must last before the replica's time follows it, unless the peers' time
+    /// confirms it; <c>kv.clock.step-delay</c>. With 0 the time is always the wall clock.
+    /// </summary>
+    public long StepDelayMs { get; init; } = 60_000;
+
+    /// <summary>As <see cref="ForgetAfterMs"/>: time alone is no reason to forget a replica.</summary>
+    public const long WhenNeeded = long.MaxValue;
+
+    /// <summary>
+    /// The silence after which this voter agrees to forget a replica. With 0 it never agrees, for any reason;
+    /// <c>kv.replication.forget-after</c>.
+    /// </summary>
+    public long ForgetAfterMs { get; init; }
+
+    /// <summary>
+    /// Whether a replica that the voters forgot merges its unreplicated writes, or only sets them aside;
+    /// <c>kv.replication.merge-on-return</c>.
+    /// </summary>
+    public bool MergesOnReturn { get; init; } = true;
+
+    /// <summary>The memory of the machine or container, which tombstones must not fill; 0 if unknown.</summary>
+    public long MachineMemoryBytes { get; init; }
+
+    /// <summary>Whether the owner can write a set-aside backup even if it keeps no log.</summary>
+    public bool HasSetAsideFolder { get; init; }
+
+    /// <summary>The last conflicts are kept, this many at most.</summary>
+    public int ConflictsKept { get; init; } = 16_384;
+
+    /// <summary>
+    /// How long a loading replica waits for members that are in the cluster but silent or unreachable, before it
+    /// decides without them. It is the time a downing provider takes, so that a member that is really gone has left by
+    /// then.
+    /// </summary>
+    public long SilenceMs { get; init; } = 20_000;
+
+    /// <summary>
+    /// How often keyspaces are compared with a peer's, the next one each time; 0 for never. Replicas that agree
+    /// exchange a kilobyte, so a minute costs nothing, and what slipped past everything else is gone within one for
+    /// each peer.
+    /// </summary>
+    public long AntiEntropyIntervalMs { get; init; } = 60_000;
+
+    /// <summary>
+    /// A session that no replica waits for rests this long behind every <see cref="MessageBytes"/>, so that it leaves
+    /// time and bandwidth to clients. It is looked at ten times a second: with any pause but 0 a megabyte or two a
+    /// second move.
+    /// </summary>
+    public long RepairPauseMs { get; init; } = 50;
+
+    /// <summary>
+    /// How many chunks are asked for ahead, so that donor, network and receiver work at the same time; 1 to 64.
+    /// </summary>
+    public int TransferWindow { get; init; } = 4;
+}

@@ -1,0 +1,113 @@
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Statuses;
+
+/// <summary>What this replica tells the others of itself, twice a second, and at once where they wait for it.</summary>
+internal sealed class StatusBoard(
+    ReplicaContext context,
+    ReplicaStage lifecycle,
+    Registrations registrations,
+    ReplicatedUsers users,
+    Peers peers,
+    Watermark watermark,
+    Contents contents,
+    Origins origins,
+    Tail tail,
+    OriginCloser closer)
+{
+    private long _reportedLeader;
+    private bool _wasServing;
+
+    /// <summary>Where clients reach this node; empty where they do not.</summary>
+    public string Gateway { get; set; } = "";
+
+    /// <summary>The replica with most is the first to serve. One with a merge ahead lets the others go first.</summary>
+    /// <remarks>A damaged one counts as incomplete but not as empty, so no empty peer founds a database.</remarks>
+    public long Entries => lifecycle.NeedsDonor ? Math.Max(1, contents.Keyspace.Count)
+        : lifecycle is { IsComplete: true, HasUnmergedWrites: true } ? 0 : contents.Keyspace.Count;
+
+    public void SendIfDue()
+    {
+        if (context.ElapsedMs >= context.NextStatusMs)
+            Send();
+        SendIfLeaderChanged();
+    }
+
+    /// <summary>Commands wait while the leadership changes, so peers are told at once.</summary>
+    public void SendIfLeaderChanged()
+    {
+        if (_reportedLeader != context.Leader.Sequence)
+            Send();
+    }
+
+    public void Send()
+    {
+        context.NextStatusMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
+        _reportedLeader = context.Leader.Sequence;
+        if (peers.HasMembers)
+            context.Outbox.BroadcastAtOnce(Current());
+    }
+
+    /// <summary>Sends a status to one peer. Only a registered replica does, so two never answer each other.</summary>
+    public void SendTo(IncarnationId peer)
+    {
+        if (registrations.IsRegistered)
+            context.Outbox.SendAtOnce(peer, Current());
+    }
+
+    /// <summary>
+    /// The way of mutations, walked once before there are any: the first message on a way is the slowest, since code is
+    /// compiled and connections are made for it, and it should not be a client's first write that waits for that.
+    /// </summary>
+    public void Publish()
+    {
+        if (lifecycle.IsServing)
+            context.Outbox.PublishAtOnce(Current());
+    }
+
+    // An earlier process of this node, or its donor, may have reported any time that some clock has shown.
+    private void NoteReportedTime()
+    {
+        var timeMs = context.Time.ReportedMs(lifecycle.IsServing);
+        if (!_wasServing)
+        {
+            timeMs = Math.Max(timeMs, (long)(context.Clock.Last >> HybridClock.CounterBits));
+            timeMs = peers.All.Aggregate(timeMs, static (latest, peer) => Math.Max(latest, peer.ClockMs));
+        }
+        _wasServing = lifecycle.IsServing;
+        contents.Expiry.NoteReported(timeMs);
+    }
+
+    private ReplicaStatus Current()
+    {
+        NoteReportedTime();
+        var identity = context.Identity;
+        return new(
+            identity.Incarnation, identity.Member, identity.Name, lifecycle.IsServing, Entries, origins.Vector())
+        {
+            Complete = (lifecycle.IsComplete || lifecycle.IsRecovering) && !lifecycle.NeedsDonor,
+            HasTombstones = contents.Tombstones > 0,
+            ReplicaId = identity.ReplicaId,
+            Synced = origins.Synced,
+            // Of contents that were given up, and of those that are not complete, nothing is claimed.
+            Collected = lifecycle.IsComplete ? watermark.Collected : VersionVector.Empty,
+            CollectedClock = lifecycle.IsComplete ? watermark.Clock : 0,
+            FinalExpiry = contents.Expiry.Final.Synced,
+            Registry = registrations.Synced.Hash,
+            Vote = registrations.Vote with { Promised = tail.Promised, Undecided = tail.Undecided },
+            Users = users.Registry.Hash,
+            NowMs = context.Time.ReportedMs(lifecycle.IsServing),
+            WallMs = context.Time.WallMs,
+            StartedMs = context.StartedMs,
+            Open = closer.HeldBeyond,
+            Generation = registrations.Registry.Generation,
+            Gateway = Gateway,
+            Limits = context.Settings.Limits,
+            Leader = context.Leader,
+            Unheard = [.. peers.All.Where(peer => !peers.IsHeard(peer)).Select(static peer => peer.Replica)],
+            // The barrier of a move must wait for the writes of a merge.
+            MapEpoch = lifecycle.HasUnmergedWrites ? 0 : context.MapEpoch,
+            Protocol = context.Protocol(),
+        };
+    }
+}

@@ -1,0 +1,182 @@
+namespace KvStore.Core.Replication.Tombstones;
+
+/// <summary>
+/// Tombstones go when every replica that may hold an older value has synced the deletion, and never by age. The
+/// argument stands in docs/internals/replication.md; in short:
+/// <para>
+/// The claim is a <see cref="Watermark"/>. Its vector is the least of what all registered replicas report as synced,
+/// its clock the least of that vector's marks. Synced vectors only grow, so two claims make one by taking the greater
+/// of each, and a replica takes over the claim of another that knows the same registry, since both were asked.
+/// </para>
+/// <para>
+/// A replica that registers later has not synced it. It begins with nothing and receives a keyspace that covers it, of
+/// a donor that collects nothing meanwhile; and what it writes is above every watermark that was drawn without it,
+/// since these are at or below what its donor's clock was before, and its own is above that from the first chunk.
+/// </para>
+/// </summary>
+internal sealed class TombstoneCollector(
+    ReplicaContext context,
+    ReplicaStage lifecycle,
+    LogQueue log,
+    Registrations registrations,
+    Watermark watermark,
+    Contents contents,
+    Origins origins,
+    Tail tail,
+    OriginCloser closer)
+{
+    /// <summary>
+    /// As with expiry: ten ticks a second pass a million keys in ten seconds at under a percent of a core.
+    /// </summary>
+    private const int BucketsPerTick = 10_000;
+
+    /// <summary>About 0.1 ms of work. Further slices follow between other turns while more are due.</summary>
+    private const int MembersPerSlice = 1_000;
+
+    /// <summary>The slice of a tick must also pass the pages without tombstones.</summary>
+    private const int MembersPerTick = 10_000;
+
+    /// <summary>A slice grows by the tombstones made since the last one, to keep up with deep pipelines.</summary>
+    private const int MaxExtraMembers = 40_000;
+
+    /// <summary>
+    /// Each step writes a vector into the log; no client needs the memory of a deleted key within the second.
+    /// </summary>
+    private const long IntervalMs = 1_000;
+
+    private readonly ExpiryHorizon _horizon = new(context, registrations, origins, tail, contents.Expiry.Final);
+    private ulong _walkClock;
+    private ulong _walkCursor;
+    private long _nextWatermarkMs;
+    private long _nextWalkMs;
+    private long _tombstonesAfterSlice;
+
+    /// <summary>True if the last slice left members that are due.</summary>
+    public bool IsBehind { get; private set; }
+
+    /// <summary>Draws the watermark anew where that is due, and walks on over the keyspace.</summary>
+    public void Collect()
+    {
+        if (!lifecycle.IsServing || contents.Tombstones == 0)
+            return;
+        // A replica that was forgotten for these tombstones may register again within the interval.
+        if (context.ElapsedMs >= _nextWatermarkMs || contents.TombstoneBudget.IsSpent)
+        {
+            _nextWatermarkMs = context.ElapsedMs + IntervalMs;
+            ComputeWatermark();
+        }
+        var isWalkDue = RaiseWalkClock();
+        var collected = CollectMembers(MembersPerTick);
+        if (isWalkDue || _walkCursor != 0)
+        {
+            var (timeMs, clock) = contents.Copies.Restrict(_horizon.Collectable);
+            _walkCursor = contents.Keyspace.Collect(
+                _walkCursor, BucketsPerTick, _walkClock, timeMs, ref collected, clock);
+        }
+        context.Counters.Collected += collected;
+    }
+
+    /// <summary>Collects the next slice of members if <see cref="IsBehind"/>.</summary>
+    public void CatchUp()
+    {
+        IsBehind &= lifecycle.IsServing;
+        if (!IsBehind)
+            return;
+        var extra = (int)Math.Clamp(contents.Tombstones - _tombstonesAfterSlice, 0, MaxExtraMembers);
+        context.Counters.Collected += CollectMembers(MembersPerSlice + extra);
+    }
+
+    /// <summary>
+    /// Takes over a peer's watermark. Every registered replica was asked for it, so one that does not cover it has lost
+    /// what it had said to be on disk, and with it deletions that no replica has any more.
+    /// </summary>
+    /// <returns>Null, or why this replica has to rebuild.</returns>
+    public string? OnCollected(ReplicaStatus status)
+    {
+        // What is still being read from disk is neither behind nor covered.
+        if (!lifecycle.IsComplete
+            || lifecycle.IsRecovering
+            || !registrations.IsRegistered
+            || !registrations.IsAgreed(status.Replica))
+            return null;
+        if (!origins.Vector().CoversCollected(status.Collected))
+            return status.Ready
+                ? $"it lost synced data, and '{status.Name}' has already collected tombstones based on that data"
+                : null;
+        watermark.Adopt(status.Collected, status.CollectedClock);
+        contents.Expiry.Final.Adopt(status.FinalExpiry);
+        return null;
+    }
+
+    /// <summary>The keyspace is empty: the walk begins anew.</summary>
+    public void Clear()
+    {
+        (_walkCursor, _walkClock) = (0, 0);
+        _horizon.Clear();
+    }
+
+    private int CollectMembers(int budget)
+    {
+        var collected = contents.Keyspace.CollectOldestMembers(_walkClock, budget);
+        // Each set that is visited also takes one of the budget, so a full slice collects less than that.
+        (IsBehind, _tombstonesAfterSlice) = (collected >= budget / 2, contents.Tombstones);
+        return collected;
+    }
+
+    private bool RaiseWalkClock()
+    {
+        if (watermark.Clock == 0 || context.ElapsedMs < _nextWalkMs)
+            return false;
+        _nextWalkMs = context.ElapsedMs + IntervalMs;
+        // What the snapshot under way names as collected may go: the log is replayed from before that, and an old value
+        // in it that had lost to a tombstone would find nothing in its way.
+        _walkClock = Math.Min(watermark.Clock, watermark.SnapshotClock);
+        if (watermark.PersistedClock < _walkClock)
+        {
+            // Before the first removal: a replica that had removed a tombstone and did not know up to where would let
+            // the value in again.
+            watermark.PersistedClock = watermark.Clock;
+            log.Persist(new CollectedItem(watermark.Collected, watermark.Clock));
+        }
+        return true;
+    }
+
+    private void ComputeWatermark()
+    {
+        if (registrations.AgreedReports(orRelayed: true) is not { } reports)
+            return;
+        var common = reports.Aggregate(
+            origins.Synced, static (least, report) => VersionVector.Min(least, report.Status.Synced));
+        var least = ClockOfCommits(common[registrations.CommitOrigin], reports);
+        var hasOpenOrigin = false;
+        foreach (var origin in closer.KnownOrigins(reports))
+        {
+            if (origin == registrations.CommitOrigin)
+                continue;
+            var mark = common[origin];
+            if (mark.IsClosed || !closer.IsUnwritten(origin, reports))
+                least = Math.Min(least, mark.Clock);
+            hasOpenOrigin |=
+                !mark.IsClosed && !registrations.Registry.IsCurrent(origin) && !closer.IsUnwritten(origin, reports);
+        }
+        if (least != OriginMark.ClosedClock && least > watermark.Clock)
+            watermark.Adopt(common, least);
+        // A snapshot may have copied a member while it was live, and must still find its expiry entry.
+        if (!hasOpenOrigin && watermark.SnapshotClock == OriginMark.ClosedClock)
+            _horizon.Advance(reports, Math.Min(least, watermark.Clock));
+    }
+
+    // An entry is stamped above its leader's own mark. So the marks of the replicas bound the future entries, and only
+    // those that are undecided, or not yet on every disk, hold the watermark back.
+    private ulong ClockOfCommits(OriginMark synced, List<ReplicaReport> reports)
+    {
+        var origin = registrations.CommitOrigin;
+        var isEverywhere = synced.Number >= tail.Committed
+            && reports.TrueForAll(r => synced.Number >= r.Status.Applied[origin].Number);
+        return reports.Select(static r => r.Status.Vote.Undecided).Append(tail.Undecided)
+            .Where(entry => entry.Number > synced.Number)
+            .Select(static entry => entry.Clock - 1)
+            .Append(isEverywhere ? OriginMark.ClosedClock : synced.Clock)
+            .Min();
+    }
+}

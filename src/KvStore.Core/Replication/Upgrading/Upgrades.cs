@@ -1,0 +1,150 @@
+namespace KvStore.Core.Replication.Upgrading;
+
+/// <summary>
+/// Raises the active protocol in two phases. Once all nodes offer a version, each closes its data folder to older
+/// builds. Once all have done that, the version is active. So a node that could go back to its old build never finds
+/// the cluster ahead of it.
+/// </summary>
+public sealed class Upgrades
+{
+    private readonly ReplicaContext _context;
+    private readonly ReplicaStage _lifecycle;
+    private readonly Registrations _registrations;
+    private readonly Peers _peers;
+    private readonly NodeDirectory _directory;
+    private readonly MapStore _maps;
+    private readonly StoredProtocol _stored;
+
+    internal Upgrades(ReplicaStage lifecycle, Registrations registrations, Peers peers, MoveParts parts)
+    {
+        (_lifecycle, _registrations, _peers) = (lifecycle, registrations, peers);
+        (_context, _directory, _maps) = (parts.Context, parts.Directory, parts.Store);
+        (_stored, Limit) = (_context.StoredProtocol, _context.Settings.ProtocolLimit);
+        _context.Protocol = () => Own;
+    }
+
+    /// <inheritdoc cref="ReplicaSettings.ProtocolLimit"/>
+    public int Limit { get; set; }
+
+    /// <inheritdoc cref="ReplicaContext.ActiveProtocol"/>
+    public byte Active => _stored.Synced.ActiveIn(Cluster);
+
+    /// <summary>This node's versions.</summary>
+    public ProtocolReport Own => new(Cluster, Active, Required, Offered, Newest);
+
+    /// <summary>Goes before each chunk of a snapshot, so that an older build stops there; null if none must.</summary>
+    public ProtocolItem? Item => _stored.Item;
+
+    /// <summary>The last message that was too new. Only a simulated old build gets one past its codec.</summary>
+    internal PeerMessage? Unreadable { get; private set; }
+
+    private byte Newest => _context.Settings.NewestProtocol;
+
+    // A lineage is the generation of the group that made the first map, so this stays when a cluster gets groups.
+    private ulong Cluster => _maps.Map.Lineage != 0 ? _maps.Map.Lineage : _registrations.Registry.Generation;
+
+    // A spare has no data folder to close.
+    private byte Required => _context.Settings.Group.IsSpare ? Offered : _stored.Synced.Required;
+
+    // A node that loads may not know the cluster's limit yet.
+    private byte Offered => _lifecycle.IsServing || _context.Settings.Group.IsSpare
+        ? (byte)Math.Clamp(Limit == 0 ? Newest : Limit, _stored.Written.Required, Newest)
+        : _stored.Written.Required;
+
+    // It will take the data or the slot map of whichever cluster it meets.
+    private bool IsJoining => Cluster == 0
+        || (_maps.Map.Lineage == 0 && !_lifecycle.IsServing && _context.Settings.Group.Name != SlotMap.DefaultGroup);
+
+    /// <summary>The versions that a node has reported last; null if it has not been heard.</summary>
+    public ProtocolReport? Of(string name) => name == _context.Identity.Name
+        ? Own
+        : _peers.All.Where(peer => peer.Name == name).MaxBy(static peer => peer.HeardMs)?.Protocol
+            ?? _directory.Others.Where(node => node.Name == name).MaxBy(static node => node.NowMs)?.Protocol;
+
+    /// <summary>Sees a message before the rest of the replica does. False if this build cannot read it.</summary>
+    internal bool Admit(PeerMessage message)
+    {
+        var version = message.SinceProtocol;
+        if (version > Newest)
+        {
+            Unreadable = message;
+            return false;
+        }
+        if (_lifecycle.IsRecovering)
+            return true;
+        // A node that joins may store it before it has heard which version is active.
+        _stored.Require(version);
+        if (message is ReplicaStatus status && _peers.Members.ContainsKey(status.Member))
+            Follow(status.Protocol, status.Generation);
+        else if (message is NodeHeartbeat heartbeat && _directory.IsOfMember(heartbeat))
+            Follow(heartbeat.Protocol, heartbeat.Generation);
+        else if (message is RegistryUpdate)
+            FollowPeers();
+        return true;
+    }
+
+    /// <summary>Heeds the statuses that came during recovery, or before this node was in their cluster.</summary>
+    internal void FollowPeers()
+    {
+        if (_lifecycle.IsRecovering || _lifecycle.IsServing)
+            return;
+        foreach (var peer in _peers.All)
+            Follow(peer.Protocol, peer.Generation);
+    }
+
+    /// <summary>Takes the next step towards a newer version, if all nodes are ready for it.</summary>
+    internal void Raise()
+    {
+        if (!_lifecycle.IsServing || _stored.Written.ActiveIn(Cluster) >= Offered || !HearsAllNodes())
+            return;
+        var (offered, required) = (Offered, Offered);
+        var outsiders = _directory.Others.Where(node => node.Group != _context.Settings.Group.Name)
+            .Select(static node => node.Protocol);
+        foreach (var other in _peers.All.Select(static peer => peer.Protocol).Concat(outsiders))
+        {
+            if (other.Cluster != Cluster && other.Cluster != 0)
+                return;
+            (offered, required) = (Math.Min(offered, other.Offered), Math.Min(required, other.Required));
+        }
+        _stored.Activate(Cluster, required);
+        _stored.Require(offered);
+    }
+
+    // The version of another cluster, such as a new node that started alone, does not count here.
+    private void Follow(ProtocolReport theirs, ulong generation)
+    {
+        var isOfCluster = theirs.Cluster == Cluster;
+        if (theirs.Active > Newest)
+        {
+            if (isOfCluster || IsJoining)
+                throw _stored.Outdated("The cluster uses", theirs.Active);
+        }
+        else if (isOfCluster)
+        {
+            _stored.Activate(Cluster, theirs.Active);
+        }
+        else if (generation != 0 && generation == _registrations.Registry.Generation)
+        {
+            // This node loads its group's data, and has no slot map yet.
+            _stored.Require(theirs.Active);
+        }
+    }
+
+    private bool HearsAllNodes() =>
+        _registrations.IsRegistered
+        && _registrations.Registry.Current.All(entry => _peers.StateOf(entry) == ReplicaState.Live)
+        && _peers.All.Count(_peers.IsHeard) == _peers.Members.Count
+        && HearsOtherGroups();
+
+    private bool HearsOtherGroups()
+    {
+        var own = _context.Settings.Group.Name;
+        var live = _directory.Others.Where(node => node.Group != own && _directory.IsAlive(node.Replica)).ToList();
+        var groups = live.CountBy(static node => node.Group, StringComparer.Ordinal)
+            .ToDictionary(StringComparer.Ordinal);
+        return live.Count == _directory.ForeignMembers.Count()
+            && live.TrueForAll(node => node.Missing.Length == 0 && groups[node.Group] >= node.Registered)
+            && _maps.Map.Groups.All(
+                group => group.Name == own || groups.ContainsKey(group.Name) || group.Owned.With(group.Target).IsEmpty);
+    }
+}

@@ -1,0 +1,25 @@
+// The parts of a replica name each other freely; ReplicaLayoutTests checks the direction.
+global using KvStore.Core.Replication.AntiEntropy;
+global using KvStore.Core.Replication.Backups;
+global using KvStore.Core.Replication.Consensus;
+global using KvStore.Core.Replication.Consistency;
+global using KvStore.Core.Replication.Context;
+global using KvStore.Core.Replication.Election;
+global using KvStore.Core.Replication.Entries;
+global using KvStore.Core.Replication.Expiry;
+global using KvStore.Core.Replication.Forgetting;
+global using KvStore.Core.Replication.Lifecycle;
+global using KvStore.Core.Replication.LogItems;
+global using KvStore.Core.Replication.Membership;
+global using KvStore.Core.Replication.Messages;
+global using KvStore.Core.Replication.Metadata;
+global using KvStore.Core.Replication.MutationStreams;
+global using KvStore.Core.Replication.Operations;
+global using KvStore.Core.Replication.Persisting;
+global using KvStore.Core.Replication.Returning;
+global using KvStore.Core.Replication.Sharding;
+global using KvStore.Core.Replication.Statuses;
+global using KvStore.Core.Replication.Time;
+global using KvStore.Core.Replication.Tombstones;
+global using KvStore.Core.Replication.Upgrading;
+global using KvStore.Core.Replication.Writes;

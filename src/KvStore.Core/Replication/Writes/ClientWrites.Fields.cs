@@ -1,0 +1,90 @@
+using KvStore.Core.Storage;
+using KvStore.Core.Storage.Sets;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Writes;
+
+/// <content>Writes the deadlines of single fields of hashes.</content>
+internal sealed partial class ClientWrites
+{
+    // The next slice of confirmations begins near this field, and not again at the tombstones of the earlier ones.
+    private byte[] _confirmed = [];
+
+    /// <summary>Gives an existing field a deadline; 0 for none. A time in the past deletes the field.</summary>
+    public void SetFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs)
+    {
+        if (deadlineMs != 0 && deadlineMs <= context.NowMs)
+        {
+            Delete(field);
+            return;
+        }
+        // The bound for the whole hash saves two lookups.
+        var mayBeDropped = MayBeDropped(new(contents.Keyspace.EarliestFieldDeadline(field), 0))
+            && MayBeDropped(contents.Keyspace.ExpiryOfField(field));
+        if (mayBeDropped && contents.TryGet(field, out var entry))
+            Set(field, entry.Value, entry.ExpiresAtMs);
+        WriteFieldDeadline(field, deadlineMs);
+    }
+
+    /// <summary>Writes an entry whose name may be that of an <see cref="ExpiringField"/>.</summary>
+    public void SetJoined(ReadOnlySpan<byte> joined, ReadOnlySpan<byte> value, long expiresAtMs)
+    {
+        var name = ExpiringField.Split(joined, out var deadlineMs);
+        Set(name, value, expiresAtMs);
+        if (deadlineMs != 0)
+            WriteFieldDeadline(name, deadlineMs);
+    }
+
+    /// <summary>
+    /// As <see cref="Delete"/> for a key, in bounded time: a hash with many due fields counts as existing.
+    /// </summary>
+    public bool Drop(ReadOnlySpan<byte> key)
+    {
+        if (!contents.Keyspace.HasManyDueFields(key, context.NowMs))
+            return Delete(key);
+        Erase(key);
+        return true;
+    }
+
+    /// <summary>
+    /// Drafts a slice of the tombstones for a hash, if <see cref="ConfirmExpiries"/> would write more than that. If it
+    /// returns true, the command that names the hash should wait for the next round.
+    /// </summary>
+    /// <param name="key">The storage key.</param>
+    /// <param name="isListed">Whether the command counts or lists the fields.</param>
+    public bool ConfirmFieldSlice(ReadOnlySpan<byte> key, bool isListed)
+    {
+        // While slots are sent, the key may be behind the fence.
+        if (contents.Changes is not null || contents.Keyspace.CountExpiredFields(key) <= LargeSets.MembersPerStep)
+            return false;
+        if (!contents.Exists(key))
+            Erase(key);
+        if (!isListed)
+            return false;
+        var near = StorageKey.Parse(_confirmed).Member;
+        foreach (var field in contents.Keyspace.ExpiredFields(key, near, LargeSets.MembersPerStep))
+        {
+            Erase(_confirmed = field);
+            if (draft.SizeBytes > context.Settings.LongestMessageBytes / 2)
+                break;
+        }
+        return true;
+    }
+
+    // As for a key: replicas may drop the value before the commit, or have if this clock was set back.
+    private bool MayBeDropped(ExpiryBound expiry) => expiry.TimeMs != 0
+        && (MayVotersDropValues || contents.Expiry.HasReported(expiry.TimeMs, expiry.Clock));
+
+    // The entry of a deleted field governs nothing, but would take memory until its deadline.
+    private void DropFieldDeadline(ReadOnlySpan<byte> name)
+    {
+        if (StorageKey.Parse(name) is { Collection: KeyType.Hash } field
+            && contents.Keyspace.TryGet(field.As(KeyTypes.FieldDeadline).In(ref _expiry), out var entry)
+            && entry.Kind == EntryKind.Value)
+            WriteFieldDeadline(name, 0);
+    }
+
+    private void WriteFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs) => Write(
+        StorageKey.Parse(field).As(KeyTypes.FieldDeadline).In(ref _expiry),
+        new EntryView(NextStamp(), deadlineMs == 0 ? EntryKind.Deleted : EntryKind.Value, deadlineMs, []));
+}

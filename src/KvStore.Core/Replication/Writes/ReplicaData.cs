@@ -1,0 +1,225 @@
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+using KvStore.Core.Undo;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Writes;
+
+/// <summary>
+/// Reads and writes the keyspace of a <see cref="Replica"/>. Keys are storage keys (<see cref="StorageKey"/>). A write
+/// is applied at once, and goes to the log and the peers with the next <see cref="Replica.Flush"/>.
+/// </summary>
+public sealed partial class ReplicaData
+{
+    private readonly ReplicaContext _context;
+    private readonly Contents _contents;
+    private readonly ClientWrites _writes;
+    private readonly MutationStream _stream;
+    private readonly UndoLog _undo;
+    private readonly Draft _draft;
+
+    internal ReplicaData(
+        ReplicaContext context, Contents contents, ClientWrites writes, MutationStream stream, Draft draft)
+    {
+        _draft = draft;
+        _context = context;
+        _contents = contents;
+        _writes = writes;
+        _stream = stream;
+        _undo = new UndoLog(contents.Keyspace);
+    }
+
+    /// <summary>The time of the current turn, in Unix milliseconds.</summary>
+    public long NowMs => _context.NowMs;
+
+    /// <inheritdoc cref="NodeClock.LatestMs"/>
+    public long LatestMs => _context.Time.LatestMs;
+
+    /// <summary>The keyspace itself, for the simulator's invariants.</summary>
+    internal Keyspace Keyspace => _contents.Keyspace;
+
+    /// <inheritdoc cref="UnsentEntries"/>
+    internal UnsentEntries Unsent => _contents.Unsent;
+
+    /// <summary>True under an LFU policy.</summary>
+    public bool CountsFrequency => _context.Settings.Eviction.Order() == EvictionOrder.LeastFrequent;
+
+    /// <summary>While true, reads and writes do not count as uses for eviction.</summary>
+    public bool IgnoresUses
+    {
+        get => _contents.Keyspace.Uses.IsSuspended;
+        set => _contents.Keyspace.Uses.IsSuspended = value;
+    }
+
+    /// <summary>Is told of every change of the keyspace; null for none.</summary>
+    public IKeyspaceObserver? Observer
+    {
+        get => _contents.Keyspace.Observer;
+        set => _contents.Keyspace.Observer = value;
+    }
+
+    /// <summary>
+    /// Whether <see cref="Replica.Tick"/> looks for expired values. Tests turn it off to see a read expire a value.
+    /// </summary>
+    public bool SweepsExpired { get; set; } = true;
+
+    /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
+    public bool MayWriteNow => _writes.MayStamp;
+
+    /// <summary>True while a transaction is open that <see cref="RollBack"/> may end.</summary>
+    public bool MayRollBack { get; private set; }
+
+    /// <summary>Whether <see cref="RollBack"/> would undo anything.</summary>
+    public bool HasUncommittedWrites => _stream.HasUncommitted || _draft.HasUncommitted;
+
+    /// <summary>True while the commands of a round run. Their writes are undone, and applied at the commit.</summary>
+    public bool IsDrafting => _draft.IsOpen;
+
+    /// <summary>True while such writes are applied by the leader that has drafted them.</summary>
+    public bool IsApplyingDraft => _draft.IsApplying;
+
+    /// <summary>The longest string that one entry may have: <c>kv.limits.value</c>, or its default.</summary>
+    public int LongestPlainBytes => _context.Settings.LongestBytes.Value is > 0 and var bytes ? bytes : 8 << 20;
+
+    /// <inheritdoc cref="ReplicaSettings.ChunkedAboveBytes"/>
+    public int ChunkedAboveBytes => _context.Settings.ChunkedAboveBytes;
+
+    /// <summary>About how many bytes clients have written here, including writes that were undone.</summary>
+    public long WrittenBytes => _writes.WrittenBytes;
+
+    /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
+    public long Count => _contents.Keyspace.Live;
+
+    /// <summary>The stored keys of all databases. A collection counts once.</summary>
+    public long KeyCount =>
+        Enumerable.Range(0, StorageKey.Databases).Sum(database => _contents.Keyspace.CountsOf(database).Keys);
+
+    /// <summary>Entries with a value and an expiry.</summary>
+    public long ExpiringCount => _contents.Keyspace.Expiring;
+
+    /// <summary>Entries of any kind, tombstones included.</summary>
+    public long EntryCount => _contents.Keyspace.Count;
+
+    /// <summary>Deleted and expired entries that have not been collected yet.</summary>
+    public long Tombstones => _contents.Tombstones;
+
+    /// <summary>Bytes in records, and bytes reserved from the system for them.</summary>
+    public (long Used, long Reserved) Memory => _contents.Keyspace.Memory;
+
+    /// <summary>Bytes in records, buckets and digests. The memory limit applies to this number.</summary>
+    public long MemoryBytes => _contents.Keyspace.MemoryBytes;
+
+    /// <summary>Every entry at or below this version is absent.</summary>
+    public VersionStamp FlushVersion => _contents.Keyspace.FlushVersion;
+
+    /// <summary>
+    /// Finds an entry that is neither deleted nor expired. An expired entry becomes a tombstone at once, so that
+    /// setting the clock back cannot revive it.
+    /// </summary>
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGet(key, out entry);
+
+    /// <summary>
+    /// As <see cref="TryGet(ReadOnlySpan{byte}, out EntryView)"/>, and gives the type of the key. False for a
+    /// collection.
+    /// </summary>
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
+        _contents.TryGet(key, out entry, out type);
+
+    /// <inheritdoc cref="Contents.ChunkedString"/>
+    public StoredString ChunkedString(ReadOnlySpan<byte> key) => _contents.ChunkedString(key);
+
+    /// <inheritdoc cref="Contents.TryGetOwn"/>
+    public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGetOwn(key, out entry);
+
+    /// <inheritdoc cref="Keyspace.FetchAhead"/>
+    public void FetchAhead(ReadOnlySpan<byte> key) => _contents.Keyspace.FetchAhead(key);
+
+    /// <inheritdoc cref="Keyspace.FetchRecordsAhead"/>
+    public void FetchRecordsAhead() => _contents.Keyspace.FetchRecordsAhead();
+
+    /// <summary>Measures a key's size and idle time, without counting as a use. False if the key is absent.</summary>
+    /// <param name="key">The storage key.</param>
+    /// <param name="usage">The result.</param>
+    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => _contents.TryMeasure(key, out usage);
+
+    /// <inheritdoc cref="Keyspace.NewestVersion"/>
+    public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _contents.Keyspace.NewestVersion(name);
+
+    /// <inheritdoc cref="Keyspace.CountMembers"/>
+    public MemberCounts CountMembers(ReadOnlySpan<byte> key) => _contents.Keyspace.CountMembers(key);
+
+    /// <summary>
+    /// The live members of the collection under a key, and the key's type, which may also be a string.
+    /// </summary>
+    public MemberList Members(ReadOnlySpan<byte> key, out KeyType type)
+    {
+        var members = _contents.Members(key, out type);
+        _contents.NoteListed(key);
+        return members;
+    }
+
+    /// <summary>Visits the live members of a collection, in the order of its type.</summary>
+    /// <param name="key">The storage key of the collection.</param>
+    /// <param name="visitor">Must not change the replica.</param>
+    public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct =>
+        _contents.VisitMembers(key, ref visitor);
+
+    /// <inheritdoc cref="Keyspace.CountsOf"/>
+    public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database, _contents.Owned);
+
+    /// <summary>Walks over the live keys of a database, as <see cref="Scan"/> does over entries.</summary>
+    /// <param name="cursor">0, or the result of the last call.</param>
+    /// <param name="budget">About how many keys to visit.</param>
+    /// <param name="database">From 0 to 15.</param>
+    /// <param name="visitor">Must not change the replica.</param>
+    /// <param name="stops">The call ends at the start of any of these ranges.</param>
+    public ulong ScanKeys<TVisitor>(
+        ulong cursor, int budget, int database, ref TVisitor visitor, RangeSet stops = default)
+        where TVisitor : IKeyVisitor, allows ref struct =>
+        _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor, _contents.Owned, stops);
+
+    /// <inheritdoc cref="Keyspace.VisitKeys"/>
+    public void VisitKeys<TVisitor>(int database, ref TVisitor visitor)
+        where TVisitor : IKeyVisitor, allows ref struct =>
+        _contents.Keyspace.VisitKeys(database, NowMs, ref visitor, _contents.Owned);
+
+    /// <summary>
+    /// Walks over the entries that clients see, from cursor 0 until it returns 0. An entry that exists throughout is
+    /// visited at least once.
+    /// </summary>
+    /// <param name="cursor">0, or the result of the last call.</param>
+    /// <param name="budget">About how many entries to pass, tombstones included.</param>
+    /// <param name="visitor">Must not change the replica.</param>
+    public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor, allows ref struct =>
+        _contents.Keyspace.Scan(cursor, budget, NowMs, ref visitor);
+
+    /// <summary>Walks over the entries of a slot, tombstones included, from cursor 0 until it returns 0.</summary>
+    /// <param name="slot">From 0 to 16383.</param>
+    /// <param name="cursor">0, or the result of the last call for this slot.</param>
+    /// <param name="budget">About how many entries to pass, including those of the partition's other slots.</param>
+    /// <param name="visitor">Must not change the replica.</param>
+    public ulong ScanSlot<TVisitor>(int slot, ulong cursor, int budget, ref TVisitor visitor)
+        where TVisitor : IEntryVisitor
+    {
+        var slots = new SlotSet();
+        slots.Add(slot);
+        return _contents.Keyspace.ScanSlots(slot / Keyspace.SlotsPerPartition, slots, cursor, budget, ref visitor);
+    }
+
+    /// <summary>A pseudorandom number. Replicas with the same seed return the same sequence.</summary>
+    public ulong NextRandom() => _contents.Keyspace.NextRandom();
+
+    /// <summary>Equal on two replicas exactly when their contents are, tombstones included.</summary>
+    public UInt128 Digest() => _contents.Keyspace.Digest();
+
+    /// <summary>The digest of the 256 slots of a partition, from 0 to 63.</summary>
+    public UInt128 PartitionDigest(int partition) => _contents.Keyspace.PartitionDigest(partition);
+
+    /// <summary>The digest of a slot, from 0 to 16383.</summary>
+    public UInt128 SlotDigest(int slot) => _contents.Keyspace.SlotDigest(slot);
+
+    /// <summary>Whether this replica has all that the writer of a version had written until then.</summary>
+    public bool HasAllBefore(VersionStamp version) => _stream.HasAllBefore(version);
+}

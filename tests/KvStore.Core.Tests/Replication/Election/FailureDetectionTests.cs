@@ -1,0 +1,110 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Core.Tests.Replication.Election;
+
+/// <summary>How soon the followers n2 and n3 replace their leader n1.</summary>
+public sealed class FailureDetectionTests : IDisposable
+{
+    private readonly ReplicaCluster _cluster = new(0);
+    private readonly Replica _n1;
+    private readonly Replica _n2;
+    private readonly Replica _n3;
+
+    public FailureDetectionTests() => (_n1, _n2, _n3) = (Start(), Start(), Start());
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Fact]
+    public void A_leader_whose_port_is_closed_is_replaced_with_the_next_tick()
+    {
+        _cluster.Crash(_n1);
+        ReportStopped(_n1, _n2, _n3);
+        _cluster.Run(100);
+
+        Leaders().ShouldBe([_n2]);
+    }
+
+    [Fact]
+    public void A_member_that_has_long_been_silent_does_not_delay_that()
+    {
+        _cluster.Crash(Start());
+        _cluster.Run(2_000);
+        _cluster.Crash(_n1);
+        ReportStopped(_n1, _n2, _n3);
+        _cluster.Run(100);
+
+        Leaders().ShouldBe([_n2]);
+    }
+
+    [Fact]
+    public void Its_successor_fetches_missing_writes_from_a_peer_without_waiting_for_it()
+    {
+        _cluster.Loses = (from, to, message) =>
+            message is Mutations or BackfillEnd && (from, to) == (_n1.Incarnation, _n2.Incarnation);
+        _cluster.Turn(_n1, static r => ReplicaCluster.Set(r, "counter", "7"));
+        _cluster.Run(1_000);
+        _cluster.Crash(_n1);
+        ReportStopped(_n1, _n2, _n3);
+        _cluster.Run(100);
+
+        Leaders().ShouldBe([_n2]);
+        ReplicaCluster.Get(_n2, "counter").ShouldBe("7");
+    }
+
+    [Fact]
+    public void A_follower_whose_connections_are_all_refused_for_a_moment_does_not_lead_itself()
+    {
+        _cluster.Loses = (from, to, _) => from == _n2.Incarnation || to == _n2.Incarnation;
+        ReportStopped(_n1, _n2);
+        ReportStopped(_n3, _n2);
+        _cluster.Run(500);
+        Leaders().ShouldBe([_n1]);
+
+        _cluster.Loses = static (_, _, _) => false;
+        _cluster.Run(1_000);
+        _cluster.Replicas.ShouldAllBe(static r => r.Leadership.LeaderName == "n1");
+    }
+
+    [Fact]
+    public void A_leader_that_is_heard_but_hears_nobody_is_replaced_and_then_follows()
+    {
+        _cluster.Loses = (_, to, _) => to == _n1.Incarnation;
+        _cluster.Run(3_500);
+        (_n2.Leadership.IsLeading, _n3.Leadership.LeaderName).ShouldBe((true, "n2"));
+
+        _cluster.Loses = static (_, _, _) => false;
+        _cluster.Run(1_000);
+        Leaders().ShouldBe([_n2]);
+    }
+
+    [Fact]
+    public void A_longer_timeout_outlasts_a_longer_silence()
+    {
+        using var cluster = new ReplicaCluster(3, new ReplicaSettings { LeaderTimeoutMs = 4_000 });
+        cluster.Run(10_000);
+        cluster.Crash(cluster.Replicas.Single(static r => r.Leadership.IsLeading));
+        cluster.Run(3_400);
+        cluster.Replicas.ShouldAllBe(static r => !r.Leadership.IsLeading);
+
+        cluster.Run(800);
+        cluster.Replicas.Count(static r => r.Leadership.IsLeading).ShouldBe(1);
+    }
+
+    private Replica Start()
+    {
+        var replica = _cluster.Start();
+        _cluster.Run(2_000);
+        return replica;
+    }
+
+    private List<Replica> Leaders() => [.. _cluster.Replicas.Where(static r => r.Leadership.IsLeading)];
+
+    private void ReportStopped(Replica stopped, params Replica[] to)
+    {
+        foreach (var replica in to)
+            _cluster.Turn(replica, r => r.MemberStopped(stopped.Member));
+    }
+}

@@ -1,0 +1,263 @@
+using KvStore.Core.Replication.Messages;
+using static KvStore.Core.Tests.Replication.Election.FaultyNetwork;
+
+namespace KvStore.Core.Tests.Replication.Election;
+
+/// <summary>A connected majority is served, whatever the other links do.</summary>
+public sealed class PartialPartitionTests
+{
+    private const long PromisedMs = 5_000;
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void When_one_link_fails_the_role_moves_to_the_node_that_reaches_both_ends(bool outward, bool inward)
+    {
+        using var net = new FaultyNetwork(3);
+        net.OneWay(1, 3, _ => outward ? Lost : 0);
+        net.OneWay(3, 1, _ => inward ? Lost : 0);
+        net.Run(8_000);
+
+        (net.Leaders, net.Moves(2)).ShouldBe(("n2 n2 n2", 1));
+        net.LongestPauseMs(1, 2, 3).ShouldBeLessThan(3_500);
+        net.History.ShouldAllBe(static view => !view.Leaders.Contains("n3", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_node_that_no_eligible_leader_reaches_does_not_lead_itself_and_says_why()
+    {
+        using var net = new FaultyNetwork(3);
+        net[2].Leadership.Declines = true;
+        net.Cut(1, 3);
+        net.Run(5_000);
+        net.Leaders.ShouldBe("n1 n1 -");
+        net[3].Leadership.LeaderOutOfReach.ShouldBe("this node cannot reach n1, the leader that a majority follows");
+
+        net.Heal();
+        net.Run(1_000);
+        (net.Leaders, net[3].Leadership.LeaderOutOfReach).ShouldBe(("n1 n1 n1", null));
+    }
+
+    [Fact]
+    public void A_leader_that_keeps_only_one_of_four_followers_loses_it()
+    {
+        using var net = new FaultyNetwork(5);
+        net.Cut(1, 3, 4, 5);
+        net.Cut(5, 2, 3, 4);
+        net.Run(8_000);
+
+        net.Leaders.ShouldBe("n2 n2 n2 n2 n5");
+        net.LongestPauseMs(2, 3, 4).ShouldBeLessThan(PromisedMs);
+    }
+
+    [Fact]
+    public void Of_nodes_that_reach_as_many_peers_the_one_that_serves_every_connected_majority_leads()
+    {
+        using var net = new FaultyNetwork(5);
+        net.Cut(1, 2);
+        net.Cut(4, 3, 5);
+        net.Run(6_000);
+
+        net.Leaders.ShouldBe("n3 n3 n3 - n3");
+    }
+
+    [Fact]
+    public void A_leader_whose_messages_are_steady_but_slow_is_replaced()
+    {
+        using var net = new FaultyNetwork(3);
+        net.Links(1, [2, 3], static _ => 800);
+        net.Run(8_000);
+
+        net.Leaders.ShouldBe("n2 n2 n2");
+    }
+
+    [Fact]
+    public void A_network_that_is_slow_everywhere_has_one_leader()
+    {
+        using var net = new FaultyNetwork(3);
+        net.Links(1, [2, 3], static _ => 800);
+        net.Links(2, [3], static _ => 800);
+        net.Run(15_000);
+
+        net.History.ShouldHaveSingleItem().Leaders.ShouldBe("n1 n1 n1");
+    }
+
+    [Fact]
+    public void A_node_that_returns_to_a_follower_a_little_earlier_does_not_move_the_role()
+    {
+        using var net = new FaultyNetwork(3);
+        net.Cut(3, 1, 2);
+        net.Run(3_000);
+        net.Links(3, [2], static _ => 0);
+        net.Run(2_000);
+        net.Heal();
+        net.Run(3_000);
+
+        net.Leaders.ShouldBe("n1 n1 n1");
+    }
+
+    [Fact]
+    public void A_node_outside_any_majority_does_not_keep_the_role_moving()
+    {
+        using var net = new FaultyNetwork(5);
+        for (var turn = 0; turn < 10; turn++)
+        {
+            net.Heal();
+            net.Cut(5, 1 + (turn % 2), 3, 4);
+            net.Run(6_000);
+            net.LongestPauseMs(1, 2, 3, 4).ShouldBeLessThan(2_500);
+        }
+
+        net.Moves(1).ShouldBeInRange(1, 4);
+    }
+
+    [Fact]
+    public void Earlier_moves_do_not_delay_the_one_that_a_connected_majority_needs()
+    {
+        using var net = new FaultyNetwork(3);
+        for (var turn = 0; turn < 10; turn++)
+        {
+            net.Heal();
+            net.Cut(3, 1 + (turn % 2));
+            net.Run(6_000);
+            net.LongestPauseMs(1, 2).ShouldBeLessThan(2_500);
+            net.LongestPauseMs(3).ShouldBeLessThan(PromisedMs);
+        }
+
+        net.Moves(1).ShouldBe(10);
+    }
+
+    [Fact]
+    public void A_leader_without_a_majority_does_not_win_back_a_follower_that_has_just_lost_it()
+    {
+        using var net = new FaultyNetwork(5);
+        net.Cut(1, 3, 4, 5);
+        net.Run(1_600);
+        net.Links(1, [3], static _ => 0);
+        net.Cut(1, 2);
+        var before = net.History.Count;
+        net.Run(4_000);
+
+        net.History.Skip(before).Select(static view => view.Leaders.Split(' ')[2]).ShouldNotContain("n1");
+    }
+
+    [Fact]
+    public void The_successor_of_a_lossy_leader_waits_for_its_last_writes()
+    {
+        using var net = new FaultyNetwork(3);
+        net.Links(1, [2, 3], static m => m is Mutations or TransferChunk || (m as ReachReport)?.Sequence % 3 == 0
+            ? Lost
+            : 0);
+        for (var tick = 0; tick < 80 && !net[2].Leadership.IsClaiming; tick++)
+            net.Run(100);
+
+        net.Run(800);
+
+        (net[2].Leadership.IsClaiming, net[2].Leadership.IsLeading).ShouldBe((true, false));
+    }
+
+    [Fact]
+    public void A_leader_whose_links_stay_up_but_lose_messages_hands_over()
+    {
+        using var net = new FaultyNetwork(3);
+        net.Links(1, [2, 3], static message => message is ReachReport report && report.Sequence % 3 == 0 ? Lost : 0);
+        net.Run(8_000);
+
+        (net.Leaders, net.Moves(2)).ShouldBe(("n2 n2 n2", 1));
+    }
+
+    [Fact]
+    public void A_node_that_has_just_returned_neither_succeeds_the_leader_nor_holds_up_its_successor()
+    {
+        using var net = new FaultyNetwork(5);
+        net.Cut(2, 1, 3, 4, 5);
+        net.Run(3_000);
+        net.Links(2, [1, 3, 4, 5], static message => message is ReplicaStatus or ReachReport ? 0 : Lost);
+        net.Run(2_000);
+        net.Cut(1, 2, 3, 4, 5);
+        net.Run(8_000);
+
+        net.Leaders.ShouldBe("n1 n3 n3 n3 n3");
+        net.LongestPauseMs(3, 4, 5).ShouldBeLessThan(4_000);
+    }
+
+    [Fact]
+    public void A_voter_fetches_a_slow_peers_writes_from_the_leader_that_has_read_them()
+    {
+        using var net = new FaultyNetwork(3);
+        net.Links(3, [2], static _ => 3_000);
+        net.OneWay(3, 1, static message => message is Accepted ? Lost : 0);
+        net.Run(5_000);
+        net.Run(5_000);
+
+        net.LongestPauseMs(1, 2).ShouldBeLessThanOrEqualTo(300);
+    }
+
+    [Theory]
+    [InlineData(3, 4)]
+    [InlineData(5, 5)]
+    public void A_connected_majority_is_served_under_random_faults_of_the_other_links(int nodes, int seeds)
+    {
+        var failures = Enumerable.Range(0, seeds).Select(seed => RunRandom(nodes, seed)).OfType<string>();
+
+        string.Join('\n', failures).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void A_connected_majority_is_served_under_many_more_of_them(int nodes) =>
+        A_connected_majority_is_served_under_random_faults_of_the_other_links(nodes, seeds: 60);
+
+    // The second set of faults begins from whatever the first has left. Even seeds have only permanent cuts.
+    private static string? RunRandom(int nodes, int seed)
+    {
+        using var net = new FaultyNetwork(nodes);
+        var random = new Random(seed);
+        for (var phase = 0; phase < 2; phase++)
+        {
+            int[] all = [.. Enumerable.Range(1, nodes)];
+            random.Shuffle(all);
+            var (healthy, faults) = (all[(nodes / 2)..], $"seed {seed} at {net.NowMs}:");
+            net.Heal();
+            for (var sick = 0; sick < nodes / 2; sick++)
+            {
+                foreach (var other in all[(sick + 1)..])
+                    faults += $" {all[sick]}-{other} {Harm(net, all[sick], other, random, seed % 2 == 0 ? 6 : 11)},";
+            }
+            var moves = net.Moves(healthy[0]);
+            net.Run(10_000);
+            var (pauseMs, views) = (net.LongestPauseMs(healthy), net.History.Count);
+            net.Run(8_000);
+            (pauseMs, moves) = (Math.Max(pauseMs, net.LongestPauseMs(healthy)), net.Moves(healthy[0]) - moves);
+            // A flapping link that completes a majority may move the role each time that it has been up for 3 s.
+            if (pauseMs > PromisedMs || moves > 18 / 3 || (seed % 2 == 0 && net.History.Count > views))
+                return $"{faults} paused {pauseMs} ms, {moves} moves: {string.Join(' ', net.History)}";
+        }
+        return null;
+    }
+
+    private static string Harm(FaultyNetwork net, int one, int other, Random random, int kinds)
+    {
+        var (kind, ms) = (random.Next(kinds), 100 * random.Next(4, 40));
+        var name = kind switch
+        {
+            < 3 => "whole", 3 => "cut", 4 => "mute", 5 => "deaf",
+            6 or 7 => "lossy", 8 => $"slow {ms}", _ => $"flap {ms}",
+        };
+        int DelayMs(bool isOutward) => kind switch
+        {
+            < 3 => 0,
+            3 => Lost,
+            4 or 5 => isOutward == (kind == 4) ? Lost : 0,
+            6 or 7 => random.Next(100) < 40 ? Lost : 0,
+            8 => ms,
+            _ => net.NowMs / ms % 2 == 0 ? Lost : 0,
+        };
+        net.OneWay(one, other, _ => DelayMs(isOutward: true));
+        net.OneWay(other, one, _ => DelayMs(isOutward: false));
+        return name;
+    }
+}

@@ -1,0 +1,58 @@
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Storage;
+using static KvStore.Core.Tests.Replication.Forgetting.AbsenceStage;
+
+namespace KvStore.Core.Tests.Replication.Forgetting;
+
+/// <summary>By default, the voters forget a replica only when waiting for it costs something.</summary>
+public sealed class ForgetReasonTests
+{
+    private const long MiB = 1024 * 1024;
+
+    [Theory]
+    [InlineData(4 * MiB, 0, 8, 3)]
+    [InlineData(4 * MiB, 0, 200, 2)]
+    [InlineData(4 * MiB, 0, 2_000, 2)]
+    [InlineData(0, 16 * MiB, 8, 3)]
+    [InlineData(0, 16 * MiB, 200, 2)]
+    public void Tombstones_are_a_reason_only_once_they_fill_the_memory(long limit, long machine, int bytes, int voters)
+    {
+        using var stage = new AbsenceStage(durable: false, memoryBytes: limit, with: settings =>
+            settings with { ForgetAfterMs = ReplicaSettings.WhenNeeded, MachineMemoryBytes = machine });
+        stage.Cluster.Kill(stage.Nodes[2]);
+
+        stage.Cluster.Turn(stage.Nodes[0], r =>
+        {
+            var member = new byte[bytes];
+            for (var job = 0; job < Math.Min(25_000, 5_000_000 / bytes); job++)
+            {
+                BitConverter.TryWriteBytes(member, job);
+                var name = new StorageKey(0, "jobs"u8, KeyType.Set, member).ToArray();
+                r.Data.Set(name, []);
+                r.Data.Delete(name);
+            }
+        });
+        stage.Cluster.Run(15_000);
+
+        Voters(stage.Nodes[0]).ShouldBe(voters);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void An_hour_is_a_reason_only_if_another_replica_waits_for_the_vote()
+    {
+        using var stage = new AbsenceStage(
+            durable: false, with: static settings => settings with { ForgetAfterMs = ReplicaSettings.WhenNeeded });
+        stage.Cluster.Told = static settings => settings with { TakesVote = settings.Name != "learner" };
+        stage.Cluster.Start("learner");
+        stage.Cluster.Run(5_000);
+        stage.Cluster.Kill(stage.Nodes[2]);
+        stage.Cluster.Run(TimeSpan.MillisecondsPerHour + 10_000);
+        stage.Nodes[0].Status.Forgotten.ShouldBeEmpty();
+
+        stage.Cluster.Start();
+        stage.Cluster.Run(10_000);
+
+        (stage.Nodes[0].Status.Forgotten.Count, Voters(stage.Nodes[0])).ShouldBe((1, 3));
+    }
+}

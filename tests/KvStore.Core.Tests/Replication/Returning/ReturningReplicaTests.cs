@@ -1,0 +1,339 @@
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Replication.Forgetting;
+using static KvStore.Core.Tests.Replication.Forgetting.AbsenceStage;
+
+namespace KvStore.Core.Tests.Replication.Returning;
+
+/// <summary>A replica returns after the voters have forgotten it.</summary>
+public sealed class ReturningReplicaTests
+{
+    private const int Keys = 24;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Its_writes_are_merged_and_deleted_keys_stay_deleted(bool durable)
+    {
+        for (var seed = 0; seed < 8; seed++)
+            Should.NotThrow(() => Diverge(new Random(seed), durable), $"seed {seed}");
+    }
+
+    [Fact]
+    public void One_that_was_only_dead_sets_nothing_aside()
+    {
+        using var stage = new AbsenceStage();
+        stage.Write(2, "k", "v");
+        stage.Cluster.Run(1_000);
+        stage.Cluster.Kill(stage.Nodes[2]);
+        stage.Write(0, "k", null);
+        stage.Cluster.Run(BudgetMs + 10_000);
+
+        var back = stage.Cluster.Join(stage.Cluster.StartAgain(stage.Nodes[2].Incarnation));
+        stage.Heal();
+
+        (back.Ready, back.Status.Counters.Rebuilds, back.Data.Count).ShouldBe((true, 1, 0));
+        stage.Cluster.SetAside(back).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_removed_member_stays_removed_and_a_renewed_value_comes_back()
+    {
+        using var stage = new AbsenceStage();
+        var (cluster, member) = (stage.Cluster, new StorageKey(0, "h"u8, KeyType.Hash, "f"u8).ToArray());
+        cluster.Turn(stage.Nodes[0], r => r.Data.Set(member, "v"u8, 0));
+        cluster.Turn(stage.Nodes[0], r => ReplicaCluster.Set(r, "session", "v", cluster.NowMs + 5_000));
+        cluster.Run(1_000);
+        stage.Cut(2);
+        cluster.Turn(stage.Nodes[2], r => r.Data.Delete(member));
+        cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("session"u8, 0));
+        cluster.Run(BudgetMs + 10_000);
+
+        stage.Heal();
+
+        cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 1 && ReplicaCluster.Get(r, "session") == "v");
+    }
+
+    [Fact]
+    public void A_renewal_brings_back_a_hash_that_expired_but_no_field_that_the_majority_removed()
+    {
+        using var stage = new AbsenceStage();
+        byte[][] fields = [Field("short", "f"), Field("short", "g"), Field("long", "f"), Field("long", "g")];
+        stage.Cluster.Turn(stage.Nodes[0], r =>
+        {
+            Array.ForEach(fields, field => r.Data.Set(field, "v"u8));
+            r.Data.SetExpiry("short"u8, r.NowMs + 5_000);
+            r.Data.SetExpiry("long"u8, r.NowMs + 500_000);
+        });
+        stage.Cluster.Run(1_000);
+        stage.Cut(2);
+        stage.Cluster.Turn(stage.Nodes[0], r => r.Data.Delete(fields[3]));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("short"u8, 0));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("long"u8, 0));
+        stage.Cluster.Run(BudgetMs + 10_000);
+
+        stage.Heal();
+
+        fields.Select(field => stage.Nodes[1].Data.TryGet(field, out var entry) ? entry.ExpiresAtMs : -1)
+            .ShouldBe([0, 0, 0, -1]);
+    }
+
+    [Fact]
+    public void Its_deadline_does_not_pass_to_a_hash_that_the_majority_has_created_since()
+    {
+        using var stage = new AbsenceStage();
+        byte[][] fields = [Field("h", "own"), Field("h", "theirs")];
+        stage.Outvote(2);
+        stage.Cluster.Turn(stage.Nodes[2], r => r.Data.Set(fields[0], "v"u8));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("h"u8, r.NowMs + 500_000));
+        stage.Cluster.Run(1_000);
+        stage.Cluster.Turn(stage.Nodes[0], r => r.Data.Set(fields[1], "v"u8));
+
+        stage.Heal();
+
+        fields.Select(field => stage.Nodes[1].Data.TryGet(field, out var entry) ? entry.ExpiresAtMs : -1)
+            .ShouldBe([0, 0]);
+    }
+
+    [Fact]
+    public void A_key_that_has_expired_by_a_deadline_of_the_minority_stays_gone()
+    {
+        using var stage = new AbsenceStage();
+        stage.Write(0, "overwritten", "old");
+        stage.Write(0, "limited", "old");
+        stage.Outvote(2);
+        stage.Cluster.Turn(stage.Nodes[2], static r => ReplicaCluster.Set(r, "overwritten", "v", r.NowMs + 1_000));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("limited"u8, r.NowMs + 1_000));
+        stage.Cluster.Run(2_000);
+
+        stage.Heal();
+
+        stage.Cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
+    }
+
+    [Fact]
+    public void Writes_that_two_forgotten_replicas_share_are_merged_once()
+    {
+        using var stage = new AbsenceStage(replicas: 5);
+        stage.Outvote(3, 4);
+        stage.Write(4, "job", "v");
+        stage.Cluster.Run(1_000);
+        stage.Cut(4);
+        stage.Write(4, "later", "v");
+        stage.Cluster.Run(10_000);
+        ReplicaCluster.Get(stage.Nodes[0], "job").ShouldBe("v");
+        stage.Write(0, "job", null);
+        stage.Cluster.Run(10_000);
+        stage.Nodes[0].Data.EntryCount.ShouldBe(0);
+
+        stage.Heal();
+
+        stage.Cluster.Replicas.ShouldAllBe(static r => r.Data.Count == 1 && ReplicaCluster.Get(r, "later") == "v");
+        stage.Nodes[0].Status.Replicas.Count.ShouldBe(5);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_later_writes_of_a_side_win_although_its_earlier_ones_are_merged_too(bool areApart)
+    {
+        using var stage = new AbsenceStage(replicas: 5);
+        stage.Write(0, "a", "renamed");
+        stage.Write(0, "collected", "v");
+        stage.Outvote(3, 4);
+        stage.Write(3, "b", "old");
+        stage.Cluster.Turn(stage.Nodes[3], static r => r.Data.Set(Field("h", "f"), "old"u8));
+        stage.Cluster.Run(1_000);
+        stage.Cluster.Kill(stage.Nodes[3]);
+        stage.Write(4, "b", "renamed");
+        stage.Write(4, "a", null);
+        stage.Write(4, "h", null);
+        stage.Write(0, "collected", null);
+        stage.Cluster.Run(5_000);
+        stage.Cut(areApart ? [4] : []);
+        stage.Cluster.Join(stage.Cluster.StartAgain(stage.Nodes[3].Incarnation));
+        stage.Cluster.Run(10_000);
+
+        stage.Heal();
+
+        stage.Cluster.Replicas.ShouldAllBe(static r => r.Data.Count == 1 && ReplicaCluster.Get(r, "b") == "renamed");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Fields_that_it_has_replaced_or_let_expire_stay_gone_beside_later_ones(bool isReplaced)
+    {
+        using var stage = new AbsenceStage();
+        var (cluster, alone) = (stage.Cluster, stage.Nodes[2]);
+        cluster.Turn(alone, static r => r.Data.Set(Field("h", "old"), "v"u8));
+        stage.Outvote(2);
+        var deadlineMs = cluster.NowMs + 500_000;
+        if (isReplaced)
+            cluster.Turn(alone, r => ReplicaCluster.Set(r, "h", "v", deadlineMs));
+        else
+            cluster.Turn(alone, static r => r.Data.SetExpiry("h"u8, r.NowMs + 500));
+        cluster.Run(1_000);
+        cluster.Turn(isReplaced ? stage.Nodes[0] : alone, static r => r.Data.Set(Field("h", "new"), "v"u8));
+        if (!isReplaced)
+            cluster.Turn(alone, r => r.Data.SetExpiry("h"u8, deadlineMs));
+        cluster.Run(1_000);
+
+        stage.Heal();
+
+        (alone.Data.CountMembers("h"u8).Live, alone.Data.ExpiryOfCollection("h"u8))
+            .ShouldBe((1, isReplaced ? 0 : deadlineMs));
+    }
+
+    [Fact]
+    public void Its_libraries_are_merged_too()
+    {
+        using var stage = new AbsenceStage();
+        stage.Outvote(2);
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Administration.PutLibraries(("own", "code")));
+        stage.Cluster.Turn(stage.Nodes[0], static r => r.Administration.PutLibraries(("theirs", "code")));
+        stage.Cluster.Run(1_000);
+        var forgotten = stage.Nodes[2].Incarnation;
+
+        stage.Cluster.Loses = (from, _, message) => from == forgotten && message is UsersUpdate;
+        stage.Cluster.Run(15_000);
+
+        stage.Cluster.Replicas.ShouldAllBe(static r => r.Administration.Registry.Libraries.Count() == 2);
+    }
+
+    [Theory]
+    [InlineData(MergeObstacle.Setting)]
+    [InlineData(MergeObstacle.OldProtocol)]
+    [InlineData(MergeObstacle.Flush)]
+    public void If_it_may_not_merge_it_applies_nothing_and_sets_all_aside(MergeObstacle obstacle)
+    {
+        using var stage = new AbsenceStage(with: settings => settings with
+        {
+            MergesOnReturn = obstacle != MergeObstacle.Setting,
+            ProtocolLimit = obstacle == MergeObstacle.OldProtocol ? ProtocolVersion.AutomaticForgetting : 0,
+        });
+        stage.Write(0, "from", "v");
+        stage.Outvote(2);
+        if (obstacle == MergeObstacle.Flush)
+            stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.FlushAll());
+        stage.Write(2, "from", "w");
+        stage.Write(2, "from", null);
+        stage.Write(2, "to", "w");
+        stage.Cluster.Run(1_000);
+
+        stage.Heal();
+
+        stage.Cluster.Replicas.ShouldAllBe(static r => r.Data.Count == 1 && ReplicaCluster.Get(r, "from") == "v");
+        stage.Cluster.SetAside(stage.Nodes[2]).ShouldHaveSingleItem().Keys.ShouldBe(["to", "-from"]);
+        stage.Nodes[2].Persistence.LastReturn!.Obstacle.ShouldBe(obstacle);
+        stage.Cluster.Written(stage.Nodes[2]).OfType<ReturnItem>().Any()
+            .ShouldBe(obstacle != MergeObstacle.OldProtocol);
+    }
+
+    [Fact]
+    public void One_without_a_log_serves_although_it_cannot_write_the_file()
+    {
+        using var stage = new AbsenceStage(durable: false, with: static s => s with { MergesOnReturn = false });
+        stage.Outvote(2);
+        stage.Write(2, "k", "v");
+        stage.Cluster.SetsAside = static _ => false;
+
+        stage.Heal();
+
+        stage.Nodes[2].Ready.ShouldBeTrue();
+        stage.Nodes[2].Persistence.UnsavedReturn.ShouldNotBeNull();
+    }
+
+    [Fact]
+    public void Writes_that_only_a_silent_peer_shares_are_merged()
+    {
+        using var stage = new AbsenceStage(replicas: 5);
+        stage.Cut(3);
+        stage.Cluster.Run(BudgetMs - 10_000);
+        stage.Cut(3, 4);
+        stage.Write(3, "own", "v");
+        stage.Write(4, "theirs", "v");
+        stage.Cluster.Run(3_000);
+        stage.Cluster.Crash(stage.Nodes[4]);
+        stage.Cluster.Run(15_000);
+
+        stage.Heal();
+
+        (ReplicaCluster.Get(stage.Nodes[0], "own"), ReplicaCluster.Get(stage.Nodes[0], "theirs")).ShouldBe(("v", "v"));
+    }
+
+    [Fact]
+    public void A_flush_is_reported_and_not_repeated()
+    {
+        using var stage = new AbsenceStage();
+        stage.Write(0, "k", "v");
+        stage.Cut(2);
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.FlushAll());
+        var flush = stage.Nodes[2].Data.FlushVersion;
+        stage.Cluster.Run(BudgetMs + 10_000);
+
+        stage.Heal();
+
+        (stage.Nodes[2].Persistence.UnreplicatedFlush, stage.Nodes[2].Data.Count).ShouldBe((flush, 1));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Many_deletions_are_found_and_merged_in_slices()
+    {
+        const int writes = 350_000;
+        using var stage = new AbsenceStage(durable: false);
+        stage.Cluster.Turn(stage.Nodes[2], static r =>
+        {
+            for (var key = 0; key < writes; key++)
+                ReplicaCluster.Set(r, $"k{key}", "v");
+        });
+        stage.Cluster.Run(1_000);
+        stage.Cut(2);
+        stage.Cluster.Run(BudgetMs + 10_000);
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.FlushDatabase(0));
+        stage.Cluster.DeliverAll();
+
+        stage.Cut();
+        for (var tick = 0; tick < 150; tick++)
+        {
+            var before = stage.Nodes[0].Data.Count;
+            stage.Cluster.Run(100);
+            (before - stage.Nodes[0].Data.Count).ShouldBeLessThan(20_000);
+        }
+
+        stage.Nodes[0].Data.Count.ShouldBe(0);
+    }
+
+    private static void Diverge(Random random, bool durable)
+    {
+        using var stage = new AbsenceStage(durable: durable);
+        for (var key = 0; key < Keys; key++)
+            stage.Write(random.Next(3), $"k{key}", "old");
+        stage.Cluster.Run(1_000);
+        stage.Cut(2);
+        var expected = new List<string?>();
+        for (var key = 0; key < Keys; key++)
+        {
+            // Each side leaves the key alone, deletes it or writes it, in either order.
+            var (theirs, own, isOwnLater) = (Draw(random, "majority"), Draw(random, "minority"), random.Next(2) == 0);
+            (int Node, string? Value)[] writes = isOwnLater ? [(0, theirs), (2, own)] : [(2, own), (0, theirs)];
+            foreach (var (node, value) in writes.Where(static write => write.Value != "old"))
+                stage.Write(node, $"k{key}", value);
+            // The majority's tombstones are gone, so its deletions lose to a write that it never saw.
+            expected.Add(own != "old" && (isOwnLater || theirs != "majority") ? own : theirs);
+        }
+        stage.Cluster.Run(BudgetMs + 10_000);
+        stage.Nodes[0].Data.Tombstones.ShouldBe(0);
+
+        stage.Heal();
+
+        stage.Cluster.CheckIdentical();
+        Enumerable.Range(0, Keys).Select(key => ReplicaCluster.Get(stage.Nodes[1], $"k{key}")).ShouldBe(expected);
+        stage.Cluster.SetAside(stage.Nodes[2]).ShouldBeEmpty();
+    }
+
+    private static string? Draw(Random random, string value) => ((string?[])["old", null, value])[random.Next(3)];
+}

@@ -1,0 +1,132 @@
+using System.Text;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Core.Tests.Replication.Writes;
+
+public sealed class MemoryLimitTests
+{
+    private const long Limit = 1 << 20;
+
+    private static readonly byte[] Value = new byte[1_000];
+
+    [Fact]
+    public void Without_a_limit_there_is_always_room()
+    {
+        using var cluster = new ReplicaCluster(1);
+        var replica = cluster.Replicas[0];
+        Write(replica, 0, 5_000);
+        replica.Data.MakeRoom().ShouldBeTrue();
+        replica.Status.Counters.Evicted.ShouldBe(0);
+    }
+
+    [Fact]
+    public void Without_eviction_there_is_no_room_until_somebody_deletes()
+    {
+        using var cluster = Cluster(1, EvictionPolicy.NoEviction);
+        var replica = cluster.Replicas[0];
+        Write(replica, 0, 2_000).ShouldBeLessThan(1_000);
+        replica.Data.MakeRoom().ShouldBeFalse();
+        replica.Status.Counters.Evicted.ShouldBe(0);
+        replica.Data.MemoryBytes.ShouldBeInRange(Limit, Limit + 2_000);
+        replica.Data.Delete("k0"u8);
+        replica.Data.Delete("k1"u8);
+        replica.Data.MakeRoom().ShouldBeTrue();
+    }
+
+    [Fact]
+    public void An_eviction_is_a_delete_that_every_replica_gets_and_their_keyspaces_stay_equal()
+    {
+        using var cluster = Cluster(2, EvictionPolicy.AllKeysLru);
+        cluster.Run(2_000);
+        var replica = cluster.Replicas[0];
+        cluster.Turn(replica, r => Write(r, 0, 3_000).ShouldBe(3_000));
+        cluster.Run(2_000);
+        replica.Status.Counters.Evicted.ShouldBeInRange(2_200, 2_600);
+        replica.Data.Count.ShouldBe(3_000 - replica.Status.Counters.Evicted);
+        replica.Data.MemoryBytes.ShouldBeLessThan(Limit + 2_000);
+        cluster.Replicas[1].Status.Counters.Evicted.ShouldBe(0);
+        cluster.Replicas[1].Data.Count.ShouldBe(replica.Data.Count);
+        cluster.Replicas[1].Data.Digest().ShouldBe(replica.Data.Digest());
+    }
+
+    [Fact]
+    public void What_peers_accepted_is_applied_beyond_the_limit()
+    {
+        using var cluster = Cluster(2, EvictionPolicy.NoEviction);
+        cluster.Run(2_000);
+        cluster.Turn(cluster.Replicas[0], static r =>
+        {
+            for (var i = 0; i < 2_000; i++)
+                r.Data.Set(Key(i), Value);
+        });
+        cluster.Run(2_000);
+        cluster.Replicas[1].Data.Count.ShouldBe(2_000);
+        cluster.Replicas[1].Data.MakeRoom().ShouldBeFalse();
+    }
+
+    [Fact]
+    public void A_command_evicts_a_bounded_number_of_keys_and_the_next_one_goes_on()
+    {
+        using var cluster = Cluster(1, EvictionPolicy.AllKeysLru);
+        var replica = cluster.Replicas[0];
+        for (var i = 0; i < 15_000; i++)
+            replica.Data.Set(Key(i), new byte[100]);
+        replica.Data.MakeRoom().ShouldBeFalse();
+        replica.Status.Counters.Evicted.ShouldBe(1_000);
+        replica.Data.MakeRoom().ShouldBeFalse();
+        replica.Status.Counters.Evicted.ShouldBe(2_000);
+    }
+
+    [Fact]
+    public void A_database_of_small_values_is_not_deleted_for_nothing_while_tombstones_wait_to_be_collected()
+    {
+        using var cluster = Cluster(1, EvictionPolicy.AllKeysLru);
+        var replica = cluster.Replicas[0];
+        for (var i = 0; i < 15_000; i++)
+            replica.Data.Set(Key(i), "1"u8);
+        for (var i = 0; i < 20; i++)
+            replica.Data.MakeRoom().ShouldBeFalse();
+        // An eighth of the limit in tombstones of 48 bytes, and one more.
+        replica.Status.Counters.Evicted.ShouldBe((Limit / 8 / 48) + 1);
+    }
+
+    [Fact]
+    public void A_key_is_evicted_under_its_name_though_its_record_has_gone_back_to_the_system()
+    {
+        using var cluster = Cluster(1, EvictionPolicy.AllKeysLru);
+        var replica = cluster.Replicas[0];
+        var published = new List<byte[]>();
+        cluster.Published = m => published.Add(m.Records.ToArray());
+        cluster.Turn(replica, static r =>
+        {
+            // From 32 MiB on, glibc unmaps a block when it is freed: a process that reads on is killed.
+            r.Data.Set("the key"u8, new byte[33 << 20]);
+            r.Flush();
+            r.Data.MakeRoom().ShouldBeTrue();
+        });
+        replica.Status.Counters.Evicted.ShouldBe(1);
+        replica.Data.Count.ShouldBe(0);
+        published.Count.ShouldBe(2);
+        published[1].AsSpan().IndexOf("the key"u8).ShouldBeGreaterThan(0);
+    }
+
+    private static ReplicaCluster Cluster(int replicas, EvictionPolicy eviction) =>
+        new(replicas, new ReplicaSettings { MemoryLimitBytes = Limit, Eviction = eviction });
+
+    private static byte[] Key(int number) => Encoding.UTF8.GetBytes("k" + number);
+
+    /// <summary>Writes as commands do, until there is no room; how many it wrote.</summary>
+    private static int Write(Replica replica, int first, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            if (!replica.Data.MakeRoom())
+                return i;
+            replica.Data.Set(Key(first + i), Value);
+        }
+        return count;
+    }
+}

@@ -1,0 +1,135 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.TestKit;
+
+namespace KvStore.Core.Tests.Replication.Writes;
+
+/// <summary>A transaction is logged and applied as one, whatever its size.</summary>
+public sealed class TransactionTests
+{
+    private static readonly ReplicaSettings Settings = new() { MessageBytes = 1_000, LongestMessageBytes = 10_000 };
+
+    [Fact]
+    public void However_much_a_transaction_writes_it_is_one_message()
+    {
+        using var replica = NewReplica();
+        replica.Data.BeginTransaction();
+        for (var i = 0; i < 9; i++)
+            ReplicaCluster.Set(replica, "key:" + i, new string('v', 1_000));
+        replica.Data.EndTransaction();
+        Published(replica).ShouldBe([(1, 9)]);
+    }
+
+    [Fact]
+    public void What_was_written_before_leaves_it_all_but_half_of_a_usual_message()
+    {
+        using var replica = NewReplica();
+        ReplicaCluster.Set(replica, "before", new string('v', 400));
+        replica.Data.BeginTransaction();
+        ReplicaCluster.Set(replica, "a", new string('v', 2_000));
+        replica.Data.EndTransaction();
+        Published(replica).ShouldBe([(1, 2)]);
+        ReplicaCluster.Set(replica, "before", new string('v', 500));
+        replica.Data.BeginTransaction();
+        ReplicaCluster.Set(replica, "a", new string('v', 100));
+        replica.Data.EndTransaction();
+        replica.Flush();
+        Published(replica).ShouldBe([(1, 2), (3, 1), (4, 1)]);
+    }
+
+    [Fact]
+    public void A_rollback_keeps_what_was_queued_before_and_frees_the_numbers()
+    {
+        using var replica = NewReplica(Settings with { LongestAtomicBytes = 20_000 });
+        ReplicaCluster.Set(replica, "old", "old");
+        var (digest, memory) = (replica.Data.Digest(), replica.Data.Memory.Used);
+        replica.Data.BeginTransaction();
+        ReplicaCluster.Set(replica, "old", "new");
+        Write(replica, keys: 12);
+
+        replica.Data.RollBack();
+
+        (replica.Data.Digest(), replica.Data.Memory.Used).ShouldBe((digest, memory));
+        ReplicaCluster.Set(replica, "next", "v");
+        replica.Flush();
+        Published(replica).ShouldBe([(1, 2)]);
+    }
+
+    [Fact]
+    public void A_transaction_that_exceeds_a_frame_is_one_log_item_and_is_applied_with_its_last_part()
+    {
+        using var cluster = new ReplicaCluster(2, Settings with { Durable = true });
+        cluster.Run(2_000);
+        var (writer, peer) = (cluster.Replicas[0], cluster.Replicas[1]);
+        var logged = new List<int>();
+        cluster.Logged = (_, item) => logged.AddRange(item is MutationsItem m ? [m.Message.Count] : []);
+
+        cluster.Turn(writer, static replica => Commit(replica, keys: 5));
+
+        var parts = cluster.UnderWay.Select(static m => m.Message).OfType<MutationsPart>().Distinct().ToList();
+        parts.Select(static part => part.Part.Count).ShouldBe([2, 2, 1]);
+        foreach (var part in parts)
+        {
+            peer.Data.Count.ShouldBe(0);
+            cluster.Turn(peer, replica => replica.Receive(part));
+        }
+        peer.Data.Count.ShouldBe(5);
+        logged.ShouldBe([5, 5]);
+    }
+
+    [Fact]
+    public void A_transaction_of_which_a_part_is_lost_is_backfilled_whole()
+    {
+        using var cluster = new ReplicaCluster(2, Settings);
+        cluster.Run(2_000);
+        var peer = cluster.Replicas[1];
+        cluster.Loses = static (_, _, message) => message is MutationsPart { Part.First: 3 };
+        cluster.Turn(cluster.Replicas[0], static replica => Commit(replica, keys: 5));
+        cluster.DeliverAll();
+        peer.Data.Count.ShouldBe(0);
+
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(3_000);
+
+        peer.Data.Count.ShouldBe(5);
+        peer.Status.Counters.Received.ShouldBe(5);
+    }
+
+    [Fact]
+    public void A_transaction_that_exceeds_a_log_item_takes_several()
+    {
+        using var replica = NewReplica(Settings with { LongestAtomicBytes = 10_000 });
+
+        Commit(replica, keys: 5);
+
+        Published(replica).ShouldBe([(1, 2), (3, 2), (5, 1)]);
+    }
+
+    private static void Commit(Replica replica, int keys)
+    {
+        replica.Data.BeginTransaction();
+        Write(replica, keys);
+        replica.Data.EndTransaction();
+    }
+
+    private static void Write(Replica replica, int keys)
+    {
+        for (var i = 0; i < keys; i++)
+            ReplicaCluster.Set(replica, "key:" + i, new string('v', 4_000));
+    }
+
+    private static Replica NewReplica(ReplicaSettings? settings = null)
+    {
+        var replica = new Replica(settings ?? Settings, new(7), hashSeed: 7, member: "n1");
+        replica.Advance(1_000_000);
+        return replica;
+    }
+
+    private static List<(long First, int Count)> Published(Replica replica) =>
+        [.. replica.Outbox.Effects
+            .Select(static e => e.Message)
+            .OfType<Mutations>()
+            .Select(static m => (m.First, m.Count))];
+}
