@@ -7,7 +7,7 @@ public sealed partial class Replica
     /// <exception cref="OutdatedBuildException">The cluster uses a protocol that this build lacks.</exception>
     public void Receive(PeerMessage message)
     {
-        if (!Upgrades.Admit(message) || !_forks.Admit(message))
+        if (!Upgrades.Admit(message) || !_life.Forks.Admit(message))
             return;
         if (message is Decided decided && Quorum.EntryOf(decided) is { } entry)
             message = entry;
@@ -32,7 +32,7 @@ public sealed partial class Replica
                 break;
             case Marker marker:
                 Markers.Receive(marker);
-                _backfills.RequestAll();
+                _stream.Backfills.RequestAll();
                 break;
             case Acknowledge acknowledge:
                 _stream.OnAcknowledge(acknowledge);
@@ -51,23 +51,23 @@ public sealed partial class Replica
                 _stream.OnBackfillRequest(request);
                 break;
             case BackfillEnd end:
-                if (_backfills.OnEnd(end) is { } holder)
-                    _scheduler.OnGap(holder);
+                if (_stream.Backfills.OnEnd(end) is { } holder)
+                    _repairs.Scheduler.OnGap(holder);
                 break;
             case RegistryUpdate update:
                 OnRegistryUpdate(update);
                 break;
             case RelayedStatus relayed:
-                _statuses.Receive(relayed);
+                _life.Receive(relayed);
                 break;
             case ForgetVote vote:
                 _absent.OnVote(vote);
                 break;
             case GenerationClaim claim:
-                _generations.OnClaim(claim);
+                _life.Generations.OnClaim(claim);
                 break;
             case ForkNotice notice:
-                _forks.OnNotice(notice);
+                _life.Forks.OnNotice(notice);
                 break;
             case UsersUpdate update:
                 _users.OnUpdate(update);
@@ -76,7 +76,7 @@ public sealed partial class Replica
                 Disks.OnReport(report);
                 break;
             case KeysRead read:
-                _reads.Receive(read);
+                Data.Reads.Receive(read);
                 break;
             case ValuesRequest or ValuesReply or ReachReport:
             case QuorumMessage or LeaderMove or StillBusy or GroupMessage or LinkMessage:
@@ -118,7 +118,7 @@ public sealed partial class Replica
     public void MemberRemoved(string member)
     {
         foreach (var replica in _peers.MemberRemoved(member))
-            _origins.RemoveUnwritten(replica);
+            _stream.Origins.RemoveUnwritten(replica);
         Groups.MemberRemoved(member);
     }
 
@@ -133,14 +133,14 @@ public sealed partial class Replica
     private void OnStatus(ReplicaStatus status)
     {
         var wasHeard = _peers.Find(status.Replica) is { } peer && _peers.IsHeard(peer);
-        if (!_statuses.Receive(status))
+        if (!_life.Receive(status))
             return;
         if (!Ready)
-            _bootstrap.Load();
+            _life.Bootstrap.Load();
         // The peer has dropped any status that came before it saw this member, or that called it unheard.
         if (!wasHeard)
             _status.Send();
-        _backfills.RequestAll();
+        _stream.Backfills.RequestAll();
     }
 
     private void OnRegistryUpdate(RegistryUpdate update)
@@ -149,24 +149,24 @@ public sealed partial class Replica
         if (Quorum.Electorate.IsLossShownBy(update.Registry))
             Persistence.ForgetVote();
         Quorum.Reserved.OnRegistry(update.Registry);
-        if (!_registrar.OnUpdate(update))
+        if (!_life.Registrar.OnUpdate(update))
             return;
         Upgrades.FollowPeers();
         if (!Ready)
-            _bootstrap.Load();
+            _life.Bootstrap.Load();
         // Little goes on between replicas until each has said that it knows the same registry.
         _status.Send();
     }
 
     private void OnSyncMessage(PeerMessage message)
     {
-        _syncs.Receive(message);
-        if (_receiver.TakeCompleted() is not { } session)
+        _repairs.Receive(message);
+        if (_repairs.Receiver.TakeCompleted() is not { } session)
             return;
         Quorum.Electorate.OnCompleted(session);
-        _bootstrap.BecomeReady();
-        _receiver.InviteIfMore(session);
-        _backfills.RequestAll();
-        _scheduler.StartDue();
+        _life.Bootstrap.BecomeReady();
+        _repairs.Receiver.InviteIfMore(session);
+        _stream.Backfills.RequestAll();
+        _repairs.Scheduler.StartDue();
     }
 }

@@ -33,31 +33,15 @@ namespace KvStore.Core.Replication;
 public sealed partial class Replica : IDisposable
 {
     private readonly ReplicaContext _context;
-    private readonly ReplicaStage _lifecycle = new();
-    private readonly ClockReservation _clock;
     private readonly Peers _peers;
-    private readonly WriteGuard _guard;
-    private readonly Contents _contents;
-    private readonly RecentReads _reads;
-    private readonly Origins _origins;
-    private readonly Tail _tail;
-    private readonly Backfills _backfills;
-    private readonly MutationStream _stream;
-    private readonly OriginCloser _closer;
-    private readonly TombstoneCollector _collector;
-    private readonly SyncReceiver _receiver;
-    private readonly SyncScheduler _scheduler;
-    private readonly Repairs _syncs;
     private readonly ReplicatedUsers _users;
+    private readonly Contents _contents;
+    private readonly MutationStream _stream;
+    private readonly Repairs _repairs;
+    private readonly TombstoneCollector _collector;
     private readonly StatusBoard _status;
-    private readonly Registrar _registrar;
-    private readonly Generations _generations;
-    private readonly CommitForks _forks;
-    private readonly StatusIntake _statuses;
-    private readonly Bootstrap _bootstrap;
+    private readonly ReplicaLife _life;
     private readonly AbsentReplicas _absent;
-    private readonly Rebuild _rebuild;
-    private readonly Returns _returns;
 
     /// <summary>Creates an empty replica, which loads until it has found out what its peers hold.</summary>
     /// <param name="settings">Bounds and intervals.</param>
@@ -78,66 +62,32 @@ public sealed partial class Replica : IDisposable
         ArgumentOutOfRangeException.ThrowIfEqual(incarnation, IncarnationId.None);
         var folder = replicaId == ReplicaId.None ? ReplicaId.Of(incarnation) : replicaId;
         _context = new(settings, new(settings.Name, incarnation, folder, member), hashSeed);
-        var log = new LogQueue(_context);
-        _clock = new(_context, log);
-        Outbox.HasUnreservedVersions = () => _clock.IsExceeded;
-        var durability = new Durability(_context, _clock);
-        var registrations = new Registrations(_context, log, durability);
-        _peers = new(_context, registrations);
-        _guard = new(_context, _lifecycle, registrations, _peers);
-        var watermark = new Watermark(_context);
-        _contents = new(_context, log, watermark);
-        _reads = new(_context, _peers, _contents.Keyspace);
-        _origins = new(_context, _lifecycle, durability, registrations);
-        var conflicts = new ConflictDetector(_context, _lifecycle, _contents.Keyspace, _contents.Displaced);
-        _tail = new(_context, log, registrations, _origins, _contents.Renewals);
-        var draft = new Draft(_context, _contents);
-        _backfills = new(_context, _lifecycle, registrations, _peers, _origins);
-        _stream = new(
-            _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, conflicts, _backfills);
-        var writes = new ClientWrites(_context, _clock, _peers, _contents, _origins, conflicts, _stream, draft);
-        Data = new(_context, _contents, writes, _stream, draft);
-        _closer = new(_context, _lifecycle, log, registrations, _peers, watermark, _origins);
-        _collector = new(_context, _lifecycle, log, registrations, watermark, _contents, _origins, _tail, _closer);
-        _users = new(_context, _lifecycle, log, _peers);
-        var (maps, held) = (new MapStore(_context, log, _contents), new HeldReturns(_context, _lifecycle, log));
-        _returns = new(_context, _lifecycle, registrations, _peers, _contents, _origins, _stream, writes, held);
-        _rebuild = new(
-            _context, _lifecycle, log, durability, registrations, _peers, watermark, _contents, _origins, _tail,
-            _stream, _collector, () => _users.Registry.Libraries.Any());
-        _receiver = new(
-            _context, _lifecycle, log, registrations, _peers, watermark, _contents, _origins, _stream,
-            new SuspectRepair(_context, _lifecycle, watermark, _contents, _stream), _rebuild);
-        _scheduler = new(_context, _lifecycle, registrations, _peers, _contents, _receiver);
-        var donor = new SyncDonor(_context, _lifecycle, registrations, _peers, watermark, _contents, _origins, _stream);
-        _syncs = new(donor, _receiver, _scheduler);
-        _status = new(
-            _context, _lifecycle, registrations, _users, _peers, watermark, _contents, _origins, _tail, _closer);
-        var directory = new ReplicaDirectory(_context, registrations, _peers, _origins);
-        _registrar = new(
-            _context, _lifecycle, _clock, registrations, _peers, directory, _status, _receiver,
-            _rebuild, _returns, new(_context, registrations, _peers));
-        _generations = new(_context, _lifecycle, registrations, _users, _peers, _origins, _rebuild, _registrar);
-        _forks = new(_context, _lifecycle, registrations, _peers, _origins, _registrar);
-        _statuses = CreateStatusIntake(registrations);
-        _bootstrap = new(
-            _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents,
-            _origins, _backfills, _guard, _status, _receiver, _registrar, _returns, () => maps.Map);
-        Leadership = new(
-            _context, _lifecycle, registrations, _peers, _guard, watermark, _origins, _tail, _backfills, _stream,
-            _scheduler);
-        Quorum = new(
-            _context, _lifecycle, log, _clock, registrations, _peers, watermark, _contents, _origins, _stream, writes,
-            _tail, draft, Leadership);
-        (Groups, Upgrades) = CreateClusterFacets(registrations, MovePartsOf(registrations, writes, maps));
+        _peers = new(_context);
+        _users = new(_context, _peers);
+        _contents = new(_context);
+        _stream = new(_context, _peers, _contents);
+        Data = new(_context, _peers, _contents, _stream);
+        _repairs = new(_context, _peers, _contents, _stream);
+        Leadership = new(_context, _peers, _stream, _repairs);
+        Quorum = new(_context, _peers, _contents, _stream, Data, Leadership);
+        _collector = new(_context, _peers, _contents, _stream.Origins, Quorum.Tail);
+        _status = new(_context, _users, _peers, _contents, _stream.Origins, Quorum.Tail, _collector.Closer);
+        var moves = new MoveParts(_context, _peers, _contents, _stream, Data.Writes, _repairs.Scheduler, Quorum.Tail);
+        Groups = new(_users, _status, moves);
+        var rebuild = new Rebuild(_context, _peers, _contents, Quorum.Tail, _stream, _collector, _users);
+        var returns = new Returns(_context, _peers, _contents, _stream, Data.Writes, rebuild);
+        _life = new(
+            _context, _users, _peers, _stream, _collector, _contents, _repairs, Quorum, _status, Groups, returns);
+        var relay = new StatusRelay(_context, _peers.Registrations, _peers, Leadership.Connectivity);
         _absent = new(
-            _context, registrations, _peers, _origins, _contents.TombstoneBudget, Quorum, _registrar,
-            new(_context, registrations, _peers, Leadership.Connectivity), Layout);
+            _context, _peers, _stream.Origins, _contents.TombstoneBudget, Quorum, _life.Registrar, relay, Groups);
+        _repairs.DiscardContents = rebuild.ClearContents;
         _stream.OnDecision = _absent.OnDecision;
-        Persistence = CreatePersistence(log, durability, registrations, maps);
-        Administration = new(
-            _context, _lifecycle, _users, _status, _registrar, _generations, _forks, _bootstrap, _scheduler);
-        Status = CreateStatus(registrations, directory, watermark, conflicts);
+
+        Upgrades = new(_context, _peers, Groups);
+        Persistence = new(_context, _peers, _users, _contents, _stream, Quorum, Groups, returns);
+        Administration = new(_context, _users, _status, _repairs, _life);
+        Status = new(_context, _peers, _contents, _stream, _repairs, _collector.Closer);
     }
 
     /// <summary>Reads and writes the keyspace.</summary>
@@ -159,10 +109,10 @@ public sealed partial class Replica : IDisposable
     public Persistence Persistence { get; }
 
     /// <summary>The health of this replica's disk and its peers'.</summary>
-    public Disks Disks => field ??= new(_context, _clock, _peers, Leadership);
+    public Disks Disks => Leadership.Disks;
 
     /// <summary>Copies for exact backups.</summary>
-    public Copies Copies => field ??= new(_context, _contents, _origins, _stream, _scheduler, Data);
+    public Copies Copies => field ??= new(_context, _contents, _stream, _repairs, Data);
 
     /// <summary>Operator actions.</summary>
     public Administration Administration { get; }
@@ -177,7 +127,7 @@ public sealed partial class Replica : IDisposable
     public string Member => _context.Identity.Member;
 
     /// <summary>False while loading, when the replica neither serves clients, acknowledges nor donates.</summary>
-    public bool Ready => _lifecycle.IsServing;
+    public bool Ready => _context.Stage.IsServing;
 
     /// <summary>The time of the current turn, in Unix milliseconds. It ignores a wall clock that is wrong.</summary>
     public long NowMs => _context.NowMs;
@@ -233,34 +183,35 @@ public sealed partial class Replica : IDisposable
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick();
         _status.SendIfDue();
-        _receiver.Check();
+        _repairs.Receiver.Check();
         Upgrades.FollowPeers();
-        _forks.Tick();
+        _life.Forks.Tick();
         if (Ready)
-            _registrar.EnsureRegistered();
+            _life.Registrar.EnsureRegistered();
         else
-            _bootstrap.Load();
-        _registrar.ForgetPredecessors();
-        _registrar.TakeVote(Quorum.Electorate, Quorum.Reserved);
+            _life.Bootstrap.Load();
+        _life.Registrar.ForgetPredecessors();
+        _life.Registrar.TakeVote(Quorum.Electorate, Quorum.Reserved);
         _absent.Tick();
-        _guard.Check();
+        _peers.Guard.Check();
         _stream.Tick();
-        _backfills.RequestAll();
-        _clock.KeepAhead(hasTombstones: Data.Tombstones > 0);
-        _scheduler.CheckInterval();
-        _scheduler.CheckMissing();
+        _stream.Backfills.RequestAll();
+        _context.Reservation.KeepAhead(hasTombstones: Data.Tombstones > 0);
+        _repairs.Scheduler.CheckInterval();
+        _repairs.Scheduler.CheckMissing();
         Quorum.Check();
-        _closer.CloseGone(_receiver.SyncSession?.Donor ?? IncarnationId.None, _contents.TombstoneBudget.IsSpent);
-        _scheduler.StartDue();
+        _collector.Closer.CloseGone(
+            _repairs.Receiver.SyncSession?.Donor ?? IncarnationId.None, _contents.TombstoneBudget.IsSpent);
+        _repairs.Scheduler.StartDue();
         _collector.Collect();
         // After a restart, renewals may be later in the log, or among the mutations that are yet to be fetched.
         // And until a transfer runs, no peer may have corrected the time.
-        if (Data.SweepsExpired && (Ready || (!_lifecycle.IsComplete && _receiver.IsTransferring)))
+        if (Data.SweepsExpired && (Ready || (!_context.Stage.IsComplete && _repairs.Receiver.IsTransferring)))
             _contents.Expiry.ExpireDue();
-        _scheduler.CheckSuspects();
+        _repairs.Scheduler.CheckSuspects();
         _contents.Reclaim();
         _contents.Scrub();
-        _reads.Tick();
+        Data.Reads.Tick();
         Markers.Tick();
         Leadership.Update();
         _status.SendIfLeaderChanged();
@@ -292,36 +243,4 @@ public sealed partial class Replica : IDisposable
         if (Ready)
             _contents.Expiry.Final.Enforce();
     }
-
-    private (Groups, Upgrades) CreateClusterFacets(Registrations registrations, MoveParts parts) => (
-        new(_lifecycle, registrations, _peers, _users, _status, parts), new(_lifecycle, registrations, _peers, parts));
-
-    private Persistence CreatePersistence(
-        LogQueue log, Durability durability, Registrations registrations, MapStore maps) => new(
-        _context, _lifecycle, log, _clock, durability, registrations, _contents, _origins, _rebuild, _returns, Quorum,
-        Groups,
-        new ReplicaSnapshot(
-            _context, _lifecycle, _clock, registrations, _users, _contents.Watermark, _contents, _origins,
-            Quorum.Electorate, _tail, _returns.Held, maps),
-        new ReplicaRecovery(
-            _context, _lifecycle, registrations, _users, _contents.Watermark, _contents, _origins, _stream, _rebuild,
-            Quorum.Electorate, _tail, _returns.Held, maps));
-
-    private StatusIntake CreateStatusIntake(Registrations registrations) => new(
-        _context, _lifecycle, registrations, _registrar, _generations, _forks, _users, _peers, _guard, _origins,
-        _stream, _closer, _collector);
-
-    private (SlotMap Map, bool HasSpare) Layout() =>
-        (Groups.Map, Groups.Nodes.Any(node => node.Group == SlotMap.SpareGroup && Groups.IsAlive(node.Replica)));
-
-    private Status CreateStatus(
-        Registrations registrations, ReplicaDirectory directory, Watermark watermark, ConflictDetector conflicts) =>
-        new(
-            _context, _lifecycle, registrations, directory, _guard, watermark, _contents, _origins, conflicts,
-            _stream, _closer, _receiver, _scheduler);
-
-    private MoveParts MovePartsOf(Registrations registrations, ClientWrites writes, MapStore maps) => new(
-        _context, _contents, writes, new(_context, _clock, _peers, _origins, _stream), Leadership.Causality,
-        new(_context, registrations, _peers, _origins, _tail, Leadership.Causality), new(_context, _peers), maps,
-        _scheduler);
 }

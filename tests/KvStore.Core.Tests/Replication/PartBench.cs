@@ -18,26 +18,22 @@ internal sealed class PartBench
     {
         var settings = new ReplicaSettings { Durable = durable, StatusIntervalMs = 500, RequestTimeoutMs = 2_000 };
         Context = new ReplicaContext(settings, new ReplicaIdentity("n1", new(1), new(10), "n1#1"), hashSeed: 7);
-        Log = new LogQueue(Context);
-        Clock = new ClockReservation(Context, Log);
-        Durability = new Durability(Context, Clock);
-        Registrations = new Registrations(Context, Log, Durability);
-        Peers = new Peers(Context, Registrations);
-        Origins = new Origins(Context, Lifecycle, Durability, Registrations);
+        Peers = new Peers(Context);
+        Origins = new Origins(Context, Registrations);
         Context.Advance(StartMs);
     }
 
     public ReplicaContext Context { get; }
 
-    public ReplicaStage Lifecycle { get; } = new();
+    public ReplicaStage Lifecycle => Context.Stage;
 
-    public LogQueue Log { get; }
+    public LogQueue Log => Context.Log;
 
-    public ClockReservation Clock { get; }
+    public ClockReservation Clock => Context.Reservation;
 
-    public Durability Durability { get; }
+    public Durability Durability => Context.Durability;
 
-    public Registrations Registrations { get; }
+    public Registrations Registrations => Peers.Registrations;
 
     public Peers Peers { get; }
 

@@ -1,8 +1,30 @@
 namespace KvStore.Core.Replication.AntiEntropy;
 
-/// <summary>Tells the two sides of a sync session what has come for them.</summary>
-internal sealed class Repairs(SyncDonor donor, SyncReceiver receiver, SyncScheduler scheduler)
+/// <summary>
+/// Anti-entropy: compares the keyspace with a peer's and receives the differences. It serves loading, gaps that no
+/// backlog reaches, and periodic repair.
+/// </summary>
+/// <remarks>
+/// Invariants: a replica receives in one session at a time, and adopts the donor's vector only after a whole one.
+/// </remarks>
+internal sealed class Repairs
 {
+    private readonly SyncDonor _donor;
+
+    public Repairs(ReplicaContext context, Peers peers, Contents contents, MutationStream stream)
+    {
+        _donor = new(context, peers.Registrations, peers, contents, stream.Origins, stream);
+        Receiver = new(context, peers, contents, stream, new(context, contents, stream), () => DiscardContents!());
+        Scheduler = new(context, peers.Registrations, peers, contents, Receiver);
+    }
+
+    public SyncReceiver Receiver { get; }
+
+    public SyncScheduler Scheduler { get; }
+
+    /// <summary>Called when a load must begin with an empty keyspace.</summary>
+    public Action? DiscardContents { get; set; }
+
     /// <summary>Takes in a message of anti-entropy.</summary>
     /// <exception cref="ArgumentException">It is none.</exception>
     public void Receive(PeerMessage message)
@@ -10,22 +32,22 @@ internal sealed class Repairs(SyncDonor donor, SyncReceiver receiver, SyncSchedu
         switch (message)
         {
             case DigestRequest request:
-                donor.OnDigestRequest(request);
+                _donor.OnDigestRequest(request);
                 break;
             case TransferRequest request:
-                donor.OnTransferRequest(request);
+                _donor.OnTransferRequest(request);
                 break;
             case DigestReply reply:
-                receiver.OnDigestReply(reply);
+                Receiver.OnDigestReply(reply);
                 break;
             case TransferChunk chunk:
-                receiver.OnTransferChunk(chunk);
+                Receiver.OnTransferChunk(chunk);
                 break;
             case TransferRefused refused:
-                receiver.OnRefused(refused);
+                Receiver.OnRefused(refused);
                 break;
             case RepairInvite invite:
-                scheduler.OnInvite(invite);
+                Scheduler.OnInvite(invite);
                 break;
             default:
                 throw new ArgumentException(

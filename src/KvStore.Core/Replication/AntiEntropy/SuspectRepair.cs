@@ -15,8 +15,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// and it stays so on both. One that does not serve yet needs what it lacks: it takes that, and the suspicion with it.
 /// </para>
 /// </summary>
-internal sealed class SuspectRepair(
-    ReplicaContext context, ReplicaStage lifecycle, Watermark watermark, Contents contents, MutationStream stream)
+internal sealed class SuspectRepair(ReplicaContext context, Contents contents, MutationStream stream)
 {
     /// <summary>
     /// After a session that left a slot suspect the next peer is asked so much later: what was in doubt was under way,
@@ -38,7 +37,7 @@ internal sealed class SuspectRepair(
             {
                 context.Counters.SuspectSlotsShared++;
             }
-            else if (lifecycle.IsServing && differing.Contains(slot))
+            else if (context.Stage.IsServing && differing.Contains(slot))
             {
                 differing.Remove(slot);
                 context.Counters.SlotsSkipped++;
@@ -69,11 +68,11 @@ internal sealed class SuspectRepair(
             range.Repair?.InDoubt.Add(slot);
             // Which of two equal versions with unequal bytes has rotted, nothing here tells; what this one's own scrub
             // found sound is.
-            if (lifecycle.IsComplete && Keyspace.TryGet(record.Key, out var mine) && mine.Version == record.Version)
+            if (context.Stage.IsComplete && Keyspace.TryGet(record.Key, out var mine) && mine.Version == record.Version)
                 return false;
             if (Keyspace.IsSuspect(slot))
                 return stream.Merge(record);
-            if (lifecycle.IsServing)
+            if (context.Stage.IsServing)
             {
                 // It has become suspect since the digests were read.
                 session.Skip();
@@ -124,7 +123,7 @@ internal sealed class SuspectRepair(
     {
         if (!contents.IsCollected(record) || record.Kind != RecordKind.Value)
             return stream.Merge(record);
-        if (theirs.CoversCollected(watermark.Collected))
+        if (theirs.CoversCollected(context.Watermark.Collected))
             return contents.Apply(record, out _);
         context.Counters.Refused++;
         repair.InDoubt.Add(slot);

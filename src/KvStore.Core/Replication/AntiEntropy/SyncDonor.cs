@@ -9,10 +9,8 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// </summary>
 internal sealed class SyncDonor(
     ReplicaContext context,
-    ReplicaStage lifecycle,
     Registrations registrations,
     Peers peers,
-    Watermark watermark,
     Contents contents,
     Origins origins,
     MutationStream stream)
@@ -37,14 +35,14 @@ internal sealed class SyncDonor(
 
     private Peers Peers => peers;
 
-    private Watermark Watermark => watermark;
+    private Watermark Watermark => context.Watermark;
 
     private Contents Contents => contents;
 
     /// <summary>Shows the digests that a receiver asks for.</summary>
     public void OnDigestRequest(DigestRequest request)
     {
-        if (!lifecycle.IsServing || !MayDonate(request.Replica))
+        if (!context.Stage.IsServing || !MayDonate(request.Replica))
         {
             Refuse(request.Replica, request.Transfer);
             return;
@@ -59,8 +57,8 @@ internal sealed class SyncDonor(
             Digests(request))
         {
             Slots = request.Slots,
-            Collected = watermark.Collected,
-            CollectedClock = watermark.Clock,
+            Collected = context.Watermark.Collected,
+            CollectedClock = context.Watermark.Clock,
             Registry = registrations.Synced.Hash,
             Suspects = contents.Keyspace.SuspectSlots,
         };
@@ -88,7 +86,7 @@ internal sealed class SyncDonor(
     /// <summary>Sends the entries, or the list, that a receiver asks for.</summary>
     public void OnTransferRequest(TransferRequest request)
     {
-        if (!lifecycle.IsServing || !MayDonate(request.Replica))
+        if (!context.Stage.IsServing || !MayDonate(request.Replica))
         {
             Refuse(request.Replica, request.Transfer);
             return;

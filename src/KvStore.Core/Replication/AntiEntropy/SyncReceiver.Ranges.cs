@@ -31,7 +31,7 @@ internal sealed partial class SyncReceiver
             context.Identity.Incarnation, session.Id, range.Cursor, range.Last, range.Slots) { Step = range.Step };
         return range.Step switch
         {
-            TransferStep.News => request with { Held = origins.Vector() },
+            TransferStep.News => request with { Held = stream.Origins.Vector() },
             TransferStep.List => request with { Seed = context.HashSeed },
             TransferStep.Wanted =>
                 request with { Seed = context.HashSeed, Until = range.Until, Wanted = [.. range.Wanted] },
@@ -74,7 +74,7 @@ internal sealed partial class SyncReceiver
             context.Counters.SlotsDiffering += range.Left.Count;
         }
         range.IsEvening = range.IsSecondLook && range.Left.Count > 0 && range.Left.Count <= before / 2;
-        Exchange(session, range, isNews: !origins.Vector().Covers(reply.Vector));
+        Exchange(session, range, isNews: !stream.Origins.Vector().Covers(reply.Vector));
     }
 
     /// <summary>The digests of a reply, each at the place of its slot.</summary>
@@ -210,7 +210,7 @@ internal sealed partial class SyncReceiver
         range.Left = range.Left.Except(done);
         range.Repair = null;
         range.Partition = range.Last;
-        Exchange(session, range, isNews: !origins.Vector().Covers(session.Vector!));
+        Exchange(session, range, isNews: !stream.Origins.Vector().Covers(session.Vector!));
     }
 
     /// <summary>Finds out what of a list is wanted.</summary>
@@ -237,7 +237,7 @@ internal sealed partial class SyncReceiver
             : contents.Keyspace.TryGet(theirs.Member, out mine))
             return mine.Version < theirs.Version
                 || (mine.Version == theirs.Version && (uint)ContentHash.OfEntry(mine) != theirs.Content);
-        if (theirs.Version.Clock > watermark.Clock)
+        if (theirs.Version.Clock > context.Watermark.Clock)
             return true;
         context.Counters.Refused++;
         return false;
@@ -251,7 +251,7 @@ internal sealed partial class SyncReceiver
         if (flushVersion <= contents.Keyspace.FlushVersion)
             return;
         contents.RaiseFlushVersion(flushVersion);
-        log.Persist(new FlushVersionItem(flushVersion));
+        context.Log.Persist(new FlushVersionItem(flushVersion));
     }
 
     private void MergeEntries(SyncSession session, SyncRange range, TransferChunk chunk)
@@ -284,7 +284,7 @@ internal sealed partial class SyncReceiver
         }
         // What was here already is in the log already, and what was refused must not come back with it.
         if (count > 0)
-            log.Persist(new EntriesItem(count, changed[..length]));
+            context.Log.Persist(new EntriesItem(count, changed[..length]));
         session.UnpausedBytes += chunk.Records.Length;
         session.Entries += chunk.Count;
         session.Changed += count;

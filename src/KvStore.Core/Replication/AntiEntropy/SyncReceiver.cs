@@ -10,16 +10,11 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// </summary>
 internal sealed partial class SyncReceiver(
     ReplicaContext context,
-    ReplicaStage lifecycle,
-    LogQueue log,
-    Registrations registrations,
     Peers peers,
-    Watermark watermark,
     Contents contents,
-    Origins origins,
     MutationStream stream,
     SuspectRepair suspects,
-    Rebuild rebuild)
+    Action discardContents)
 {
     /// <summary>A request that nothing answers is made this often before the session is given up.</summary>
     private const int MaxAttempts = 3;
@@ -45,12 +40,12 @@ internal sealed partial class SyncReceiver(
     public void Start(Peer donor, SyncSessionReason reason)
     {
         donor.DueSync = SyncSessionReason.None;
-        var isWhole = !lifecycle.IsServing && contents.Keyspace.Count * WorthComparing <= donor.Entries;
-        _session = new SyncSession(donor.Replica, ++_sessions, reason, isWhole, registrations.Registry.Hash)
+        var isWhole = !context.Stage.IsServing && contents.Keyspace.Count * WorthComparing <= donor.Entries;
+        _session = new SyncSession(donor.Replica, ++_sessions, reason, isWhole, peers.Registry.Hash)
         {
             DonorVote = donor.Vote,
             DonorBeyond = donor.WantedBeyond,
-            OwnCommit = origins.AppliedOf(registrations.CommitOrigin),
+            OwnCommit = stream.Origins.AppliedOf(peers.Registrations.CommitOrigin),
         };
         context.Counters.SyncSessionsStarted++;
         if (!isWhole)
@@ -114,7 +109,7 @@ internal sealed partial class SyncReceiver(
                 && !context.Markers.MayRepeat(donor.Replica, ref range.Marker))
                 continue;
             // A donor that has also stopped sending statuses must not delay the sessions that a change of voters needs.
-            var isSilent = lifecycle.IsServing && !peers.IsWitness(donor);
+            var isSilent = context.Stage.IsServing && !peers.IsWitness(donor);
             if (!range.IsPausing && (++range.Attempts >= MaxAttempts || isSilent || donor.IsStuck || MayChange(donor)))
             {
                 GiveUp(session);
@@ -129,11 +124,11 @@ internal sealed partial class SyncReceiver(
     {
         if (_session is not { } session)
             return;
-        if (!registrations.Registry.IsCurrent(session.Donor))
+        if (!peers.Registry.IsCurrent(session.Donor))
         {
             GiveUp(session);
         }
-        else if (lifecycle.IsServing && session.Vector is null)
+        else if (context.Stage.IsServing && session.Vector is null)
         {
             // The first answer may be of the old registry, and ignored. Starting again is faster than its timeout.
             _session = null;
@@ -145,9 +140,9 @@ internal sealed partial class SyncReceiver(
     public void Abandon() => _session = null;
 
     // Each loss costs a timeout, so a loading replica first tries every other donor once.
-    private bool MayChange(Peer donor) => !lifecycle.IsServing && peers.Serving().Any(
+    private bool MayChange(Peer donor) => !context.Stage.IsServing && peers.Serving().Any(
         other => other != donor && other is { FailedTransfers: 0, IsStuck: false } && peers.IsHeard(other)
-            && registrations.IsAgreed(other.Replica));
+            && peers.Registrations.IsAgreed(other.Replica));
 
     /// <summary>Claims what the donor held, where everything has been compared and merged.</summary>
     /// <remarks>
@@ -171,13 +166,14 @@ internal sealed partial class SyncReceiver(
             return;
         donor.LastSyncSession = session.Id;
         if (!session.IsPartial)
-            donor.ComparedAtCommit = Math.Min(session.OwnCommit, session.Vector![registrations.CommitOrigin].Number);
+            donor.ComparedAtCommit =
+                Math.Min(session.OwnCommit, session.Vector![peers.Registrations.CommitOrigin].Number);
         if (session.IsPartial)
             donor.RetryMs = context.ElapsedMs + SuspectRepair.RetryMs;
         else
             (donor.GatheredUnder, donor.GatheredBeyond) = (session.Registry, session.DonorBeyond);
-        if (!lifecycle.IsComplete)
-            registrations.Donor = donor.ReplicaId;
+        if (!context.Stage.IsComplete)
+            peers.Registrations.Donor = donor.ReplicaId;
         if (donor is { Repair: { } repair, DueSync: not SyncSessionReason.Requested })
             donor.Repair = session.Advance(repair, isDone: true);
     }
@@ -185,11 +181,11 @@ internal sealed partial class SyncReceiver(
     /// <summary>What the donors of a keyspace that was not complete had collected is what this one knows of.</summary>
     private void AdoptCollected()
     {
-        if (lifecycle.Source is not { Clock: > 0 } source)
+        if (context.Stage.Source is not { Clock: > 0 } source)
             return;
-        watermark.Adopt(source.Collected, source.Clock);
-        watermark.PersistedClock = watermark.Clock;
-        log.Persist(new CollectedItem(watermark.Collected, watermark.Clock));
+        context.Watermark.Adopt(source.Collected, source.Clock);
+        context.Watermark.PersistedClock = context.Watermark.Clock;
+        context.Log.Persist(new CollectedItem(context.Watermark.Collected, context.Watermark.Clock));
     }
 
     /// <summary>
@@ -216,12 +212,13 @@ internal sealed partial class SyncReceiver(
     private bool MayMerge(
         SyncSession session, ulong registry, VersionVector theirs, VersionVector collected, ulong collectedClock)
     {
-        if (registry != registrations.Registry.Hash)
+        if (registry != peers.Registry.Hash)
             return false;
-        if (lifecycle.IsComplete)
+        if (context.Stage.IsComplete)
         {
             // One of the two has lost something, and finds it out by a status.
-            if (origins.Vector().CoversCollected(collected) && theirs.CoversCollected(watermark.Collected))
+            if (stream.Origins.Vector().CoversCollected(collected)
+                && theirs.CoversCollected(context.Watermark.Collected))
                 return true;
             GiveUp(session);
             return false;
@@ -231,18 +228,18 @@ internal sealed partial class SyncReceiver(
             // Whatever the donor, or another that has heard it, has drawn so far, this replica writes above.
             context.Clock.Observe(collectedClock);
             context.Clock.Observe(theirs[session.Donor].Clock);
-            if (lifecycle.Source?.Clock != collectedClock || HoldsMoreOfClosed(theirs))
+            if (context.Stage.Source?.Clock != collectedClock || HoldsMoreOfClosed(theirs))
             {
-                rebuild.ClearContents();
-                log.Persist(new LoadingItem(collected, collectedClock));
+                discardContents();
+                context.Log.Persist(new LoadingItem(collected, collectedClock));
             }
             // Of one watermark two donors may know unlike vectors; only that of the last is covered at the end.
-            lifecycle.LoadFrom(new LoadSource(collected, collectedClock));
+            context.Stage.LoadFrom(new LoadSource(collected, collectedClock));
         }
-        if (lifecycle.Source?.Clock == collectedClock)
+        if (context.Stage.Source?.Clock == collectedClock)
             return true;
         _session = null;
-        if (peers.Find(session.Donor) is { } donor && registrations.IsAgreed(donor.Replica))
+        if (peers.Find(session.Donor) is { } donor && peers.Registrations.IsAgreed(donor.Replica))
             Start(donor, session.Reason);
         return false;
     }
@@ -255,7 +252,8 @@ internal sealed partial class SyncReceiver(
     {
         foreach (var (origin, mark) in theirs)
         {
-            if (mark.IsClosed && origins.Find(origin) is { } held && (held.Applied > mark.Number || held.HoldsBeyond))
+            if (mark.IsClosed && stream.Origins.Find(origin) is { } held
+                && (held.Applied > mark.Number || held.HoldsBeyond))
                 return true;
         }
         return false;

@@ -7,12 +7,7 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// When to have a session, and with which peer: the most urgent reason first, then the peer that has waited longest.
 /// </summary>
 internal sealed class SyncScheduler(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    Registrations registrations,
-    Peers peers,
-    Contents contents,
-    SyncReceiver receiver)
+    ReplicaContext context, Registrations registrations, Peers peers, Contents contents, SyncReceiver receiver)
 {
     private ulong _intervals;
     private long _nextIntervalMs;
@@ -66,7 +61,7 @@ internal sealed class SyncScheduler(
     public void OnGap(Peer peer)
     {
         receiver.SyncSession?.DelaysGap = true;
-        if (lifecycle.IsServing)
+        if (context.Stage.IsServing)
             peer.ScheduleSync(SyncSessionReason.Gap);
         else if (receiver.SyncSession is null && registrations.IsAgreed(peer.Replica))
             receiver.Start(peer, SyncSessionReason.Loading);
@@ -77,7 +72,7 @@ internal sealed class SyncScheduler(
     public void CheckInterval()
     {
         var interval = context.Settings.AntiEntropyIntervalMs;
-        if (interval == 0 || !lifecycle.IsServing || context.ElapsedMs < _nextIntervalMs)
+        if (interval == 0 || !context.Stage.IsServing || context.ElapsedMs < _nextIntervalMs)
             return;
         var isFirst = _nextIntervalMs == 0;
         // Replicas that were started together should not all be at it together.
@@ -92,7 +87,7 @@ internal sealed class SyncScheduler(
     public void CheckSuspects()
     {
         if (contents.Keyspace.SuspectSlots.Count == 0
-            || !lifecycle.IsServing
+            || !context.Stage.IsServing
             || receiver.SyncSession is not null
             || context.ElapsedMs < _nextSuspectMs)
             return;
@@ -106,10 +101,10 @@ internal sealed class SyncScheduler(
     /// <summary>Asks the peers for values that have expired here before their renewal arrived, or too early.</summary>
     public void CheckMissing()
     {
-        _isRefetching = (lifecycle.IsServing && peers.Serving().Any() && contents.Expiry.MarkEarly())
+        _isRefetching = (context.Stage.IsServing && peers.Serving().Any() && contents.Expiry.MarkEarly())
             || (_isRefetching && peers.All.Any(p => peers.IsWitness(p) && MayFetchMissing(p)));
         var (now, ever) = contents.Keyspace.Missing;
-        if (ever == _missed || !lifecycle.IsServing)
+        if (ever == _missed || !context.Stage.IsServing)
             return;
         _missed = ever;
         if (now == 0)
@@ -132,7 +127,7 @@ internal sealed class SyncScheduler(
     /// <summary>Begins the session that is due, where none is under way.</summary>
     public void StartDue()
     {
-        if (!lifecycle.IsServing || !registrations.IsRegistered)
+        if (!context.Stage.IsServing || !registrations.IsRegistered)
             return;
         var due = peers.Serving()
             .Where(

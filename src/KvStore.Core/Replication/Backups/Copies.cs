@@ -7,25 +7,20 @@ public sealed class Copies
     private const int ChangedBytesPerWalkedByte = 16;
 
     private readonly ReplicaContext _context;
-    private readonly Watermark _watermark;
     private readonly Contents _contents;
-    private readonly Origins _origins;
     private readonly MutationStream _stream;
     private readonly SyncScheduler _syncs;
     private readonly ReplicaData _data;
 
-    internal Copies(
-        ReplicaContext context, Contents contents, Origins origins, MutationStream stream,
-        SyncScheduler syncs, ReplicaData data)
+    internal Copies(ReplicaContext context, Contents contents, MutationStream stream, Repairs repairs, ReplicaData data)
     {
-        (_context, _watermark, _contents, _origins) = (context, contents.Watermark, contents, origins);
-        (_stream, _syncs, _data) = (stream, syncs, data);
+        (_context, _contents, _stream, _syncs, _data) = (context, contents, stream, repairs.Scheduler, data);
     }
 
     // A later write may depend on one that is missing, and a sync session brings a transaction entry by entry.
     private bool HasOnlyWholeTransactions =>
-        !_origins.Others.Any(origin => IsIncomplete(origin.Key, origin.Value))
-        && (_data.FlushVersion.Clock <= _watermark.Clock || _stream.HasAllBefore(_data.FlushVersion))
+        !_stream.Origins.Others.Any(origin => IsIncomplete(origin.Key, origin.Value))
+        && (_data.FlushVersion.Clock <= _context.Watermark.Clock || _stream.HasAllBefore(_data.FlushVersion))
         && !_syncs.MayLackValues(_contents.Owned.Ranges);
 
     /// <summary>Reads the next page of a copy; null if it is refused.</summary>
@@ -69,5 +64,6 @@ public sealed class Copies
 
     // Nothing more of a closed origin exists on any replica.
     private bool IsIncomplete(IncarnationId origin, OriginProgress progress) =>
-        (progress.HasGap || progress.HoldsBeyond) && !progress.IsClosed && !_watermark.Collected[origin].IsClosed;
+        (progress.HasGap || progress.HoldsBeyond) && !progress.IsClosed
+            && !_context.Watermark.Collected[origin].IsClosed;
 }

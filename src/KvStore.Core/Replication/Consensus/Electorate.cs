@@ -19,13 +19,7 @@ namespace KvStore.Core.Replication.Consensus;
 /// </para>
 /// </summary>
 internal sealed class Electorate(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    LogQueue log,
-    Tail tail,
-    Registrations registrations,
-    Peers peers,
-    RenewedValues renewed)
+    ReplicaContext context, Tail tail, Registrations registrations, Peers peers, RenewedValues renewed)
 {
     private const ulong HashSeed = 0x2545f4914f6cdd1d;
 
@@ -90,7 +84,7 @@ internal sealed class Electorate(
         : 0;
 
     /// <summary>Whether this replica votes at the moment.</summary>
-    public bool IsVoting => lifecycle.IsServing && VotesUnder == Epoch && Self is { Votes: true };
+    public bool IsVoting => context.Stage.IsServing && VotesUnder == Epoch && Self is { Votes: true };
 
     /// <summary>Whether this replica may lack writes that it has acknowledged.</summary>
     public bool IsDamaged => _damaged == context.Identity.ReplicaId;
@@ -156,7 +150,7 @@ internal sealed class Electorate(
     /// </summary>
     public void Check()
     {
-        if (VotesUnder == Epoch || !lifecycle.IsServing || !registrations.IsRegistered || Self!.VoteChanges == 0)
+        if (VotesUnder == Epoch || !context.Stage.IsServing || !registrations.IsRegistered || Self!.VoteChanges == 0)
             return;
         if (HasSyncedWithAll() || HasSyncedWithInstalled() || HasSyncedWithMajorities())
         {
@@ -224,7 +218,7 @@ internal sealed class Electorate(
     private void Record(ulong epoch)
     {
         Restore(epoch);
-        log.Persist(new VoterItem(epoch));
+        context.Log.Persist(new VoterItem(epoch));
         context.NextStatusMs = 0;
     }
 

@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.Consensus;
 /// them. Another replica has them once the gap is filled there, or else after a sync session with their holder.
 /// </summary>
 internal sealed class OutOfOrderWrites(
-    ReplicaContext context, Registrations registrations, Peers peers, Watermark watermark, Origins origins)
+    ReplicaContext context, Registrations registrations, Peers peers, Origins origins)
 {
     /// <summary>The <see cref="OriginProgress.BeyondMark"/> of each origin that has such writes here.</summary>
     public VersionVector Held()
@@ -13,7 +13,8 @@ internal sealed class OutOfOrderWrites(
         List<KeyValuePair<IncarnationId, OriginMark>>? marks = null;
         foreach (var (origin, progress) in origins.Others)
         {
-            if (progress.HoldsBeyond && origin != registrations.CommitOrigin && !watermark.Collected[origin].IsClosed)
+            if (progress.HoldsBeyond && origin != registrations.CommitOrigin
+                && !context.Watermark.Collected[origin].IsClosed)
                 (marks ??= []).Add(new(origin, progress.BeyondMark));
         }
 
@@ -46,6 +47,6 @@ internal sealed class OutOfOrderWrites(
 
     private bool HasUpTo(IncarnationId origin, ulong clock) =>
         origin == context.Identity.Incarnation
-        || watermark.Collected[origin].IsClosed
+        || context.Watermark.Collected[origin].IsClosed
         || origins.Find(origin)?.Mark.Clock >= clock;
 }

@@ -13,8 +13,6 @@ namespace KvStore.Core.Replication.Consensus;
 /// </summary>
 internal sealed class Proposer(
     ReplicaContext context,
-    ClockReservation clock,
-    Registrations registrations,
     Peers peers,
     Electorate electorate,
     Leadership leadership,
@@ -49,10 +47,10 @@ internal sealed class Proposer(
     public void Acquire()
     {
         EndIfOver();
-        if (_term is not null || !leadership.IsLeading || !registrations.IsRegistered)
+        if (_term is not null || !leadership.IsLeading || !peers.Registrations.IsRegistered)
             return;
         context.Clock.Observe(tail.Promised.Clock);
-        _term = new Term(clock.Stamp(), electorate.Epoch);
+        _term = new Term(context.Reservation.Stamp(), electorate.Epoch);
         context.Counters.Terms++;
         Ask();
         Settle();
@@ -86,7 +84,7 @@ internal sealed class Proposer(
     {
         if (registry is not null)
             Acquire();
-        _term?.Decision = registry is null ? null : (registrations.Registry.Hash, registry);
+        _term?.Decision = registry is null ? null : (peers.Registry.Hash, registry);
     }
 
     /// <summary>Whether every voter has applied a round. For an entry, only a later round shows that.</summary>
@@ -201,7 +199,7 @@ internal sealed class Proposer(
 
     private bool ProposeDecision(Term term)
     {
-        if (term.Decision is not var (from, to) || from != registrations.Registry.Hash)
+        if (term.Decision is not var (from, to) || from != peers.Registry.Hash)
             return false;
         term.Decision = null;
         Propose(EmptyEntry(RegistryDecision.Encode(to)));
@@ -210,8 +208,8 @@ internal sealed class Proposer(
 
     private Mutations EmptyEntry(ReadOnlySpan<byte> receipt = default)
     {
-        var (origin, records) = (registrations.CommitOrigin, new RecordBuffer());
-        records.Add(EntryRecord.OfReceipt(clock.Stamp() with { Incarnation = origin }, receipt), origin);
+        var (origin, records) = (peers.Registrations.CommitOrigin, new RecordBuffer());
+        records.Add(EntryRecord.OfReceipt(context.Reservation.Stamp() with { Incarnation = origin }, receipt), origin);
         return new Mutations(origin, tail.Committed + 1, Count: 1, records.Take());
     }
 

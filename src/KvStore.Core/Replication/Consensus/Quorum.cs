@@ -6,48 +6,45 @@ namespace KvStore.Core.Replication.Consensus;
 public sealed class Quorum
 {
     private readonly ReplicaContext _context;
-    private readonly Registrations _registrations;
     private readonly Peers _peers;
     private readonly MutationStream _stream;
-    private readonly Origins _origins;
-    private readonly ClientSessions _sessions;
     private readonly DefinitionQuorum _definitions;
     private readonly LargeEntries _large;
     private readonly RenewedValues _renewed;
     private readonly Voter _voter;
     private readonly Proposer _proposer;
+    private readonly Leadership _leadership;
+    private readonly RenewalHorizon _horizon;
 
     internal Quorum(
         ReplicaContext context,
-        ReplicaStage lifecycle,
-        LogQueue log,
-        ClockReservation clock,
-        Registrations registrations,
         Peers peers,
-        Watermark watermark,
         Contents contents,
-        Origins origins,
         MutationStream stream,
-        ClientWrites writes,
-        Tail tail,
-        Draft draft,
+        ReplicaData data,
         Leadership leadership)
     {
-        (_context, _registrations, _peers, _stream, _origins) = (context, registrations, peers, stream, origins);
-        _sessions = new(context, registrations, watermark, contents, origins);
-        _renewed = new(context, peers, contents, tail);
-        Electorate = new(context, lifecycle, log, tail, registrations, peers, _renewed);
-        Reserved = new(context, lifecycle, registrations, peers, contents, leadership.Causality, tail);
+        (_context, _peers, _stream, _leadership) = (context, peers, stream, leadership);
+        var (registrations, origins) = (peers.Registrations, stream.Origins);
+        Tail = new(context, registrations, origins, contents.Renewals);
+        _renewed = new(context, peers, contents, Tail);
+        _horizon = new(context, registrations, origins, Tail);
+        Electorate = new(context, Tail, registrations, peers, _renewed);
+        Reserved = new(context, registrations, peers, contents, stream.Causality, Tail);
+        Roll = new(context, registrations, peers);
         _definitions = new(context, peers, Electorate);
+        _large = new(context, peers, Tail);
+        var outOfOrder = new OutOfOrderWrites(context, registrations, peers, origins);
+        _voter = new(context, Electorate, Tail, _large, outOfOrder, _renewed, stream);
+        _proposer = new(context, peers, Electorate, leadership, Tail, _large, outOfOrder, _renewed, _voter, stream);
+        Sequencer = new(
+            context, registrations, Electorate, leadership, _proposer, Tail, data.Draft, data.Writes, stream);
         leadership.Connectivity.Electorate = () => (Electorate.Voters, Electorate.Size);
-        _large = new(context, peers, tail);
-        var outOfOrder = new OutOfOrderWrites(context, registrations, peers, watermark, origins);
-        _voter = new(context, Electorate, tail, _large, origins, leadership.Causality, outOfOrder, _renewed);
-        _proposer = new(
-            context, clock, registrations, peers, Electorate, leadership, tail, _large, outOfOrder, _renewed, _voter,
-            stream);
-        Sequencer = new(context, registrations, Electorate, leadership, _proposer, tail, draft, writes, stream);
     }
+
+    internal Tail Tail { get; }
+
+    internal VoterRoll Roll { get; }
 
     /// <summary>Commits the rounds of commands above level leader.</summary>
     public Sequencer Sequencer { get; }
@@ -69,7 +66,7 @@ public sealed class Quorum
 
     /// <summary>Whether an operator removed this replica from the voters.</summary>
     internal bool HasLostVote =>
-        _registrations.Registry.Find(_context.Identity.ReplicaId) is { VoteChanges: > 0, Votes: false };
+        _peers.Registry.Find(_context.Identity.ReplicaId) is { VoteChanges: > 0, Votes: false };
 
     internal Electorate Electorate { get; }
 
@@ -101,7 +98,7 @@ public sealed class Quorum
     /// <summary>Whether this replica has synced them. False without a log.</summary>
     public bool IsSynced(long number, ForwardedWrites? forwarded = null) =>
         _context.Settings.Durable
-        && _origins.Synced is var synced
+        && _stream.Origins.Synced is var synced
         && synced[_context.Identity.Incarnation].Number >= number
         && (forwarded is null || forwarded.Marks.All(mark => Includes(synced, mark)));
 
@@ -132,12 +129,16 @@ public sealed class Quorum
     public void PublishEntriesWhile(Func<bool> isNeeded) => _proposer.MustPublish = isNeeded;
 
     /// <summary>Returns a token for everything that a client of this node may have seen so far.</summary>
-    public SessionToken Session() => _sessions.Current();
+    public SessionToken Session() => _stream.Sessions.Current();
 
     /// <summary>Tells whether this replica has everything that a client saw on another.</summary>
     /// <param name="token">The client's token.</param>
     /// <param name="isLate">Whether the client's timeout has passed.</param>
-    public SessionStanding StandingOf(SessionToken token, bool isLate = false) => _sessions.StandingOf(token, isLate);
+    public SessionStanding StandingOf(SessionToken token, bool isLate = false) =>
+        _stream.Sessions.StandingOf(token, isLate);
+
+    /// <inheritdoc cref="RenewalHorizon.Advance"/>
+    public long SettleRenewals() => _horizon.Advance(_leadership.WritingPeers());
 
     /// <inheritdoc cref="Proposer.Decide"/>
     internal void Decide(ReplicaRegistry? registry) => _proposer.Decide(registry);
@@ -230,5 +231,5 @@ public sealed class Quorum
 
     // This replica applied the writes before it answered, and forgets an origin only once every replica has synced it.
     private bool Includes(VersionVector vector, (IncarnationId Leader, long Number) mark) =>
-        vector[mark.Leader].Number >= mark.Number || _origins.Find(mark.Leader) is null;
+        vector[mark.Leader].Number >= mark.Number || _stream.Origins.Find(mark.Leader) is null;
 }

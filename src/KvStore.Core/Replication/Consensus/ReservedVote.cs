@@ -6,13 +6,7 @@ namespace KvStore.Core.Replication.Consensus;
 /// needs no majority.
 /// </summary>
 internal sealed class ReservedVote(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    Registrations registrations,
-    Peers peers,
-    Contents contents,
-    Causality causality,
-    Tail tail)
+    ReplicaContext context, Registrations registrations, Peers peers, Contents contents, Causality causality, Tail tail)
 {
     private Phase _phase;
     private ReplicaId _caughtUp;
@@ -35,8 +29,8 @@ internal sealed class ReservedVote(
         var id = context.Identity.ReplicaId;
         if (theirs.Find(id) is not { KeepsVote: true } entry
             || (!entry.Votes && registrations.Registry.Find(id) is not { Votes: true })
-            || !lifecycle.IsComplete
-            || lifecycle.IsRecovering
+            || !context.Stage.IsComplete
+            || context.Stage.IsRecovering
             || registrations.Vote.IsDamaged)
             return;
         // Writes below consensus that no peer has come back by the merge, under other numbers.
@@ -51,7 +45,7 @@ internal sealed class ReservedVote(
     {
         var (registry, id) = (registrations.Registry, context.Identity.ReplicaId);
         if (tail.Suspended is not { } owed
-            || !lifecycle.IsServing
+            || !context.Stage.IsServing
             || registry.Find(id) is not { VoteChanges: 0, Forgotten: false } self
             || registry.ReservedVotes.FirstOrDefault(e => e.ReplicaId == owed.Id) is not { } former)
             return null;

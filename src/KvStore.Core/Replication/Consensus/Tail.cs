@@ -7,7 +7,7 @@ namespace KvStore.Core.Replication.Consensus;
 /// proposed or accepted and does not know to be decided. That entry is not in the keyspace.
 /// </summary>
 internal sealed class Tail(
-    ReplicaContext context, LogQueue log, Registrations registrations, Origins origins, UndecidedRenewals renewals)
+    ReplicaContext context, Registrations registrations, Origins origins, UndecidedRenewals renewals)
 {
     private Proposal? _proposal;
     private ulong _lowestClock;
@@ -58,7 +58,7 @@ internal sealed class Tail(
     public void Promise(VersionStamp term)
     {
         Restore(term);
-        log.Persist(new PromiseItem(Promised));
+        context.Log.Persist(new PromiseItem(Promised));
     }
 
     /// <summary>Stores an entry, unless its number is decided or this replica has one of a later term.</summary>
@@ -68,7 +68,7 @@ internal sealed class Tail(
         if (Includes(new UndecidedEntry(proposal.Entry.First, proposal.Term, Clock: 0)))
             return false;
         Restore(proposal);
-        log.Persist(new TailItem(proposal));
+        context.Log.Persist(new TailItem(proposal));
         return true;
     }
 
@@ -121,7 +121,7 @@ internal sealed class Tail(
         var position = VersionVector.Min(_acknowledged.Position, available).Where(mark => mark.Key != origin)
             .Append(new(origin, new OriginMark(kept is null ? last : last - 1, Clock: 0)));
         Suspended = new(context.Identity.ReplicaId, new(position), _hasStoredOwnForgetting, kept);
-        log.Persist(Suspended);
+        context.Log.Persist(Suspended);
     }
 
     /// <summary>Takes back the state of an earlier identity, and logs something, so that a sync follows.</summary>

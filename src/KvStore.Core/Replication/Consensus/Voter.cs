@@ -11,10 +11,9 @@ internal sealed class Voter(
     Electorate electorate,
     Tail tail,
     LargeEntries large,
-    Origins origins,
-    Causality causality,
     OutOfOrderWrites outOfOrder,
-    RenewedValues renewed)
+    RenewedValues renewed,
+    MutationStream stream)
 {
     /// <summary>Answers that wait for the disk. Beyond this the leader must ask again.</summary>
     private const int MaxUnsynced = 1024;
@@ -92,7 +91,7 @@ internal sealed class Voter(
     {
         if (_waiting is not var (question, sinceMs) || context.ElapsedMs - sinceMs < context.Settings.OverdueMs)
             return;
-        causality.Fetch(question.Position, question.Replica);
+        stream.Causality.Fetch(question.Position, question.Replica);
         outOfOrder.Fetch(question.Replica, question.Beyond);
     }
 
@@ -120,22 +119,22 @@ internal sealed class Voter(
     }
 
     private bool HasAllOf(Accept question) =>
-        causality.Covers(question.Position) && outOfOrder.Covers(question.Replica, question.Beyond)
+        stream.Causality.Covers(question.Position) && outOfOrder.Covers(question.Replica, question.Beyond)
         && renewed.TryGather(question.Replica, question.Entry);
 
     private Promise PromiseFor(Prepare question) =>
-        new(Self, question.Registry, question.Term, causality.Position(), tail.Proposal)
+        new(Self, question.Registry, question.Term, stream.Causality.Position(), tail.Proposal)
         {
             Beyond = outOfOrder.Held(),
         };
 
     private bool IsSynced(VersionVector position)
     {
-        var synced = origins.Synced;
+        var synced = stream.Origins.Synced;
         foreach (var (origin, mark) in position.Marks)
         {
             // The numbers of a closed origin may have a gap that nobody can fill.
-            if (synced[origin].Number < Math.Min(mark.Number, origins.AppliedOf(origin)))
+            if (synced[origin].Number < Math.Min(mark.Number, stream.Origins.AppliedOf(origin)))
                 return false;
         }
 

@@ -7,7 +7,7 @@ namespace KvStore.Core.Replication.Context;
 /// that one, and so stamps no version a second time. Stamping never fails. A version beyond the reservation extends it,
 /// and the owner holds back replies and mutations until that is synced (<see cref="IsExceeded"/>).
 /// </summary>
-internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
+internal sealed class ClockReservation(ReplicaContext context)
 {
     /// <summary>How far ahead of what is stamped a reservation reaches, in clock units: one second.</summary>
     private const ulong Step = 1_000UL << HybridClock.CounterBits;
@@ -97,7 +97,7 @@ internal sealed class ClockReservation(ReplicaContext context, LogQueue log)
     }
 
     /// <summary>Logs the newest reservation, which has the log synced under every policy.</summary>
-    public void Repeat() => log.Persist(new ClockReservationItem(_asked));
+    public void Repeat() => context.Log.Persist(new ClockReservationItem(_asked));
 
     /// <summary>Moves it ahead while there are writes, so that none waits for a sync.</summary>
     /// <param name="hasTombstones">What others stamped is collected only up to what is reserved here.</param>

@@ -3,18 +3,39 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>
-/// What the parts of one replica share: who it is, its settings, the time of the turn, its clock of versions, and its
-/// outbox.
+/// The state that all parts of a replica share: identity, settings, time, and the ways to the log and the peers.
 /// </summary>
-internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity identity, ulong hashSeed)
+/// <remarks>
+/// Invariants: a log item precedes every message that promises it, and no version leaves the node before the clock
+/// reservation on disk covers it.
+/// </remarks>
+internal sealed class ReplicaContext
 {
-    /// <summary>Only the memory limits and the founder flag change after construction.</summary>
-    public ReplicaSettings Settings { get; set; } = settings;
+    public ReplicaContext(ReplicaSettings settings, ReplicaIdentity identity, ulong hashSeed)
+    {
+        (Settings, Identity, HashSeed, Time) = (settings, identity, hashSeed, new(settings));
+        (Log, Reservation, Watermark) = (new(this), new(this), new(this));
+        Durability = new(this, Reservation);
+        Outbox.HasUnreservedVersions = () => Reservation.IsExceeded;
+    }
 
-    public ReplicaIdentity Identity { get; } = identity;
+    /// <summary>Only the memory limits and the founder flag change after construction.</summary>
+    public ReplicaSettings Settings { get; set; }
+
+    public ReplicaIdentity Identity { get; }
+
+    public ReplicaStage Stage { get; } = new();
+
+    public LogQueue Log { get; }
+
+    public ClockReservation Reservation { get; }
+
+    public Durability Durability { get; }
+
+    public Watermark Watermark { get; }
 
     /// <summary>Secret from clients: it keeps chosen keys from colliding.</summary>
-    public ulong HashSeed { get; } = hashSeed;
+    public ulong HashSeed { get; }
 
     /// <summary>The hash of the users and settings that this replica knows.</summary>
     public ulong UsersHash { get; set; } = UserRegistry.Empty.Hash;
@@ -28,7 +49,7 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
 
     public ReplicaCounters Counters { get; } = new();
 
-    public NodeClock Time { get; } = new(settings);
+    public NodeClock Time { get; }
 
     /// <summary>Unix milliseconds of the current turn.</summary>
     public long NowMs => Time.NowMs;
@@ -67,12 +88,6 @@ internal sealed class ReplicaContext(ReplicaSettings settings, ReplicaIdentity i
 
     /// <summary>The writes of other groups on which the mutations that leave now may depend.</summary>
     public Func<VersionVector> Dependencies { get; set; } = static () => VersionVector.Empty;
-
-    /// <summary>False while the replica must wait for a newer slot map before it serves.</summary>
-    public Func<bool> IsMapCurrent { get; set; } = static () => true;
-
-    /// <summary>True if the cluster has a slot map, and this replica's group owns nothing in it.</summary>
-    public Func<bool> IsNewGroup { get; set; } = static () => false;
 
     public StoredProtocol StoredProtocol => field ??= new(Settings, Outbox);
 

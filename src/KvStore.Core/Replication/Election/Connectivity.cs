@@ -4,7 +4,7 @@ namespace KvStore.Core.Replication.Election;
 /// Exchanges <see cref="ReachReport"/>s with the serving nodes of all groups, and derives this replica's
 /// <see cref="Reach"/> from them. Before protocol 16 it knows no links, and so has no effect on the election.
 /// </summary>
-internal sealed class Connectivity(ReplicaContext context, ReplicaStage lifecycle, Peers peers)
+internal sealed class Connectivity(ReplicaContext context, Peers peers)
 {
     /// <summary>Far above the nodes of a cluster, with the processes that have ended recently.</summary>
     private const int MaxLinks = 4_096;
@@ -36,7 +36,7 @@ internal sealed class Connectivity(ReplicaContext context, ReplicaStage lifecycl
 
     private long IntervalMs => context.Settings.StatusIntervalMs;
 
-    private bool IsOn => lifecycle.IsServing && context.ActiveProtocol >= ProtocolVersion.LastingFaults;
+    private bool IsOn => context.Stage.IsServing && context.ActiveProtocol >= ProtocolVersion.LastingFaults;
 
     // Exact for up to five voters. With more, it may also hold where the voters are only nearly all connected.
     private bool IsInCore =>

@@ -17,7 +17,6 @@ public sealed class Disks
     private const int SyncsPerRequest = 12;
 
     private readonly ReplicaContext _context;
-    private readonly ClockReservation _clock;
     private readonly Peers _peers;
     private readonly Leadership _leadership;
     private readonly DiskTimer _timer = new();
@@ -26,8 +25,10 @@ public sealed class Disks
     private long _nextReportMs;
     private long _probedAtSyncs = -1;
 
-    internal Disks(ReplicaContext context, ClockReservation clock, Peers peers, Leadership leadership) =>
-        (_context, _clock, _peers, _leadership) = (context, clock, peers, leadership);
+    internal Disks(ReplicaContext context, Peers peers, Leadership leadership)
+    {
+        (_context, _peers, _leadership) = (context, peers, leadership);
+    }
 
     /// <summary>This replica's disk, as of the last tick.</summary>
     public DiskReport Own { get; private set; } = new(IncarnationId.None, DiskCondition.Quick, 0, IsStuck: false);
@@ -78,7 +79,7 @@ public sealed class Disks
             && _timer.NowMs - _timer.SyncedAtMs >= IntervalMs)
         {
             _probedAtSyncs = reading.Syncs;
-            _clock.Repeat();
+            _context.Reservation.Repeat();
         }
 
         // Only a sync shows that a disk is quick.

@@ -14,7 +14,6 @@ namespace KvStore.Core.Replication.Election;
 /// </summary>
 internal sealed class Elector(
     ReplicaContext context,
-    ReplicaStage lifecycle,
     Peers peers,
     WriteGuard guard,
     Causality causality,
@@ -51,7 +50,7 @@ internal sealed class Elector(
     public bool IsClaiming => View.Leader == Self && View.Term > 0;
 
     /// <summary>True if commands may run here now. After a pause, the followers may have moved on.</summary>
-    public bool IsLeading => View.IsActive && lifecycle.IsServing && !HasPaused;
+    public bool IsLeading => View.IsActive && context.Stage.IsServing && !HasPaused;
 
     /// <summary>The peer that this replica follows; null if it leads or waits for a leader.</summary>
     public Peer? Followed => View.Term > 0 ? peers.Find(View.Leader) : null;
@@ -69,7 +68,7 @@ internal sealed class Elector(
     private bool HasPaused => context.ElapsedMs - _lastTickMs > TimeoutMs / 2 && peers.HasMembers;
 
     private bool IsEligible =>
-        lifecycle.IsServing && !Declines && guard.Refusal is null && scheduler.ClockFault is null
+        context.Stage.IsServing && !Declines && guard.Refusal is null && scheduler.ClockFault is null
         && !_median.IsOwnOff;
 
     private IEnumerable<Peer> Live => peers.All.Where(IsReached);
@@ -131,7 +130,7 @@ internal sealed class Elector(
         _median.Update(Live);
         var chosen = ChosenByOthers();
         OutOfReach = chosen is { } id && !IsReached(peers.Find(id)) ? (id, OutOfReach?.SinceMs ?? RunningMs) : null;
-        if (!lifecycle.IsServing || OutOfReach is not null)
+        if (!context.Stage.IsServing || OutOfReach is not null)
             Follow(IncarnationId.None, term: 0);
         else if (chosen is { } leader)
             Follow(leader, peers.Find(leader)!.Leader.Term);
@@ -142,7 +141,7 @@ internal sealed class Elector(
         Report(View with { IsEligible = IsEligible });
         links.Report();
         CorruptStateException.ThrowUnless(
-            !View.IsActive || (IsClaiming && lifecycle.IsServing),
+            !View.IsActive || (IsClaiming && context.Stage.IsServing),
             "This replica leads, although it does not serve or has not claimed the role.");
         CorruptStateException.ThrowUnless(
             View.Term == 0 || IsClaiming || (IsAlive(Followed) && Claims(Followed!)),

@@ -4,33 +4,21 @@ namespace KvStore.Core.Replication.Election;
 public sealed class Leadership
 {
     private readonly ReplicaContext _context;
-    private readonly Registrations _registrations;
     private readonly Peers _peers;
     private readonly Origins _origins;
     private readonly Elector _election;
     private readonly RecentWrites _recent;
-    private readonly RenewalHorizon _renewals;
 
-    internal Leadership(
-        ReplicaContext context,
-        ReplicaStage lifecycle,
-        Registrations registrations,
-        Peers peers,
-        WriteGuard guard,
-        Watermark watermark,
-        Origins origins,
-        Tail tail,
-        Backfills backfills,
-        MutationStream stream,
-        SyncScheduler scheduler)
+    internal Leadership(ReplicaContext context, Peers peers, MutationStream stream, Repairs repairs)
     {
-        (_context, _registrations, _peers, _origins) = (context, registrations, peers, origins);
-        Causality = new(context, watermark, origins, backfills);
-        Connectivity = new(context, lifecycle, peers);
-        _election = new(context, lifecycle, peers, guard, Causality, scheduler, Connectivity);
-        _recent = new(context, origins, stream);
-        _renewals = new(context, registrations, peers, origins, tail, _election);
+        (_context, _peers, _origins, Causality) = (context, peers, stream.Origins, stream.Causality);
+        Connectivity = new(context, peers);
+        Disks = new(context, peers, this);
+        _election = new(context, peers, peers.Guard, Causality, repairs.Scheduler, Connectivity);
+        _recent = new(context, _origins, stream);
     }
+
+    internal Disks Disks { get; }
 
     /// <summary>Orders messages after the writes that their sender had applied.</summary>
     public Causality Causality { get; }
@@ -95,7 +83,7 @@ public sealed class Leadership
     public string? LeaderOutOfReach =>
         _election.OutOfReach is var (leader, sinceMs)
         && _election.RunningMs - sinceMs >= 2 * _context.Settings.LeaderTimeoutMs
-            ? $"this node cannot reach {_registrations.Registry.FindCurrent(leader)?.Name ?? "a node"}, "
+            ? $"this node cannot reach {_peers.Registry.FindCurrent(leader)?.Name ?? "a node"}, "
                 + "the leader that a majority follows"
             : null;
 
@@ -129,12 +117,12 @@ public sealed class Leadership
     public bool MayHaveWritten(IncarnationId leader, long number, ReadOnlySpan<byte> key)
     {
         var side = 1 + _peers.All.Count(peer => _election.IsAlive(peer) && peer.Leader.Leader == Self);
-        return (leader != Self && 2 * side < _registrations.Registry.Current.Count())
+        return (leader != Self && 2 * side < _peers.Registry.Current.Count())
             || _recent.MayTouch(leader, number, key);
     }
 
-    /// <inheritdoc cref="RenewalHorizon.Advance"/>
-    public long SettleRenewals() => _renewals.Advance();
+    /// <summary>The live peers whose logs make progress.</summary>
+    internal List<Peer> WritingPeers() => [.. _peers.All.Where(peer => _election.IsAlive(peer) && !peer.IsStuck)];
 
     /// <summary>Asks the leader to hand over to a node. <see cref="LeaderName"/> shows when it has.</summary>
     /// <returns>Null if the request was made, otherwise why not.</returns>

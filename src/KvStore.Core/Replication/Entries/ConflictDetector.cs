@@ -10,8 +10,7 @@ namespace KvStore.Core.Replication.Entries;
 /// process, this process had not seen when it replaced something older. What loses to the write of a third is judged
 /// there. A lost expiry entry is no lost value, and is not recorded.
 /// </summary>
-internal sealed class ConflictDetector(
-    ReplicaContext context, ReplicaStage lifecycle, Keyspace keyspace, DisplacedEntry displaced)
+internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace, DisplacedEntry displaced)
 {
     private readonly OwnWrites _ownWrites = new();
 
@@ -57,9 +56,9 @@ internal sealed class ConflictDetector(
     public void NoteOverwritten(in EntryRecord record, VersionStamp previous)
     {
         // A sync session may bring the members of a new collection before the deletions of the old one.
-        if (lifecycle.IsServing)
+        if (context.Stage.IsServing)
             NoteTypeConflict(record, isPossible: true);
-        if (!lifecycle.IsServing
+        if (!context.Stage.IsServing
             || previous.Incarnation != context.Identity.Incarnation
             || IsDeadline(record.Key))
             return;

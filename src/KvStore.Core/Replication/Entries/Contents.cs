@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Entries;
 /// What the replica holds: the keyspace, and the rules by which an entry enters it. An entry that is older than what
 /// was collected does not.
 /// </summary>
-internal sealed partial class Contents : IDisposable
+internal sealed class Contents : IDisposable
 {
     // 20,000 buckets a second are five milliseconds of it, and a million keys are gone over within a minute.
     private const int ScrubBucketsPerTick = 2_000;
@@ -21,19 +21,19 @@ internal sealed partial class Contents : IDisposable
     private const int MembersFreedPerTick = 100_000;
 
     private readonly ReplicaContext _context;
-    private readonly Watermark _watermark;
     private int _scrubPause;
 
-    public Contents(ReplicaContext context, LogQueue log, Watermark watermark)
+    internal Contents(ReplicaContext context)
     {
         _context = context;
-        _watermark = watermark;
-        Keyspace = new Keyspace(context.HashSeed);
-        Expiry = new KeyExpiry(context, log, Keyspace);
-        Renewals = new UndecidedRenewals(log, this);
-        Unsent = new UnsentEntries(context);
-        TombstoneBudget = new TombstoneBudget(context, this);
-        Copies = new OpenCopies(context, Keyspace);
+        Keyspace = new(context.HashSeed);
+        Expiry = new(context, Keyspace);
+        Live = Expiry.Live;
+        Renewals = new(context.Log, Keyspace, record => Apply(record, out _));
+        Conflicts = new(context, Keyspace, Displaced);
+        Unsent = new(context);
+        TombstoneBudget = new(context, this);
+        Copies = new(context, Keyspace);
     }
 
     public Keyspace Keyspace { get; }
@@ -48,7 +48,9 @@ internal sealed partial class Contents : IDisposable
 
     public OpenCopies Copies { get; }
 
-    public Watermark Watermark => _watermark;
+    public LiveKeys Live { get; }
+
+    public ConflictDetector Conflicts { get; }
 
     /// <summary>The last entry that <see cref="Apply"/> overwrote with one whose author had not seen it.</summary>
     public DisplacedEntry Displaced { get; } = new();
@@ -58,9 +60,6 @@ internal sealed partial class Contents : IDisposable
 
     /// <summary>Collects the changes of ranges that this replica is sending to another group.</summary>
     public ChangedNames? Changes { get; set; }
-
-    /// <summary>Collects the keys that reads find expired while a draft is open; null at other times.</summary>
-    public HashSet<byte[]>? FoundExpired { get; set; }
 
     /// <summary>Deleted and expired keys that wait to be collected. A missing value waits for a peer instead.</summary>
     public long Tombstones => Keyspace.Count - Keyspace.Live - Keyspace.Missing.Now;
@@ -76,55 +75,14 @@ internal sealed partial class Contents : IDisposable
     /// Without that, a replica that still has the tombstone would take the write for one that did not know of the
     /// deletion.
     /// </summary>
-    public VersionStamp Absent
-    {
-        get
-        {
-            var collected = _watermark.Clock == 0
-                ? VersionStamp.None
-                : new VersionStamp(_watermark.Clock, new IncarnationId(ulong.MaxValue));
-            return collected > Keyspace.FlushVersion ? collected : Keyspace.FlushVersion;
-        }
-    }
-
-    /// <summary>
-    /// Finds the entry of a key that clients see: neither deleted nor expired. A read that finds it expired makes it a
-    /// tombstone at once: a clock that is set back afterwards shows no client what another was told to be gone.
-    /// </summary>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry) => TryGet(key, out entry, out _);
-
-    /// <summary>As above, and gives the type of the key. The entry of a collection's key is never returned.</summary>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type)
-    {
-        if (Keyspace.UsesFieldDeadlines && StorageKey.Parse(key).Collection == KeyType.Hash)
-            ExpireFields(key);
-        if (!Keyspace.TryRead(key, out entry, out var hasMembers))
-        {
-            if (hasMembers && Keyspace.UsesFieldDeadlines && ExpireFields(key))
-                return TryGet(key, out entry, out type);
-            type = hasMembers ? Keyspace.TypeOfCollection(key, _context.NowMs) : KeyType.None;
-            if (hasMembers && type == KeyType.None)
-                ExpireMembers(key);
-            NoteIfExpired(key, type);
-            return false;
-        }
-        type = KeyType.String;
-        if (entry.IsLive(_context.NowMs))
-            return true;
-        type = KeyType.None;
-        if (entry.Kind == EntryKind.Value)
-            Expiry.ExpireRead(key);
-        NoteIfExpired(key, type);
-        entry = default;
-        return false;
-    }
+    public VersionStamp Absent => _context.Watermark.Absent(Keyspace.FlushVersion);
 
     /// <summary>
     /// Whether an entry is older than what was collected, for a key of which nothing is here: then it was deleted, and
     /// must not come back.
     /// </summary>
     public bool IsCollected(in EntryRecord record) =>
-        record.WrittenClock <= _watermark.Clock
+        record.WrittenClock <= _context.Watermark.Clock
             && record.Kind < RecordKind.Flush
             // A backdated tombstone may have arrived after a newer one was collected.
             && (!Keyspace.TryGet(record.Key, out var entry) || entry.WrittenClock > entry.Version.Clock);
@@ -186,101 +144,12 @@ internal sealed partial class Contents : IDisposable
         return outcome;
     }
 
-    /// <summary>Whether clients see a key: a string, a member, or a collection.</summary>
-    public bool Exists(ReadOnlySpan<byte> key) => TryGet(key, out _, out var type) || type != KeyType.None;
-
-    /// <summary>Turns the expired members of a collection into tombstones.</summary>
-    public void ExpireMembers(ReadOnlySpan<byte> key) => Expiry.NoteFound(Keyspace.ExpireMembers(key, _context.NowMs));
-
-    /// <summary>
-    /// The live members of the collection under a key, and the key's type, which may also be a string.
-    /// </summary>
-    public MemberList Members(ReadOnlySpan<byte> key, out KeyType type)
-    {
-        if (Keyspace.UsesFieldDeadlines)
-            ExpireFields(key);
-        var members = Keyspace.Members(key, _context.NowMs, out var mayHaveExpired);
-        type = members.Type;
-        if (type == KeyType.None)
-            TryGet(key, out _, out type);
-        if (!mayHaveExpired)
-            return members;
-        ExpireMembers(key);
-        return Keyspace.Members(key, _context.NowMs, out _);
-    }
-
-    /// <summary>The string of a key whose type is <see cref="KeyType.Chunks"/>.</summary>
-    public StoredString ChunkedString(ReadOnlySpan<byte> key)
-    {
-        var chunks = Members(key, out _);
-        return new(chunks, TryGetOwn(key, out var own) ? own.Value : []);
-    }
-
-    /// <summary>Finds a key's own live value, even if members hide it. This does not count as a use.</summary>
-    public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry)
-    {
-        if (!Keyspace.TryGet(key, out entry) || entry.Kind != EntryKind.Value)
-            return false;
-        var deadlineMs = Keyspace.RuleOf(key).DeadlineOf(entry.Version, entry.ExpiresAtMs);
-        entry = new(entry.Version, entry.Kind, deadlineMs, entry.Value);
-        return entry.IsLive(_context.NowMs);
-    }
-
-    /// <summary>Finds the base of a chunked string; see <see cref="StoredString"/>.</summary>
-    public bool TryGetBase(ReadOnlySpan<byte> key, out EntryView entry) =>
-        TryGetOwn(key, out entry) && TypeOfCollection(key) == KeyType.Chunks;
-
-    /// <summary>The chunks that would replace the base of a chunked string, by storage key; none without one.</summary>
-    public List<(byte[] Name, byte[] Value)> ChunksOfBase(ReadOnlySpan<byte> key)
-    {
-        if (!TryGetBase(key, out var own))
-            return [];
-        var count = Chunks.CountFor(own.Value.Length);
-        var (name, chunk) = (new byte[Chunks.NameBytes], new byte[Chunks.Bytes]);
-        var owner = StorageKey.Parse(key);
-        var value = ChunkedString(key);
-        var chunks = new List<(byte[] Name, byte[] Value)>(count);
-        for (var number = 0; number < count; number++)
-        {
-            var member = new StorageKey(owner.Database, owner.Key, KeyType.Chunks, Chunks.NameOf(number, name));
-            chunks.Add((member.ToArray(), value.ReadChunk(number, chunk).ToArray()));
-        }
-        return chunks;
-    }
-
     /// <summary>Frees a slice of the memory of deleted collections, and the copies of abandoned backups.</summary>
     public void Reclaim()
     {
         Keyspace.Reclaim(MembersFreedPerTick);
         Unsent.DropAbandoned();
         Copies.CloseAbandoned();
-    }
-
-    /// <summary>Whether clients see a collection under a key.</summary>
-    public bool IsCollection(ReadOnlySpan<byte> key) => TypeOfCollection(key) != KeyType.None;
-
-    /// <summary>The type of the collection that clients see under a key, if any.</summary>
-    public KeyType TypeOfCollection(ReadOnlySpan<byte> key) => Keyspace.TypeOfCollection(key, _context.NowMs);
-
-    /// <summary>As <see cref="Keyspace.TryMeasure"/>.</summary>
-    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage)
-    {
-        var isSeen = Keyspace.TryMeasure(key, _context.NowMs, out usage);
-        // A key that has expired becomes a tombstone, so that it stays away.
-        if (!isSeen)
-            Exists(key);
-        return isSeen;
-    }
-
-    /// <summary>Shows the members of a collection that clients see.</summary>
-    public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
-        where TVisitor : IEntryVisitor, allows ref struct
-    {
-        if (Keyspace.UsesFieldDeadlines)
-            ExpireFields(key);
-        if (Keyspace.VisitMembers(key, _context.NowMs, ref visitor) is > 0 and var expired)
-            Expiry.NoteFound(expired);
-        NoteListed(key);
     }
 
     public void RaiseFlushVersion(VersionStamp version)
@@ -319,17 +188,4 @@ internal sealed partial class Contents : IDisposable
     }
 
     public void Dispose() => Keyspace.Dispose();
-
-    private void NoteIfExpired(ReadOnlySpan<byte> name, KeyType type)
-    {
-        if (FoundExpired is { } found && type == KeyType.None && Keyspace.HasLapsed(name))
-            found.Add(IsExpiredField(name) ? name.ToArray() : StorageKey.Parse(name).Owner.ToArray());
-    }
-
-    private sealed class OldestClock : IEntryVisitor
-    {
-        public ulong Clock { get; private set; } = ulong.MaxValue;
-
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) => Clock = Math.Min(Clock, entry.Version.Clock);
-    }
 }

@@ -7,7 +7,7 @@ namespace KvStore.Core.Replication.Expiry;
 /// The expiries that every replica has reached. No clock brings those values back, because some replica may have
 /// collected them, and a client may have been told that they are gone.
 /// </summary>
-internal sealed class FinalExpiry(ReplicaContext context, LogQueue log, Keyspace keyspace)
+internal sealed class FinalExpiry(ReplicaContext context, Keyspace keyspace)
 {
     private readonly List<ExpiryBound> _bounds = [];
     private ExpiryBound _newest;
@@ -26,7 +26,7 @@ internal sealed class FinalExpiry(ReplicaContext context, LogQueue log, Keyspace
     public void Adopt(ExpiryBound bound)
     {
         if (Restore(bound))
-            log.Persist(new FinalExpiryItem(bound));
+            context.Log.Persist(new FinalExpiryItem(bound));
     }
 
     /// <summary>Takes back a bound from the log; false if it was known.</summary>

@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication.Expiry;
 /// expired: not in this process, and not in the next one, which learns from the log up to which time values had
 /// expired. Only the peers' time can overrule that (<see cref="MarkEarly"/>), until the expiry is <see cref="Final"/>.
 /// </summary>
-internal sealed class KeyExpiry(ReplicaContext context, LogQueue log, Keyspace keyspace)
+internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
 {
     /// <summary>
     /// How many buckets one tick looks at for expired keys. Ten ticks a second make about 100,000 buckets a second, so
@@ -32,7 +32,11 @@ internal sealed class KeyExpiry(ReplicaContext context, LogQueue log, Keyspace k
     private ulong _earlyCursor;
     private ClockStepItem? _loggedStep;
 
-    public FinalExpiry Final { get; } = new(context, log, keyspace);
+    public LiveKeys Live => field ??= new(context, keyspace, this);
+
+    public ExpiryPlanner Planner => field ??= new(context, keyspace, this);
+
+    public FinalExpiry Final { get; } = new(context, keyspace);
 
     /// <summary>What a snapshot has to say.</summary>
     public IEnumerable<LogItem> Expired =>
@@ -57,7 +61,7 @@ internal sealed class KeyExpiry(ReplicaContext context, LogQueue log, Keyspace k
     {
         var step = StorableStep;
         if (step is not null && step != _loggedStep)
-            log.Persist(step);
+            context.Log.Persist(step);
         _loggedStep = step;
     }
 
@@ -154,6 +158,6 @@ internal sealed class KeyExpiry(ReplicaContext context, LogQueue log, Keyspace k
             return;
         var item = new ExpiryBound(context.NowMs, context.Clock.Last);
         if (Restore(item))
-            log.Persist(new ExpiredItem(item));
+            context.Log.Persist(new ExpiredItem(item));
     }
 }

@@ -5,8 +5,7 @@ namespace KvStore.Core.Replication.Expiry;
 /// does not renew that key, so the expiry is settled once its earlier writes have arrived. Unlike
 /// <see cref="ExpiryHorizon"/>, this does not wait for a minority of the replicas that is silent.
 /// </summary>
-internal sealed class RenewalHorizon(
-    ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Tail tail, Elector election)
+internal sealed class RenewalHorizon(ReplicaContext context, Registrations registrations, Origins origins, Tail tail)
 {
     private List<(Peer Peer, long Number, long Commit)> _awaited = [];
     private long _ownTail;
@@ -14,9 +13,8 @@ internal sealed class RenewalHorizon(
     private long _settledMs;
 
     /// <summary>Moves the horizon as far as the last statuses allow, and returns it in Unix milliseconds.</summary>
-    public long Advance()
+    public long Advance(List<Peer> live)
     {
-        var live = peers.All.Where(peer => election.IsAlive(peer) && !peer.IsStuck).ToList();
         // The other side of a partition goes on renewing.
         if (2 * (live.Count + 1) < registrations.Registry.Current.Count() || !TrySettle(live))
             return _settledMs;

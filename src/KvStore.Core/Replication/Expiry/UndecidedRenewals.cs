@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Expiry;
 /// Keeps the values that an undecided entry renews, because it may be committed at any time after they have expired.
 /// They stay until its number is decided, even if another entry replaces it.
 /// </summary>
-internal sealed class UndecidedRenewals(LogQueue log, Contents contents)
+internal sealed class UndecidedRenewals(LogQueue log, Keyspace keyspace, Action<EntryRecord> restore)
 {
     // The keys and fields that the entry renews. Members below the clock belong to an earlier collection.
     private readonly List<(byte[] Name, ulong FromClock)> _renewed = [];
@@ -16,8 +16,6 @@ internal sealed class UndecidedRenewals(LogQueue log, Contents contents)
 
     /// <summary>The number of the entry; 0 for none.</summary>
     public long Number => _entry?.First ?? 0;
-
-    private Keyspace Keyspace => contents.Keyspace;
 
     /// <summary>Begins to keep the values that an entry renews.</summary>
     public void Keep(Mutations entry)
@@ -45,7 +43,7 @@ internal sealed class UndecidedRenewals(LogQueue log, Contents contents)
         Keep(entry);
         var dropped = new List<byte[]>();
         foreach (var (name, fromClock) in _renewed.DistinctBy(static one => one.Name, BytesComparer.Instance))
-            Keyspace.ListRenewable(name, fromClock, dropped);
+            keyspace.ListRenewable(name, fromClock, dropped);
         if (dropped.Count == 0)
             return dropped;
 
@@ -60,9 +58,9 @@ internal sealed class UndecidedRenewals(LogQueue log, Contents contents)
     /// <summary>Finds a value, whether it is in the keyspace or kept beside it.</summary>
     public bool TryGet(ReadOnlySpan<byte> name, out EntryView entry)
     {
-        if (!Keyspace.TryGet(name, out entry))
+        if (!keyspace.TryGet(name, out entry))
             return false;
-        entry = Keyspace.Kept.Unexpired(name, entry);
+        entry = keyspace.Kept.Unexpired(name, entry);
         return entry.Kind == EntryKind.Value;
     }
 
@@ -74,9 +72,9 @@ internal sealed class UndecidedRenewals(LogQueue log, Contents contents)
         {
             var record = EntryRecord.Read(ref records, IncarnationId.None);
             if (record.Kind != RecordKind.Value
-                || !Keyspace.TryGet(record.Key, out var own) || !own.IsLapsed || own.Version != record.Version)
+                || !keyspace.TryGet(record.Key, out var own) || !own.IsLapsed || own.Version != record.Version)
                 continue;
-            Keyspace.Kept.Offer(record.Key, record.Entry);
+            keyspace.Kept.Offer(record.Key, record.Entry);
             added.Add(record, IncarnationId.None);
         }
 
@@ -90,10 +88,10 @@ internal sealed class UndecidedRenewals(LogQueue log, Contents contents)
     {
         if (_entry is not { } entry || entry.Origin != origin || number < entry.First)
             return;
-        foreach (var name in Keyspace.Kept.Names.ToArray())
+        foreach (var name in keyspace.Kept.Names.ToArray())
         {
-            if (Keyspace.TryGet(name, out var own) && own.Kind == EntryKind.Missing && TryGet(name, out var value))
-                contents.Apply(EntryRecord.Of(name, value), out _);
+            if (keyspace.TryGet(name, out var own) && own.Kind == EntryKind.Missing && TryGet(name, out var value))
+                restore(EntryRecord.Of(name, value));
         }
 
         Clear();
@@ -103,12 +101,12 @@ internal sealed class UndecidedRenewals(LogQueue log, Contents contents)
     {
         _entry = null;
         _renewed.Clear();
-        Keyspace.Kept.Clear();
+        keyspace.Kept.Clear();
     }
 
     private void Watch(StorageKey name, ulong fromClock)
     {
         _renewed.Add((name.ToArray(), fromClock));
-        Keyspace.Kept.Watch(_renewed[^1].Name);
+        keyspace.Kept.Watch(_renewed[^1].Name);
     }
 }

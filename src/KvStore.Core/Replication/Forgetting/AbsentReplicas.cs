@@ -9,20 +9,19 @@ namespace KvStore.Core.Replication.Forgetting;
 /// </summary>
 internal sealed class AbsentReplicas(
     ReplicaContext context,
-    Registrations registrations,
     Peers peers,
     Origins origins,
     TombstoneBudget tombstones,
     Quorum quorum,
     Registrar registrar,
     StatusRelay relay,
-    Func<(SlotMap Map, bool HasSpare)> layout)
+    Groups groups)
 {
     /// <summary>Long enough for a reboot or a repair, after which a copy to another node would be wasted.</summary>
     private const long ReplaceAfterMs = TimeSpan.MillisecondsPerHour;
 
-    private readonly Absences _absences = new(context, registrations, peers, origins, tombstones);
-    private readonly UnsettledVotes _unsettled = new(context, registrations);
+    private readonly Absences _absences = new(context, peers.Registrations, peers, origins, tombstones);
+    private readonly UnsettledVotes _unsettled = new(context, peers.Registrations);
 
     // Bounded by the registry.
     private readonly Dictionary<ReplicaId, (ForgetVote Vote, long UntilMs)> _votes = [];
@@ -34,7 +33,7 @@ internal sealed class AbsentReplicas(
     // The count of collected tombstones, and when it last rose.
     private (long Count, long AtMs) _collected;
 
-    private ReplicaRegistry Registry => registrations.Registry;
+    private ReplicaRegistry Registry => peers.Registry;
 
     private Electorate Electorate => quorum.Electorate;
 
@@ -108,7 +107,8 @@ internal sealed class AbsentReplicas(
     private long PatienceMs(RegisteredReplica entry)
     {
         var fullMs = context.Settings.SilenceMs;
-        var isBack = registrations.Forgotten.Any(f => f.Name == entry.Name && context.ElapsedMs - f.AtMs < fullMs / 2);
+        var isBack = peers.Registrations.Forgotten.Any(
+            f => f.Name == entry.Name && context.ElapsedMs - f.AtMs < fullMs / 2);
         return isBack && context.ElapsedMs - _collected.AtMs >= context.Settings.LeaderTimeoutMs
             ? fullMs / 5
             : fullMs;
@@ -119,7 +119,7 @@ internal sealed class AbsentReplicas(
 
     // A spare waits for a place in a group, a replica that has joined since for a vote, and an upgrade for all.
     private bool IsAwaited() =>
-        layout().HasSpare || Learners().Except(_unwilling).Any(IsHeard)
+        groups.HasSpare || Learners().Except(_unwilling).Any(IsHeard)
         || context.Protocol().Offered > context.ActiveProtocol;
 
     private IEnumerable<ReplicaId> Learners() =>
@@ -127,7 +127,7 @@ internal sealed class AbsentReplicas(
 
     private bool AreSlotsWaiting()
     {
-        var (slots, group) = (layout().Map, context.Settings.Group.Name);
+        var (slots, group) = (groups.Map, context.Settings.Group.Name);
         return slots[group].Owned != slots[group].Target || slots.Move?.DroppedBy == group;
     }
 

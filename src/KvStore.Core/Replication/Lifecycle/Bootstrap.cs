@@ -7,28 +7,21 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// </summary>
 internal sealed class Bootstrap(
     ReplicaContext context,
-    ReplicaStage lifecycle,
-    LogQueue log,
-    ClockReservation clock,
-    Registrations registrations,
     Peers peers,
-    Watermark watermark,
     Contents contents,
-    Origins origins,
-    Backfills backfills,
-    WriteGuard guard,
     StatusBoard status,
     SyncReceiver receiver,
     Registrar registrar,
     Returns returns,
-    Func<SlotMap> map)
+    MutationStream stream,
+    Groups groups)
 {
     public const string MajorityOutOfReach = "the voters have forgotten it, and it cannot reach them to load again";
 
     /// <summary>A majority waits two status intervals for silent members, and again for each better replica.</summary>
     private const int TurnIntervals = 2;
 
-    private readonly StartQuorum _quorum = new(context, lifecycle, registrations, peers);
+    private readonly StartQuorum _quorum = new(context, peers.Registrations, peers, groups);
     private Peer? _leader;
     private VersionVector _target = VersionVector.Empty;
     private long _readsFromMs;
@@ -43,34 +36,34 @@ internal sealed class Bootstrap(
     {
         registrar.HeedForgotten();
         AwaitedMajority = null;
-        var hasMajority = peers.IsSelfUp && !lifecycle.IsRecovering && _quorum.HasCompleteMajority();
+        var hasMajority = peers.IsSelfUp && !context.Stage.IsRecovering && _quorum.HasCompleteMajority();
         _majoritySinceMs = hasMajority ? _majoritySinceMs ?? context.ElapsedMs : null;
         if (!hasMajority || _quorum.HasCompleteMajority(ofLoading: true))
             _majorityLoadsSinceMs = hasMajority ? _majorityLoadsSinceMs ?? context.ElapsedMs : null;
         if (context.Settings.Group.IsSpare)
             return;
-        if (!context.Settings.MergesOnReturn && !lifecycle.IsRecovering)
+        if (!context.Settings.MergesOnReturn && !context.Stage.IsRecovering)
             returns.Abandon(MergeObstacle.Setting);
         if (!peers.IsSelfUp
-            || lifecycle.IsRecovering
+            || context.Stage.IsRecovering
             || returns.Held.BlocksLoading
-            || lifecycle.HasUnsavedContents)
+            || context.Stage.HasUnsavedContents)
             return;
         // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
         if (context.ElapsedMs - _majorityLoadsSinceMs >= context.Settings.LeaderTimeoutMs
             && _leader is not null)
             BecomeReady();
-        if (lifecycle.IsServing || receiver.SyncSession is not null)
+        if (context.Stage.IsServing || receiver.SyncSession is not null)
             return;
         if (ChooseDonor() is { } donor)
             LoadFrom(donor);
-        else if (lifecycle.NeedsDonor)
+        else if (context.Stage.NeedsDonor)
             AwaitMajority("its data folder is damaged, and no peer serves to repair it from");
         else if (returns.AwaitsMajority)
             AwaitMajority(MajorityOutOfReach);
         else if (_quorum.FindObstacle(contents.Keyspace.Count) is { } obstacle)
             AwaitMajority(obstacle);
-        else if (IsFirstToServe() && (clock.MayStampOrExtend() || MayServeReads()))
+        else if (IsFirstToServe() && (context.Reservation.MayStampOrExtend() || MayServeReads()))
             BeginAlone();
     }
 
@@ -79,30 +72,30 @@ internal sealed class Bootstrap(
     /// </summary>
     public void BecomeReady()
     {
-        if (lifecycle.IsServing)
+        if (context.Stage.IsServing)
             return;
-        if (!lifecycle.IsComplete)
+        if (!context.Stage.IsComplete)
         {
-            lifecycle.Complete();
+            context.Stage.Complete();
             // From now on a sync covers what is held, and the peers are told of it: a start must not take it for half
             // a keyspace.
-            log.Persist(new ReadyItem());
+            context.Log.Persist(new ReadyItem());
         }
         if (!registrar.EnsureRegistered() && !MayServeReads())
             return;
-        if (!context.IsMapCurrent())
+        if (!groups.IsMapCurrent)
             return;
-        if (returns.MergeSlice(map()) is { } receipts)
+        if (returns.MergeSlice(groups.Map) is { } receipts)
             registrar.Announce(receipts);
-        if (lifecycle.HasUnmergedWrites)
+        if (context.Stage.HasUnmergedWrites)
             return;
         contents.Expiry.ExpireRestored();
-        lifecycle.Serve();
+        context.Stage.Serve();
         _leader = null;
         _majoritySinceMs = _majorityLoadsSinceMs = null;
         _target = VersionVector.Empty;
-        clock.Extend();
-        guard.Check();
+        context.Reservation.Extend();
+        peers.Guard.Check();
         status.Send();
         status.Publish();
     }
@@ -111,13 +104,13 @@ internal sealed class Bootstrap(
     {
         // Its registry is on its way, it is about to learn that it is not in it any more, or it can't register: then
         // not for long.
-        if (!registrations.Registry.IsCurrent(donor.Replica))
+        if (!peers.Registry.IsCurrent(donor.Replica))
             return;
-        if (!lifecycle.IsComplete && !registrations.IsRegistered)
-            registrations.Donor = donor.ReplicaId;
-        if ((!registrar.EnsureRegistered() && !MayServeReads()) || !registrations.IsAgreed(donor.Replica))
+        if (!context.Stage.IsComplete && !peers.Registrations.IsRegistered)
+            peers.Registrations.Donor = donor.ReplicaId;
+        if ((!registrar.EnsureRegistered() && !MayServeReads()) || !peers.Registrations.IsAgreed(donor.Replica))
             return;
-        if (lifecycle.IsComplete)
+        if (context.Stage.IsComplete)
             CatchUp(donor);
         else
             receiver.Start(donor, SyncSessionReason.Loading);
@@ -127,7 +120,7 @@ internal sealed class Bootstrap(
     {
         AwaitedMajority = obstacle;
         // The rest of a split cluster recognises this node by its registration.
-        if (lifecycle.IsComplete)
+        if (context.Stage.IsComplete)
             registrar.EnsureRegistered();
     }
 
@@ -135,7 +128,7 @@ internal sealed class Bootstrap(
     {
         // Of a keyspace that is not complete no vector says what it lacks: it must not pass for one of the generation
         // that it was to load from.
-        if (registrations.Registry.Generation == 0 || !lifecycle.IsComplete)
+        if (peers.Registry.Generation == 0 || !context.Stage.IsComplete)
             registrar.BeginGeneration();
         BecomeReady();
     }
@@ -149,7 +142,7 @@ internal sealed class Bootstrap(
         if (_leader is null || peers.Find(_leader.Replica) != _leader || !_leader.Ready || !peers.IsReachable(_leader)
             || !peers.IsHeard(_leader) || (_leader.IsStuck && !donor.IsStuck))
             (_leader, _target) = (donor, donor.Vector);
-        if (origins.Vector().Covers(_target))
+        if (stream.Origins.Vector().Covers(_target))
         {
             BecomeReady();
             return;
@@ -157,16 +150,16 @@ internal sealed class Bootstrap(
         foreach (var (origin, mark) in _target)
         {
             if (origin != context.Identity.Incarnation)
-                origins.Of(origin).Announce(mark.Number);
+                stream.Origins.Of(origin).Announce(mark.Number);
         }
-        backfills.RequestAll();
+        stream.Backfills.RequestAll();
     }
 
     private Peer? ChooseDonor() =>
         peers.Serving()
-            .Where(p => HoldsCollected(p) && !IsLeftOut(p) && (!lifecycle.IsComplete || peers.IsHeard(p)))
+            .Where(p => HoldsCollected(p) && !IsLeftOut(p) && (!context.Stage.IsComplete || peers.IsHeard(p)))
             .OrderBy(static p => p.IsStuck)
-            .ThenBy(p => registrations.IsAgreed(p.Replica) ? 0 : registrations.Registry.IsCurrent(p.Replica) ? 1 : 2)
+            .ThenBy(p => peers.Registrations.IsAgreed(p.Replica) ? 0 : peers.Registry.IsCurrent(p.Replica) ? 1 : 2)
             .ThenBy(static p => p.FailedTransfers)
             // A peer whose clock is wrong is not eligible.
             .ThenBy(static p => !p.Leader.IsEligible)
@@ -176,14 +169,15 @@ internal sealed class Bootstrap(
             .FirstOrDefault();
 
     // One that serves a keyspace which lacks what was collected here gives that up as soon as another serves.
-    private bool HoldsCollected(Peer peer) => !lifecycle.IsComplete || peer.Vector.CoversCollected(watermark.Collected);
+    private bool HoldsCollected(Peer peer) =>
+        !context.Stage.IsComplete || peer.Vector.CoversCollected(context.Watermark.Collected);
 
     /// <summary>
     /// Whether a peer serves a keyspace that can be asked for nothing, as one does that can't register because its disk
     /// is full: one that has a complete keyspace itself does not wait for it for ever.
     /// </summary>
     private bool IsLeftOut(Peer peer) =>
-        lifecycle.IsComplete
+        context.Stage.IsComplete
             && (peer.IsStuck || context.ElapsedMs - peer.UnregisteredSinceMs >= context.Settings.SilenceMs);
 
     /// <summary>
@@ -211,7 +205,7 @@ internal sealed class Bootstrap(
         var better = peers.All
             .Where(p => peers.IsReachable(p) && !peers.HasDivergentHistory(p) && HoldsCollected(p) && !IsLeftOut(p))
             .Count(p => (p.Complete, p.Entries, context.Identity.Incarnation)
-                .CompareTo((lifecycle.IsComplete, status.Entries, p.Replica)) >= 0);
+                .CompareTo((context.Stage.IsComplete, status.Entries, p.Replica)) >= 0);
         return (better == 0 && peers.Members.All(m => HasNothingToGive(m.Key, m.Value)))
             || context.ElapsedMs - _majoritySinceMs >= (better + 1) * TurnIntervals * context.Settings.StatusIntervalMs;
     }
@@ -222,7 +216,7 @@ internal sealed class Bootstrap(
     /// </summary>
     private bool MayServeReads()
     {
-        if (!lifecycle.IsComplete)
+        if (!context.Stage.IsComplete)
             return false;
         if (_readsFromMs == 0)
             _readsFromMs = context.ElapsedMs + context.Settings.RequestTimeoutMs;

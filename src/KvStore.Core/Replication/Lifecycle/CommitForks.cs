@@ -6,12 +6,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// decision. A majority has moved on without it, so that peer sets its data aside and loads again.
 /// </summary>
 internal sealed class CommitForks(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    Registrations registrations,
-    Peers peers,
-    Origins origins,
-    Registrar registrar)
+    ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Registrar registrar)
 {
     /// <summary>Long enough for an alert. The set-aside file is reported until it is removed.</summary>
     private const long ReportedMs = 3_600_000;
@@ -25,14 +20,14 @@ internal sealed class CommitForks(
     /// <inheritdoc cref="Administration.Forks"/>
     public IReadOnlyList<CommitFork> Recent { get; private set; } = [];
 
-    private bool HasHistory => lifecycle.IsComplete && !lifecycle.IsRecovering;
+    private bool HasHistory => context.Stage.IsComplete && !context.Stage.IsRecovering;
 
     /// <summary>Judges the statuses that came during recovery, before anything is fetched from their senders.</summary>
     public void Tick()
     {
         if (Recent is [var oldest, ..] && context.ElapsedMs - oldest.FoundMs >= ReportedMs)
             Recent = [.. Recent.Skip(1)];
-        if (lifecycle.IsServing)
+        if (context.Stage.IsServing)
             return;
         foreach (var peer in peers.All)
             Judge(peer);

@@ -5,14 +5,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// (<see cref="DivergentHistory"/>), and takes the operator's choice if neither does.
 /// </summary>
 internal sealed class Generations(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    Registrations registrations,
-    ReplicatedUsers users,
-    Peers peers,
-    Origins origins,
-    Rebuild rebuild,
-    Registrar registrar)
+    ReplicaContext context, ReplicatedUsers users, Peers peers, Origins origins, Rebuild rebuild, Registrar registrar)
 {
     // In memory only: a choice that is lost before it takes effect is asked for again.
     private (ulong Kept, ulong Replaced) _choice;
@@ -25,7 +18,7 @@ internal sealed class Generations(
             if (FindRival() is not { } theirs)
                 return null;
             string[] names = [.. Serving(theirs.Generation).Select(static p => p.Name).Order(StringComparer.Ordinal)];
-            var servingHere = peers.Serving().Count() + (lifecycle.IsServing ? 1 : 0);
+            var servingHere = peers.Serving().Count() + (context.Stage.IsServing ? 1 : 0);
             return new RivalDatabase(
                 names,
                 names.Length == servingHere ? DivergentHistory.IsOlder(theirs, Standing) : names.Length > servingHere);
@@ -36,7 +29,7 @@ internal sealed class Generations(
     {
         get
         {
-            var registry = registrations.Registry;
+            var registry = peers.Registry;
             // By name: a node whose disk was replaced is registered twice until its old store is forgotten.
             var nodes = registry.Current.Where(static e => e.Complete)
                 .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count();
@@ -57,21 +50,21 @@ internal sealed class Generations(
     /// <summary>Answers the status of a peer of another generation.</summary>
     public void OnStatus(Peer peer)
     {
-        if (lifecycle.IsServing)
+        if (context.Stage.IsServing)
             context.Outbox.SendAtOnce(peer.Replica, new GenerationClaim(context.Identity.Incarnation, Standing));
     }
 
     /// <summary>Leaves this generation if it loses to the peer's.</summary>
     public void OnClaim(GenerationClaim claim)
     {
-        if (lifecycle.IsRecovering
+        if (context.Stage.IsRecovering
             || peers.Find(claim.Replica) is not { Ready: true } peer
             || peer.Generation != claim.Standing.Generation
             || !peers.HasDivergentHistory(peer))
             return;
         peer.Standing = claim.Standing;
         // A replica that is still loading has no say: it follows its donors for as long as it has any.
-        var isDiscarded = lifecycle.IsComplete
+        var isDiscarded = context.Stage.IsComplete
             ? DivergentHistory.Judge(Standing, claim.Standing) == GenerationVerdict.Discarded
             : !peers.Serving().Any();
         if (isDiscarded)
@@ -83,15 +76,15 @@ internal sealed class Generations(
     {
         if (FindRival() is not { } theirs)
             return "This node sees no second database, so there is nothing to choose.";
-        if (!lifecycle.IsServing)
+        if (!context.Stage.IsServing)
             return "This node is still loading; try again when it is ready.";
-        _choice = (registrations.Registry.Generation, theirs.Generation);
+        _choice = (peers.Registry.Generation, theirs.Generation);
         return null;
     }
 
     private GenerationStanding? FindRival()
     {
-        if (!lifecycle.IsComplete)
+        if (!context.Stage.IsComplete)
             return null;
         foreach (var peer in peers.All)
         {

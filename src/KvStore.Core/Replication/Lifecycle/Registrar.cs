@@ -7,17 +7,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// two differ they exchange them. What the registry says of this replica, that it was forgotten, it heeds.
 /// </summary>
 internal sealed class Registrar(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    ClockReservation clock,
-    Registrations registrations,
-    Peers peers,
-    ReplicaDirectory directory,
-    StatusBoard status,
-    SyncReceiver receiver,
-    Rebuild rebuild,
-    Returns returns,
-    VoterRoll voters)
+    ReplicaContext context, Peers peers, StatusBoard status, SyncReceiver receiver, Returns returns, VoterRoll voters)
 {
     // Not before: one that has just given up takes in first what others have to say of that, and identities do not
     // follow each other in a storm.
@@ -29,24 +19,24 @@ internal sealed class Registrar(
 
     /// <summary>Whether this store was part of its generation, under this process or an earlier one.</summary>
     private bool HasTakenPart =>
-        registrations.HasRegistered
-        || registrations.Registry.Find(context.Identity.ReplicaId) is not null
-        || rebuild.HasContents;
+        peers.Registrations.HasRegistered
+        || peers.Registry.Find(context.Identity.ReplicaId) is not null
+        || returns.Rebuild.HasContents;
 
     /// <inheritdoc cref="Administration.Forget"/>
     public string? Forget(string name)
     {
-        var named = registrations.Registry.Current.Where(e => e.Name == name).ToList();
+        var named = peers.Registry.Current.Where(e => e.Name == name).ToList();
         var away = named.Where(e => peers.StateOf(e) == ReplicaState.Away).ToList();
         // The voters were faster than the operator's script.
-        var isDone = registrations.Registry.Entries.Any(e => e.Name == name && e.IsForgottenByVote);
+        var isDone = peers.Registry.Entries.Any(e => e.Name == name && e.IsForgottenByVote);
         if (named.Count == 0 && !isDone)
             return $"No replica is registered as '{name}'.";
         if (away.Count == 0 && !isDone)
             return $"'{name}' is a live member of the cluster: only a replica that is away can be forgotten.";
         // The voters that an operator leaves must be able to go on by themselves.
-        var released = registrations.Registry.Release(
-            registrations.Registry.ReservedVotes.Where(e => e.Name == name || away.Exists(static a => a.Votes)));
+        var released = peers.Registry.Release(
+            peers.Registry.ReservedVotes.Where(e => e.Name == name || away.Exists(static a => a.Votes)));
         Announce(away.Aggregate(released, static (registry, entry) => registry.Forget(entry.ReplicaId)));
         return null;
     }
@@ -63,8 +53,8 @@ internal sealed class Registrar(
     /// <summary>Takes the vote for this replica if it could not when it registered, and can now.</summary>
     public void TakeVote(Electorate electorate, ReservedVote own)
     {
-        if (lifecycle.IsServing
-            && registrations.IsRegistered
+        if (context.Stage.IsServing
+            && peers.Registrations.IsRegistered
             && (own.TryResume() ?? (own.AwaitsSync ? null : voters.Take(electorate))) is { } registry)
             Announce(registry);
     }
@@ -75,11 +65,11 @@ internal sealed class Registrar(
     /// </summary>
     public void OnDecision(ReplicaRegistry decided)
     {
-        if (!lifecycle.IsComplete
-            || !registrations.IsRegistered
-            || registrations.Registry.DivergesFrom(decided.Generation))
+        if (!context.Stage.IsComplete
+            || !peers.Registrations.IsRegistered
+            || peers.Registry.DivergesFrom(decided.Generation))
             return;
-        var merged = registrations.Registry.Merge(decided);
+        var merged = peers.Registry.Merge(decided);
         if (!IsOutdated(merged) && merged.IsCurrent(context.Identity.Incarnation))
             Set(WithoutStrangers(merged));
     }
@@ -91,11 +81,11 @@ internal sealed class Registrar(
     /// </summary>
     public bool EnsureRegistered()
     {
-        var registry = registrations.Registry;
+        var registry = peers.Registry;
         var (store, incarnation) = (context.Identity.ReplicaId, context.Identity.Incarnation);
         if (registry.FindCurrent(incarnation) is { } entry
             && entry.ReplicaId == store
-            && (entry.Complete || !lifecycle.IsComplete))
+            && (entry.Complete || !context.Stage.IsComplete))
             return true;
         // A registry without a generation is no cluster's: the peers are about to send theirs.
         if (!peers.IsSelfUp
@@ -110,8 +100,8 @@ internal sealed class Registrar(
             && peers.StateOf(registered) == ReplicaState.Live)
             return false;
         // Another process has registered for this data, so this one's origin is gone for those who know it.
-        if (registrations.HasRegistered && !registrations.IsRegistered)
-            rebuild.BeginIncarnation();
+        if (peers.Registrations.HasRegistered && !peers.Registrations.IsRegistered)
+            returns.Rebuild.BeginIncarnation();
         Register();
         return true;
     }
@@ -122,16 +112,16 @@ internal sealed class Registrar(
     /// </summary>
     public void ForgetPredecessors()
     {
-        if (!lifecycle.IsServing || peers.Duplicate is not null)
+        if (!context.Stage.IsServing || peers.Duplicate is not null)
             return;
         var name = ByteWriter.CutToShort(context.Identity.Name);
         var longAway = Peers.WitnessIntervals * context.Settings.StatusIntervalMs;
-        var former = registrations.Registry.Current.Where(
+        var former = peers.Registry.Current.Where(
             e => !e.Durable && e.Name == name && peers.StateOf(e) == ReplicaState.Away);
         foreach (var entry in former.ToList())
         {
-            if (directory.AwayMs(entry) >= longAway)
-                Announce(registrations.Registry.Forget(entry.ReplicaId));
+            if (peers.AwayMs(entry) >= longAway)
+                Announce(peers.Registry.Forget(entry.ReplicaId));
         }
     }
 
@@ -143,8 +133,8 @@ internal sealed class Registrar(
     {
         // The log has the held writes before the registry that caused them.
         var id = context.Identity.ReplicaId;
-        if (!lifecycle.IsRecovering
-            && (registrations.Registry.Find(id) is { Forgotten: true } || returns.Held.Find(id) is not null))
+        if (!context.Stage.IsRecovering
+            && (peers.Registry.Find(id) is { Forgotten: true } || returns.Held.Find(id) is not null))
             BeginRebuild("it was forgotten");
     }
 
@@ -154,19 +144,19 @@ internal sealed class Registrar(
     {
         RebuildReason = why;
         // A process that has only just started cannot be in a loop of rebuilds, and its vote may be needed.
-        var isStarting = lifecycle is { IsComplete: true, IsServing: false } && context.Counters.Rebuilds == 0;
+        var isStarting = context.Stage is { IsComplete: true, IsServing: false } && context.Counters.Rebuilds == 0;
         _registersAtMs = context.ElapsedMs + (context.Settings.StatusIntervalMs / (isStarting ? 5 : 1));
         var given = context.Identity.ReplicaId;
         receiver.Abandon();
-        rebuild.Begin(isRestOnPeers: returns.Held.Find(given) is not null
-            || (!lifecycle.IsComplete && registrations.Registry.Find(given) is { IsForgottenByVote: true }));
+        returns.Rebuild.Begin(isRestOnPeers: returns.Held.Find(given) is not null
+            || (!context.Stage.IsComplete && peers.Registry.Find(given) is { IsForgottenByVote: true }));
         returns.OnRebuild();
         // With held writes, the voters have forgotten it, and forgetting it here too would give up its vote. And a
         // reserved voter may have loaded from it and committed, which only a majority is sure to know.
-        if (registrations.Registry.Find(given) is { Forgotten: false }
+        if (peers.Registry.Find(given) is { Forgotten: false }
             && returns.Held.Find(given) is null
-            && !registrations.Registry.ReservedVotes.Any())
-            Announce(registrations.Registry.Forget(given));
+            && !peers.Registry.ReservedVotes.Any())
+            Announce(peers.Registry.Forget(given));
         status.Send();
     }
 
@@ -176,8 +166,8 @@ internal sealed class Registrar(
         returns.Abandon(MergeObstacle.OtherDatabase);
         // What is registered in one generation is none of another: its mutations would pass the origin filter of both.
         if (HasTakenPart)
-            rebuild.BecomeAnother();
-        registrations.ForgetReports();
+            returns.Rebuild.BecomeAnother();
+        peers.Registrations.ForgetReports();
         Set(ReplicaRegistry.Begin(context.Identity.Incarnation.Value, Math.Max(context.NowMs, 1)));
     }
 
@@ -185,12 +175,12 @@ internal sealed class Registrar(
     /// <param name="why">The reason, for the log.</param>
     public void LeaveGeneration(string why)
     {
-        _leftGeneration = registrations.Registry.Generation;
+        _leftGeneration = peers.Registry.Generation;
         returns.Abandon(MergeObstacle.OtherDatabase);
         // A keyspace that is complete, and empty, would else pass for a complete one of the other generation.
-        if (HasTakenPart || lifecycle.IsComplete)
+        if (HasTakenPart || context.Stage.IsComplete)
             BeginRebuild(why);
-        registrations.ForgetReports();
+        peers.Registrations.ForgetReports();
         Set(ReplicaRegistry.Empty);
     }
 
@@ -200,12 +190,12 @@ internal sealed class Registrar(
     /// </summary>
     public bool OnUpdate(RegistryUpdate update)
     {
-        if (registrations.Registry.DivergesFrom(update.Registry.Generation))
+        if (peers.Registry.DivergesFrom(update.Registry.Generation))
             return false;
         // Into a generation a serving replica takes one in: another may have just left it.
-        if (registrations.Registry.Generation == 0 && !IsTakenIn(update))
+        if (peers.Registry.Generation == 0 && !IsTakenIn(update))
             return false;
-        var merged = registrations.Registry.Merge(update.Registry);
+        var merged = peers.Registry.Merge(update.Registry);
         var isOutdated = IsOutdated(merged);
         merged = WithoutStrangers(merged);
         // The sender repeats it for as long as the registries differ.
@@ -215,9 +205,9 @@ internal sealed class Registrar(
         if (isOutdated)
             BeginRebuild($"more than {ReplicaRegistry.MaxEntries} replicas came and were forgotten while it was away");
         // What the sender does not know yet it gets at once, and not with its next status.
-        if (registrations.Registry.Hash != update.Registry.Hash)
+        if (peers.Registry.Hash != update.Registry.Hash)
             context.Outbox.SendAtOnce(
-                update.Replica, new RegistryUpdate(context.Identity.Incarnation, registrations.Registry));
+                update.Replica, new RegistryUpdate(context.Identity.Incarnation, peers.Registry));
         return context.NextStatusMs <= 0;
     }
 
@@ -225,11 +215,11 @@ internal sealed class Registrar(
     public void Answer(ReplicaStatus theirs)
     {
         // By the status it can tell which of its writes are here.
-        if (registrations.Registry.Find(theirs.ReplicaId) is { IsForgottenByVote: true })
+        if (peers.Registry.Find(theirs.ReplicaId) is { IsForgottenByVote: true })
             status.SendTo(theirs.Replica);
-        if (theirs.Registry != registrations.Registry.Hash && registrations.Registry.Entries.Count > 0)
+        if (theirs.Registry != peers.Registry.Hash && peers.Registry.Entries.Count > 0)
             context.Outbox.SendAtOnce(
-                theirs.Replica, new RegistryUpdate(context.Identity.Incarnation, registrations.Registry));
+                theirs.Replica, new RegistryUpdate(context.Identity.Incarnation, peers.Registry));
     }
 
     // It returns to the generation that it left only if no other is served: else it would load and leave in a loop.
@@ -241,22 +231,22 @@ internal sealed class Registrar(
     /// <summary>A registration is stamped, and what is stamped stays below the reservation that is on disk.</summary>
     private bool MayRegister()
     {
-        if (registrations.Registry.IsFull
-            && registrations.Registry.Find(context.Identity.ReplicaId) is not { Forgotten: false })
+        if (peers.Registry.IsFull
+            && peers.Registry.Find(context.Identity.ReplicaId) is not { Forgotten: false })
             return false;
         // The entry must be the newest of its store, whatever the clocks of those who wrote the others.
-        foreach (var other in registrations.Registry.Entries)
+        foreach (var other in peers.Registry.Entries)
             context.Clock.Observe(other.Clock);
-        return clock.MayStampOrExtend();
+        return context.Reservation.MayStampOrExtend();
     }
 
     private void Register()
     {
-        var registry = registrations.Registry;
-        registrations.HasRegistered = true;
+        var registry = peers.Registry;
+        peers.Registrations.HasRegistered = true;
         var identity = context.Identity;
-        var donor = registrations.Donor != ReplicaId.None
-            ? registrations.Donor
+        var donor = peers.Registrations.Donor != ReplicaId.None
+            ? peers.Registrations.Donor
             : registry.Find(identity.ReplicaId)?.Donor ?? ReplicaId.None;
         Announce(registry.With(new RegisteredReplica(
             identity.ReplicaId,
@@ -265,8 +255,8 @@ internal sealed class Registrar(
             context.Clock.Tick(context.NowMs),
             donor,
             context.Settings.Durable,
-            lifecycle.IsComplete,
-            Forgotten: false) { VoteChanges = lifecycle.IsComplete && voters.MayTake() ? 1 : 0 }));
+            context.Stage.IsComplete,
+            Forgotten: false) { VoteChanges = context.Stage.IsComplete && voters.MayTake() ? 1 : 0 }));
     }
 
     /// <summary>Adopts a registry that this replica has changed, and tells the peers.</summary>
@@ -274,12 +264,12 @@ internal sealed class Registrar(
     {
         Set(registry);
         if (peers.HasMembers)
-            context.Outbox.BroadcastAtOnce(new RegistryUpdate(context.Identity.Incarnation, registrations.Registry));
+            context.Outbox.BroadcastAtOnce(new RegistryUpdate(context.Identity.Incarnation, peers.Registry));
     }
 
     private void Set(ReplicaRegistry registry)
     {
-        if (!registrations.Set(registry))
+        if (!peers.Registrations.Set(registry))
             return;
         receiver.OnRegistryChanged();
         HeedForgotten();
@@ -293,7 +283,7 @@ internal sealed class Registrar(
     private ReplicaRegistry WithoutStrangers(ReplicaRegistry merged)
     {
         // One that knows no replica yet has agreed to no watermark.
-        if (registrations.Registry.Generation == 0)
+        if (peers.Registry.Generation == 0)
             return merged;
         foreach (var entry in merged.Current.Where(e => FindKnownDonor(e, merged) is { Forgotten: true }).ToList())
             merged = merged.Forget(entry.ReplicaId);
@@ -305,8 +295,8 @@ internal sealed class Registrar(
     /// since that the registry remembers no longer who, and this replica might be one of them.
     /// </summary>
     private bool IsOutdated(ReplicaRegistry merged) =>
-        registrations.Registry.Generation != 0
-            && lifecycle.IsComplete
+        peers.Registry.Generation != 0
+            && context.Stage.IsComplete
             && merged.Current.Any(e => FindKnownDonor(e, merged) is null);
 
     /// <summary>Follows the donors back to a replica that was known before; null where none of them was.</summary>
@@ -314,11 +304,11 @@ internal sealed class Registrar(
     {
         for (var steps = 0; steps <= merged.Entries.Count; steps++)
         {
-            if (registrations.Registry.Find(entry.ReplicaId) is { } known
+            if (peers.Registry.Find(entry.ReplicaId) is { } known
                 && (known.Forgotten || known.Complete || known.Donor == entry.Donor))
                 return known;
             // A generation has one founder. A second has loaded nothing of it, and no replica gives way to that.
-            if (entry.Donor == ReplicaId.None && merged.NamesDonors && lifecycle.IsComplete)
+            if (entry.Donor == ReplicaId.None && merged.NamesDonors && context.Stage.IsComplete)
                 return entry with { Forgotten = true };
             if (merged.Find(entry.Donor) is not { } donor)
                 return null;

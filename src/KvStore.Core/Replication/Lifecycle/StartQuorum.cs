@@ -5,8 +5,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// replica that finds no serving peer. Without them, a node that starts out of reach of its cluster would serve stale
 /// data, or found a second database.
 /// </summary>
-internal sealed class StartQuorum(
-    ReplicaContext context, ReplicaStage lifecycle, Registrations registrations, Peers peers)
+internal sealed class StartQuorum(ReplicaContext context, Registrations registrations, Peers peers, Groups groups)
 {
     public const string NoCompleteCopy = "no node with a complete copy serves, and kv.discovery.founders is 0";
 
@@ -22,16 +21,16 @@ internal sealed class StartQuorum(
             .Select(static p => (p.ReplicaId, p.Name)).Append((context.Identity.ReplicaId, context.Identity.Name))
             .Where(node => voters.Exists(v => v.ReplicaId == node.ReplicaId || (v.KeepsVote && v.Name == node.Name)))
             .DistinctBy(static node => node.Name, StringComparer.Ordinal).Count();
-        return lifecycle.IsComplete && 2 * present > Math.Max(voters.Count, context.Settings.LeastVoters);
+        return context.Stage.IsComplete && 2 * present > Math.Max(voters.Count, context.Settings.LeastVoters);
     }
 
     /// <summary>Why this replica may not be the first to serve; null if it may.</summary>
     /// <param name="entries">The number of entries in its keyspace.</param>
     public string? FindObstacle(long entries)
     {
-        if (!context.Settings.MayFoundDatabase && !lifecycle.IsComplete && !context.IsNewGroup())
+        if (!context.Settings.MayFoundDatabase && !context.Stage.IsComplete && !groups.IsNewGroup)
             return NoCompleteCopy;
-        if (!context.IsNewGroup() && lifecycle is { IsComplete: false, OutsideCopy: { } address })
+        if (!groups.IsNewGroup && context.Stage is { IsComplete: false, OutsideCopy: { } address })
             return $"it is waiting for {address}, which has the data; if that node is lost, restart this one";
         if (!context.Settings.WaitsForMajority)
             return null;
@@ -49,7 +48,7 @@ internal sealed class StartQuorum(
         if (present <= voters / 2)
             return $"it is waiting for a majority of {voters} voters and sees {present} (kv.cluster.wait-for-majority)";
         // Incomplete contents show that a database exists, and an absent node may have a complete copy of it.
-        var wouldFoundOnLeftovers = !lifecycle.IsComplete
+        var wouldFoundOnLeftovers = !context.Stage.IsComplete
             && !others.Exists(static p => p.Complete)
             && (entries > 0 || others.Exists(static p => p.Entries > 0));
         return wouldFoundOnLeftovers && present < voters

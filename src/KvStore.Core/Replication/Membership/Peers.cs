@@ -1,13 +1,20 @@
 namespace KvStore.Core.Replication.Membership;
 
 /// <summary>The others: who is there, whether they can be reached, and what they said of themselves.</summary>
-internal sealed class Peers(ReplicaContext context, Registrations registrations)
+internal sealed class Peers(ReplicaContext context)
 {
     /// <summary>A peer that was silent for this many status intervals bears no witness.</summary>
     public const int WitnessIntervals = 4;
 
     private readonly Dictionary<IncarnationId, Peer> _peers = [];
     private readonly Dictionary<string, OtherMember> _members = new(StringComparer.Ordinal);
+
+    public Registrations Registrations { get; } = new(context);
+
+    /// <inheritdoc cref="Registrations.Registry"/>
+    public ReplicaRegistry Registry => Registrations.Registry;
+
+    public WriteGuard Guard => field ??= new(context, Registrations, this);
 
     public IReadOnlyCollection<Peer> All => _peers.Values;
 
@@ -39,14 +46,24 @@ internal sealed class Peers(ReplicaContext context, Registrations registrations)
 
     /// <summary>Whether a peer is of another generation, or of an abandoned fork: no data is exchanged.</summary>
     public bool HasDivergentHistory(Peer peer) =>
-        peer.Fork is not null || registrations.Registry.DivergesFrom(peer.Generation);
+        peer.Fork is not null || Registrations.Registry.DivergesFrom(peer.Generation);
 
     /// <summary>A forgotten peer may stay a member, for example if only its store hangs.</summary>
-    public bool IsForgotten(Peer peer) => registrations.Registry.Find(peer.ReplicaId) is { Forgotten: true };
+    public bool IsForgotten(Peer peer) => Registrations.Registry.Find(peer.ReplicaId) is { Forgotten: true };
 
     /// <summary>Peers that serve contents which may be compared with these.</summary>
     public IEnumerable<Peer> Serving() =>
         _peers.Values.Where(p => p.Ready && IsReachable(p) && !HasDivergentHistory(p));
+
+    /// <summary>For how long a registered replica has been away, in milliseconds; 0 for one that is live.</summary>
+    public long AwayMs(RegisteredReplica entry)
+    {
+        if (StateOf(entry) == ReplicaState.Live || entry.ReplicaId == context.Identity.ReplicaId)
+            return 0;
+        var lastMs = Registrations.ReportOf(entry.ReplicaId)?.ReceivedMs ?? Math.Min(
+            Registrations.ChangedMs, context.ElapsedMs);
+        return context.ElapsedMs - lastMs;
+    }
 
     /// <summary>Whether a registered replica's process is there.</summary>
     public ReplicaState StateOf(RegisteredReplica entry)

@@ -13,7 +13,7 @@ internal sealed record ReplicaReport(ReplicaStatus Status, long ReceivedMs);
 /// registry knows or knew, and what there is of an origin that is gone grows no more once every registered replica
 /// knows it to be gone.
 /// </summary>
-internal sealed class Registrations(ReplicaContext context, LogQueue log, Durability durability)
+internal sealed class Registrations(ReplicaContext context)
 {
     /// <summary>More than the voters forget at once.</summary>
     private const int ForgottenKept = 16;
@@ -28,7 +28,7 @@ internal sealed class Registrations(ReplicaContext context, LogQueue log, Durabi
     public IReadOnlyList<ForgottenReplica> Forgotten { get; private set; } = [];
 
     /// <summary>The registry that others are told to be known here.</summary>
-    public ReplicaRegistry Synced => durability.SyncedOf(Registry);
+    public ReplicaRegistry Synced => context.Durability.SyncedOf(Registry);
 
     /// <summary>The origin of the mutations that this database commits by consensus. It is never gone.</summary>
     public IncarnationId CommitOrigin => IncarnationId.OfCommits(Registry.Generation);
@@ -146,7 +146,7 @@ internal sealed class Registrations(ReplicaContext context, LogQueue log, Durabi
         NoteForgottenByVote(registry);
         Registry = registry;
         ChangedMs = context.ElapsedMs;
-        log.Persist(new RegistryItem(registry.Bytes));
+        context.Log.Persist(new RegistryItem(registry.Bytes));
         foreach (var store in _reports.Keys.Where(s => Registry.Find(s) is null or { Forgotten: true }).ToList())
             _reports.Remove(store);
         _relayed.Clear();

@@ -4,7 +4,7 @@ namespace KvStore.Core.Replication.Membership;
 /// When this node must not accept writes: its clock is wrong, another live node has its name or its data, or more nodes
 /// have other limits. A mutation that others have accepted is never refused, since that would be a gap for ever.
 /// </summary>
-internal sealed class WriteGuard(ReplicaContext context, ReplicaStage lifecycle, Registrations registrations, Peers peers)
+internal sealed class WriteGuard(ReplicaContext context, Registrations registrations, Peers peers)
 {
     /// <summary>A majority against one needs two others: of two nodes none can say whose clock is wrong.</summary>
     private const int MinWitnesses = 2;
@@ -42,7 +42,7 @@ internal sealed class WriteGuard(ReplicaContext context, ReplicaStage lifecycle,
         if (status.NowMs <= peer.ClockMs
             || context.ElapsedMs - peer.DuplicateIdentitySinceMs < context.Settings.StatusIntervalMs / 2)
             return;
-        var mine = (!lifecycle.IsServing, context.StartedMs, context.Identity.Incarnation);
+        var mine = (!context.Stage.IsServing, context.StartedMs, context.Identity.Incarnation);
         peer.IsDuplicateIdentity = (!status.Ready, status.StartedMs, status.Replica).CompareTo(mine) < 0;
     }
 
@@ -60,7 +60,7 @@ internal sealed class WriteGuard(ReplicaContext context, ReplicaStage lifecycle,
         if (registrations.Registry.IsFull)
             return $"This node cannot register: the limit of {ReplicaRegistry.MaxEntries} replicas is reached. "
                 + "List them with 'kv replicas', and remove one that will not return with 'kv forget NAME'.";
-        return lifecycle.IsServing ? "This node is not registered as a replica yet. Try again shortly." : null;
+        return context.Stage.IsServing ? "This node is not registered as a replica yet. Try again shortly." : null;
     }
 
     private string? ClockRefusal()

@@ -7,7 +7,7 @@ namespace KvStore.Core.Replication.Metadata;
 /// contents send theirs. One that has none, or has given them up, takes over the users of the cluster as it does the
 /// keys, and its own are gone: a node that comes from another cluster brings no user in.
 /// </summary>
-internal sealed class ReplicatedUsers(ReplicaContext context, ReplicaStage lifecycle, LogQueue log, Peers peers)
+internal sealed class ReplicatedUsers(ReplicaContext context, Peers peers)
 {
     public UserRegistry Registry
     {
@@ -64,7 +64,7 @@ internal sealed class ReplicatedUsers(ReplicaContext context, ReplicaStage lifec
     /// <summary>Sends the users to a replica that knows others.</summary>
     public void Answer(ReplicaStatus theirs)
     {
-        if (theirs.Users != Registry.Hash && lifecycle.IsComplete && Announce is null)
+        if (theirs.Users != Registry.Hash && context.Stage.IsComplete && Announce is null)
             context.Outbox.SendAtOnce(theirs.Replica, new UsersUpdate(context.Identity.Incarnation, Registry));
     }
 
@@ -72,12 +72,12 @@ internal sealed class ReplicatedUsers(ReplicaContext context, ReplicaStage lifec
     public void OnUpdate(UsersUpdate update)
     {
         // The sender has no slot map, so its users may be from another cluster.
-        if (Announce is not null && lifecycle.IsComplete)
+        if (Announce is not null && context.Stage.IsComplete)
             return;
         // The set-aside backup needs this replica's own libraries.
-        if (lifecycle.HasUnsavedContents)
+        if (context.Stage.HasUnsavedContents)
             return;
-        var keepsOwn = lifecycle.IsComplete || lifecycle.HasUnmergedWrites;
+        var keepsOwn = context.Stage.IsComplete || context.Stage.HasUnmergedWrites;
         if (peers.Find(update.Replica) is { } peer && !peers.HasDivergentHistory(peer))
             Set(keepsOwn ? Registry.Merge(update.Registry) : update.Registry);
     }
@@ -122,7 +122,7 @@ internal sealed class ReplicatedUsers(ReplicaContext context, ReplicaStage lifec
         // In this turn: a client that is told so waits for it as for a write.
         var item = new UsersItem(registry.Bytes);
         if (!isOwnChange || !context.Outbox.TryReplaceUsers(item))
-            log.PersistNow(item);
+            context.Log.PersistNow(item);
         Changed?.Invoke();
         SettingsChanged?.Invoke();
     }

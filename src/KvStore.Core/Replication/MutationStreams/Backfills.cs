@@ -6,8 +6,7 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// sessions, and the gap ends when the origin is closed; the number stays where it is, since a replica that is away may
 /// come back with what is missing.
 /// </summary>
-internal sealed class Backfills(
-    ReplicaContext context, ReplicaStage lifecycle, Registrations registrations, Peers peers, Origins origins)
+internal sealed class Backfills(ReplicaContext context, Registrations registrations, Peers peers, Origins origins)
 {
     /// <summary>After so long, a request also goes to a peer that waits for this replica to catch up.</summary>
     private const long HedgeMs = 400;
@@ -46,7 +45,7 @@ internal sealed class Backfills(
         if (origins.Find(end.Origin) is not { } progress || !_underWay.TryGetValue(end.Origin, out var backfill))
             return null;
         // What was asked for earlier may have been filled since, and its answer is late.
-        var isHedgeFirst = !lifecycle.IsServing && end.From == backfill.HedgedFrom && end.Sent > 0;
+        var isHedgeFirst = !context.Stage.IsServing && end.From == backfill.HedgedFrom && end.Sent > 0;
         if ((backfill.Donor != end.Replica || backfill.From != end.From) && !isHedgeFirst)
             return null;
         if (!progress.HasGap)
@@ -84,7 +83,7 @@ internal sealed class Backfills(
     private void Request(IncarnationId origin, OriginProgress progress)
     {
         // A replica that loads a whole keyspace gets everything with it; asking for it twice would only delay that.
-        if (!lifecycle.IsComplete)
+        if (!context.Stage.IsComplete)
             return;
         if (!_underWay.TryGetValue(origin, out var backfill))
             _underWay.Add(origin, backfill = new Backfill());
@@ -105,7 +104,7 @@ internal sealed class Backfills(
 
     // Over a link that is unsteady or not judged yet, a marker soon tells whether the answer is lost or only slow.
     private long PatienceMs(IncarnationId donor) =>
-        peers.Find(donor) is { } peer && (peer.Link == LinkState.Unsteady || !lifecycle.IsServing)
+        peers.Find(donor) is { } peer && (peer.Link == LinkState.Unsteady || !context.Stage.IsServing)
         && peers.MayEcho(peer) && context.ActiveProtocol >= ProtocolVersion.LastingFaults
             ? HedgeMs
             : context.Settings.RequestTimeoutMs;
@@ -114,7 +113,7 @@ internal sealed class Backfills(
     private bool MayBeInFlight(IncarnationId origin, OriginProgress progress, Backfill backfill)
     {
         var isFirst = backfill.Donor == IncarnationId.None;
-        if (backfill.IsAnswered || (isFirst && (progress.Beyond.Count > 0 || !lifecycle.IsServing))
+        if (backfill.IsAnswered || (isFirst && (progress.Beyond.Count > 0 || !context.Stage.IsServing))
             || (isFirst ? SourceOf(origin) : peers.Find(backfill.Donor)) is not { } sender
             || !peers.MayEcho(sender) || HasBetterDonor(origin, progress, sender)
             || context.Markers.MayRepeat(sender.Replica, ref backfill.Marker))
@@ -130,7 +129,8 @@ internal sealed class Backfills(
         if ((context.ElapsedMs < backfill.HedgeAtMs && !(isNew && backfill.HedgedFrom <= progress.Applied))
             || peers.All.Where(peer => peer != (peers.Find(backfill.Donor) ?? SourceOf(origin)))
                 .Where(peer => IsWaiting(peer, origin)
-                    || ((isNew || !lifecycle.IsServing) && peer.Ready && peer.Vector[origin].Number > progress.Applied))
+                    || ((isNew || !context.Stage.IsServing) && peer.Ready
+                        && peer.Vector[origin].Number > progress.Applied))
                 .MaxBy(peer => Promptness(peer, origin)) is not { } other)
             return;
         (backfill.HedgeAtMs, backfill.HedgedFrom) = (long.MaxValue, progress.Applied + 1);
@@ -138,7 +138,8 @@ internal sealed class Backfills(
     }
 
     // Its publications arrive only once gossip has told it of this replica, and its link is not judged yet.
-    private bool IsNewMember(Peer peer) => lifecycle.IsServing && peers.Members.TryGetValue(peer.Member, out var member)
+    private bool IsNewMember(Peer peer) =>
+        context.Stage.IsServing && peers.Members.TryGetValue(peer.Member, out var member)
         && context.ElapsedMs - member.SinceMs < 3 * context.Settings.LeaderTimeoutMs;
 
     private bool IsWaiting(Peer peer, IncarnationId origin) => peer.Position[origin].Number > origins.AppliedOf(origin);

@@ -7,12 +7,13 @@ namespace KvStore.Core.Replication.MutationStreams;
 public sealed class Causality
 {
     private readonly ReplicaContext _context;
-    private readonly Watermark _watermark;
     private readonly Origins _origins;
     private readonly Backfills _backfills;
 
-    internal Causality(ReplicaContext context, Watermark watermark, Origins origins, Backfills backfills) =>
-        (_context, _watermark, _origins, _backfills) = (context, watermark, origins, backfills);
+    internal Causality(ReplicaContext context, Origins origins, Backfills backfills)
+    {
+        (_context, _origins, _backfills) = (context, origins, backfills);
+    }
 
     /// <summary>
     /// The mutations applied here without a gap, except those that every replica is known to have. Mutations beyond a
@@ -25,7 +26,7 @@ public sealed class Causality
             marks.Add(new(_context.Identity.Incarnation, new OriginMark(_origins.Pending.Last, Clock: 0)));
         foreach (var (origin, progress) in _origins.Others)
         {
-            if (progress.Applied > _watermark.Collected[origin].Number)
+            if (progress.Applied > _context.Watermark.Collected[origin].Number)
                 marks.Add(new(origin, new OriginMark(progress.Applied, Clock: 0)));
         }
         return new VersionVector(marks);
@@ -65,6 +66,6 @@ public sealed class Causality
     internal bool Lacks(IncarnationId origin, long number) =>
         origin != _context.Identity.Incarnation
         && _origins.AppliedOf(origin) < number
-        && _watermark.Collected[origin].Number < number
+        && _context.Watermark.Collected[origin].Number < number
         && _origins.Find(origin) is not { IsClosed: true };
 }

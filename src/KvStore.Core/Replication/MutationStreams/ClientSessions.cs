@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// <see cref="SessionToken"/> along, and waits at the next node until that has as much.
 /// </summary>
 internal sealed class ClientSessions(
-    ReplicaContext context, Registrations registrations, Watermark watermark, Contents contents, Origins origins)
+    ReplicaContext context, Registrations registrations, Contents contents, Origins origins)
 {
     /// <summary>What a client that has read here may have seen.</summary>
     public SessionToken Current()
@@ -19,11 +19,11 @@ internal sealed class ClientSessions(
             if (flush.Incarnation == origin && flush.Clock > progress.Clock)
                 beyond = Math.Max(beyond, flush.Clock);
             // The watermark does not stand for the commit origin, whose clock stops between entries.
-            var implied = origin == registrations.CommitOrigin ? 0 : watermark.Collected[origin].Number;
+            var implied = origin == registrations.CommitOrigin ? 0 : context.Watermark.Collected[origin].Number;
             if (progress.Applied > implied || beyond > 0)
                 seen.Add(new SeenOrigin(origin, progress.Applied, beyond));
         }
-        return new SessionToken(registrations.Registry.Generation, watermark.Clock, seen);
+        return new SessionToken(registrations.Registry.Generation, context.Watermark.Clock, seen);
     }
 
     /// <summary>Whether this replica has all that a client has seen.</summary>
@@ -66,7 +66,7 @@ internal sealed class ClientSessions(
     {
         if (seen.Origin == context.Identity.Incarnation)
             return seen.Number <= origins.Pending.Last ? SessionStanding.Held : SessionStanding.Lost;
-        if (seen.Number <= watermark.Collected[seen.Origin].Number && seen.Clock == 0)
+        if (seen.Number <= context.Watermark.Collected[seen.Origin].Number && seen.Clock == 0)
             return SessionStanding.Held;
         if (origins.Find(seen.Origin) is not { } progress)
             return isLate && registrations.IsGone(seen.Origin) ? SessionStanding.Lost : SessionStanding.Behind;

@@ -4,13 +4,13 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// Acknowledges a leader's mutations to a caller whose client waits for them with WAIT. The question may arrive before
 /// the mutations, so the latest one of each peer is kept until it can be answered in full.
 /// </summary>
-internal sealed class ForwardedWaits(ReplicaContext context, ReplicaStage lifecycle, Peers peers, Origins origins)
+internal sealed class ForwardedWaits(ReplicaContext context, Peers peers, Origins origins)
 {
     private readonly Dictionary<IncarnationId, AcknowledgeRequest> _open = [];
 
     public void OnRequest(AcknowledgeRequest request)
     {
-        if (!lifecycle.IsServing || peers.Find(request.Replica) is null)
+        if (!context.Stage.IsServing || peers.Find(request.Replica) is null)
             return;
         Acknowledge(request);
         if (origins.AppliedOf(request.Origin) < request.Number)
@@ -24,7 +24,7 @@ internal sealed class ForwardedWaits(ReplicaContext context, ReplicaStage lifecy
             if (peers.Find(caller) is not null && origins.AppliedOf(request.Origin) < request.Number)
                 continue;
             _open.Remove(caller);
-            if (lifecycle.IsServing)
+            if (context.Stage.IsServing)
                 Acknowledge(request);
         }
     }

@@ -10,7 +10,7 @@ internal sealed partial class MutationStream
 
     // What a loading replica has from its donor so far is as of this clock; anything older that matters comes with a
     // chunk.
-    private ulong LoadedClock => lifecycle.Source?.Clock ?? watermark.Clock;
+    private ulong LoadedClock => context.Stage.Source?.Clock ?? context.Watermark.Clock;
 
     /// <summary>Is given each <see cref="RegistryDecision"/> as it is applied, and the replica that sent it.</summary>
     public Action<ReplicaRegistry, IncarnationId>? OnDecision { get; set; }
@@ -18,7 +18,7 @@ internal sealed partial class MutationStream
     /// <summary>Whether no mutation of a version's origin up to its clock can still arrive.</summary>
     public bool HasAllBefore(VersionStamp version) =>
         version.Incarnation == context.Identity.Incarnation
-        || origins.Find(version.Incarnation) is not { } progress
+        || Origins.Find(version.Incarnation) is not { } progress
         || progress.Mark.Clock >= version.Clock;
 
     /// <summary>Takes in what another replica accepted.</summary>
@@ -36,7 +36,7 @@ internal sealed partial class MutationStream
 
     private void Take(Mutations message)
     {
-        var progress = origins.Of(message.Origin);
+        var progress = Origins.Of(message.Origin);
         if (progress.Holds(message.First, message.Last) || progress.IsClosed)
         {
             context.Counters.Superseded += message.Count;
@@ -49,12 +49,12 @@ internal sealed partial class MutationStream
             var clock = Apply(message, progress);
             progress.Add(message.First, message.Last, clock);
             _backlog.Add(message);
-            log.Persist(new MutationsItem(message));
+            context.Log.Persist(new MutationsItem(message));
             NoteTerm(message, progress);
             _acknowledge.Add(message.Origin);
-            _forwardedWaits.OnApplied();
+            ForwardedWaits.OnApplied();
             contents.Renewals.OnApplied(message.Origin, progress.Applied);
-            if (message.Origin == registrations.CommitOrigin && RegistryDecision.Read(message) is { } decided)
+            if (message.Origin == peers.Registrations.CommitOrigin && RegistryDecision.Read(message) is { } decided)
                 OnDecision?.Invoke(decided, message.Sender);
         }
         else
@@ -62,7 +62,7 @@ internal sealed partial class MutationStream
             context.Counters.Dropped++;
             progress.Announce(message.Last);
         }
-        backfills.NoteReceived(message.Origin, progress, before);
+        Backfills.NoteReceived(message.Origin, progress, before);
     }
 
     /// <summary>Takes in a part of a large transaction, and applies the whole with the last one.</summary>
@@ -71,7 +71,7 @@ internal sealed partial class MutationStream
         if (message.Part.Origin == context.Identity.Incarnation || !MayTake(message.Part))
             return;
         // A status may overtake the parts, and a sync session for the gap would show the transaction bit by bit.
-        backfills.Postpone(message.Part.Origin);
+        Backfills.Postpone(message.Part.Origin);
         if (_parts.Join(message) is { } whole)
             Receive(whole);
     }
@@ -88,18 +88,18 @@ internal sealed partial class MutationStream
             return false;
         }
         if (record.Version.Incarnation != context.Identity.Incarnation)
-            origins.Of(record.Version.Incarnation).Saw(record.WrittenClock);
+            Origins.Of(record.Version.Incarnation).Saw(record.WrittenClock);
         var diverged = context.Counters.Diverged;
         if (!contents.Apply(record, out var previous))
             return context.Counters.Diverged > diverged;
-        conflicts.NoteOverwritten(record, previous);
+        contents.Conflicts.NoteOverwritten(record, previous);
         return true;
     }
 
     /// <summary>Takes back mutations that an earlier process had applied.</summary>
     public void Restore(Mutations message)
     {
-        var progress = origins.Of(message.Origin);
+        var progress = Origins.Of(message.Origin);
         var records = RecordsOf(message);
         ulong clock = 0;
         var isWhole = true;
@@ -145,7 +145,7 @@ internal sealed partial class MutationStream
         {
             if (origin == context.Identity.Incarnation)
                 continue;
-            var progress = origins.Of(origin);
+            var progress = Origins.Of(origin);
             if (mark.Number > progress.Applied)
             {
                 advanced = true;
@@ -156,7 +156,7 @@ internal sealed partial class MutationStream
             contents.Renewals.OnApplied(origin, progress.Applied);
         }
         if (advanced)
-            log.Persist(new CoveredItem(vector));
+            context.Log.Persist(new CoveredItem(vector));
     }
 
     /// <summary>
@@ -168,11 +168,11 @@ internal sealed partial class MutationStream
         List<KeyValuePair<IncarnationId, OriginMark>>? raised = null;
         foreach (var (origin, mark) in theirs)
         {
-            if (origins.Find(origin) is { } progress && progress.ObserveClosed(mark.Number))
+            if (Origins.Find(origin) is { } progress && progress.ObserveClosed(mark.Number))
                 (raised ??= []).Add(new(origin, progress.Mark));
         }
         if (raised is not null)
-            log.Persist(new CoveredItem(new VersionVector(raised)));
+            context.Log.Persist(new CoveredItem(new VersionVector(raised)));
     }
 
     /// <summary>
@@ -184,16 +184,16 @@ internal sealed partial class MutationStream
         foreach (var (origin, mark) in now)
         {
             if (origin != context.Identity.Incarnation && mark.Number > 0)
-                origins.Of(origin).Announce(Math.Min(mark.Number, before[origin].Number));
+                Origins.Of(origin).Announce(Math.Min(mark.Number, before[origin].Number));
         }
     }
 
     // A session closes a gap without filling the backlog, where this replica looks for receipts if it comes to lead.
     private void RequestReceipts(VersionVector vector, IncarnationId donor)
     {
-        var origin = registrations.CommitOrigin;
-        var first = origins.AppliedOf(origin) + 1;
-        if (!lifecycle.IsServing || vector[origin].Number < first)
+        var origin = peers.Registrations.CommitOrigin;
+        var first = Origins.AppliedOf(origin) + 1;
+        if (!context.Stage.IsServing || vector[origin].Number < first)
             return;
         _covered = (origin, first, vector[origin].Number);
         context.Counters.BackfillsRequested++;
@@ -213,23 +213,23 @@ internal sealed partial class MutationStream
     private bool MayTake(Mutations message)
     {
         // The first chunk would clear it anyway, and until then the keyspace may hold contents to set aside.
-        if (!lifecycle.IsComplete && lifecycle.Source is null)
+        if (!context.Stage.IsComplete && context.Stage.Source is null)
             return false;
         // To a replica that loads, what is older than its donor's watermark comes with a chunk, or was deleted. It is
         // not noted as held: the transfer may end before.
-        if (!lifecycle.IsComplete && LoadedClock > 0 && ClockOfFirst(message) <= LoadedClock)
+        if (!context.Stage.IsComplete && LoadedClock > 0 && ClockOfFirst(message) <= LoadedClock)
             return false;
         // Voters that were forgotten may go on committing, under the numbers that the others use too.
-        if (message.Origin == registrations.CommitOrigin)
-            return registrations.Registry.IsCurrent(message.Sender);
+        if (message.Origin == peers.Registrations.CommitOrigin)
+            return peers.Registry.IsCurrent(message.Sender);
         // A late registration costs nothing: what was refused shows as a gap, and is asked for again.
-        return registrations.Registry.IsCurrent(message.Origin)
-            || registrations.IsHeldByRegistered(message.Origin, message.Last);
+        return peers.Registry.IsCurrent(message.Origin)
+            || peers.Registrations.IsHeldByRegistered(message.Origin, message.Last);
     }
 
     private void NoteTerm(Mutations message, OriginProgress progress)
     {
-        if (message.Origin == registrations.CommitOrigin)
+        if (message.Origin == peers.Registrations.CommitOrigin)
             progress.Terms.Note(message);
     }
 
@@ -249,10 +249,10 @@ internal sealed partial class MutationStream
             var record = records.Read();
             clock = record.WrittenClock;
             // A write may replace what has expired, which observers must learn of as such.
-            if (!(contents.Keyspace.UsesFieldDeadlines && contents.ExpireReplacedField(record))
-                && record.Kind == RecordKind.Deleted && message.Origin == registrations.CommitOrigin
-                && !contents.ExpireFieldSlice(record.Key))
-                contents.Exists(record.Key);
+            if (!(contents.Keyspace.UsesFieldDeadlines && contents.Live.ExpireReplacedField(record))
+                && record.Kind == RecordKind.Deleted && message.Origin == peers.Registrations.CommitOrigin
+                && !contents.Live.ExpireFieldSlice(record.Key))
+                contents.Live.Exists(record.Key);
             if (record.Kind == RecordKind.Receipt)
                 context.Clock.Observe(clock);
             else if (progress.Holds(number))
@@ -260,9 +260,9 @@ internal sealed partial class MutationStream
             else if (contents.IsCollected(record))
                 NoteBelowCollected();
             else if (contents.Apply(record, out var previous))
-                conflicts.NoteApplied(record, previous);
+                contents.Conflicts.NoteApplied(record, previous);
             else
-                conflicts.NoteSuperseded(record, previous);
+                contents.Conflicts.NoteSuperseded(record, previous);
         }
         return clock;
     }

@@ -4,17 +4,7 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// The numbered mutations. Those of this replica are queued, published, and kept for who missed them; those of others
 /// are applied in any order, acknowledged without gaps, and never published again.
 /// </summary>
-internal sealed partial class MutationStream(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    LogQueue log,
-    Registrations registrations,
-    Peers peers,
-    Watermark watermark,
-    Contents contents,
-    Origins origins,
-    ConflictDetector conflicts,
-    Backfills backfills)
+internal sealed partial class MutationStream(ReplicaContext context, Peers peers, Contents contents)
 {
     /// <summary>
     /// Acknowledgements leave no more often than that, unless an origin asks: nothing else waits for them.
@@ -28,7 +18,6 @@ internal sealed partial class MutationStream(
     private const int MessageOverheadBytes = 160;
 
     private readonly HashSet<IncarnationId> _acknowledge = [];
-    private readonly ForwardedWaits _forwardedWaits = new(context, lifecycle, peers, origins);
     private readonly MutationParts _parts = new(context);
     private Backlog _backlog = new(context.Settings.BacklogBytes);
 
@@ -40,6 +29,16 @@ internal sealed partial class MutationStream(
     private bool _isAsked;
     private bool _asks;
 
+    public Origins Origins { get; } = new(context, peers.Registrations);
+
+    public Backfills Backfills => field ??= new(context, peers.Registrations, peers, Origins);
+
+    public Causality Causality => field ??= new(context, Origins, Backfills);
+
+    public ClientSessions Sessions => field ??= new(context, peers.Registrations, contents, Origins);
+
+    private ForwardedWaits ForwardedWaits => field ??= new(context, peers, Origins);
+
     /// <summary>The mutations that are kept for backfills.</summary>
     public Backlog Backlog => _backlog;
 
@@ -48,13 +47,13 @@ internal sealed partial class MutationStream(
     /// loads can't leave yet: an owner that flushed for their sake would do nothing else until it is done.
     /// </summary>
     public bool NeedsFlush =>
-        origins.Pending.Length > 0 || log.HasUnwritten || _asks || MayAcknowledge;
+        Origins.Pending.Length > 0 || context.Log.HasUnwritten || _asks || MayAcknowledge;
 
     /// <summary>True between <see cref="BeginTransaction"/> and <see cref="EndTransaction"/>.</summary>
     public bool IsInTransaction { get; private set; }
 
     /// <summary>Whether mutations were queued that <see cref="RollBack"/> would discard.</summary>
-    public bool HasUncommitted => _savepoint is { } savepoint && savepoint.Last != origins.Pending.Last;
+    public bool HasUncommitted => _savepoint is { } savepoint && savepoint.Last != Origins.Pending.Last;
 
     /// <summary>False while no log, peer, subscriber or backup could read a mutation.</summary>
     public bool HasReaders =>
@@ -62,9 +61,9 @@ internal sealed partial class MutationStream(
         || contents.Copies.Count > 0;
 
     /// <summary>False for the only replica. It needs no backlog, since a joiner copies the contents first.</summary>
-    public bool HasPeers => peers.HasMembers || registrations.Registry.Entries.Count > 1;
+    public bool HasPeers => peers.HasMembers || peers.Registry.Entries.Count > 1;
 
-    private bool MayAcknowledge => lifecycle.IsServing
+    private bool MayAcknowledge => context.Stage.IsServing
         && _acknowledge.Count > 0
         && (_isAsked || context.ElapsedMs >= _acknowledgeAtMs);
 
@@ -72,18 +71,18 @@ internal sealed partial class MutationStream(
     public void Queue(in EntryRecord record)
     {
         context.Counters.Published++;
-        if (!HasReaders && origins.Pending.Count == 0)
+        if (!HasReaders && Origins.Pending.Count == 0)
         {
-            origins.Pending.Skip();
+            Origins.Pending.Skip();
             return;
         }
         if (IsInTransaction)
             MakeRoom(EntryRecord.MaxSize(record.Key.Length, record.Value.Length));
-        origins.Pending.Add(record);
-        if (origins.Pending.Length > _compactAtBytes && _savepoint is not null)
+        Origins.Pending.Add(record);
+        if (Origins.Pending.Length > _compactAtBytes && _savepoint is not null)
             Compact();
         // A large record is not copied again if it ends its message.
-        var isFull = origins.Pending.Length >= context.Settings.MessageBytes
+        var isFull = Origins.Pending.Length >= context.Settings.MessageBytes
             || record.Value.Length >= RecordBuffer.LargeRecordBytes;
         if (isFull && !IsInTransaction)
             PublishPending();
@@ -94,10 +93,10 @@ internal sealed partial class MutationStream(
     public void BeginTransaction(bool mayRollBack)
     {
         // What waits already is in the same message, and must leave all but a little of it to the transaction.
-        if (origins.Pending.Length >= context.Settings.MessageBytes / 2)
+        if (Origins.Pending.Length >= context.Settings.MessageBytes / 2)
             PublishPending();
         IsInTransaction = true;
-        _savepoint = mayRollBack ? origins.Pending.End : null;
+        _savepoint = mayRollBack ? Origins.Pending.End : null;
         _compactAtBytes = context.Settings.LongestMessageBytes;
     }
 
@@ -111,7 +110,7 @@ internal sealed partial class MutationStream(
     public void EndTransaction()
     {
         (IsInTransaction, _savepoint) = (false, null);
-        if (origins.Pending.Length >= context.Settings.MessageBytes || origins.Pending.HasFull)
+        if (Origins.Pending.Length >= context.Settings.MessageBytes || Origins.Pending.HasFull)
             PublishPending();
     }
 
@@ -119,8 +118,8 @@ internal sealed partial class MutationStream(
     public void RollBack()
     {
         var savepoint = _savepoint ?? throw new CorruptStateException("No open transaction can be rolled back.");
-        context.Counters.Published -= origins.Pending.Last - savepoint.Last;
-        origins.Pending.RollBack(savepoint);
+        context.Counters.Published -= Origins.Pending.Last - savepoint.Last;
+        Origins.Pending.RollBack(savepoint);
         EndTransaction();
     }
 
@@ -162,7 +161,7 @@ internal sealed partial class MutationStream(
     /// </summary>
     public void Flush()
     {
-        log.Flush();
+        context.Log.Flush();
         PublishPending();
         if (_asks)
             AskAcknowledgementsOf(context.Identity.Incarnation, number: 0);
@@ -181,11 +180,11 @@ internal sealed partial class MutationStream(
     /// <summary>An origin waits for what this replica holds of it.</summary>
     public void OnAcknowledgeRequest(AcknowledgeRequest request)
     {
-        if (origins.Find(request.Replica) is null)
+        if (Origins.Find(request.Replica) is null)
             return;
         if (request.Origin != request.Replica)
         {
-            _forwardedWaits.OnRequest(request);
+            ForwardedWaits.OnRequest(request);
             return;
         }
         _acknowledge.Add(request.Replica);
@@ -194,7 +193,7 @@ internal sealed partial class MutationStream(
 
     public void PublishPending()
     {
-        while (origins.Pending.Take() is { } message)
+        while (Origins.Pending.Take() is { } message)
             Publish(message);
     }
 
@@ -211,7 +210,7 @@ internal sealed partial class MutationStream(
 
     /// <summary>A peer holds this replica's mutations up to a number.</summary>
     public void NoteAcknowledged(Peer peer, long applied) =>
-        peer.Acknowledged = Math.Max(peer.Acknowledged, Math.Min(applied, origins.Pending.Last));
+        peer.Acknowledged = Math.Max(peer.Acknowledged, Math.Min(applied, Origins.Pending.Last));
 
     /// <summary>Sends what the backlog has from a number on, about as much at once as the asker can be given.</summary>
     public void OnBackfillRequest(BackfillRequest request)
@@ -230,7 +229,7 @@ internal sealed partial class MutationStream(
             if (bytes >= context.Settings.BackfillBytes)
                 break;
         }
-        var applied = lifecycle.IsServing ? origins.AppliedOf(request.Origin) : 0;
+        var applied = context.Stage.IsServing ? Origins.AppliedOf(request.Origin) : 0;
         context.Outbox.SendAtOnce(
             request.Replica,
             new BackfillEnd(context.Identity.Incarnation, request.Origin, request.From, sent, applied));
@@ -240,7 +239,7 @@ internal sealed partial class MutationStream(
     public void Clear()
     {
         _acknowledge.Clear();
-        backfills.Clear();
+        Backfills.Clear();
         _covered = default;
         _backlog = new Backlog(context.Settings.BacklogBytes);
     }
@@ -249,15 +248,15 @@ internal sealed partial class MutationStream(
     private void TrimBacklog()
     {
         _backlogCheck.AtMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
-        if (registrations.AgreedReports() is { } reports)
-            _backlog.Trim(reports.Select(static r => r.Status.Synced).Aggregate(origins.Synced, VersionVector.Min));
+        if (peers.Registrations.AgreedReports() is { } reports)
+            _backlog.Trim(reports.Select(static r => r.Status.Synced).Aggregate(Origins.Synced, VersionVector.Min));
     }
 
     private void MakeRoom(int recordBytes)
     {
-        if (origins.Pending.Count > 0 && origins.Pending.Length > context.Settings.LongestAtomicBytes - recordBytes)
+        if (Origins.Pending.Count > 0 && Origins.Pending.Length > context.Settings.LongestAtomicBytes - recordBytes)
         {
-            origins.Pending.Close();
+            Origins.Pending.Close();
             _compactAtBytes = context.Settings.LongestMessageBytes;
         }
     }
@@ -265,10 +264,10 @@ internal sealed partial class MutationStream(
     // Each change of a large string queues all of it. Doubling the threshold keeps the work linear.
     private void Compact()
     {
-        var before = origins.Pending.Last;
-        origins.Pending.DiscardOverwritten(_savepoint!.Value, contents.Keyspace);
-        context.Counters.Published -= before - origins.Pending.Last;
-        _compactAtBytes = Math.Max(context.Settings.LongestMessageBytes, 2L * origins.Pending.Length);
+        var before = Origins.Pending.Last;
+        Origins.Pending.DiscardOverwritten(_savepoint!.Value, contents.Keyspace);
+        context.Counters.Published -= before - Origins.Pending.Last;
+        _compactAtBytes = Math.Max(context.Settings.LongestMessageBytes, 2L * Origins.Pending.Length);
     }
 
     private void Publish(Mutations message)
@@ -277,7 +276,7 @@ internal sealed partial class MutationStream(
         if (HasPeers)
             _backlog.Add(message);
         context.Settings.MutationTap?.Invoke(message);
-        log.PersistNow(new MutationsItem(message));
+        context.Log.PersistNow(new MutationsItem(message));
         context.Counters.MessagesPublished++;
         message = ForPeers(message);
         if (_parts.IsOneMessage(message))
@@ -291,17 +290,17 @@ internal sealed partial class MutationStream(
 
     private Mutations ForPeers(Mutations message)
     {
-        if (message.Origin == registrations.CommitOrigin)
+        if (message.Origin == peers.Registrations.CommitOrigin)
             message = message with { Sender = context.Identity.Incarnation };
         return context.Dependencies() is { Count: > 0 } writes ? message with { Dependencies = writes } : message;
     }
 
     private void AcknowledgeOrigins()
     {
-        _acknowledge.Remove(registrations.CommitOrigin);
+        _acknowledge.Remove(peers.Registrations.CommitOrigin);
         foreach (var origin in _acknowledge)
             context.Outbox.SendAfterWrite(
-                origin, new Acknowledge(context.Identity.Incarnation, origin, origins.AppliedOf(origin)));
+                origin, new Acknowledge(context.Identity.Incarnation, origin, Origins.AppliedOf(origin)));
         context.Counters.Acknowledgements += _acknowledge.Count;
         _acknowledge.Clear();
         _isAsked = false;

@@ -3,8 +3,7 @@ using KvStore.Core.Memory;
 namespace KvStore.Core.Replication.MutationStreams;
 
 /// <summary>How much of every origin's numbered mutations is held here, this replica's own included.</summary>
-internal sealed class Origins(
-    ReplicaContext context, ReplicaStage lifecycle, Durability durability, Registrations registrations)
+internal sealed class Origins(ReplicaContext context, Registrations registrations)
 {
     private readonly Dictionary<IncarnationId, OriginProgress> _others = [];
 
@@ -18,7 +17,8 @@ internal sealed class Origins(
     /// As <see cref="Vector"/>, of what is on stable storage and known there to be; the same where there is no log.
     /// Nothing while this replica loads: its keyspace is not what a vector claims.
     /// </summary>
-    public VersionVector Synced => lifecycle.IsServing ? durability.SyncedOf(Vector()) : VersionVector.Empty;
+    public VersionVector Synced =>
+        context.Stage.IsServing ? context.Durability.SyncedOf(Vector()) : VersionVector.Empty;
 
     /// <summary>What the keyspace holds of every origin.</summary>
     public VersionVector Vector()
@@ -26,7 +26,7 @@ internal sealed class Origins(
         var entries = new List<KeyValuePair<IncarnationId, OriginMark>>(_others.Count + 1);
         // Stamping ticks: what this replica writes next is above all that its clock has shown.
         // Only a merge stamps lower, and recovery may still find one to do.
-        var clock = lifecycle.HasUnmergedWrites || lifecycle.IsRecovering ? 0 : context.Clock.Last;
+        var clock = context.Stage.HasUnmergedWrites || context.Stage.IsRecovering ? 0 : context.Clock.Last;
         entries.Add(new(context.Identity.Incarnation, new OriginMark(Pending.Last, clock)));
         foreach (var (origin, progress) in _others)
         {

@@ -6,35 +6,15 @@ namespace KvStore.Core.Replication.Operations;
 public sealed class Administration
 {
     private readonly ReplicaContext _context;
-    private readonly ReplicaStage _lifecycle;
     private readonly ReplicatedUsers _users;
     private readonly StatusBoard _board;
-    private readonly Registrar _registrar;
-    private readonly Generations _generations;
-    private readonly CommitForks _forks;
-    private readonly Bootstrap _bootstrap;
     private readonly SyncScheduler _scheduler;
+    private readonly ReplicaLife _life;
 
     internal Administration(
-        ReplicaContext context,
-        ReplicaStage lifecycle,
-        ReplicatedUsers users,
-        StatusBoard board,
-        Registrar registrar,
-        Generations generations,
-        CommitForks forks,
-        Bootstrap bootstrap,
-        SyncScheduler scheduler)
+        ReplicaContext context, ReplicatedUsers users, StatusBoard board, Repairs repairs, ReplicaLife life)
     {
-        _context = context;
-        _lifecycle = lifecycle;
-        _users = users;
-        _board = board;
-        _registrar = registrar;
-        _generations = generations;
-        _forks = forks;
-        _bootstrap = bootstrap;
-        _scheduler = scheduler;
+        (_context, _users, _board, _scheduler, _life) = (context, users, board, repairs.Scheduler, life);
     }
 
     /// <summary>The current limits and intervals.</summary>
@@ -54,7 +34,7 @@ public sealed class Administration
     public UserRegistry Registry => _users.Registry;
 
     /// <summary>True while the log is replayed, so that <see cref="Users"/> may be missing or outdated.</summary>
-    public bool IsRestoringUsers => _lifecycle.IsRecovering;
+    public bool IsRestoringUsers => _context.Stage.IsRecovering;
 
     /// <summary>True within <see cref="UsersChanged"/> if the users are those of a cluster just joined.</summary>
     public bool IsReplacingUsers => _users.IsReplacing;
@@ -80,13 +60,13 @@ public sealed class Administration
     public IReadOnlyList<RepairView> Repairs => _scheduler.Repairs;
 
     /// <summary>A second established database in this cluster; null if there is none.</summary>
-    public RivalDatabase? Rival => _generations.Rival;
+    public RivalDatabase? Rival => _life.Generations.Rival;
 
     /// <summary>The diverged histories that this replica found, or was told of, in the last hour.</summary>
-    public IReadOnlyList<CommitFork> Forks => _forks.Recent;
+    public IReadOnlyList<CommitFork> Forks => _life.Forks.Recent;
 
     /// <summary>Why this replica waits for a majority, or for a node with data; null if it does not.</summary>
-    public string? AwaitedMajority => _lifecycle.IsServing ? null : _bootstrap.AwaitedMajority;
+    public string? AwaitedMajority => _context.Stage.IsServing ? null : _life.Bootstrap.AwaitedMajority;
 
     /// <summary>True if it waits because it has no complete data, and may not found a database.</summary>
     public bool AwaitsCompleteCopy => AwaitedMajority is StartQuorum.NoCompleteCopy;
@@ -95,7 +75,7 @@ public sealed class Administration
     public bool AwaitsReturn => AwaitedMajority is Bootstrap.MajorityOutOfReach;
 
     /// <summary>Why this replica last discarded its data; null if it never has.</summary>
-    public string? RebuildReason => _registrar.RebuildReason;
+    public string? RebuildReason => _life.Registrar.RebuildReason;
 
     /// <summary>The value that a setting was given for the whole cluster; null for none.</summary>
     public string? FindSetting(string name) => _users.Registry.FindSetting(name);
@@ -138,15 +118,15 @@ public sealed class Administration
     /// unreplicated writes included, and joins again.
     /// </summary>
     /// <returns>Null on success, otherwise the reason.</returns>
-    public string? Forget(string name) => _registrar.Forget(name);
+    public string? Forget(string name) => _life.Registrar.Forget(name);
 
     /// <summary>Keeps this replica's database, and makes the nodes of the <see cref="Rival"/> discard theirs.</summary>
     /// <returns>Null on success, otherwise the reason.</returns>
-    public string? KeepGeneration() => _generations.Keep();
+    public string? KeepGeneration() => _life.Generations.Keep();
 
     /// <summary>Adds a voter, removes one, or both in one step. All present and past voters must be live.</summary>
     /// <param name="added">The name of the new voter; null for none.</param>
     /// <param name="removed">The name of the voter to remove; null for none.</param>
     /// <returns>Null on success, otherwise the reason.</returns>
-    public string? ChangeVoters(string? added, string? removed) => _registrar.ChangeVoters(added, removed);
+    public string? ChangeVoters(string? added, string? removed) => _life.Registrar.ChangeVoters(added, removed);
 }

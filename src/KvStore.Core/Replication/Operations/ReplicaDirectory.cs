@@ -40,16 +40,6 @@ internal sealed class ReplicaDirectory(
         : registrations.Registry.Entries.FirstOrDefault(e => e.Incarnation == incarnation && e.Name != "")?.Name
             ?? $"{incarnation:x16}";
 
-    /// <summary>For how long a registered replica has been away, in milliseconds; 0 for one that is live.</summary>
-    public long AwayMs(RegisteredReplica entry)
-    {
-        if (peers.StateOf(entry) == ReplicaState.Live || entry.ReplicaId == context.Identity.ReplicaId)
-            return 0;
-        var lastMs = registrations.ReportOf(entry.ReplicaId)?.ReceivedMs ?? Math.Min(
-            registrations.ChangedMs, context.ElapsedMs);
-        return context.ElapsedMs - lastMs;
-    }
-
     private RegisteredView View(RegisteredReplica entry) =>
         Describe(entry) with { Votes = entry is { Votes: true, Forgotten: false } };
 
@@ -63,10 +53,12 @@ internal sealed class ReplicaDirectory(
             return new RegisteredView(entry.Name, entry.ReplicaId, entry.Incarnation, state, 0, synced, 0);
         }
         if (registrations.ReportOf(entry.ReplicaId) is not { Status: var status })
-            return new RegisteredView(entry.Name, entry.ReplicaId, entry.Incarnation, state, -1, -1, AwayMs(entry));
+            return new RegisteredView(
+                entry.Name, entry.ReplicaId, entry.Incarnation, state, -1, -1, peers.AwayMs(entry));
         var lag = origins.Vector().Sum(held => Math.Max(0, held.Value.Number - status.Applied[held.Key].Number));
         return new RegisteredView(
-            entry.Name, entry.ReplicaId, entry.Incarnation, state, lag, status.Synced[self].Number, AwayMs(entry));
+            entry.Name, entry.ReplicaId, entry.Incarnation, state, lag, status.Synced[self].Number,
+            peers.AwayMs(entry));
     }
 
     private PeerView View(Peer peer) =>

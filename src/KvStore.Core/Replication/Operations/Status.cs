@@ -6,47 +6,23 @@ namespace KvStore.Core.Replication.Operations;
 public sealed class Status
 {
     private readonly ReplicaContext _context;
-    private readonly ReplicaStage _lifecycle;
-    private readonly Registrations _registrations;
     private readonly ReplicaDirectory _directory;
-    private readonly WriteGuard _guard;
-    private readonly Watermark _watermark;
     private readonly Contents _contents;
-    private readonly Origins _origins;
-    private readonly ConflictDetector _conflicts;
     private readonly MutationStream _stream;
     private readonly OriginCloser _closer;
-    private readonly SyncReceiver _receiver;
-    private readonly SyncScheduler _scheduler;
+    private readonly Peers _peers;
+    private readonly Repairs _repairs;
 
     internal Status(
         ReplicaContext context,
-        ReplicaStage lifecycle,
-        Registrations registrations,
-        ReplicaDirectory directory,
-        WriteGuard guard,
-        Watermark watermark,
+        Peers peers,
         Contents contents,
-        Origins origins,
-        ConflictDetector conflicts,
         MutationStream stream,
-        OriginCloser closer,
-        SyncReceiver receiver,
-        SyncScheduler scheduler)
+        Repairs repairs,
+        OriginCloser closer)
     {
-        _context = context;
-        _lifecycle = lifecycle;
-        _registrations = registrations;
-        _directory = directory;
-        _guard = guard;
-        _watermark = watermark;
-        _contents = contents;
-        _origins = origins;
-        _conflicts = conflicts;
-        _stream = stream;
-        _closer = closer;
-        _receiver = receiver;
-        _scheduler = scheduler;
+        (_context, _peers, _contents, _stream, _repairs, _closer) = (context, peers, contents, stream, repairs, closer);
+        _directory = new(context, peers.Registrations, peers, stream.Origins);
     }
 
     /// <summary>The identity of the data. It starts as the folder's, and changes when the data is discarded.</summary>
@@ -61,18 +37,18 @@ public sealed class Status
     /// <summary>
     /// True if this keyspace has served before, so that it lacks only later writes. It may be the first to serve again.
     /// </summary>
-    public bool IsComplete => _lifecycle.IsComplete;
+    public bool IsComplete => _context.Stage.IsComplete;
 
     /// <summary>
     /// True if no other replica is registered, reachable or not, so none can have accepted a write that is not here.
     /// </summary>
-    public bool IsOnlyReplica => _registrations.AgreedReports() is [];
+    public bool IsOnlyReplica => _peers.Registrations.AgreedReports() is [];
 
     /// <summary>Why client writes are rejected, as of the last tick; null if they are accepted.</summary>
-    public string? Refusal => _guard.Refusal;
+    public string? Refusal => _peers.Guard.Refusal;
 
     /// <inheritdoc cref="SyncScheduler.ClockFault"/>
-    public string? ClockFault => _scheduler.ClockFault;
+    public string? ClockFault => _repairs.Scheduler.ClockFault;
 
     /// <inheritdoc cref="NodeClock.WallMs"/>
     public long WallMs => _context.Time.WallMs;
@@ -95,7 +71,7 @@ public sealed class Status
     }
 
     /// <summary>The number of the last mutation accepted here.</summary>
-    public long LastNumber => _origins.Pending.Last;
+    public long LastNumber => _stream.Origins.Pending.Last;
 
     /// <summary>Grows with each mutation that is accepted here, or applied for a peer.</summary>
     public long Changes => LastNumber + Counters.Applied;
@@ -105,31 +81,31 @@ public sealed class Status
 
     /// <summary>The number up to which this replica's own mutations are on its disk; null without a log.</summary>
     public long? SyncedNumber =>
-        _context.Settings.Durable ? _origins.Synced[_context.Identity.Incarnation].Number : null;
+        _context.Settings.Durable ? _stream.Origins.Synced[_context.Identity.Incarnation].Number : null;
 
     /// <summary>The durable part of <see cref="Vector"/>: all of it without a log, and nothing while loading.</summary>
-    public VersionVector Synced => _origins.Synced;
+    public VersionVector Synced => _stream.Origins.Synced;
 
     /// <summary>The mutations that every registered replica had synced when the watermark was set.</summary>
-    public VersionVector Collected => _watermark.Collected;
+    public VersionVector Collected => _context.Watermark.Collected;
 
     /// <summary>Tombstones with a clock at or below this are removed.</summary>
-    public ulong CollectedClock => _watermark.Clock;
+    public ulong CollectedClock => _context.Watermark.Clock;
 
     /// <summary>The size of the mutations kept for backfills.</summary>
     public long BacklogBytes => _stream.Backlog.Bytes;
 
     /// <summary>The number of origins with mutations that are missing here and that a peer may have.</summary>
-    public int OriginsWithGaps => _origins.Others.Values.Count(static p => p.HasGap);
+    public int OriginsWithGaps => _stream.Origins.Others.Values.Count(static p => p.HasGap);
 
     /// <summary>Departed origins whose mutations may not all be here yet. Tombstones wait for them.</summary>
     public IReadOnlyCollection<IncarnationId> OpenOrigins => _closer.Open;
 
     /// <inheritdoc cref="Registrations.Forgotten"/>
-    public IReadOnlyList<ForgottenReplica> Forgotten => _registrations.Forgotten;
+    public IReadOnlyList<ForgottenReplica> Forgotten => _peers.Registrations.Forgotten;
 
     /// <summary>The replicas that may store data, as far as this one knows.</summary>
-    public ReplicaRegistry Registry => _registrations.Registry;
+    public ReplicaRegistry Registry => _peers.Registry;
 
     /// <summary>The registered replicas, this one included, ordered by name. Superseded ones are left out.</summary>
     public IReadOnlyList<RegisteredView> Replicas => _directory.Replicas;
@@ -141,13 +117,13 @@ public sealed class Status
     public IReadOnlyList<RegisteredView> AwaitedForCollection => _contents.Tombstones == 0 ? [] : _directory.Awaited;
 
     /// <summary>True while this replica receives entries, or must receive them before it can serve.</summary>
-    public bool IsTransferring => _receiver.IsTransferring;
+    public bool IsTransferring => _repairs.Receiver.IsTransferring;
 
     /// <summary>The anti-entropy session in progress; null if there is none.</summary>
-    public SyncSessionView? CurrentSyncSession => _scheduler.Current;
+    public SyncSessionView? CurrentSyncSession => _repairs.Scheduler.Current;
 
     /// <summary>The recent conflicts detected here.</summary>
-    public ConflictJournal Conflicts => _conflicts.Journal;
+    public ConflictJournal Conflicts => _contents.Conflicts.Journal;
 
     /// <summary>The slots that cannot be trusted until anti-entropy has checked them, in order.</summary>
     public IReadOnlyList<int> SuspectSlots => _contents.Keyspace.SuspectSlots;
@@ -156,16 +132,16 @@ public sealed class Status
     public int LastMismatchedSlot => _contents.Keyspace.LastMismatch;
 
     /// <summary>The number of anti-entropy sessions queued after the current one.</summary>
-    internal int SyncSessionsDue => _scheduler.Due;
+    internal int SyncSessionsDue => _repairs.Scheduler.Due;
 
     /// <summary>The replica's time when the monotonic clock was 0, for the simulator's invariants.</summary>
     internal long TimeOriginMs => _context.Time.OriginMs;
 
     /// <summary>The mutations accepted but not yet published, for the simulator's invariants.</summary>
-    internal PendingMutations Pending => _origins.Pending;
+    internal PendingMutations Pending => _stream.Origins.Pending;
 
     /// <summary>The mutations applied here, for every origin including this one.</summary>
-    public VersionVector Vector() => _origins.Vector();
+    public VersionVector Vector() => _stream.Origins.Vector();
 
     /// <summary>The node name of an incarnation, or its id in hexadecimal if it is no longer registered.</summary>
     public string NameOf(IncarnationId incarnation) => _directory.NameOf(incarnation);

@@ -9,14 +9,9 @@ namespace KvStore.Core.Replication.Persisting;
 public sealed class Persistence
 {
     private readonly ReplicaContext _context;
-    private readonly ReplicaStage _lifecycle;
-    private readonly LogQueue _log;
-    private readonly ClockReservation _clock;
-    private readonly Durability _durability;
     private readonly Registrations _registrations;
     private readonly Contents _contents;
     private readonly Origins _origins;
-    private readonly Rebuild _rebuild;
     private readonly Returns _returns;
     private readonly Quorum _quorum;
     private readonly Groups _groups;
@@ -25,34 +20,18 @@ public sealed class Persistence
 
     internal Persistence(
         ReplicaContext context,
-        ReplicaStage lifecycle,
-        LogQueue log,
-        ClockReservation clock,
-        Durability durability,
-        Registrations registrations,
+        Peers peers,
+        ReplicatedUsers users,
         Contents contents,
-        Origins origins,
-        Rebuild rebuild,
-        Returns returns,
+        MutationStream stream,
         Quorum quorum,
         Groups groups,
-        ReplicaSnapshot snapshot,
-        ReplicaRecovery recovery)
+        Returns returns)
     {
-        _context = context;
-        _lifecycle = lifecycle;
-        _log = log;
-        _clock = clock;
-        _durability = durability;
-        _registrations = registrations;
-        _contents = contents;
-        _origins = origins;
-        _rebuild = rebuild;
-        _returns = returns;
-        _quorum = quorum;
-        _groups = groups;
-        _snapshot = snapshot;
-        _recovery = recovery;
+        (_context, _registrations, _contents, _origins) = (context, peers.Registrations, contents, stream.Origins);
+        (_quorum, _groups, _returns) = (quorum, groups, returns);
+        _snapshot = new(context, _registrations, users, contents, _origins, returns.Held, groups.Store, quorum);
+        _recovery = new(context, _registrations, users, contents, stream, groups.Store, quorum, returns);
     }
 
     /// <summary>Whether the replica has a log.</summary>
@@ -64,13 +43,13 @@ public sealed class Persistence
     /// <summary>Set while the log is replayed. Meanwhile the replica neither requests nor donates data.</summary>
     public bool IsRecovering
     {
-        get => _lifecycle.IsRecovering;
+        get => _context.Stage.IsRecovering;
         set
         {
             if (value)
-                _lifecycle.BeginRecovery();
+                _context.Stage.BeginRecovery();
             else
-                _rebuild.EndRecovery();
+                _returns.Rebuild.EndRecovery();
             _context.NeedsTick |= !value;
         }
     }
@@ -82,13 +61,13 @@ public sealed class Persistence
     /// Whether the clock reservation has room for a batch of writes. If not, call <see cref="ExtendClockReservation"/>
     /// and wait for the sync, to avoid <see cref="HasUnreservedVersions"/>.
     /// </summary>
-    public bool MayStamp => _clock.MayStamp;
+    public bool MayStamp => _context.Reservation.MayStamp;
 
     /// <summary>
     /// True while a version exceeds the clock reservation on disk. Until the next sync, the owner must release no reply
     /// and no effect marked <see cref="Effect.AfterWrite"/>.
     /// </summary>
-    public bool HasUnreservedVersions => _clock.IsExceeded;
+    public bool HasUnreservedVersions => _context.Reservation.IsExceeded;
 
     /// <summary>
     /// True if the keyspace was discarded or flushed since <see cref="BeginSnapshot"/>. Later chunks lack data that the
@@ -100,7 +79,7 @@ public sealed class Persistence
     /// True while the owner must save the keyspace in a synced backup and then call <see cref="CompleteSetAside"/>.
     /// Meanwhile the keyspace does not change and the replica does not load.
     /// </summary>
-    public bool MustSetAside => _lifecycle.HasUnsavedContents;
+    public bool MustSetAside => _context.Stage.HasUnsavedContents;
 
     /// <summary>
     /// True while this replica or a peer has tombstones. Their collection depends on what every replica has synced, so
@@ -109,10 +88,10 @@ public sealed class Persistence
     public bool CollectionAwaitsSync => _contents.Tombstones > 0 || _registrations.HasReportedTombstones();
 
     /// <summary>True while a replica with a damaged log has not caught up. It cannot be the first to serve.</summary>
-    public bool NeedsDonor => _lifecycle.NeedsDonor;
+    public bool NeedsDonor => _context.Stage.NeedsDonor;
 
     /// <summary>True during a rebuild that keeps only the writes which the peers lack.</summary>
-    public bool KnowsUnreplicated => _rebuild.IsOnPeers;
+    public bool KnowsUnreplicated => _returns.Rebuild.IsOnPeers;
 
     /// <summary>Writes that the owner must save in a synced backup, and then pass to <see cref="Release"/>.</summary>
     public HeldReturn? UnsavedReturn => _returns.Held.Unsaved;
@@ -126,7 +105,7 @@ public sealed class Persistence
     /// <inheritdoc cref="Returning.HeldReturns.Last"/>
     internal ReturnItem? LastReturn => _returns.Held.Last;
 
-    private bool HasPendingItems => _origins.Pending.Length > 0 || _log.HasUnwritten;
+    private bool HasPendingItems => _origins.Pending.Length > 0 || _context.Log.HasUnwritten;
 
     /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>
     public void Restore(LogItem item) => _recovery.Restore(item);
@@ -141,16 +120,16 @@ public sealed class Persistence
     /// <summary>Reports a loss that no operator has accepted: see <see cref="NeedsDonor"/>.</summary>
     public void RequireDonor()
     {
-        _lifecycle.NeedsDonor = true;
+        _context.Stage.NeedsDonor = true;
         ForgetVote();
     }
 
     /// <summary>Reports a complete copy outside the cluster, beside which this replica founds no database.</summary>
     /// <param name="address">Its node; null if none is known.</param>
-    public void ReportOutsideCopy(string? address) => _lifecycle.OutsideCopy = address;
+    public void ReportOutsideCopy(string? address) => _context.Stage.OutsideCopy = address;
 
     /// <summary>Logs a new clock reservation with the next flush, unless a sufficient one is in flight.</summary>
-    public void ExtendClockReservation() => _clock.Extend();
+    public void ExtendClockReservation() => _context.Reservation.Extend();
 
     /// <summary>Reports that a sync begins. The replica must be flushed and its outbox written.</summary>
     public void SyncStarting()
@@ -158,8 +137,8 @@ public sealed class Persistence
         if (HasPendingItems)
             throw new CorruptStateException("A sync began with unwritten changes, which its vector would cover.");
         // A restart discards an incomplete keyspace, so nothing in it counts as synced.
-        _durability.SyncStarting(
-            _lifecycle.IsComplete ? _origins.Vector() : VersionVector.Empty, _registrations.Registry);
+        _context.Durability.SyncStarting(
+            _context.Stage.IsComplete ? _origins.Vector() : VersionVector.Empty, _registrations.Registry);
         _contents.Expiry.Final.SyncStarting();
         _quorum.SyncStarting();
         _groups.SyncStarting();
@@ -169,8 +148,8 @@ public sealed class Persistence
     /// <summary>Reports that everything written before the last <see cref="SyncStarting"/> is on disk.</summary>
     public void SyncDone()
     {
-        _durability.SyncDone();
-        _context.NeedsTick |= !_lifecycle.IsServing;
+        _context.Durability.SyncDone();
+        _context.NeedsTick |= !_context.Stage.IsServing;
         _contents.Expiry.Final.SyncDone();
         _quorum.SyncDone();
         _groups.SyncDone();
@@ -183,7 +162,7 @@ public sealed class Persistence
     /// </summary>
     public void SyncClaimed()
     {
-        _durability.SyncClaimed();
+        _context.Durability.SyncClaimed();
         _contents.Expiry.Final.SyncClaimed();
         _quorum.SyncClaimed();
         _groups.SyncClaimed();
@@ -204,7 +183,7 @@ public sealed class Persistence
     public void EndSnapshot() => _snapshot.End();
 
     /// <summary>Reports that the backup which <see cref="MustSetAside"/> asked for is on disk.</summary>
-    public void CompleteSetAside() => _lifecycle.HasUnsavedContents = false;
+    public void CompleteSetAside() => _context.Stage.HasUnsavedContents = false;
 
     /// <summary>Reports that the backup of an <see cref="UnsavedReturn"/> is on disk.</summary>
     public void Release(HeldReturn saved) => _returns.Held.Enter(saved, ReturnPhase.Done);

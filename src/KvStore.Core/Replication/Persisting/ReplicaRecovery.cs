@@ -5,18 +5,13 @@ namespace KvStore.Core.Replication.Persisting;
 /// <summary>What an earlier process of this node remembered, taken back before the first turn.</summary>
 internal sealed class ReplicaRecovery(
     ReplicaContext context,
-    ReplicaStage lifecycle,
     Registrations registrations,
     ReplicatedUsers users,
-    Watermark watermark,
     Contents contents,
-    Origins origins,
     MutationStream stream,
-    Rebuild rebuild,
-    Electorate electorate,
-    Tail tail,
-    HeldReturns returns,
-    MapStore maps)
+    MapStore maps,
+    Quorum quorum,
+    Returns returns)
 {
     /// <summary>Takes back one item of the log or of a snapshot, in the order in which they were written.</summary>
     public void Restore(LogItem item)
@@ -61,8 +56,8 @@ internal sealed class ReplicaRecovery(
                 users.Restore(UserRegistry.Decode(known.State));
                 break;
             case CollectedItem collected when contents.IsPossible(collected.Clock):
-                watermark.Adopt(collected.Vector, collected.Clock);
-                watermark.PersistedClock = watermark.Clock;
+                context.Watermark.Adopt(collected.Vector, collected.Clock);
+                context.Watermark.PersistedClock = context.Watermark.Clock;
                 break;
             case FlushVersionItem or ClockReservationItem or CollectedItem:
                 break;
@@ -84,13 +79,13 @@ internal sealed class ReplicaRecovery(
         if (item is CoveredItem covered)
         {
             foreach (var (origin, mark) in covered.Vector)
-                origins.Of(origin).CoverUpTo(mark);
+                stream.Origins.Of(origin).CoverUpTo(mark);
         }
-        else if (item is BeyondItem beyond && origins.Of(beyond.Origin).CanAdd(beyond.First, beyond.Last))
+        else if (item is BeyondItem beyond && stream.Origins.Of(beyond.Origin).CanAdd(beyond.First, beyond.Last))
         {
-            origins.Of(beyond.Origin).Add(beyond.First, beyond.Last, beyond.Clock);
+            stream.Origins.Of(beyond.Origin).Add(beyond.First, beyond.Last, beyond.Clock);
             if (beyond.Origin == registrations.CommitOrigin && beyond.First == beyond.Last)
-                origins.Of(beyond.Origin).Terms.Add(beyond.First, beyond.Clock);
+                stream.Origins.Of(beyond.Origin).Terms.Add(beyond.First, beyond.Clock);
         }
     }
 
@@ -99,43 +94,43 @@ internal sealed class ReplicaRecovery(
         switch (item)
         {
             case ReadyItem:
-                lifecycle.Complete();
+                context.Stage.Complete();
                 break;
             case ProtocolItem protocol:
                 context.StoredProtocol.Restore(protocol);
                 break;
             case VoterItem voter:
-                electorate.Restore(voter.Epoch);
+                quorum.Electorate.Restore(voter.Epoch);
                 break;
             case PromiseItem promise when contents.IsPossible(promise.Term.Clock):
-                tail.Restore(promise.Term);
+                quorum.Tail.Restore(promise.Term);
                 break;
             case TailItem { Proposal: var (term, entry) } when IsPossible(term, entry):
-                tail.Restore(Copy(new Proposal(term, entry)));
+                quorum.Tail.Restore(Copy(new Proposal(term, entry)));
                 break;
             case AcknowledgedItem owed when owed.Tail is null || IsPossible(owed.Tail.Term, owed.Tail.Entry):
-                tail.Suspended = owed with { Tail = owed.Tail is null ? null : Copy(owed.Tail) };
+                quorum.Tail.Suspended = owed with { Tail = owed.Tail is null ? null : Copy(owed.Tail) };
                 break;
             case PromiseItem or TailItem or AcknowledgedItem:
                 break;
             case LoadingItem loading:
-                lifecycle.LoadFrom(new LoadSource(loading.Collected, loading.Clock));
+                context.Stage.LoadFrom(new LoadSource(loading.Collected, loading.Clock));
                 break;
             case IdentityItem identity:
                 context.Identity.ReplicaId = identity.ReplicaId;
                 if (!identity.BeginsRebuild)
                     break;
-                rebuild.ForgetClaims();
-                lifecycle.Rebuild();
+                returns.Rebuild.ForgetClaims();
+                context.Stage.Rebuild();
                 break;
             case HeldWritesItem page:
-                returns.Restore(page);
+                returns.Held.Restore(page);
                 break;
             case ReturnItem state:
-                returns.Restore(state);
+                returns.Held.Restore(state);
                 break;
             case RebuildItem:
-                rebuild.Clear();
+                returns.Rebuild.Clear();
                 break;
             default:
                 throw new ArgumentException($"A replica does not know {item?.GetType().Name ?? "null"}.", nameof(item));
@@ -164,7 +159,7 @@ internal sealed class ReplicaRecovery(
                 continue;
             if (FirstFormat.IsUnconverted(record.Key))
                 record = FirstFormat.Convert(record);
-            origins.Of(record.Version.Incarnation).Saw(record.WrittenClock);
+            stream.Origins.Of(record.Version.Incarnation).Saw(record.WrittenClock);
             contents.Apply(record, out _);
         }
         if (!records.Rest.IsEmpty)

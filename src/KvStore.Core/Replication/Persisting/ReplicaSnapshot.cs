@@ -9,17 +9,13 @@ namespace KvStore.Core.Replication.Persisting;
 /// </summary>
 internal sealed class ReplicaSnapshot(
     ReplicaContext context,
-    ReplicaStage lifecycle,
-    ClockReservation clock,
     Registrations registrations,
     ReplicatedUsers users,
-    Watermark watermark,
     Contents contents,
     Origins origins,
-    Electorate electorate,
-    Tail tail,
     HeldReturns returns,
-    MapStore maps)
+    MapStore maps,
+    Quorum quorum)
 {
     private const int LastPartition = Keyspace.Partitions - 1;
 
@@ -39,18 +35,18 @@ internal sealed class ReplicaSnapshot(
     {
         // While chunks are taken nothing goes that the claims do not name as collected: the log is replayed from before
         // them, and an old value in it that had lost to a tombstone would find nothing in its way.
-        watermark.SnapshotClock = watermark.Clock;
+        context.Watermark.SnapshotClock = context.Watermark.Clock;
         contents.IsSnapshotVoid = false;
         var claims = new List<LogItem>
         {
             new FlushVersionItem(contents.Keyspace.FlushVersion),
             new CoveredItem(origins.Vector()),
-            new ClockReservationItem(clock.Greatest),
-            new CollectedItem(watermark.Collected, watermark.Clock),
+            new ClockReservationItem(context.Reservation.Greatest),
+            new CollectedItem(context.Watermark.Collected, context.Watermark.Clock),
         };
         if (context.StoredProtocol.Item is { } protocol)
             claims.Insert(0, protocol);
-        claims.AddRange(electorate.UnfinishedChange);
+        claims.AddRange(quorum.Electorate.UnfinishedChange);
         claims.Add(new RegistryItem(registrations.Registry.Bytes));
         if (users.Registry != UserRegistry.Empty)
             claims.Add(new UsersItem(users.Registry.Bytes));
@@ -60,19 +56,19 @@ internal sealed class ReplicaSnapshot(
         if (context.Identity.ReplicaId != context.Identity.Folder)
             claims.Insert(0, new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: false));
         claims.AddRange(contents.Expiry.Expired);
-        claims.AddRange(tail.Items);
+        claims.AddRange(quorum.Tail.Items);
         claims.AddRange(returns.Items);
         foreach (var (origin, progress) in origins.Others)
             claims.AddRange(progress.Beyond.Select(r => new BeyondItem(origin, r.First, r.Last, r.Clock)));
         // As ranges of one mutation, which earlier releases read and find covered.
         foreach (var (number, startClock) in origins.Find(registrations.CommitOrigin)?.Terms.All ?? [])
             claims.Add(new BeyondItem(registrations.CommitOrigin, number, number, startClock));
-        if (lifecycle.IsComplete)
+        if (context.Stage.IsComplete)
             claims.Add(new ReadyItem());
-        else if (lifecycle.Source is { } source)
+        else if (context.Stage.Source is { } source)
             claims.Add(new LoadingItem(source.Collected, source.Clock));
-        if (electorate.VotesUnder != 0 || electorate.IsDamaged)
-            claims.Add(new VoterItem(electorate.VotesUnder));
+        if (quorum.Electorate.VotesUnder != 0 || quorum.Electorate.IsDamaged)
+            claims.Add(new VoterItem(quorum.Electorate.VotesUnder));
         return claims;
     }
 
@@ -90,7 +86,7 @@ internal sealed class ReplicaSnapshot(
     }
 
     /// <inheritdoc cref="Persistence.EndSnapshot"/>
-    public void End() => watermark.SnapshotClock = OriginMark.ClosedClock;
+    public void End() => context.Watermark.SnapshotClock = OriginMark.ClosedClock;
 
     private struct ChunkWriter(ReplicaSnapshot snapshot) : IEntryVisitor
     {

@@ -22,7 +22,7 @@ public sealed class HeldReturn
 /// Keeps the unfinished returns of a replica in memory and in its log, oldest first. There are several only if it is
 /// forgotten again, or its owner cannot write their files.
 /// </summary>
-internal sealed class HeldReturns(ReplicaContext context, ReplicaStage lifecycle, LogQueue log)
+internal sealed class HeldReturns(ReplicaContext context)
 {
     /// <summary>Only a node without a log runs on while it cannot write a file. It then drops the oldest.</summary>
     private const int MaxUnsaved = 16;
@@ -38,7 +38,7 @@ internal sealed class HeldReturns(ReplicaContext context, ReplicaStage lifecycle
     public HeldReturn? Unmerged => _all.Find(static held => held.Item.Phase <= ReturnPhase.Merging);
 
     public HeldReturn? Unsaved =>
-        lifecycle.IsRecovering ? null : _all.Find(static held => held.Item.Phase == ReturnPhase.Saving);
+        context.Stage.IsRecovering ? null : _all.Find(static held => held.Item.Phase == ReturnPhase.Saving);
 
     /// <summary>True while the only durable copy of some writes is the old keyspace, so it must stay.</summary>
     public bool BlocksLoading => context.Settings.Durable && _all.Exists(static held => !held.IsLogged);
@@ -53,7 +53,7 @@ internal sealed class HeldReturns(ReplicaContext context, ReplicaStage lifecycle
             Enter(oldest, ReturnPhase.Done);
         _all.Add(held);
         foreach (var item in held.Items)
-            log.Persist(item);
+            context.Log.Persist(item);
         Update(held, held.Item);
     }
 
@@ -62,7 +62,7 @@ internal sealed class HeldReturns(ReplicaContext context, ReplicaStage lifecycle
         var hasFile = held.Pages.Count > 0 && (context.Settings.Durable || context.Settings.HasSetAsideFolder);
         Update(held, held.Item with { Phase = phase == ReturnPhase.Saving && !hasFile ? ReturnPhase.Done : phase });
         if (held.IsLogged)
-            log.Persist(held.Item);
+            context.Log.Persist(held.Item);
     }
 
     public void SetAside(HeldReturn held, MergeObstacle obstacle)
@@ -95,6 +95,6 @@ internal sealed class HeldReturns(ReplicaContext context, ReplicaStage lifecycle
         Last = held.Item = item;
         if (item.Phase == ReturnPhase.Done)
             _all.Remove(held);
-        lifecycle.HasUnmergedWrites = Unmerged is not null;
+        context.Stage.HasUnmergedWrites = Unmerged is not null;
     }
 }

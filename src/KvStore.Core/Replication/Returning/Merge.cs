@@ -11,7 +11,6 @@ namespace KvStore.Core.Replication.Returning;
 internal sealed class Merge(
     ReplicaContext context, Contents contents, ClientWrites writes, Cutoffs cutoffs, ulong floorClock)
 {
-    private readonly ExpiryPlanner _planner = new(context, contents);
 
     // The key of the last value, and whether it was absent before its first value.
     private byte[]? _key;
@@ -58,9 +57,9 @@ internal sealed class Merge(
     private void EnterKey(in HeldWrite write)
     {
         (_key, _keptMs) = (StorageKey.Parse(write.Name.Span).Owner.ToArray(), null);
-        var isString = contents.TryGet(_key, out var entry, out var type);
+        var isString = contents.Live.TryGet(_key, out var entry, out var type);
         var currentMs = isString ? entry.ExpiresAtMs : Keyspace.ExpiryOfCollection(_key);
-        _wasAbsent = type == KeyType.None || _planner.MayBeCollected(_key, currentMs);
+        _wasAbsent = type == KeyType.None || contents.Expiry.Planner.MayBeCollected(_key, currentMs);
         // A new string carries its own deadline, unless it was renewed since.
         var isReplaced = !StorageKey.NamesMember(write.Name.Span) && cutoffs.IsUnseen(write.Version)
             && (write.Key.Version == write.Version || !IsLater(Keyspace.NewestVersion(_key), write.Version));
@@ -83,7 +82,7 @@ internal sealed class Merge(
         }
         var renewal = isString
             ? new(VersionStamp.None, deadline.Ms, 0, 0)
-            : _planner.Renewal(key, deadline.Ms, isRewritten: false);
+            : contents.Expiry.Planner.Renewal(key, deadline.Ms, isRewritten: false);
         var value = renewal.Write(stackalloc byte[ExpiryRule.MaxValueBytes]);
         var name = StorageKey.Parse(key).Expiry.ToArray();
         Write(name, new(Stamp(deadline.Version), EntryKind.Value, deadline.Ms, value));
@@ -107,14 +106,14 @@ internal sealed class Merge(
     {
         var name = write.Name.Span;
         var isFieldRenewed = cutoffs.IsUnseen(write.Field.Version);
-        var isLive = contents.TryGet(name, out var here);
+        var isLive = contents.Live.TryGet(name, out var here);
         if (IsSuperseded(write) || (isLive && here.Version == write.Version && !_wasAbsent && !isFieldRenewed))
         {
             if (isLive && isFieldRenewed && here.Version < write.Field.Version)
                 WriteFieldDeadline(write);
             // Later members hide the string, but it has still replaced the earlier ones. Later chunks win whole.
             else if (!isLive && !StorageKey.NamesMember(name) && cutoffs.IsUnseen(write.Version)
-                && contents.TypeOfCollection(name) is not (KeyType.None or KeyType.Chunks))
+                && contents.Live.TypeOfCollection(name) is not (KeyType.None or KeyType.Chunks))
                 Delete(write);
             return;
         }
@@ -154,8 +153,8 @@ internal sealed class Merge(
 
     private List<HeldWrite> MembersOf(ReadOnlySpan<byte> key, Func<VersionStamp, bool> isWanted)
     {
-        var members = new Members(key.ToArray(), contents.TypeOfCollection(key), isWanted);
-        contents.VisitMembers(key, ref members);
+        var members = new Members(key.ToArray(), contents.Live.TypeOfCollection(key), isWanted);
+        contents.Live.VisitMembers(key, ref members);
         return members.Found;
     }
 

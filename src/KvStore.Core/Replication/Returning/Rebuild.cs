@@ -16,18 +16,12 @@ namespace KvStore.Core.Replication.Returning;
 /// </summary>
 internal sealed class Rebuild(
     ReplicaContext context,
-    ReplicaStage lifecycle,
-    LogQueue log,
-    Durability durability,
-    Registrations registrations,
     Peers peers,
-    Watermark watermark,
     Contents contents,
-    Origins origins,
     Tail tail,
     MutationStream stream,
     TombstoneCollector collector,
-    Func<bool> hasLibraries)
+    ReplicatedUsers users)
 {
     /// <summary>True if the last rebuild kept only the writes that the majority lacks.</summary>
     public bool IsOnPeers { get; private set; }
@@ -36,7 +30,7 @@ internal sealed class Rebuild(
     public bool HasContents =>
         contents.Keyspace.Count > 0
             || contents.Keyspace.FlushVersion != default
-            || origins.Others.Values.Any(static p => p.Mark.Number > 0);
+            || stream.Origins.Others.Values.Any(static p => p.Mark.Number > 0);
 
     /// <summary>
     /// As <see cref="HasContents"/>, without the entries of consensus that write nothing. A committed write leaves an
@@ -45,8 +39,8 @@ internal sealed class Rebuild(
     public bool WasWritten =>
         contents.Keyspace.Count > 0
             || contents.Keyspace.FlushVersion != default
-            || watermark.Clock > 0
-            || origins.Others.Any(o => o.Key != registrations.CommitOrigin && o.Value.Mark.Number > 0);
+            || context.Watermark.Clock > 0
+            || stream.Origins.Others.Any(o => o.Key != peers.Registrations.CommitOrigin && o.Value.Mark.Number > 0);
 
     /// <summary>The first step: it no longer serves, and is another store and another origin from now on.</summary>
     /// <param name="isRestOnPeers">True if the majority has all but the writes that this replica holds.</param>
@@ -54,13 +48,13 @@ internal sealed class Rebuild(
     {
         context.Counters.Rebuilds++;
         var replicated = peers.All.Select(static p => p.Acknowledged).DefaultIfEmpty().Max();
-        context.Counters.Lost += Math.Max(0, origins.Pending.Last - replicated);
+        context.Counters.Lost += Math.Max(0, stream.Origins.Pending.Last - replicated);
         // Half a transfer counts too, since its donor may be gone. Any other contents were dealt with before.
-        var hasContents = lifecycle.IsComplete || lifecycle.Source is not null || IsOnPeers;
+        var hasContents = context.Stage.IsComplete || context.Stage.Source is not null || IsOnPeers;
         IsOnPeers = hasContents && isRestOnPeers;
         if (hasContents && !isRestOnPeers)
             RequireSetAside();
-        lifecycle.Rebuild();
+        context.Stage.Rebuild();
         BecomeAnother();
     }
 
@@ -70,10 +64,10 @@ internal sealed class Rebuild(
     /// </summary>
     public void EndRecovery()
     {
-        lifecycle.EndRecovery();
-        tail.NoteAcknowledged(origins.Vector(), tail.Undecided.Number);
-        IsOnPeers = lifecycle.HasUnmergedWrites;
-        if (!lifecycle.IsComplete && lifecycle.Source is null && !IsOnPeers)
+        context.Stage.EndRecovery();
+        tail.NoteAcknowledged(stream.Origins.Vector(), tail.Undecided.Number);
+        IsOnPeers = context.Stage.HasUnmergedWrites;
+        if (!context.Stage.IsComplete && context.Stage.Source is null && !IsOnPeers)
             RequireSetAside();
     }
 
@@ -83,10 +77,10 @@ internal sealed class Rebuild(
         BeginIncarnation();
         ForgetClaims();
         context.Identity.ReplicaId = ReplicaId.Of(context.Identity.Incarnation);
-        registrations.Donor = ReplicaId.None;
+        peers.Registrations.Donor = ReplicaId.None;
         // Before anything that only the new store may promise: a start that found these contents complete would serve
         // them.
-        log.Persist(new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: true));
+        context.Log.Persist(new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: true));
     }
 
     /// <summary>
@@ -95,8 +89,8 @@ internal sealed class Rebuild(
     public void BeginIncarnation()
     {
         stream.PublishPending();
-        origins.BeginIncarnation();
-        registrations.HasRegistered = false;
+        stream.Origins.BeginIncarnation();
+        peers.Registrations.HasRegistered = false;
         foreach (var peer in peers.All)
             peer.Acknowledged = 0;
     }
@@ -104,10 +98,10 @@ internal sealed class Rebuild(
     /// <summary>The second step: a keyspace begins to come, and what is here goes.</summary>
     public void ClearContents()
     {
-        if (HasContents || watermark.Clock > 0)
+        if (HasContents || context.Watermark.Clock > 0)
         {
-            log.Persist(new RebuildItem());
-            log.Persist(new RegistryItem(registrations.Registry.Bytes));
+            context.Log.Persist(new RebuildItem());
+            context.Log.Persist(new RegistryItem(peers.Registry.Bytes));
         }
         Clear();
     }
@@ -115,12 +109,12 @@ internal sealed class Rebuild(
     /// <summary>What is held no longer counts, so that no peer may take it for held by a registered replica.</summary>
     public void ForgetClaims()
     {
-        origins.Clear();
+        stream.Origins.Clear();
         tail.Clear();
         stream.Clear();
-        watermark.ForgetCollected();
-        durability.Forget();
-        registrations.Vote = default;
+        context.Watermark.ForgetCollected();
+        context.Durability.Forget();
+        peers.Registrations.Vote = default;
         foreach (var peer in peers.All)
             peer.GatheredBeyond = VersionVector.Empty;
     }
@@ -130,10 +124,11 @@ internal sealed class Rebuild(
         ForgetClaims();
         contents.Clear();
         collector.Clear();
-        watermark.Clear();
-        lifecycle.Empty();
+        context.Watermark.Clear();
+        context.Stage.Empty();
     }
 
     private void RequireSetAside() =>
-        lifecycle.HasUnsavedContents = context.Settings.Durable && (contents.Keyspace.Live > 0 || hasLibraries());
+        context.Stage.HasUnsavedContents =
+            context.Settings.Durable && (contents.Keyspace.Live > 0 || users.Registry.Libraries.Any());
 }

@@ -8,15 +8,7 @@ namespace KvStore.Core.Replication.Returning;
 /// as synced, so no tombstone is collected and a crash may repeat the merge. docs/internals/returning.md has the rules.
 /// </summary>
 internal sealed class Returns(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    Registrations registrations,
-    Peers peers,
-    Contents contents,
-    Origins origins,
-    MutationStream stream,
-    ClientWrites writes,
-    HeldReturns held)
+    ReplicaContext context, Peers peers, Contents contents, MutationStream stream, ClientWrites writes, Rebuild rebuild)
 {
     /// <summary>A few milliseconds of a tick on each replica, and well below what the transport queues.</summary>
     private const int BytesPerSlice = 1024 * 1024;
@@ -32,15 +24,17 @@ internal sealed class Returns(
     private long? _waitsSinceMs;
     private ulong _stampedClock;
 
-    public HeldReturns Held => held;
+    public HeldReturns Held { get; } = new(context);
+
+    public Rebuild Rebuild => rebuild;
 
     /// <summary>The version of the last FLUSHALL that the majority may lack. It is never repeated.</summary>
     public VersionStamp Flush { get; private set; }
 
     /// <summary>True while the replica must not found a generation, because its majority may be out of reach.</summary>
     public bool AwaitsMajority =>
-        lifecycle.HasUnmergedWrites
-        && Majority(registrations.Registry) is { Count: > 0 } majority
+        context.Stage.HasUnmergedWrites
+        && Majority(peers.Registry) is { Count: > 0 } majority
         && !peers.All.Any(peer => peers.IsWitness(peer) && majority.Exists(entry => entry.Name == peer.Name));
 
     /// <summary>
@@ -52,9 +46,9 @@ internal sealed class Returns(
         var id = context.Identity.ReplicaId;
         if (registry.Find(id) is not { IsForgottenByVote: true } || Majority(registry).Count == 0)
             return true;
-        if (lifecycle.IsRecovering)
+        if (context.Stage.IsRecovering)
             return false;
-        if (!lifecycle.IsComplete || held.Find(id) is not null)
+        if (!context.Stage.IsComplete || Held.Find(id) is not null)
             return true;
         // A silent peer may have been on this replica's side, and may never return.
         var holders = peers.All
@@ -68,12 +62,12 @@ internal sealed class Returns(
     public void OnRebuild()
     {
         (_run, _waitsSinceMs) = (null, null);
-        foreach (var each in held.All.ToList())
+        foreach (var each in Held.All.ToList())
         {
             if (each.Item.Obstacle != MergeObstacle.None)
-                held.Enter(each, ReturnPhase.Saving);
+                Held.Enter(each, ReturnPhase.Saving);
             else if (each.Item.Phase == ReturnPhase.Merging)
-                held.Enter(each, ReturnPhase.Loading);
+                Held.Enter(each, ReturnPhase.Loading);
         }
     }
 
@@ -81,22 +75,22 @@ internal sealed class Returns(
     public void Abandon(MergeObstacle obstacle)
     {
         _run = null;
-        while (held.Unmerged is { } unmerged)
-            held.SetAside(unmerged, obstacle);
+        while (Held.Unmerged is { } unmerged)
+            Held.SetAside(unmerged, obstacle);
     }
 
     /// <summary>Merges the next slice. The replica must have caught up, and have its group's slot map.</summary>
     /// <returns>After the last slice, a registry with the receipts, to be announced; otherwise null.</returns>
     public ReplicaRegistry? MergeSlice(SlotMap map)
     {
-        if (held.Unmerged is not { } next)
+        if (Held.Unmerged is not { } next)
             return null;
         if (next.Pages.Count == 0)
         {
-            held.Enter(next, ReturnPhase.Done);
+            Held.Enter(next, ReturnPhase.Done);
             return null;
         }
-        if (context.ElapsedMs < _nextSliceMs || !registrations.IsRegistered || !writes.MayStampOrExtend()
+        if (context.ElapsedMs < _nextSliceMs || !peers.Registrations.IsRegistered || !writes.MayStampOrExtend()
             || (_run ??= Start(next, map)) is not { } run)
             return null;
         _nextSliceMs = context.ElapsedMs + SliceIntervalMs;
@@ -114,11 +108,11 @@ internal sealed class Returns(
         if (hasMore)
             return null;
         _run = null;
-        held.Enter(next, ReturnPhase.Saving);
+        Held.Enter(next, ReturnPhase.Saving);
         var last = new VersionStamp(_stampedClock, context.Identity.Incarnation);
         return next.Item.Own
-            .Select(own => new MergeReceipt(new(own.Value.Clock, own.Key), last, origins.Pending.Last))
-            .Aggregate(registrations.Registry, static (registry, receipt) => registry.With(receipt.Entry));
+            .Select(own => new MergeReceipt(new(own.Value.Clock, own.Key), last, stream.Origins.Pending.Last))
+            .Aggregate(peers.Registry, static (registry, receipt) => registry.With(receipt.Entry));
     }
 
     private List<RegisteredReplica> Majority(ReplicaRegistry registry) =>
@@ -129,14 +123,15 @@ internal sealed class Returns(
     {
         stream.PublishPending();
         var own = new OriginProgress();
-        own.CoverUpTo(new(origins.Pending.Last, context.Clock.Last));
+        own.CoverUpTo(new(stream.Origins.Pending.Last, context.Clock.Last));
         return new(
-            origins.Others.Append(new(context.Identity.Incarnation, own))
-                .Where(o => o.Key != registrations.CommitOrigin && !holders.Exists(peer => peer.Replica == o.Key)),
+            stream.Origins.Others.Append(new(context.Identity.Incarnation, own))
+                .Where(o => o.Key != peers.Registrations.CommitOrigin
+                    && !holders.Exists(peer => peer.Replica == o.Key)),
             holders.Select(static peer => peer.Vector).Aggregate(VersionVector.Max),
             registry,
             stream.Backlog,
-            contents.Watermark.Clock);
+            context.Watermark.Clock);
     }
 
     private void Hold(Cutoffs cutoffs)
@@ -152,7 +147,7 @@ internal sealed class Returns(
             : !unreplicated.AreExact ? MergeObstacle.UnknownCutoff
             : MergeObstacle.None;
         var id = context.Identity.ReplicaId;
-        held.Add(new(new(id, pages.Count, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle), pages));
+        Held.Add(new(new(id, pages.Count, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle), pages));
     }
 
     private Run? Start(HeldReturn next, SlotMap map)
@@ -161,12 +156,12 @@ internal sealed class Returns(
             return null;
         if (next.Item.Phase == ReturnPhase.Loading && next.Writes.Any(write => MayHaveMoved(write, map)))
         {
-            held.SetAside(next, MergeObstacle.MovedSlots);
+            Held.SetAside(next, MergeObstacle.MovedSlots);
             return null;
         }
-        held.Enter(next, ReturnPhase.Merging);
+        Held.Enter(next, ReturnPhase.Merging);
         contents.Expiry.ExpireRestored();
-        var cutoffs = new Cutoffs(next.Item, registrations.Registry, origins);
+        var cutoffs = new Cutoffs(next.Item, peers.Registry, stream.Origins);
         var run = new Run(new(context, contents, writes, cutoffs, floor), next.Writes.GetEnumerator());
         run.Writes.MoveNext();
         return run;
@@ -179,18 +174,18 @@ internal sealed class Returns(
     // No watermark is above this clock. Without a report from every replica, only the present clock is such a bound.
     private ulong? FindFloor()
     {
-        var reports = registrations.AgreedReports() is { } all && all.TrueForAll(static r => r.Status.Complete)
+        var reports = peers.Registrations.AgreedReports() is { } all && all.TrueForAll(static r => r.Status.Complete)
             ? all
             : null;
         var patienceMs = peers.All.Any(peer => MayMergeFirst(peer) && !IsDeaf(peer)) ? context.Settings.SilenceMs
-            : reports is null && Majority(registrations.Registry).TrueForAll(IsHeard)
+            : reports is null && Majority(peers.Registry).TrueForAll(IsHeard)
                 && !peers.All.Any(peer => IsDeaf(peer) || IsSlow(peer))
                 ? context.Settings.RequestTimeoutMs
             : 0;
         if (context.ElapsedMs < (_waitsSinceMs ??= context.ElapsedMs) + patienceMs)
             return null;
         return reports?.Select(static r => r.Status.CollectedClock)
-            .Append(contents.Watermark.Clock).Append(_stampedClock).Max() ?? context.Clock.Last;
+            .Append(context.Watermark.Clock).Append(_stampedClock).Max() ?? context.Clock.Last;
     }
 
     // Its node is back as another replica, which may be waiting for this one to stop serving.
@@ -204,19 +199,20 @@ internal sealed class Returns(
 
     // It hears none of those that have this registry, so it is as far from agreeing as a silent peer.
     private bool IsDeaf(Peer peer) =>
-        registrations.ReportOf(peer.ReplicaId)?.Status.Unheard is { Count: > 0 } unheard
-        && peers.Serving().Where(other => registrations.IsAgreed(other.Replica)).ToList() is { Count: > 0 } agreed
+        peers.Registrations.ReportOf(peer.ReplicaId)?.Status.Unheard is { Count: > 0 } unheard
+        && peers.Serving().Where(other => peers.Registrations.IsAgreed(other.Replica)).ToList() is { Count: > 0 } agreed
         && agreed.TrueForAll(other => unheard.Contains(other.Replica));
 
     // Replicas that return together merge in the order in which they have loaded.
     private bool MayMergeFirst(Peer peer)
     {
-        var registry = registrations.Registry;
+        var registry = peers.Registry;
         if (!peers.IsHeard(peer) || registry.FindCurrent(peer.Replica) is not { } entry || !peers.Serving().Any())
             return false;
         return peer.Ready
-            ? (!registrations.IsAgreed(peer.Replica) && !IsSlow(peer)) || MergeReceipt.In(registry).Any(
-                receipt => receipt.Last.Incarnation == peer.Replica && origins.AppliedOf(peer.Replica) < receipt.Number)
+            ? (!peers.Registrations.IsAgreed(peer.Replica) && !IsSlow(peer)) || MergeReceipt.In(registry).Any(
+                receipt => receipt.Last.Incarnation == peer.Replica
+                    && stream.Origins.AppliedOf(peer.Replica) < receipt.Number)
             : !peer.IsStuck && (!entry.Complete
                 || RegisteredReplica.ByAge.Compare(entry, registry.Find(context.Identity.ReplicaId)) < 0);
     }

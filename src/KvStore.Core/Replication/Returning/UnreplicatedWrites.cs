@@ -78,7 +78,7 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
             if ((ulong)entry.ExpiresAtMs != entry.Version.Clock)
                 Add(_deletions, new(EntryKind.Deleted, name.ToArray(), entry.Version, written));
         }
-        else if (!parsed.IsMember && contents.TypeOfCollection(name) is not KeyType.None and var type)
+        else if (!parsed.IsMember && contents.Live.TypeOfCollection(name) is not KeyType.None and var type)
         {
             // Newer members hide this string, so its only effect is to delete older ones.
             Add(_deletions, new(EntryKind.Deleted, name.ToArray(), written, written));
@@ -115,19 +115,19 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
         var rule = Keyspace.RuleOf(key);
         if (rule.HasPassed(nowMs) && cutoffs.IsUnseen(rule.Version))
             Add(_deletions, new(EntryKind.Expired, key, rule.Version, cause, new(rule.DeadlineMs, rule.Version)));
-        if (contents.TryGet(key, out var own, out var type))
+        if (contents.Live.TryGet(key, out var own, out var type))
         {
             AddRest(key, own, cause);
             return;
         }
-        var based = contents.ChunksOfBase(key);
+        var based = contents.Live.ChunksOfBase(key);
         foreach (var (chunk, value) in based)
         {
             var deadlineMs = Keyspace.ExpiryOfCollection(key);
             AddRest(chunk, new(Keyspace.NewestVersion(chunk), EntryKind.Value, deadlineMs, value), cause);
         }
         var members = new Members(this, key, type, cause, based.Count);
-        contents.VisitMembers(key, ref members);
+        contents.Live.VisitMembers(key, ref members);
     }
 
     private void AddRest(byte[] name, in EntryView entry, VersionStamp cause)

@@ -25,32 +25,36 @@ public sealed class Groups
     private long _reportedEpoch;
     private bool _hasSynced;
 
-    internal Groups(
-        ReplicaStage lifecycle,
-        Registrations registrations,
-        Peers peers,
-        ReplicatedUsers users,
-        StatusBoard status,
-        MoveParts parts)
+    internal Groups(ReplicatedUsers users, StatusBoard status, MoveParts parts)
     {
-        (_context, _peers, _status) = (parts.Context, peers, status);
+        (_context, _peers, _status) = (parts.Context, parts.Peers, status);
         (_store, _directory, _barrier) = (parts.Store, parts.Directory, parts.Barrier);
+        var registrations = _peers.Registrations;
         Dependencies = new(_context, _directory, parts.Causality);
         _context.Dependencies = () => Dependencies.Position;
         _outbox = new(_context);
-        _users = new(_context, lifecycle, registrations, users, _directory, _store);
-        _intake = new(_context, lifecycle, registrations, peers, parts.Contents, _directory, _store, _users, _outbox);
-        _acceptor = new(_context, lifecycle, registrations, _store, _outbox);
+        _users = new(_context, registrations, users, _directory, _store);
+        _intake = new(_context, _peers, parts.Contents, _directory, _store, _users, _outbox);
+        _acceptor = new(_context, registrations, _store, _outbox);
         _proposer = new(_context, registrations, _store, _outbox);
         _rebalancer = new(_context, registrations, _proposer);
-        _mover = new(lifecycle, parts);
-        _heartbeats = new(lifecycle, registrations, users, status, _mover, Crossings, parts);
-        // A group that cannot make the first map waits for it, because the cluster's users come with it.
-        _context.IsMapCurrent = () => _intake.IsCurrent && (Map.Epoch > 0 || Name == SlotMap.DefaultGroup || MayFound);
-        _context.IsNewGroup = () => Map.Epoch > 0 && Map[Name].Owned.IsEmpty && _intake.IsCurrent;
+        _mover = new(parts);
+        _heartbeats = new(registrations, users, status, _mover, Crossings, parts);
         _store.Changed = OnMapChanged;
         OnMapChanged();
     }
+
+    internal MapStore Store => _store;
+
+    internal NodeDirectory Directory => _directory;
+
+    /// <summary>A group that cannot make the first map waits for it, because the users come with it.</summary>
+    internal bool IsMapCurrent => _intake.IsCurrent && (Map.Epoch > 0 || Name == SlotMap.DefaultGroup || MayFound);
+
+    /// <summary>True if the cluster has a slot map, and this replica's group owns nothing in it.</summary>
+    internal bool IsNewGroup => Map.Epoch > 0 && Map[Name].Owned.IsEmpty && _intake.IsCurrent;
+
+    internal bool HasSpare => Nodes.Any(node => node.Group == SlotMap.SpareGroup && IsAlive(node.Replica));
 
     /// <summary>Raised when <see cref="Map"/> has changed. Handlers must not call the replica's driver.</summary>
     public event EventHandler? MapChanged;

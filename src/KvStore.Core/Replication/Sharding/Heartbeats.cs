@@ -7,7 +7,6 @@ namespace KvStore.Core.Replication.Sharding;
 /// Writes this node's <see cref="NodeHeartbeat"/>, and sends it when it is due or others wait for it.
 /// </summary>
 internal sealed class Heartbeats(
-    ReplicaStage lifecycle,
     Registrations registrations,
     ReplicatedUsers users,
     StatusBoard status,
@@ -42,7 +41,7 @@ internal sealed class Heartbeats(
                 PinnedKeys = [.. Enumerable.Range(1, map.Pins.LastNumber).Select(KeysOfPin)],
                 Crossings = map.IsSplit ? [] : crossings.Uncovered(map.Pins, _context.ElapsedMs),
                 Generation = registrations.Registry.Generation,
-                NowMs = _context.Time.ReportedMs(lifecycle.IsServing),
+                NowMs = _context.Time.ReportedMs(parts.Context.Stage.IsServing),
                 WallMs = _context.Time.WallMs,
                 MemoryBytes = keyspace.MemoryBytes,
                 MemoryLimitBytes = settings.MemoryLimitBytes,
@@ -54,13 +53,13 @@ internal sealed class Heartbeats(
     }
 
     private NodeTraits Traits =>
-        (lifecycle.IsServing ? NodeTraits.Serving : NodeTraits.None)
+        (parts.Context.Stage.IsServing ? NodeTraits.Serving : NodeTraits.None)
         | (_context.Leader.IsEligible ? NodeTraits.Eligible : NodeTraits.None)
         | (_context.Leader.IsActive ? NodeTraits.Leader : NodeTraits.None)
         | (Votes(_context.Identity.ReplicaId) ? NodeTraits.Voter : NodeTraits.None)
         | (parts.Store.Map.HasMoved ? NodeTraits.HasMoved : NodeTraits.None)
         | (parts.Store.HasLostVotes ? NodeTraits.HasLostVotes : NodeTraits.None)
-        | (lifecycle.IsRecovering ? NodeTraits.Recovering : NodeTraits.None)
+        | (parts.Context.Stage.IsRecovering ? NodeTraits.Recovering : NodeTraits.None)
         | (_context.Settings.Group.IsFounder ? NodeTraits.Founder : NodeTraits.None);
 
     /// <summary>The heartbeat of a peer that sends none, because the cluster has only one group.</summary>

@@ -4,7 +4,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// The acceptor of Paxos for the next slot map. It answers with its whole vote, once that is on disk.
 /// </summary>
 internal sealed class MapAcceptor(
-    ReplicaContext context, ReplicaStage lifecycle, Registrations registrations, MapStore store, GroupOutbox outbox)
+    ReplicaContext context, Registrations registrations, MapStore store, GroupOutbox outbox)
 {
     // Bounded by the replicas of the group that believe that they lead it.
     private readonly HashSet<IncarnationId> _proposers = [];
@@ -13,7 +13,7 @@ internal sealed class MapAcceptor(
     {
         var (map, proposer) = (store.Map, proposal.Ballot.Incarnation);
         // Its earlier vote may be later in the log.
-        if (lifecycle.IsRecovering)
+        if (context.Stage.IsRecovering)
             return;
         if (proposal.Epoch <= map.Epoch)
         {

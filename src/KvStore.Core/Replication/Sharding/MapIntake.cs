@@ -6,8 +6,6 @@ namespace KvStore.Core.Replication.Sharding;
 /// </summary>
 internal sealed class MapIntake(
     ReplicaContext context,
-    ReplicaStage lifecycle,
-    Registrations registrations,
     Peers peers,
     Contents contents,
     NodeDirectory directory,
@@ -29,10 +27,10 @@ internal sealed class MapIntake(
     /// </summary>
     public bool IsCurrent =>
         !peers.Serving().Any(p => p.MapEpoch > store.Map.Epoch)
-        && (registrations.ReportOf(registrations.Donor)?.Status.MapEpoch ?? 0) <= store.Map.Epoch
+        && (peers.Registrations.ReportOf(peers.Registrations.Donor)?.Status.MapEpoch ?? 0) <= store.Map.Epoch
         && (store.Map.Epoch > 0 || !directory.AwaitsHeartbeats)
         && users.IsCurrent
-        && (!registrations.Vote.IsDamaged || HasWitness)
+        && (!peers.Registrations.Vote.IsDamaged || HasWitness)
         && (Stranger is not null || !directory.Others.Any(node => directory.IsAlive(node.Replica) && IsNewer(node)));
 
     // A damaged log may lack a fence that this replica acknowledged. Each undamaged peer of that time has it, and a
@@ -50,7 +48,7 @@ internal sealed class MapIntake(
                     .All(group => group == own || group == SlotMap.SpareGroup || heard.Contains(group));
 
             bool IsIntact(NodeHeartbeat peer) =>
-                !peer.Is(NodeTraits.HasLostVotes) && registrations.Registry.Find(peer.ReplicaId) is { Complete: true };
+                !peer.Is(NodeTraits.HasLostVotes) && peers.Registry.Find(peer.ReplicaId) is { Complete: true };
         }
     }
 
@@ -70,7 +68,7 @@ internal sealed class MapIntake(
             Request(heartbeat.Replica);
             return true;
         }
-        if (heartbeat.Lineage == 0 || heartbeat.Lineage == store.Map.Lineage || lifecycle.IsRecovering)
+        if (heartbeat.Lineage == 0 || heartbeat.Lineage == store.Map.Lineage || context.Stage.IsRecovering)
             return true;
         Stranger = (heartbeat.Name, context.ElapsedMs);
         return false;
@@ -104,7 +102,7 @@ internal sealed class MapIntake(
     }
 
     // A map that neither this replica nor its peers have made would hide the keys and replace the users that it has.
-    private bool WouldLoseData(SlotMap map) => !store.Owned.IsEmpty && lifecycle.IsComplete
+    private bool WouldLoseData(SlotMap map) => !store.Owned.IsEmpty && context.Stage.IsComplete
         && (contents.Keyspace.Count > 0 || users.HasUsers)
         && !users.HasFounded(map)
         && !IsOfPeers(map);
@@ -117,12 +115,12 @@ internal sealed class MapIntake(
     private bool IsNewer(IncarnationId sender, ulong lineage, long epoch, bool hasMoved)
     {
         var own = store.Map;
-        if (lifecycle.IsRecovering || lineage == 0)
+        if (context.Stage.IsRecovering || lineage == 0)
             return false;
         if (own.Lineage == 0 || lineage == own.Lineage)
             return epoch > own.Epoch;
         // A replica that loads its keys from a peer takes that peer's map too.
-        if (!lifecycle.IsComplete && peers.Serving().Any(p => p.Replica == sender))
+        if (!context.Stage.IsComplete && peers.Serving().Any(p => p.Replica == sender))
             return true;
         // A first group that started empty and alone has made a map that only repeats the initial one.
         return epoch >= own.Epoch && (IsOrphan || (hasMoved && !own.HasMoved && own.Move is null));

@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// This replica's slot map and its vote on the next one. A map takes effect at once. Peers learn its epoch from the
 /// status only once it is on disk, so an acknowledged fence outlives a crash.
 /// </summary>
-internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents contents)
+internal sealed class MapStore(ReplicaContext context, Contents contents)
 {
     /// <summary>Stored in place of the vote's epoch, which the map implies, while votes may be lost.</summary>
     private const long LostVotesMark = long.MaxValue;
@@ -107,7 +107,7 @@ internal sealed class MapStore(ReplicaContext context, LogQueue log, Contents co
     private void Persist()
     {
         _written++;
-        log.Persist(Stored);
+        context.Log.Persist(Stored);
         if (!context.Settings.Durable)
             context.MapEpoch = Map.Epoch;
     }

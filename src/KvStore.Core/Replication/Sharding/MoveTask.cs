@@ -5,14 +5,24 @@ namespace KvStore.Core.Replication.Sharding;
 /// <summary>The parts of a replica that a <see cref="MoveTask"/> works with.</summary>
 internal sealed record MoveParts(
     ReplicaContext Context,
+    Peers Peers,
     Contents Contents,
+    MutationStream Stream,
     ClientWrites Writes,
-    PacedWrites Pace,
-    Causality Causality,
-    GroupBarrier Barrier,
-    NodeDirectory Directory,
-    MapStore Store,
-    SyncScheduler Syncs);
+    SyncScheduler Syncs,
+    Tail Tail)
+{
+    public Causality Causality => Stream.Causality;
+
+    public PacedWrites Pace { get; } = new(Context, Peers, Stream.Origins, Stream);
+
+    public GroupBarrier Barrier { get; } =
+        new(Context, Peers.Registrations, Peers, Stream.Origins, Tail, Stream.Causality);
+
+    public NodeDirectory Directory { get; } = new(Context, Peers);
+
+    public MapStore Store { get; } = new(Context, Contents);
+}
 
 /// <summary>This replica's part in one attempt of a move. It ends when the map no longer gives it that part.</summary>
 internal abstract class MoveTask(SlotMove move, PinTable pins)

@@ -1,7 +1,7 @@
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>Runs the <see cref="MoveTask"/> that the current map gives this replica, if any.</summary>
-internal sealed class Mover(ReplicaStage lifecycle, MoveParts parts)
+internal sealed class Mover(MoveParts parts)
 {
     private MoveTask? _task;
 
@@ -23,7 +23,7 @@ internal sealed class Mover(ReplicaStage lifecycle, MoveParts parts)
 
     public void Settle()
     {
-        var move = lifecycle.IsServing ? parts.Store.Map.Move : null;
+        var move = parts.Context.Stage.IsServing ? parts.Store.Map.Move : null;
         if (_task is not null && (_task.Move.Attempt != move?.Attempt || !StillHas(_task, move)))
         {
             _task.End();

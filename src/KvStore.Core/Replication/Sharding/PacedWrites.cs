@@ -4,8 +4,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// Lets a move write in slices, no faster than the peers apply them. Otherwise the transport would drop mutations, and
 /// the peers would need anti-entropy.
 /// </summary>
-internal sealed class PacedWrites(
-    ReplicaContext context, ClockReservation clock, Peers peers, Origins origins, MutationStream stream)
+internal sealed class PacedWrites(ReplicaContext context, Peers peers, Origins origins, MutationStream stream)
 {
     private const int SlicesInFlight = 8;
 
@@ -15,13 +14,13 @@ internal sealed class PacedWrites(
 
     /// <summary>Whether a slice may be written now.</summary>
     public bool MayWrite => context.Leader.IsEligible
-        && clock.MayStamp
+        && context.Reservation.MayStamp
         && (_slices.Count < SlicesInFlight
             || _origin != context.Identity.Incarnation
             || peers.Serving().All(peer => peer.Acknowledged >= _slices.Peek() || peers.IsForgotten(peer)));
 
     /// <summary>Asks for a clock reservation, if a slice would have to wait for one.</summary>
-    public void Prepare() => clock.MayStampOrExtend();
+    public void Prepare() => context.Reservation.MayStampOrExtend();
 
     public void EndSlice()
     {

@@ -53,7 +53,7 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
     {
         if (_collection is { } collection)
         {
-            if (contents.ExpireFieldSlice(collection.Key))
+            if (contents.Live.ExpireFieldSlice(collection.Key))
                 return false;
             ReadPage(collection.Key, collection.Type, collection.Cursor, collection.After);
             return true;
@@ -62,7 +62,7 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
         if ((_isReadingChange ? Changes.Take() : _walk.Next()) is not { } name)
             return false;
         Keys += _isReadingChange ? 0 : 1;
-        if (contents.ExpireFieldSlice(name))
+        if (contents.Live.ExpireFieldSlice(name))
         {
             // It is read later, as a change.
             Changes.Add(name);
@@ -90,9 +90,9 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
         }
         var key = parsed.IsMember ? parsed.Owner.ToArray() : name;
         // A change of the key's own entry, its expiry or its type may change every member.
-        if (!parsed.IsMember || parsed.IsExpiry || contents.TypeOfCollection(key) != parsed.Collection)
+        if (!parsed.IsMember || parsed.IsExpiry || contents.Live.TypeOfCollection(key) != parsed.Collection)
             ReadKey(key);
-        else if (contents.TryGet(name, out var entry))
+        else if (contents.Live.TryGet(name, out var entry))
             AddValue(name, entry.Value, entry.ExpiresAtMs);
         else
             AddDeletion(name);
@@ -100,12 +100,12 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
 
     private void ReadKey(byte[] key)
     {
-        if (contents.TryGet(key, out var entry, out var type))
+        if (contents.Live.TryGet(key, out var entry, out var type))
         {
             AddValue(key, entry.Value, entry.ExpiresAtMs);
             return;
         }
-        if (contents.TryGetBase(key, out entry))
+        if (contents.Live.TryGetBase(key, out entry))
             AddValue(key, entry.Value, entry.ExpiresAtMs);
         else
             AddDeletion(key);
@@ -117,7 +117,7 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
     {
         var isFirst = _collection is null;
         _collection = null;
-        var members = contents.Members(key, out var found);
+        var members = contents.Live.Members(key, out var found);
         if (found != type)
             return;
         var size = isFirst && members.Count <= SmallCollection ? SmallCollection : MembersPerPage;
@@ -159,7 +159,7 @@ internal sealed class RangeReader(Contents contents, KeyRegion region, int chunk
 
     private void AddValue(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs)
     {
-        name = contents.JoinedName(name);
+        name = contents.Live.JoinedName(name);
         MakeRoom(name.Length + value.Length);
         MovedRecord.WriteValue(_chunk, name, value, expiresAtMs);
         Entries += _isReadingChange ? 0 : 1;

@@ -5,12 +5,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// it. So a stored lineage proves where the stored users are from, and nodes of one lineage can merge theirs.
 /// </summary>
 internal sealed class UserExchange(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    Registrations registrations,
-    ReplicatedUsers users,
-    NodeDirectory directory,
-    MapStore store)
+    ReplicaContext context, Registrations registrations, ReplicatedUsers users, NodeDirectory directory, MapStore store)
 {
     private bool _hasUsersOfServingNode;
 
@@ -26,7 +21,7 @@ internal sealed class UserExchange(
     public MapUpdate Update => new(context.Identity.Incarnation, store.Map) { Users = users.Registry };
 
     /// <summary>Whether a map was founded by the database that this replica stores.</summary>
-    public bool HasFounded(SlotMap map) => lifecycle.IsComplete && map.Lineage == registrations.Registry.Generation;
+    public bool HasFounded(SlotMap map) => context.Stage.IsComplete && map.Lineage == registrations.Registry.Generation;
 
     /// <summary>Takes over from the exchange within the group once there is a map.</summary>
     public void OnMapChanged() => users.Announce = store.Map.Lineage == 0 ? null : Announce;
@@ -57,7 +52,7 @@ internal sealed class UserExchange(
         if (HasFounded(update.Map))
             return true;
         // The set-aside backup needs this replica's own libraries.
-        if (update.Users is not { } theirs || lifecycle.HasUnsavedContents)
+        if (update.Users is not { } theirs || context.Stage.HasUnsavedContents)
             return false;
         _hasUsersOfServingNode = false;
         users.Replace(theirs);
@@ -67,7 +62,8 @@ internal sealed class UserExchange(
     private void Announce() => context.Outbox.Supersede(
         EffectKind.Announce, Update, old => old is MapUpdate update && ReferenceEquals(update.Map, store.Map));
 
-    private bool IsExchanging(ulong lineage) => lineage != 0 && lineage == store.Map.Lineage && !lifecycle.IsRecovering;
+    private bool IsExchanging(ulong lineage) =>
+        lineage != 0 && lineage == store.Map.Lineage && !context.Stage.IsRecovering;
 
     private bool Differs(NodeHeartbeat node) => node.Lineage == store.Map.Lineage && node.Users != users.Registry.Hash;
 }

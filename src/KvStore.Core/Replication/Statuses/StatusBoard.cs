@@ -5,11 +5,8 @@ namespace KvStore.Core.Replication.Statuses;
 /// <summary>What this replica tells the others of itself, twice a second, and at once where they wait for it.</summary>
 internal sealed class StatusBoard(
     ReplicaContext context,
-    ReplicaStage lifecycle,
-    Registrations registrations,
     ReplicatedUsers users,
     Peers peers,
-    Watermark watermark,
     Contents contents,
     Origins origins,
     Tail tail,
@@ -23,8 +20,8 @@ internal sealed class StatusBoard(
 
     /// <summary>The replica with most is the first to serve. One with a merge ahead lets the others go first.</summary>
     /// <remarks>A damaged one counts as incomplete but not as empty, so no empty peer founds a database.</remarks>
-    public long Entries => lifecycle.NeedsDonor ? Math.Max(1, contents.Keyspace.Count)
-        : lifecycle is { IsComplete: true, HasUnmergedWrites: true } ? 0 : contents.Keyspace.Count;
+    public long Entries => context.Stage.NeedsDonor ? Math.Max(1, contents.Keyspace.Count)
+        : context.Stage is { IsComplete: true, HasUnmergedWrites: true } ? 0 : contents.Keyspace.Count;
 
     public void SendIfDue()
     {
@@ -51,7 +48,7 @@ internal sealed class StatusBoard(
     /// <summary>Sends a status to one peer. Only a registered replica does, so two never answer each other.</summary>
     public void SendTo(IncarnationId peer)
     {
-        if (registrations.IsRegistered)
+        if (peers.Registrations.IsRegistered)
             context.Outbox.SendAtOnce(peer, Current());
     }
 
@@ -61,20 +58,20 @@ internal sealed class StatusBoard(
     /// </summary>
     public void Publish()
     {
-        if (lifecycle.IsServing)
+        if (context.Stage.IsServing)
             context.Outbox.PublishAtOnce(Current());
     }
 
     // An earlier process of this node, or its donor, may have reported any time that some clock has shown.
     private void NoteReportedTime()
     {
-        var timeMs = context.Time.ReportedMs(lifecycle.IsServing);
+        var timeMs = context.Time.ReportedMs(context.Stage.IsServing);
         if (!_wasServing)
         {
             timeMs = Math.Max(timeMs, (long)(context.Clock.Last >> HybridClock.CounterBits));
             timeMs = peers.All.Aggregate(timeMs, static (latest, peer) => Math.Max(latest, peer.ClockMs));
         }
-        _wasServing = lifecycle.IsServing;
+        _wasServing = context.Stage.IsServing;
         contents.Expiry.NoteReported(timeMs);
     }
 
@@ -83,30 +80,30 @@ internal sealed class StatusBoard(
         NoteReportedTime();
         var identity = context.Identity;
         return new(
-            identity.Incarnation, identity.Member, identity.Name, lifecycle.IsServing, Entries, origins.Vector())
+            identity.Incarnation, identity.Member, identity.Name, context.Stage.IsServing, Entries, origins.Vector())
         {
-            Complete = (lifecycle.IsComplete || lifecycle.IsRecovering) && !lifecycle.NeedsDonor,
+            Complete = (context.Stage.IsComplete || context.Stage.IsRecovering) && !context.Stage.NeedsDonor,
             HasTombstones = contents.Tombstones > 0,
             ReplicaId = identity.ReplicaId,
             Synced = origins.Synced,
             // Of contents that were given up, and of those that are not complete, nothing is claimed.
-            Collected = lifecycle.IsComplete ? watermark.Collected : VersionVector.Empty,
-            CollectedClock = lifecycle.IsComplete ? watermark.Clock : 0,
+            Collected = context.Stage.IsComplete ? context.Watermark.Collected : VersionVector.Empty,
+            CollectedClock = context.Stage.IsComplete ? context.Watermark.Clock : 0,
             FinalExpiry = contents.Expiry.Final.Synced,
-            Registry = registrations.Synced.Hash,
-            Vote = registrations.Vote with { Promised = tail.Promised, Undecided = tail.Undecided },
+            Registry = peers.Registrations.Synced.Hash,
+            Vote = peers.Registrations.Vote with { Promised = tail.Promised, Undecided = tail.Undecided },
             Users = users.Registry.Hash,
-            NowMs = context.Time.ReportedMs(lifecycle.IsServing),
+            NowMs = context.Time.ReportedMs(context.Stage.IsServing),
             WallMs = context.Time.WallMs,
             StartedMs = context.StartedMs,
             Open = closer.HeldBeyond,
-            Generation = registrations.Registry.Generation,
+            Generation = peers.Registry.Generation,
             Gateway = Gateway,
             Limits = context.Settings.Limits,
             Leader = context.Leader,
             Unheard = [.. peers.All.Where(peer => !peers.IsHeard(peer)).Select(static peer => peer.Replica)],
             // The barrier of a move must wait for the writes of a merge.
-            MapEpoch = lifecycle.HasUnmergedWrites ? 0 : context.MapEpoch,
+            MapEpoch = context.Stage.HasUnmergedWrites ? 0 : context.MapEpoch,
             Protocol = context.Protocol(),
         };
     }

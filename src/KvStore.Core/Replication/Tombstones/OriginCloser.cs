@@ -11,14 +11,7 @@ namespace KvStore.Core.Replication.Tombstones;
 /// A closed origin stays in the vectors, 24 bytes for each process that ever wrote, since a vector without it could not
 /// be told from one that is behind.
 /// </remarks>
-internal sealed class OriginCloser(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    LogQueue log,
-    Registrations registrations,
-    Peers peers,
-    Watermark watermark,
-    Origins origins)
+internal sealed class OriginCloser(ReplicaContext context, Registrations registrations, Peers peers, Origins origins)
 {
     private const long IntervalMs = 1_000;
 
@@ -40,7 +33,7 @@ internal sealed class OriginCloser(
     /// </summary>
     public IncarnationId[] HeldBeyond =>
         [.. origins.Others
-            .Where(o => o.Value.HoldsBeyond && MayBeOpen(o.Key) && !watermark.Collected[o.Key].IsClosed)
+            .Where(o => o.Value.HoldsBeyond && MayBeOpen(o.Key) && !context.Watermark.Collected[o.Key].IsClosed)
             .Select(static o => o.Key)];
 
     /// <summary>
@@ -51,7 +44,7 @@ internal sealed class OriginCloser(
     /// <param name="isUrgent">True to use even a brief agreement on the registry, because memory is short.</param>
     public void CloseGone(IncarnationId donor, bool isUrgent)
     {
-        if (!lifecycle.IsServing || (context.ElapsedMs < _nextMs && !isUrgent))
+        if (!context.Stage.IsServing || (context.ElapsedMs < _nextMs && !isUrgent))
             return;
         _nextMs = context.ElapsedMs + IntervalMs;
         var mine = origins.Vector();
@@ -77,7 +70,7 @@ internal sealed class OriginCloser(
             closed.Add(new(origin, progress.Mark));
         }
         if (closed.Count > 0)
-            log.Persist(new CoveredItem(new VersionVector(closed)));
+            context.Log.Persist(new CoveredItem(new VersionVector(closed)));
     }
 
     /// <summary>

@@ -15,15 +15,7 @@ namespace KvStore.Core.Replication.Tombstones;
 /// </para>
 /// </summary>
 internal sealed class TombstoneCollector(
-    ReplicaContext context,
-    ReplicaStage lifecycle,
-    LogQueue log,
-    Registrations registrations,
-    Watermark watermark,
-    Contents contents,
-    Origins origins,
-    Tail tail,
-    OriginCloser closer)
+    ReplicaContext context, Peers peers, Contents contents, Origins origins, Tail tail)
 {
     /// <summary>
     /// As with expiry: ten ticks a second pass a million keys in ten seconds at under a percent of a core.
@@ -44,12 +36,14 @@ internal sealed class TombstoneCollector(
     /// </summary>
     private const long IntervalMs = 1_000;
 
-    private readonly ExpiryHorizon _horizon = new(context, registrations, origins, tail, contents.Expiry.Final);
+    private readonly ExpiryHorizon _horizon = new(context, peers.Registrations, origins, tail, contents.Expiry.Final);
     private ulong _walkClock;
     private ulong _walkCursor;
     private long _nextWatermarkMs;
     private long _nextWalkMs;
     private long _tombstonesAfterSlice;
+
+    public OriginCloser Closer { get; } = new(context, peers.Registrations, peers, origins);
 
     /// <summary>True if the last slice left members that are due.</summary>
     public bool IsBehind { get; private set; }
@@ -57,7 +51,7 @@ internal sealed class TombstoneCollector(
     /// <summary>Draws the watermark anew where that is due, and walks on over the keyspace.</summary>
     public void Collect()
     {
-        if (!lifecycle.IsServing || contents.Tombstones == 0)
+        if (!context.Stage.IsServing || contents.Tombstones == 0)
             return;
         // A replica that was forgotten for these tombstones may register again within the interval.
         if (context.ElapsedMs >= _nextWatermarkMs || contents.TombstoneBudget.IsSpent)
@@ -79,7 +73,7 @@ internal sealed class TombstoneCollector(
     /// <summary>Collects the next slice of members if <see cref="IsBehind"/>.</summary>
     public void CatchUp()
     {
-        IsBehind &= lifecycle.IsServing;
+        IsBehind &= context.Stage.IsServing;
         if (!IsBehind)
             return;
         var extra = (int)Math.Clamp(contents.Tombstones - _tombstonesAfterSlice, 0, MaxExtraMembers);
@@ -94,16 +88,16 @@ internal sealed class TombstoneCollector(
     public string? OnCollected(ReplicaStatus status)
     {
         // What is still being read from disk is neither behind nor covered.
-        if (!lifecycle.IsComplete
-            || lifecycle.IsRecovering
-            || !registrations.IsRegistered
-            || !registrations.IsAgreed(status.Replica))
+        if (!context.Stage.IsComplete
+            || context.Stage.IsRecovering
+            || !peers.Registrations.IsRegistered
+            || !peers.Registrations.IsAgreed(status.Replica))
             return null;
         if (!origins.Vector().CoversCollected(status.Collected))
             return status.Ready
                 ? $"it lost synced data, and '{status.Name}' has already collected tombstones based on that data"
                 : null;
-        watermark.Adopt(status.Collected, status.CollectedClock);
+        context.Watermark.Adopt(status.Collected, status.CollectedClock);
         contents.Expiry.Final.Adopt(status.FinalExpiry);
         return null;
     }
@@ -125,52 +119,52 @@ internal sealed class TombstoneCollector(
 
     private bool RaiseWalkClock()
     {
-        if (watermark.Clock == 0 || context.ElapsedMs < _nextWalkMs)
+        if (context.Watermark.Clock == 0 || context.ElapsedMs < _nextWalkMs)
             return false;
         _nextWalkMs = context.ElapsedMs + IntervalMs;
         // What the snapshot under way names as collected may go: the log is replayed from before that, and an old value
         // in it that had lost to a tombstone would find nothing in its way.
-        _walkClock = Math.Min(watermark.Clock, watermark.SnapshotClock);
-        if (watermark.PersistedClock < _walkClock)
+        _walkClock = Math.Min(context.Watermark.Clock, context.Watermark.SnapshotClock);
+        if (context.Watermark.PersistedClock < _walkClock)
         {
             // Before the first removal: a replica that had removed a tombstone and did not know up to where would let
             // the value in again.
-            watermark.PersistedClock = watermark.Clock;
-            log.Persist(new CollectedItem(watermark.Collected, watermark.Clock));
+            context.Watermark.PersistedClock = context.Watermark.Clock;
+            context.Log.Persist(new CollectedItem(context.Watermark.Collected, context.Watermark.Clock));
         }
         return true;
     }
 
     private void ComputeWatermark()
     {
-        if (registrations.AgreedReports(orRelayed: true) is not { } reports)
+        if (peers.Registrations.AgreedReports(orRelayed: true) is not { } reports)
             return;
         var common = reports.Aggregate(
             origins.Synced, static (least, report) => VersionVector.Min(least, report.Status.Synced));
-        var least = ClockOfCommits(common[registrations.CommitOrigin], reports);
+        var least = ClockOfCommits(common[peers.Registrations.CommitOrigin], reports);
         var hasOpenOrigin = false;
-        foreach (var origin in closer.KnownOrigins(reports))
+        foreach (var origin in Closer.KnownOrigins(reports))
         {
-            if (origin == registrations.CommitOrigin)
+            if (origin == peers.Registrations.CommitOrigin)
                 continue;
             var mark = common[origin];
-            if (mark.IsClosed || !closer.IsUnwritten(origin, reports))
+            if (mark.IsClosed || !Closer.IsUnwritten(origin, reports))
                 least = Math.Min(least, mark.Clock);
             hasOpenOrigin |=
-                !mark.IsClosed && !registrations.Registry.IsCurrent(origin) && !closer.IsUnwritten(origin, reports);
+                !mark.IsClosed && !peers.Registry.IsCurrent(origin) && !Closer.IsUnwritten(origin, reports);
         }
-        if (least != OriginMark.ClosedClock && least > watermark.Clock)
-            watermark.Adopt(common, least);
+        if (least != OriginMark.ClosedClock && least > context.Watermark.Clock)
+            context.Watermark.Adopt(common, least);
         // A snapshot may have copied a member while it was live, and must still find its expiry entry.
-        if (!hasOpenOrigin && watermark.SnapshotClock == OriginMark.ClosedClock)
-            _horizon.Advance(reports, Math.Min(least, watermark.Clock));
+        if (!hasOpenOrigin && context.Watermark.SnapshotClock == OriginMark.ClosedClock)
+            _horizon.Advance(reports, Math.Min(least, context.Watermark.Clock));
     }
 
     // An entry is stamped above its leader's own mark. So the marks of the replicas bound the future entries, and only
     // those that are undecided, or not yet on every disk, hold the watermark back.
     private ulong ClockOfCommits(OriginMark synced, List<ReplicaReport> reports)
     {
-        var origin = registrations.CommitOrigin;
+        var origin = peers.Registrations.CommitOrigin;
         var isEverywhere = synced.Number >= tail.Committed
             && reports.TrueForAll(r => synced.Number >= r.Status.Applied[origin].Number);
         return reports.Select(static r => r.Status.Vote.Undecided).Append(tail.Undecided)

@@ -8,19 +8,16 @@ namespace KvStore.Core.Replication.Upgrading;
 public sealed class Upgrades
 {
     private readonly ReplicaContext _context;
-    private readonly ReplicaStage _lifecycle;
-    private readonly Registrations _registrations;
     private readonly Peers _peers;
     private readonly NodeDirectory _directory;
     private readonly MapStore _maps;
     private readonly StoredProtocol _stored;
 
-    internal Upgrades(ReplicaStage lifecycle, Registrations registrations, Peers peers, MoveParts parts)
+    internal Upgrades(ReplicaContext context, Peers peers, Groups groups)
     {
-        (_lifecycle, _registrations, _peers) = (lifecycle, registrations, peers);
-        (_context, _directory, _maps) = (parts.Context, parts.Directory, parts.Store);
-        (_stored, Limit) = (_context.StoredProtocol, _context.Settings.ProtocolLimit);
-        _context.Protocol = () => Own;
+        (_context, _peers, _directory, _maps) = (context, peers, groups.Directory, groups.Store);
+        (_stored, Limit) = (context.StoredProtocol, context.Settings.ProtocolLimit);
+        context.Protocol = () => Own;
     }
 
     /// <inheritdoc cref="ReplicaSettings.ProtocolLimit"/>
@@ -41,19 +38,20 @@ public sealed class Upgrades
     private byte Newest => _context.Settings.NewestProtocol;
 
     // A lineage is the generation of the group that made the first map, so this stays when a cluster gets groups.
-    private ulong Cluster => _maps.Map.Lineage != 0 ? _maps.Map.Lineage : _registrations.Registry.Generation;
+    private ulong Cluster => _maps.Map.Lineage != 0 ? _maps.Map.Lineage : _peers.Registry.Generation;
 
     // A spare has no data folder to close.
     private byte Required => _context.Settings.Group.IsSpare ? Offered : _stored.Synced.Required;
 
     // A node that loads may not know the cluster's limit yet.
-    private byte Offered => _lifecycle.IsServing || _context.Settings.Group.IsSpare
+    private byte Offered => _context.Stage.IsServing || _context.Settings.Group.IsSpare
         ? (byte)Math.Clamp(Limit == 0 ? Newest : Limit, _stored.Written.Required, Newest)
         : _stored.Written.Required;
 
     // It will take the data or the slot map of whichever cluster it meets.
     private bool IsJoining => Cluster == 0
-        || (_maps.Map.Lineage == 0 && !_lifecycle.IsServing && _context.Settings.Group.Name != SlotMap.DefaultGroup);
+        || (_maps.Map.Lineage == 0 && !_context.Stage.IsServing
+            && _context.Settings.Group.Name != SlotMap.DefaultGroup);
 
     /// <summary>The versions that a node has reported last; null if it has not been heard.</summary>
     public ProtocolReport? Of(string name) => name == _context.Identity.Name
@@ -70,7 +68,7 @@ public sealed class Upgrades
             Unreadable = message;
             return false;
         }
-        if (_lifecycle.IsRecovering)
+        if (_context.Stage.IsRecovering)
             return true;
         // A node that joins may store it before it has heard which version is active.
         _stored.Require(version);
@@ -86,7 +84,7 @@ public sealed class Upgrades
     /// <summary>Heeds the statuses that came during recovery, or before this node was in their cluster.</summary>
     internal void FollowPeers()
     {
-        if (_lifecycle.IsRecovering || _lifecycle.IsServing)
+        if (_context.Stage.IsRecovering || _context.Stage.IsServing)
             return;
         foreach (var peer in _peers.All)
             Follow(peer.Protocol, peer.Generation);
@@ -95,7 +93,7 @@ public sealed class Upgrades
     /// <summary>Takes the next step towards a newer version, if all nodes are ready for it.</summary>
     internal void Raise()
     {
-        if (!_lifecycle.IsServing || _stored.Written.ActiveIn(Cluster) >= Offered || !HearsAllNodes())
+        if (!_context.Stage.IsServing || _stored.Written.ActiveIn(Cluster) >= Offered || !HearsAllNodes())
             return;
         var (offered, required) = (Offered, Offered);
         var outsiders = _directory.Others.Where(node => node.Group != _context.Settings.Group.Name)
@@ -123,7 +121,7 @@ public sealed class Upgrades
         {
             _stored.Activate(Cluster, theirs.Active);
         }
-        else if (generation != 0 && generation == _registrations.Registry.Generation)
+        else if (generation != 0 && generation == _peers.Registry.Generation)
         {
             // This node loads its group's data, and has no slot map yet.
             _stored.Require(theirs.Active);
@@ -131,8 +129,8 @@ public sealed class Upgrades
     }
 
     private bool HearsAllNodes() =>
-        _registrations.IsRegistered
-        && _registrations.Registry.Current.All(entry => _peers.StateOf(entry) == ReplicaState.Live)
+        _peers.Registrations.IsRegistered
+        && _peers.Registry.Current.All(entry => _peers.StateOf(entry) == ReplicaState.Live)
         && _peers.All.Count(_peers.IsHeard) == _peers.Members.Count
         && HearsOtherGroups();
 

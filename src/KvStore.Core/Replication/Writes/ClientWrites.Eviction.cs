@@ -39,7 +39,7 @@ internal sealed partial class ClientWrites
     private bool Evict(long limit, EvictionOrder order)
     {
         var isVolatile = context.Settings.Eviction.IsVolatile();
-        var heardClock = isVolatile ? origins.HeardClock() : ulong.MaxValue;
+        var heardClock = isVolatile ? stream.Origins.HeardClock() : ulong.MaxValue;
         for (var evicted = 0L; evicted < MaxEvictionsPerCommand;)
         {
             var before = contents.Keyspace.Count;

@@ -21,7 +21,7 @@ internal sealed partial class ClientWrites
         // The bound for the whole hash saves two lookups.
         var mayBeDropped = MayBeDropped(new(contents.Keyspace.EarliestFieldDeadline(field), 0))
             && MayBeDropped(contents.Keyspace.ExpiryOfField(field));
-        if (mayBeDropped && contents.TryGet(field, out var entry))
+        if (mayBeDropped && contents.Live.TryGet(field, out var entry))
             Set(field, entry.Value, entry.ExpiresAtMs);
         WriteFieldDeadline(field, deadlineMs);
     }
@@ -57,7 +57,7 @@ internal sealed partial class ClientWrites
         // While slots are sent, the key may be behind the fence.
         if (contents.Changes is not null || contents.Keyspace.CountExpiredFields(key) <= LargeSets.MembersPerStep)
             return false;
-        if (!contents.Exists(key))
+        if (!contents.Live.Exists(key))
             Erase(key);
         if (!isListed)
             return false;

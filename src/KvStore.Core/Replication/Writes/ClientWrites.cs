@@ -9,14 +9,7 @@ namespace KvStore.Core.Replication.Writes;
 /// accepted is applied in any case: a replica that refused it would never be equal to the others again.
 /// </summary>
 internal sealed partial class ClientWrites(
-    ReplicaContext context,
-    ClockReservation clock,
-    Peers peers,
-    Contents contents,
-    Origins origins,
-    ConflictDetector conflicts,
-    MutationStream stream,
-    Draft draft)
+    ReplicaContext context, Peers peers, Contents contents, MutationStream stream, Draft draft)
 {
     /// <summary>Writing a larger collection again for older voters would make its round time out.</summary>
     private const long MaxRewrittenBytes = 4 * 1024 * 1024;
@@ -30,27 +23,27 @@ internal sealed partial class ClientWrites(
     // What a mutation takes beside its key and value, roughly.
     private const int RecordOverheadBytes = 24;
 
-    private readonly ExpiryPlanner _planner = new(context, contents);
     private NewCollection? _created;
     private byte[] _owner = [];
     private byte[] _expiry = [];
 
     public long WrittenBytes { get; private set; }
 
-    public bool MayStamp => clock.MayStamp;
+    public bool MayStamp => context.Reservation.MayStamp;
 
     // A voter of an older build lets values expire under an undecided renewal, so the entry must carry them.
     private bool MayVotersDropValues => draft.IsOpen && context.ActiveProtocol < ProtocolVersion.LastingFaults;
 
-    public bool MayStampOrExtend() => clock.MayStampOrExtend();
+    public bool MayStampOrExtend() => context.Reservation.MayStampOrExtend();
 
-    public VersionStamp NextStamp() => draft.IsOpen ? clock.Stamp() with { Incarnation = draft.Origin } : clock.Stamp();
+    public VersionStamp NextStamp() =>
+        draft.IsOpen ? context.Reservation.Stamp() with { Incarnation = draft.Origin } : context.Reservation.Stamp();
 
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
     {
         // The clock right after a key's last write is reserved for its eviction.
         if (expiresAtMs == 0 && MayBeEvictedByPeer)
-            clock.Stamp();
+            context.Reservation.Stamp();
         if (StorageKey.NamesMember(key) && contents.Keyspace.RuleOf(key) is { IsOfCollection: true } rule)
             SetMember(key, value, expiresAtMs, rule);
         else
@@ -59,7 +52,7 @@ internal sealed partial class ClientWrites(
 
     public bool Delete(ReadOnlySpan<byte> key)
     {
-        var exists = contents.Exists(key);
+        var exists = contents.Live.Exists(key);
         // An expired key needs the tombstone too: a renewal that is still in flight would bring it back.
         if (!exists && !contents.Keyspace.HasLapsed(key))
             return false;
@@ -81,7 +74,7 @@ internal sealed partial class ClientWrites(
     {
         if (StorageKey.NamesMember(name))
             return Delete(name);
-        var exists = contents.Keyspace.HasManyDueFields(name, context.NowMs) || contents.Exists(name);
+        var exists = contents.Keyspace.HasManyDueFields(name, context.NowMs) || contents.Live.Exists(name);
         if (exists || contents.Keyspace.HasLapsed(name))
         {
             var version = NextStamp();
@@ -102,11 +95,11 @@ internal sealed partial class ClientWrites(
     /// <summary>Writes tombstones over the keys and fields that the open draft has found expired.</summary>
     public void ConfirmExpiries()
     {
-        var found = contents.FoundExpired!;
-        contents.FoundExpired = null;
+        var found = contents.Live.FoundExpired!;
+        contents.Live.FoundExpired = null;
         foreach (var key in found)
         {
-            if (!contents.Exists(key))
+            if (!contents.Live.Exists(key))
                 Delete(key);
             else if (!StorageKey.NamesMember(key))
                 contents.Keyspace.ExpiredFields(key, near: [], int.MaxValue).ForEach(field => Erase(field));
@@ -117,16 +110,16 @@ internal sealed partial class ClientWrites(
     {
         if (expiresAtMs != 0 && expiresAtMs <= context.NowMs)
             return Delete(key);
-        var isString = contents.TryGet(key, out var entry, out var type);
+        var isString = contents.Live.TryGet(key, out var entry, out var type);
         if (type == KeyType.None)
             return false;
         var currentMs = isString ? entry.ExpiresAtMs : contents.Keyspace.ExpiryOfCollection(key);
         var isAtRisk = currentMs != 0 && MayVotersDropValues
             && (isString || currentMs - context.NowMs < NearDeadlineMs
-                || (contents.TryMeasure(key, out var usage) && usage.Bytes <= MaxRewrittenBytes));
+                || (contents.Live.TryMeasure(key, out var usage) && usage.Bytes <= MaxRewrittenBytes));
         // An eviction that is in flight would take the value from under the entry.
         isAtRisk |= currentMs != 0 && expiresAtMs == 0 && MayBeEvictedByPeer;
-        var mustRewrite = isAtRisk || _planner.MayBeCollected(key, currentMs);
+        var mustRewrite = isAtRisk || contents.Expiry.Planner.MayBeCollected(key, currentMs);
         if (isString && mustRewrite)
         {
             Set(key, entry.Value, expiresAtMs);
@@ -136,7 +129,9 @@ internal sealed partial class ClientWrites(
             RewriteMembers(key, type, expiresAtMs);
         WriteExpiry(
             key,
-            isString ? new(VersionStamp.None, expiresAtMs, 0, 0) : _planner.Renewal(key, expiresAtMs, mustRewrite));
+            isString
+                ? new(VersionStamp.None, expiresAtMs, 0, 0)
+                : contents.Expiry.Planner.Renewal(key, expiresAtMs, mustRewrite));
         return true;
     }
 
@@ -171,7 +166,7 @@ internal sealed partial class ClientWrites(
     public void Publish(ReadOnlySpan<byte> key, in EntryView entry, VersionStamp replaced)
     {
         if (peers.HasMembers && !draft.IsOpen)
-            conflicts.Remember(key, entry.Version, replaced);
+            contents.Conflicts.Remember(key, entry.Version, replaced);
         Queue(new EntryRecord((RecordKind)entry.Kind, entry.Version, replaced, entry.ExpiresAtMs, key, entry.Value));
     }
 
@@ -193,7 +188,7 @@ internal sealed partial class ClientWrites(
     private bool ResetIfEmpty(ReadOnlySpan<byte> member, in ExpiryRule rule)
     {
         var key = StorageKey.Parse(member).Owner.In(ref _owner);
-        if (_planner.Reset(key, rule) is not { } reset)
+        if (contents.Expiry.Planner.Reset(key, rule) is not { } reset)
             return false;
         WriteExpiry(key, reset);
         return true;
@@ -202,14 +197,14 @@ internal sealed partial class ClientWrites(
     private void RewriteMembers(ReadOnlySpan<byte> key, KeyType type, long expiresAtMs)
     {
         var members = new MemberNames(StorageKey.Parse(key), type);
-        contents.VisitMembers(key, ref members);
+        contents.Live.VisitMembers(key, ref members);
         foreach (var member in members.Names)
         {
-            if (contents.TryGet(member, out var entry))
-                SetJoined(contents.JoinedName(member), entry.Value, expiresAtMs);
+            if (contents.Live.TryGet(member, out var entry))
+                SetJoined(contents.Live.JoinedName(member), entry.Value, expiresAtMs);
         }
         // As chunks, because writing the key's own entry would remove the others.
-        foreach (var (chunk, value) in contents.ChunksOfBase(key))
+        foreach (var (chunk, value) in contents.Live.ChunksOfBase(key))
             Set(chunk, value, expiresAtMs);
     }
 

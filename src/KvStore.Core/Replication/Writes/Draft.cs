@@ -39,7 +39,7 @@ internal sealed class Draft(ReplicaContext context, Contents contents)
         if (origin != Origin)
             _mutations = new(origin);
         (IsOpen, Origin, HasRoom, _savepoint) = (true, origin, hasRoom, null);
-        contents.FoundExpired = new(BytesComparer.Instance);
+        contents.Live.FoundExpired = new(BytesComparer.Instance);
         _undo.Begin();
     }
 
@@ -84,7 +84,7 @@ internal sealed class Draft(ReplicaContext context, Contents contents)
     /// <summary>Undoes all writes, and returns them as the entry that begins at a number; null for none.</summary>
     public Mutations? End(long first)
     {
-        (IsOpen, contents.FoundExpired) = (false, null);
+        (IsOpen, contents.Live.FoundExpired) = (false, null);
         _undo.RollBack(context.NowMs);
         return _mutations.Take() is { } entry ? entry with { First = first } : null;
     }

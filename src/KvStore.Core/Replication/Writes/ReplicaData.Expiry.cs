@@ -11,7 +11,7 @@ public sealed partial class ReplicaData
 
     /// <summary>Whether a key has expired here and is not collected yet, so that a renewal may be in flight.</summary>
     public bool HasExpired(ReadOnlySpan<byte> key) =>
-        (!_contents.Exists(key) && _contents.Keyspace.HasLapsed(key)) || _contents.Keyspace.HasMissingFields(key);
+        (!_contents.Live.Exists(key) && _contents.Keyspace.HasLapsed(key)) || _contents.Keyspace.HasMissingFields(key);
 
     /// <inheritdoc cref="Keyspace.RuleOf"/>
     public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => _contents.Keyspace.RuleOf(name);
@@ -33,10 +33,10 @@ public sealed partial class ReplicaData
 
     /// <summary>The deadline and type of <see cref="Members"/>, for a caller that shows nothing else of them.</summary>
     public long ExpiryOfMembers(ReadOnlySpan<byte> key, out KeyType type) =>
-        _contents.Members(key, out type).ExpiresAtMs;
+        _contents.Live.Members(key, out type).ExpiresAtMs;
 
-    /// <inheritdoc cref="Contents.ExpireFieldSlice"/>
-    public bool ExpireFieldSlice(ReadOnlySpan<byte> name) => _contents.ExpireFieldSlice(name);
+    /// <inheritdoc cref="LiveKeys.ExpireFieldSlice"/>
+    public bool ExpireFieldSlice(ReadOnlySpan<byte> name) => _contents.Live.ExpireFieldSlice(name);
 
     /// <inheritdoc cref="ClientWrites.ConfirmFieldSlice"/>
     public bool ConfirmFieldSlice(ReadOnlySpan<byte> key, bool isListed) => _writes.ConfirmFieldSlice(key, isListed);

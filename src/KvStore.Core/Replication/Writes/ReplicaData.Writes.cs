@@ -31,7 +31,7 @@ public sealed partial class ReplicaData
     {
         if (NewestVersion(name) < version)
             return Delete(name);
-        if (StorageKey.NamesMember(name) || _contents.TypeOfCollection(name) is KeyType.None or KeyType.Chunks
+        if (StorageKey.NamesMember(name) || _contents.Live.TypeOfCollection(name) is KeyType.None or KeyType.Chunks
             || NewestVersion(name).Clock == version.Clock)
             return false;
         var before = CountMembers(name).Live;

@@ -18,16 +18,20 @@ public sealed partial class ReplicaData
     private readonly UndoLog _undo;
     private readonly Draft _draft;
 
-    internal ReplicaData(
-        ReplicaContext context, Contents contents, ClientWrites writes, MutationStream stream, Draft draft)
+    internal ReplicaData(ReplicaContext context, Peers peers, Contents contents, MutationStream stream)
     {
-        _draft = draft;
-        _context = context;
-        _contents = contents;
-        _writes = writes;
-        _stream = stream;
-        _undo = new UndoLog(contents.Keyspace);
+        (_context, _contents, _stream) = (context, contents, stream);
+        _draft = new(context, contents);
+        _writes = new(context, peers, contents, stream, _draft);
+        _undo = new(contents.Keyspace);
+        Reads = new(context, peers, contents.Keyspace);
     }
+
+    internal ClientWrites Writes => _writes;
+
+    internal Draft Draft => _draft;
+
+    internal RecentReads Reads { get; }
 
     /// <summary>The time of the current turn, in Unix milliseconds.</summary>
     public long NowMs => _context.NowMs;
@@ -116,20 +120,20 @@ public sealed partial class ReplicaData
     /// Finds an entry that is neither deleted nor expired. An expired entry becomes a tombstone at once, so that
     /// setting the clock back cannot revive it.
     /// </summary>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGet(key, out entry);
+    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry) => _contents.Live.TryGet(key, out entry);
 
     /// <summary>
     /// As <see cref="TryGet(ReadOnlySpan{byte}, out EntryView)"/>, and gives the type of the key. False for a
     /// collection.
     /// </summary>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
-        _contents.TryGet(key, out entry, out type);
+        _contents.Live.TryGet(key, out entry, out type);
 
-    /// <inheritdoc cref="Contents.ChunkedString"/>
-    public StoredString ChunkedString(ReadOnlySpan<byte> key) => _contents.ChunkedString(key);
+    /// <inheritdoc cref="LiveKeys.ChunkedString"/>
+    public StoredString ChunkedString(ReadOnlySpan<byte> key) => _contents.Live.ChunkedString(key);
 
-    /// <inheritdoc cref="Contents.TryGetOwn"/>
-    public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry) => _contents.TryGetOwn(key, out entry);
+    /// <inheritdoc cref="LiveKeys.TryGetOwn"/>
+    public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry) => _contents.Live.TryGetOwn(key, out entry);
 
     /// <inheritdoc cref="Keyspace.FetchAhead"/>
     public void FetchAhead(ReadOnlySpan<byte> key) => _contents.Keyspace.FetchAhead(key);
@@ -140,7 +144,7 @@ public sealed partial class ReplicaData
     /// <summary>Measures a key's size and idle time, without counting as a use. False if the key is absent.</summary>
     /// <param name="key">The storage key.</param>
     /// <param name="usage">The result.</param>
-    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => _contents.TryMeasure(key, out usage);
+    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => _contents.Live.TryMeasure(key, out usage);
 
     /// <inheritdoc cref="Keyspace.NewestVersion"/>
     public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _contents.Keyspace.NewestVersion(name);
@@ -153,8 +157,8 @@ public sealed partial class ReplicaData
     /// </summary>
     public MemberList Members(ReadOnlySpan<byte> key, out KeyType type)
     {
-        var members = _contents.Members(key, out type);
-        _contents.NoteListed(key);
+        var members = _contents.Live.Members(key, out type);
+        _contents.Live.NoteListed(key);
         return members;
     }
 
@@ -163,7 +167,7 @@ public sealed partial class ReplicaData
     /// <param name="visitor">Must not change the replica.</param>
     public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct =>
-        _contents.VisitMembers(key, ref visitor);
+        _contents.Live.VisitMembers(key, ref visitor);
 
     /// <inheritdoc cref="Keyspace.CountsOf"/>
     public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database, _contents.Owned);

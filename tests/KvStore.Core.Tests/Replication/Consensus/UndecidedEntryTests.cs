@@ -133,7 +133,7 @@ public sealed class UndecidedEntryTests
         for (var endMs = stage.Cluster.NowMs + runMs; stage.Cluster.NowMs < endMs;)
         {
             stage.Cluster.Run(100);
-            settledMs = stage[node].Leadership.SettleRenewals();
+            settledMs = stage[node].Quorum.SettleRenewals();
         }
 
         return settledMs;

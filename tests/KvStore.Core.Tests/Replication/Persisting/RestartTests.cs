@@ -217,7 +217,7 @@ public sealed class RestartTests
         var tail = new Mutations(replica.Quorum.Sequencer.Origin, 1, 1, bytes.AsMemory(0, length));
         replica.Persistence.Restore(new TailItem(new Proposal(new(1, new(3)), tail)));
         replica.Status.Counters.ImpossibleClocks.ShouldBe(registry.Entries.Count + 5);
-        new Consistency.QuorumClient(cluster).Set(replica, "key:2", "after").ShouldBe("OK");
+        new Consensus.QuorumClient(cluster).Set(replica, "key:2", "after").ShouldBe("OK");
         cluster.Turn(replica, static r => ReplicaCluster.Set(r, "key:1", "after"));
         cluster.Run(2_000);
         cluster.CheckIdentical();

@@ -1,23 +1,34 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
 /// <summary>
-/// Tells every part what a peer's status says for it, in the order in which they build on each other.
+/// Takes a replica from its start to serving, and through a rejoin: it registers, loads or catches up, and discards
+/// its data if the peers' statuses show that it was forgotten or has another history.
 /// </summary>
-internal sealed class StatusIntake(
+/// <remarks>
+/// Invariants: a replica is registered before it loads, and serves only a complete keyspace under a current slot map.
+/// </remarks>
+internal sealed class ReplicaLife(
     ReplicaContext context,
-    ReplicaStage lifecycle,
-    Registrations registrations,
-    Registrar registrar,
-    Generations generations,
-    CommitForks forks,
     ReplicatedUsers users,
     Peers peers,
-    WriteGuard guard,
-    Origins origins,
     MutationStream stream,
-    OriginCloser closer,
-    TombstoneCollector collector)
+    TombstoneCollector collector,
+    Contents contents,
+    Repairs repairs,
+    Quorum quorum,
+    StatusBoard board,
+    Groups groups,
+    Returns returns)
 {
+    public Registrar Registrar { get; } = new(context, peers, board, repairs.Receiver, returns, quorum.Roll);
+
+    public Bootstrap Bootstrap =>
+        field ??= new(context, peers, contents, board, repairs.Receiver, Registrar, returns, stream, groups);
+
+    public Generations Generations => field ??= new(context, users, peers, stream.Origins, returns.Rebuild, Registrar);
+
+    public CommitForks Forks => field ??= new(context, peers.Registrations, peers, stream.Origins, Registrar);
+
     /// <summary>
     /// Takes in a status; false where it changes nothing, since it is of no peer, or of one with another history.
     /// </summary>
@@ -26,7 +37,7 @@ internal sealed class StatusIntake(
         if (peers.Learn(status, out var replaced) is not { } peer)
             return false;
         foreach (var replica in replaced)
-            origins.RemoveUnwritten(replica);
+            stream.Origins.RemoveUnwritten(replica);
         // A late status from when the peer was loading would depose it as leader.
         if (peer.Ready && !status.Ready && status.Leader.Sequence < peer.Leader.Sequence)
             return false;
@@ -34,44 +45,44 @@ internal sealed class StatusIntake(
         var isNews = context.ElapsedMs - peer.HeardMs >= context.Settings.StatusIntervalMs / 2;
         var hasBegun = status.Ready && !peer.Ready;
         peer.Note(status);
-        guard.Note(peer, status);
+        peers.Guard.Note(peer, status);
         peer.HeardMs = context.ElapsedMs;
         peer.IsDeaf = status.Unheard.Contains(context.Identity.Incarnation);
-        if (forks.Rejects(peer))
+        if (Forks.Rejects(peer))
             return false;
         if (peers.HasDivergentHistory(peer))
         {
-            generations.OnStatus(peer);
+            Generations.OnStatus(peer);
             return false;
         }
         // A status comes twice a second, and a published copy may come right behind it: that one says nothing about
         // what is late.
         if (isNews)
             stream.NoteMissed(before, status.Applied);
-        if (lifecycle.IsServing && hasBegun)
+        if (context.Stage.IsServing && hasBegun)
             peer.ScheduleSync(SyncSessionReason.Returned);
-        origins.Observe(status);
+        stream.Origins.Observe(status);
         stream.NoteAcknowledged(peer, status.Applied[context.Identity.Incarnation].Number);
         Register(peer, status);
         if (collector.OnCollected(status) is { } loss)
-            registrar.BeginRebuild(loss);
+            Registrar.BeginRebuild(loss);
         return true;
     }
 
-    public void Receive(RelayedStatus relayed) => registrations.NoteRelayed(relayed);
+    public void Receive(RelayedStatus relayed) => peers.Registrations.NoteRelayed(relayed);
 
     private void Register(Peer peer, ReplicaStatus status)
     {
-        registrar.Answer(status);
+        Registrar.Answer(status);
         users.Answer(status);
-        if (registrations.Note(status, out var before))
+        if (peers.Registrations.Note(status, out var before))
         {
-            closer.ScheduleSyncBeyondGaps(peer, status, before?.Status);
+            collector.Closer.ScheduleSyncBeyondGaps(peer, status, before?.Status);
             // One that loads may hold what it took before it was registered here, and gives that up.
-            if (status.Registry == registrations.Registry.Hash && status.Complete)
+            if (status.Registry == peers.Registry.Hash && status.Complete)
                 stream.NoteClosed(status.Applied);
         }
-        peer.UnregisteredSinceMs = peer.Ready && !registrations.Registry.IsCurrent(peer.Replica)
+        peer.UnregisteredSinceMs = peer.Ready && !peers.Registry.IsCurrent(peer.Replica)
             ? peer.UnregisteredSinceMs ?? context.ElapsedMs
             : null;
     }

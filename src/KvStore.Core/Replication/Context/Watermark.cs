@@ -1,4 +1,6 @@
-namespace KvStore.Core.Replication.Entries;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Context;
 
 /// <summary>
 /// The claim by which tombstones go: every registered replica has synced <see cref="Collected"/>, and every mutation
@@ -37,5 +39,12 @@ internal sealed class Watermark(ReplicaContext context)
     {
         ForgetCollected();
         (Clock, PersistedClock, SnapshotClock) = (0, 0, OriginMark.ClosedClock);
+    }
+
+    /// <summary>The version up to which deletions may have left no entry.</summary>
+    public VersionStamp Absent(VersionStamp flushVersion)
+    {
+        var collected = Clock == 0 ? VersionStamp.None : new VersionStamp(Clock, new IncarnationId(ulong.MaxValue));
+        return collected > flushVersion ? collected : flushVersion;
     }
 }

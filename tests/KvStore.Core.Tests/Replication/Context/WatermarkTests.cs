@@ -1,7 +1,7 @@
-using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 
-namespace KvStore.Core.Tests.Replication.Entries;
+namespace KvStore.Core.Tests.Replication.Context;
 
 /// <summary>What tombstones go by.</summary>
 public sealed class WatermarkTests
