@@ -1,6 +1,12 @@
 namespace KvStore.Core.Replication.Election;
 
-/// <summary>The elected leader.</summary>
+/// <summary>
+/// Elects the replica that runs read-modify-write commands and proposes entries, by its links, disk and clock.
+/// </summary>
+/// <remarks>
+/// Invariants: an active leader serves and claims the role, and a replica follows only a live peer that claims it. Two
+/// replicas may lead at once; the safety of consensus does not depend on the election.
+/// </remarks>
 public sealed class Leadership
 {
     private readonly ReplicaContext _context;

@@ -7,6 +7,9 @@ namespace KvStore.Core.Replication.Forgetting;
 /// budgets, and repeats its vote for as long as it holds. The leader commits the result, so every later majority knows
 /// of it. docs/internals/replication.md has the rules.
 /// </summary>
+/// <remarks>
+/// Invariants: a minority forgets nobody, and a replica never forgets itself.
+/// </remarks>
 internal sealed class AbsentReplicas(
     ReplicaContext context,
     Peers peers,

@@ -1,6 +1,11 @@
 namespace KvStore.Core.Replication.Membership;
 
-/// <summary>The others: who is there, whether they can be reached, and what they said of themselves.</summary>
+/// <summary>
+/// The other replicas of the group: which are registered, which are reachable, and what each has last reported.
+/// </summary>
+/// <remarks>
+/// Invariants: a forgotten registration stays forgotten, and the registries of two generations never merge.
+/// </remarks>
 internal sealed class Peers(ReplicaContext context)
 {
     /// <summary>A peer that was silent for this many status intervals bears no witness.</summary>

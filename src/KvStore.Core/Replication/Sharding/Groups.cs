@@ -6,6 +6,9 @@ namespace KvStore.Core.Replication.Sharding;
 /// The replica's group among others: the slot map, the nodes of all groups, and rebalancing. The replica does not check
 /// which keys are written: its owner must run no command on a slot outside <see cref="Served"/>.
 /// </summary>
+/// <remarks>
+/// Invariants: at most one group serves a key, and a key changes its owner only after the old one has fenced it.
+/// </remarks>
 public sealed class Groups
 {
     private readonly ReplicaContext _context;

@@ -2,7 +2,13 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Statuses;
 
-/// <summary>What this replica tells the others of itself, twice a second, and at once where they wait for it.</summary>
+/// <summary>
+/// Sends this replica's status to its peers twice a second, and at once when they wait for it.
+/// </summary>
+/// <remarks>
+/// Invariants: a replica that does not serve reports no mutation as synced, so no peer collects tombstones by its
+/// status.
+/// </remarks>
 internal sealed class StatusBoard(
     ReplicaContext context,
     ReplicatedUsers users,

@@ -9,8 +9,10 @@ namespace KvStore.Core.Replication.Time;
 /// <item>Any other step is followed once most nodes' wall clocks have shown it for the step delay.</item>
 /// <item>A time that is ahead of most peers' by more than the allowed drift is set back to theirs.</item>
 /// </list>
-/// Peers never move the time forward, so a wrong peer can delay expiry but cannot destroy a value.
 /// </summary>
+/// <remarks>
+/// Invariants: peers never move the time forward, so a wrong peer can delay expiry but cannot destroy a value.
+/// </remarks>
 internal sealed class NodeClock
 {
     /// <summary>A smaller step is within the error of reading two clocks on a busy machine.</summary>

@@ -5,6 +5,9 @@ namespace KvStore.Core.Replication.Upgrading;
 /// builds. Once all have done that, the version is active. So a node that could go back to its old build never finds
 /// the cluster ahead of it.
 /// </summary>
+/// <remarks>
+/// Invariants: a version is active only if this replica has stored it.
+/// </remarks>
 public sealed class Upgrades
 {
     private readonly ReplicaContext _context;
