@@ -1,15 +1,11 @@
 using KvStore.Core.Versioning;
+using static KvStore.Core.Replication.Consensus.TermPhase;
 
 namespace KvStore.Core.Replication.Consensus;
 
 /// <summary>
 /// The proposer of Multi-Paxos, on the elected leader, with one undecided entry at a time. It asks for a term only when
-/// it needs one. docs/internals/consensus.md has the safety argument.
-/// <list type="number">
-/// <item>A majority promises the term, and this replica catches up with it.</item>
-/// <item>It commits the tail of the highest term among them, and then an empty entry.</item>
-/// <item>From then on it commits the rounds that it is given.</item>
-/// </list>
+/// it needs one, and goes through each <see cref="TermPhase"/>. docs/internals/consensus.md shows why it is safe.
 /// </summary>
 internal sealed class Proposer(
     ReplicaContext context,
@@ -18,8 +14,6 @@ internal sealed class Proposer(
     Leadership leadership,
     Tail tail,
     LargeEntries large,
-    OutOfOrderWrites outOfOrder,
-    RenewedValues renewed,
     Voter voter,
     MutationStream stream)
 {
@@ -28,10 +22,9 @@ internal sealed class Proposer(
 
     private Term? _term;
     private long _lastRound;
-    private bool _isRecovering;
 
     /// <summary>The round that waits for a majority; null for none.</summary>
-    public Round? Open { get; private set; }
+    public Round? Open => _term?.Phase.Open;
 
     /// <summary>The term in which rounds may be proposed; none while there is no such term.</summary>
     public VersionStamp Established => _term is { IsEstablished: true } term ? term.Stamp : VersionStamp.None;
@@ -52,30 +45,17 @@ internal sealed class Proposer(
         context.Clock.Observe(tail.Promised.Clock);
         _term = new Term(context.Reservation.Stamp(), electorate.Epoch);
         context.Counters.Terms++;
-        Ask();
+        Ask(_term);
         Settle();
     }
 
     /// <summary>Asks the voters to store an entry, or only to confirm the term.</summary>
     public Round Propose(Mutations? entry, Action<Mutations, Action<Mutations>>? commit = null)
     {
-        CorruptStateException.ThrowUnless(
-            _term is { Promises: null } && Open is null && (entry is null || entry.First == tail.Committed + 1),
-            "An entry was proposed without a term, or before the last one was decided.");
-
-        // The voters need what the position names.
-        stream.PublishPending();
-        var round = Open = new Round(++_lastRound, leadership.Causality.Position(), entry)
-        {
-            Beyond = outOfOrder.Held(),
-            StartedMs = context.ElapsedMs,
-            Commit = commit,
-        };
-        Ask();
-
-        // Even a leader that cannot vote stores the entry, which keeps tombstones from being collected above it.
-        if (entry is not null)
-            tail.Accept(new Proposal(_term!.Stamp, entry));
+        var term = _term ?? throw new CorruptStateException("A round was proposed without a term.");
+        var round = NextRound(entry, commit);
+        term.Propose(round);
+        Send(term, round);
         return round;
     }
 
@@ -109,8 +89,8 @@ internal sealed class Proposer(
                 context.Counters.Outbid++;
                 End();
                 break;
-            case Promise promise when promise.Term == term.Stamp:
-                term.Promises?[from] = promise;
+            case Promise promise when promise.Term == term.Stamp && term.Phase is Preparing(var promises):
+                promises[from] = promise;
                 break;
             case Accepted accepted when accepted.Term == term.Stamp:
                 term.Acknowledged[from] = Math.Max(term.Acknowledged.GetValueOrDefault(from), accepted.Round);
@@ -136,17 +116,12 @@ internal sealed class Proposer(
     public void Tick()
     {
         EndIfOver();
-        if (_term is { } term && (term.Promises is not null || Open is not null))
+        if (_term is { Phase: Preparing or { Open: not null } } term)
         {
-            foreach (var promise in term.Promises?.Values ?? Enumerable.Empty<Promise>())
-            {
-                leadership.Causality.Fetch(promise.Position, promise.Replica);
-                outOfOrder.Fetch(promise.Replica, promise.Beyond);
-                renewed.FetchCommitted(promise.Replica, tail.Committed);
-            }
-
+            if (term.Phase is Preparing(var promises))
+                voter.Fetch(promises.Values);
             if (context.ElapsedMs >= term.RepeatAtMs || term.Registry != electorate.Registry)
-                Ask(isRepeat: true);
+                Ask(term, isRepeat: true);
         }
         else if (leadership.IsLeading && IsTailLeft())
         {
@@ -162,48 +137,63 @@ internal sealed class Proposer(
 
     private bool Step(Term term)
     {
-        if (Open is { } round)
+        switch (term.Phase)
         {
-            if (term.CountAcknowledging(round.Id) < Majority)
+            case Preparing(var promises):
+                return TryEndPreparing(term, [.. promises.Values.Where(voter.HasAllOf)]);
+            case Prepared:
+                Propose(EmptyEntry());
+                return true;
+            case { Open: { } round } when term.CountAcknowledging(round.Id) >= Majority:
+                Commit(term, round);
+                return true;
+            case Idle when term.Decision is var (from, to) && from == peers.Registry.Hash:
+                term.Decision = null;
+                Propose(EmptyEntry(RegistryDecision.Encode(to)));
+                return true;
+            default:
                 return false;
-            Commit(round);
-            term.IsEstablished |= !_isRecovering;
-            return true;
         }
+    }
 
-        if (term.IsEstablished)
-            return ProposeDecision(term);
-        Mutations? recovered = null;
-        if (term.Promises is { } promises)
-        {
-            var reached = promises.Values.Where(IsReached).ToList();
-            if (reached.Count < Majority)
-                return false;
-            recovered = reached.Select(static promise => promise.Tail)
-                .Where(proposal => proposal?.Entry.First == tail.Committed + 1)
-                .MaxBy(static proposal => proposal!.Term)?.Entry;
-            term.Promises = null;
-            // A sync session brings no receipts, so this clock may be behind the last one.
-            context.Clock.Observe(tail.CommittedClock);
-        }
-
-        _isRecovering = recovered is not null;
-        Propose(recovered ?? EmptyEntry());
+    private bool TryEndPreparing(Term term, List<Promise> reached)
+    {
+        if (reached.Count < Majority)
+            return false;
+        var recovered = reached.Select(static promise => promise.Tail)
+            .Where(proposal => proposal?.Entry.First == tail.Committed + 1)
+            .MaxBy(static proposal => proposal!.Term)?.Entry;
+        // A sync session brings no receipts, so this clock may be behind the last one.
+        context.Clock.Observe(tail.CommittedClock);
+        var round = recovered is null ? null : NextRound(recovered);
+        term.EndPreparing(round, Majority);
+        if (round is not null)
+            Send(term, round);
         return true;
     }
 
-    private bool IsReached(Promise promise) =>
-        leadership.Causality.Covers(promise.Position) && outOfOrder.Covers(promise.Replica, promise.Beyond)
-        && renewed.HasCommitted(promise.Replica, tail.Committed)
-        && renewed.TryGather(promise.Replica, promise.Tail?.Entry);
-
-    private bool ProposeDecision(Term term)
+    private Round NextRound(Mutations? entry, Action<Mutations, Action<Mutations>>? commit = null)
     {
-        if (term.Decision is not var (from, to) || from != peers.Registry.Hash)
-            return false;
-        term.Decision = null;
-        Propose(EmptyEntry(RegistryDecision.Encode(to)));
-        return true;
+        CorruptStateException.ThrowUnless(
+            entry is null || entry.First == tail.Committed + 1, "An entry does not follow the last committed one.");
+
+        // The voters need what the position names.
+        stream.PublishPending();
+        return new Round(++_lastRound, stream.Causality.Position(), entry)
+        {
+            Beyond = voter.Beyond(),
+            StartedMs = context.ElapsedMs,
+            Commit = commit,
+        };
+    }
+
+    private void Send(Term term, Round round)
+    {
+        Ask(term);
+
+        // Even a leader that cannot vote stores the entry, which keeps tombstones from being collected above it.
+        if (round.Entry is { } entry)
+            tail.Accept(new Proposal(term.Stamp, entry));
     }
 
     private Mutations EmptyEntry(ReadOnlySpan<byte> receipt = default)
@@ -213,9 +203,9 @@ internal sealed class Proposer(
         return new Mutations(origin, tail.Committed + 1, Count: 1, records.Take());
     }
 
-    private void Commit(Round round)
+    private void Commit(Term term, Round round)
     {
-        (Open, round.State) = (null, RoundState.Committed);
+        term.Commit(round, Majority);
         context.Counters.Rounds++;
         if (round.Entry is not { } entry)
             return;
@@ -223,7 +213,6 @@ internal sealed class Proposer(
             commit(entry, Apply);
         else
             Apply(entry);
-        _term!.Committed = entry.Last;
     }
 
     private void Apply(Mutations entry)
@@ -243,13 +232,13 @@ internal sealed class Proposer(
         }
     }
 
-    private void Ask(bool isRepeat = false)
+    private void Ask(Term term, bool isRepeat = false)
     {
-        var term = _term!;
+        var promises = (term.Phase as Preparing)?.Promises;
         // A voter that restarts may have lost data, and with it its answer.
         if (term.Registry != electorate.Registry)
         {
-            term.Promises?.Clear();
+            promises?.Clear();
             term.Acknowledged.Clear();
         }
 
@@ -263,7 +252,7 @@ internal sealed class Proposer(
             : new Prepare(Self, term.Registry, term.Stamp);
         foreach (var one in electorate.Voters)
         {
-            if (term.Promises?.ContainsKey(one.ReplicaId) ?? HasAcknowledged(one))
+            if (promises?.ContainsKey(one.ReplicaId) ?? HasAcknowledged(one))
                 continue;
             if (one.Incarnation != Self)
                 large.Send(one.Incarnation, question, isRepeat);
@@ -294,6 +283,6 @@ internal sealed class Proposer(
     private void End()
     {
         Open?.State = RoundState.InDoubt;
-        (_term, Open) = (null, null);
+        _term = null;
     }
 }

@@ -36,7 +36,7 @@ public sealed class Quorum
         _large = new(context, peers, Tail);
         var outOfOrder = new OutOfOrderWrites(context, registrations, peers, origins);
         _voter = new(context, Electorate, Tail, _large, outOfOrder, _renewed, stream);
-        _proposer = new(context, peers, Electorate, leadership, Tail, _large, outOfOrder, _renewed, _voter, stream);
+        _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream);
         Sequencer = new(
             context, registrations, Electorate, leadership, _proposer, Tail, data.Draft, data.Writes, stream);
         leadership.Connectivity.Electorate = () => (Electorate.Voters, Electorate.Size);

@@ -1,6 +1,30 @@
 using KvStore.Core.Versioning;
+using static KvStore.Core.Replication.Consensus.TermPhase;
 
 namespace KvStore.Core.Replication.Consensus;
+
+/// <summary>The phases of a <see cref="Term"/>, in their order. The last two alternate.</summary>
+/// <param name="Open">The round that waits for a majority; null in a phase without one.</param>
+internal abstract record TermPhase(Round? Open = null)
+{
+    /// <summary>The leader collects promises under the current registry, and catches up with their voters.</summary>
+    public sealed record Preparing(Dictionary<ReplicaId, Promise> Promises) : TermPhase;
+
+    /// <summary>It proposes the tail of the highest term among the promises. Skipped if they have no tail.</summary>
+    public sealed record Reproposing(Round Round) : TermPhase(Round);
+
+    /// <summary>It has applied every entry that an earlier term may have committed.</summary>
+    public sealed record Prepared : TermPhase;
+
+    /// <summary>It proposes an empty entry, after which no entry of an earlier term can be committed.</summary>
+    public sealed record Establishing(Round Round) : TermPhase(Round);
+
+    /// <summary>It may begin a round.</summary>
+    public sealed record Idle : TermPhase;
+
+    /// <summary>It proposes a round of commands, or a change of the registry.</summary>
+    public sealed record Proposing(Round Round) : TermPhase(Round);
+}
 
 /// <summary>A leader's term, with the voters' answers. It lasts no longer than its epoch.</summary>
 /// <param name="stamp">Orders it among all terms.</param>
@@ -11,26 +35,47 @@ internal sealed class Term(VersionStamp stamp, ulong epoch)
 
     public ulong Epoch => epoch;
 
-    /// <summary>The promises under the current registry; null once a majority of them has been used.</summary>
-    public Dictionary<ReplicaId, Promise>? Promises { get; set; } = [];
+    public TermPhase Phase { get; private set; } = new Preparing([]);
 
     /// <summary>The last round that each voter has acknowledged.</summary>
     public Dictionary<ReplicaId, long> Acknowledged { get; } = [];
 
-    /// <summary>True once a new entry of this term is committed, so that no entry of an earlier one can be.</summary>
-    public bool IsEstablished { get; set; }
+    public bool IsEstablished => Phase is Idle or Proposing;
 
     /// <summary>The next entry, if the registry is still the one that it changes; null for none.</summary>
     public (ulong From, ReplicaRegistry To)? Decision { get; set; }
 
     /// <summary>The number of the last mutation that was committed in this term.</summary>
-    public long Committed { get; set; }
+    public long Committed { get; private set; }
 
     /// <summary>The registry under which the voters were last asked.</summary>
     public ulong Registry { get; set; }
 
     /// <summary>When to ask them again, on the replica's monotonic clock.</summary>
     public long RepeatAtMs { get; set; }
+
+    /// <summary>Ends <see cref="Preparing"/>, with the round that recovers a tail if there is one.</summary>
+    public void EndPreparing(Round? round, int majority) =>
+        Phase = Phase is Preparing preparing && preparing.Promises.Count >= majority
+            ? round is null ? new Prepared() : new Reproposing(round)
+            : throw new CorruptStateException("A term began twice, or without the promises of a majority.");
+
+    public void Propose(Round round) => Phase = Phase switch
+    {
+        Prepared when round.Entry is { Count: 1 } => new Establishing(round),
+        Idle => new Proposing(round),
+        _ => throw new CorruptStateException($"A round was proposed while its term was {Phase.GetType().Name}."),
+    };
+
+    public void Commit(Round round, int majority)
+    {
+        CorruptStateException.ThrowUnless(
+            round == Phase.Open && CountAcknowledging(round.Id) >= majority,
+            "A round was committed twice, or without a majority.");
+        round.State = RoundState.Committed;
+        Committed = round.Entry?.Last ?? Committed;
+        Phase = Phase is Reproposing ? new Prepared() : new Idle();
+    }
 
     /// <summary>How many voters have acknowledged a round or a later one.</summary>
     public int CountAcknowledging(long round)

@@ -95,6 +95,26 @@ internal sealed class Voter(
         outOfOrder.Fetch(question.Replica, question.Beyond);
     }
 
+    /// <summary>The writes that this replica has applied out of order, which its position does not name.</summary>
+    public VersionVector Beyond() => outOfOrder.Held();
+
+    /// <summary>Whether this replica has caught up with another voter, so that its promise counts.</summary>
+    public bool HasAllOf(Promise promise) =>
+        stream.Causality.Covers(promise.Position) && outOfOrder.Covers(promise.Replica, promise.Beyond)
+        && renewed.HasCommitted(promise.Replica, tail.Committed)
+        && renewed.TryGather(promise.Replica, promise.Tail?.Entry);
+
+    /// <summary>Fetches whatever keeps these promises from counting.</summary>
+    public void Fetch(IEnumerable<Promise> promises)
+    {
+        foreach (var promise in promises)
+        {
+            stream.Causality.Fetch(promise.Position, promise.Replica);
+            outOfOrder.Fetch(promise.Replica, promise.Beyond);
+            renewed.FetchCommitted(promise.Replica, tail.Committed);
+        }
+    }
+
     public void SyncStarting() => _syncing = _unsynced.Count;
 
     public void SyncDone() => _synced = _syncing;
