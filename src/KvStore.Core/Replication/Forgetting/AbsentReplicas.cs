@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.Forgetting;
 /// <summary>
 /// Forgets an absent replica once a majority of the voters agree to stop waiting for it. Each voter judges by its own
 /// budgets, and repeats its vote for as long as it holds. The leader commits the result, so every later majority knows
-/// of it. docs/internals/replication.md has the rules.
+/// of it. docs/internals/forgetting.md has the rules.
 /// </summary>
 /// <remarks>
 /// Invariants: a minority forgets nobody, and a replica never forgets itself.

@@ -2,7 +2,7 @@ namespace KvStore.Core.Replication.Tombstones;
 
 /// <summary>
 /// Tombstones go when every replica that may hold an older value has synced the deletion, and never by age. The
-/// argument stands in docs/internals/replication.md; in short:
+/// argument stands in docs/internals/tombstones.md; in short:
 /// <para>
 /// The claim is a <see cref="Watermark"/>. Its vector is the least of what all registered replicas report as synced,
 /// its clock the least of that vector's marks. Synced vectors only grow, so two claims make one by taking the greater
