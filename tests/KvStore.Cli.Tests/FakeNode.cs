@@ -179,7 +179,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
         Databases = shown.Databases,
         Time = TimeProvider.System,
         Server = this,
-        Users = new UserAccounts(StoreCommands.Table, ConfiguredUsers.None, Replica.Administration, this),
+        Users = new UserAccounts(StoreCommands.Table, ConfiguredUsers.None, Replica.Definitions, this),
         Cluster = DispatchProxy.Create<IClusterAdministration, NoCluster>(),
         Data = this,
         Snapshots = this,

@@ -55,7 +55,7 @@ internal sealed class TestStore : IDisposable
             ],
             Server = ServerInfo,
             Users = new UserAccounts(
-                table, users ?? ConfiguredUsers.None, Replica.Administration, ServerInfo),
+                table, users ?? ConfiguredUsers.None, Replica.Definitions, ServerInfo),
             Cluster = ServerInfo.Cluster,
             Data = ServerInfo.Data,
             Snapshots = ServerInfo.Snapshots,

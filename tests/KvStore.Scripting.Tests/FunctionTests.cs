@@ -57,7 +57,7 @@ public sealed class FunctionTests : IDisposable
     public void Of_two_replicated_libraries_with_one_function_name_the_first_by_name_wins()
     {
         Load("b", "f", "return 2");
-        _store.Replica.Administration.PutLibraries(("a", Code("a", "f", "return 1")), ("broken", "\nnot lua"));
+        _store.Replica.Definitions.PutLibraries(("a", Code("a", "f", "return 1")), ("broken", "\nnot lua"));
         _store.Resp("FCALL", "f", "0").ShouldBe(":1\r\n");
         _store.Resp("FCALL", "g", "0").ShouldContain("library 'broken' did not load on this node");
     }
@@ -65,7 +65,7 @@ public sealed class FunctionTests : IDisposable
     [Fact]
     public void Libraries_are_bounded_and_leave_room_for_users()
     {
-        var comment = $"--{new string('x', UserRegistry.MaxLibraryBytes / 3)}\n";
+        var comment = $"--{new string('x', DefinitionSet.MaxLibraryBytes / 3)}\n";
         Load("a", "a", comment).ShouldBe("$1\r\na\r\n");
         Load("b", "b", comment).ShouldBe("$1\r\nb\r\n");
         Load("c", "c", comment).ShouldStartWith("-ERR too many libraries");
@@ -86,7 +86,7 @@ public sealed class FunctionTests : IDisposable
         using var scripts = Scripts.Create(
             new ScriptSettings { TimeLimit = TimeSpan.FromMilliseconds(100) }, time: new SteppingTime());
         using var store = Scripts.Store(scripts);
-        store.Replica.Administration.PutLibraries(
+        store.Replica.Definitions.PutLibraries(
             [.. Enumerable.Range(100, 300).Select(static i => ($"l{i}", Code($"l{i}", $"f{i}", "return 1")))]);
 
         store.Resp("FCALL", "f399", "0").ShouldContain("still compiling");
@@ -104,7 +104,7 @@ public sealed class FunctionTests : IDisposable
         const string Grow = "for i = 1, 2^18 do t[i] = i end";
         using var scripts = Scripts.Create(new ScriptSettings { MemoryBytes = 8 << 20 });
         using var store = Scripts.Store(scripts);
-        store.Replica.Administration.PutLibraries(
+        store.Replica.Definitions.PutLibraries(
             ("a", $"\nlocal t = {{}} {Grow} redis.register_function('free', function() t = nil return 0 end)"),
             ("b", $"{Code("b", "f", "return 1")} local t = {{}} {Grow}"));
         store.Send("FCALL f 0\nFCALL f 0\nFCALL free 0\n").ShouldEndWith("\n0\n");
@@ -119,17 +119,17 @@ public sealed class FunctionTests : IDisposable
     public void Of_many_changes_in_one_turn_only_the_newest_registry_is_logged_and_sent()
     {
         using var store = new TestStore(settings: new() { Durable = true });
-        var (libraries, outbox) = (store.Replica.Administration, store.Replica.Outbox);
+        var (libraries, outbox) = (store.Replica.Definitions, store.Replica.Outbox);
         store.Serve();
         store.Replica.MemberUp("node-2");
 
         for (var i = 0; i < 3; i++)
             libraries.PutLibraries(("lib", $"code {i}"));
 
-        UserRegistry.Decode(outbox.Items.OfType<UsersItem>().ShouldHaveSingleItem().State)
+        DefinitionSet.Decode(outbox.Items.OfType<UsersItem>().ShouldHaveSingleItem().State)
             .Libraries.ShouldBe([("lib", "code 2")]);
         outbox.Effects.Select(static effect => effect.Message).OfType<UsersUpdate>().ShouldHaveSingleItem()
-            .Registry.ShouldBeSameAs(libraries.Registry);
+            .Definitions.ShouldBeSameAs(libraries.Current);
         outbox.Clear();
         libraries.PutLibraries();
         outbox.Effects.ShouldBeEmpty();

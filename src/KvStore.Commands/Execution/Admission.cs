@@ -287,7 +287,7 @@ internal sealed class Admission(
             "kvshards|status" => false,
             "kvdata|digest" when argumentCount == 2 => false,
             // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
-            _ => views.Replica.Administration.IsRestoringUsers || _groups.AwaitsUsers,
+            _ => views.Replica.Definitions.IsRestoring || _groups.AwaitsUsers,
         };
     }
 

@@ -50,7 +50,7 @@ public sealed class CommandParts
             Setting.Number(
                 "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
         ]);
-        Libraries = new(views.Replica.Administration, views.Scripts);
+        Libraries = new(views.Replica.Definitions, views.Scripts);
         Executor = new(this);
         ScriptCaller = new(Executor, Admission, Running, table, views.Users, limits, LongScripts);
         Slices = new(Executor, Removals, views.Replica, views.Server, limits);
@@ -121,5 +121,5 @@ public sealed class CommandParts
     internal FunctionLibraries Libraries { get; }
 
     /// <summary>Has CONFIG SET apply to the cluster. Call it once every setting can be read.</summary>
-    public SharedSettings ShareSettings() => SharedSettings = new(Settings, Views.Replica.Administration);
+    public SharedSettings ShareSettings() => SharedSettings = new(Settings, Views.Replica.Definitions);
 }

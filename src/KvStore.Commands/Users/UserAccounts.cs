@@ -2,7 +2,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Operations;
+using KvStore.Core.Replication.Metadata;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Users;
@@ -19,7 +19,7 @@ public sealed class UserAccounts : IUsers
 
     private readonly CommandTable _table;
     private readonly IReadOnlyDictionary<string, UserRules> _configured;
-    private readonly Administration _store;
+    private readonly Definitions _store;
     private readonly IServerInfo _server;
     private readonly AccessCheck _check;
     private readonly AccessLog _log = new();
@@ -39,7 +39,7 @@ public sealed class UserAccounts : IUsers
     public UserAccounts(
         CommandTable table,
         IReadOnlyDictionary<string, UserRules> configured,
-        Administration store,
+        Definitions store,
         IServerInfo server)
     {
         ArgumentNullException.ThrowIfNull(configured);
@@ -48,7 +48,7 @@ public sealed class UserAccounts : IUsers
         _check = new AccessCheck(table);
         foreach (var (name, rules) in configured)
             _users[name] = new User(name, rules);
-        store.UsersChanged = Refresh;
+        store.Changed += Refresh;
         Refresh();
     }
 
@@ -197,7 +197,7 @@ public sealed class UserAccounts : IUsers
 
     private void Refresh()
     {
-        var stored = _store.Users
+        var stored = _store.Current.Users
             .Where(u => !_configured.ContainsKey(u.Name))
             .ToDictionary(static u => u.Name, static u => u.Rules, StringComparer.Ordinal);
         if (!_configured.ContainsKey(User.Default))
@@ -226,7 +226,7 @@ public sealed class UserAccounts : IUsers
         var (before, wasOpen) = (user.Rules.AllChannels, user.Rules.IsOpen);
         user.Change(RuleBuilder.Read(_table, text, user.Rules.Credentials));
         // A node that loads has let its clients in before it knew that they need a password.
-        if (wasOpen && !user.Rules.IsOpen && (_server.Loading || _store.IsReplacingUsers))
+        if (wasOpen && !user.Rules.IsOpen && (_server.Loading || _store.IsReplacing))
             Disconnect(user);
         // A subscriber is sent messages without asking again.
         var now = user.Rules.AllChannels;

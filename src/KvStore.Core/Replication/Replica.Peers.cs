@@ -70,7 +70,7 @@ public sealed partial class Replica
                 _life.Forks.OnNotice(notice);
                 break;
             case UsersUpdate update:
-                _users.OnUpdate(update);
+                Definitions.OnUpdate(update);
                 break;
             case DiskReport report:
                 Disks.OnReport(report);

@@ -34,7 +34,6 @@ public sealed partial class Replica : IDisposable
 {
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
-    private readonly ReplicatedUsers _users;
     private readonly Contents _contents;
     private readonly MutationStream _stream;
     private readonly Repairs _repairs;
@@ -63,7 +62,7 @@ public sealed partial class Replica : IDisposable
         var folder = replicaId == ReplicaId.None ? ReplicaId.Of(incarnation) : replicaId;
         _context = new(settings, new(settings.Name, incarnation, folder, member), hashSeed);
         _peers = new(_context);
-        _users = new(_context, _peers);
+        Definitions = new(_context, _peers);
         _contents = new(_context);
         _stream = new(_context, _peers, _contents);
         Data = new(_context, _peers, _contents, _stream);
@@ -71,13 +70,13 @@ public sealed partial class Replica : IDisposable
         Leadership = new(_context, _peers, _stream, _repairs);
         Quorum = new(_context, _peers, _contents, _stream, Data, Leadership);
         _collector = new(_context, _peers, _contents, _stream.Origins, Quorum.Tail);
-        _status = new(_context, _users, _peers, _contents, _stream.Origins, Quorum.Tail, _collector.Closer);
+        _status = new(_context, Definitions, _peers, _contents, _stream.Origins, Quorum.Tail, _collector.Closer);
         var moves = new MoveParts(_context, _peers, _contents, _stream, Data.Writes, _repairs.Scheduler, Quorum.Tail);
-        Groups = new(_users, _status, moves);
-        var rebuild = new Rebuild(_context, _peers, _contents, Quorum.Tail, _stream, _collector, _users);
+        Groups = new(Definitions, _status, moves);
+        var rebuild = new Rebuild(_context, _peers, _contents, Quorum.Tail, _stream, _collector, Definitions);
         var returns = new Returns(_context, _peers, _contents, _stream, Data.Writes, rebuild);
         _life = new(
-            _context, _users, _peers, _stream, _collector, _contents, _repairs, Quorum, _status, Groups, returns);
+            _context, Definitions, _peers, _stream, _collector, _contents, _repairs, Quorum, _status, Groups, returns);
         var relay = new StatusRelay(_context, _peers.Registrations, _peers, Leadership.Connectivity);
         _absent = new(
             _context, _peers, _stream.Origins, _contents.TombstoneBudget, Quorum, _life.Registrar, relay, Groups);
@@ -85,8 +84,8 @@ public sealed partial class Replica : IDisposable
         _stream.OnDecision = _absent.OnDecision;
 
         Upgrades = new(_context, _peers, Groups);
-        Persistence = new(_context, _peers, _users, _contents, _stream, Quorum, Groups, returns);
-        Administration = new(_context, _users, _status, _repairs, _life);
+        Persistence = new(_context, _peers, Definitions, _contents, _stream, Quorum, Groups, returns);
+        Administration = new(_context, _status, _repairs, _life);
         Status = new(_context, _peers, _contents, _stream, _repairs, _collector.Closer);
     }
 
@@ -116,6 +115,9 @@ public sealed partial class Replica : IDisposable
 
     /// <summary>Operator actions.</summary>
     public Administration Administration { get; }
+
+    /// <summary>The users, settings and function libraries of the cluster.</summary>
+    public Definitions Definitions { get; }
 
     /// <summary>The read-only state of replication.</summary>
     public Status Status { get; }

@@ -37,7 +37,7 @@ internal sealed class SetAsideWriter : IEntryVisitor
     {
         (_disk, Name, Held) = (disk, name, held);
         _backup = new(_buffer, replica.NowMs, held is null ? BackupFormat.Version : BackupFormat.ConfigurationVersion);
-        foreach (var (_, code) in replica.Administration.Registry.Libraries)
+        foreach (var (_, code) in replica.Definitions.Current.Libraries)
             _backup.AddLibrary(Encoding.Latin1.GetBytes(code));
         _steps = (held is null ? Walk(replica) : HeldWritesWalk.Steps(held, _backup, replica.Data.LongestPlainBytes))
             .GetEnumerator();

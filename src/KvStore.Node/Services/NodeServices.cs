@@ -132,7 +132,7 @@ internal sealed class NodeServices : IDisposable
     private CommandViews CreateViews(Shard shard, OperatorLog log)
     {
         var (settings, endpoints) = (_node.Settings, _node.Endpoints);
-        var accounts = new UserAccounts(StoreCommands.Table, settings.Users, _replica.Administration, _info)
+        var accounts = new UserAccounts(StoreCommands.Table, settings.Users, _replica.Definitions, _info)
         {
             LoginFailed = log.LoginFailed,
         };

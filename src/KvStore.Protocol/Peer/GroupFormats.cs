@@ -20,7 +20,7 @@ internal static class GroupFormats
         new ByteFormat<PeerMessage, MapRequest>(
             (byte)'q', static (to, m) => to.Incarnation(m.Replica), static (ref from) => new(from.Incarnation())),
         new ByteFormat<PeerMessage, MapUpdate>(
-            (byte)'s', Write, ReadUpdate, static m => SizeOf(m.Map) + (m.Users?.Bytes.Length ?? 0)),
+            (byte)'s', Write, ReadUpdate, static m => SizeOf(m.Map) + (m.Definitions?.Bytes.Length ?? 0)),
         new ByteFormat<PeerMessage, MapProposal>((byte)'o', Write, ReadProposal, static m => SizeOf(m.Value)),
         new ByteFormat<PeerMessage, MapAnswer>(
             (byte)'v',
@@ -143,13 +143,13 @@ internal static class GroupFormats
     {
         to.Incarnation(update.Replica);
         to.Map(update.Map);
-        to.Flag(update.Users is not null);
-        if (update.Users is { } users)
-            to.Rest(users.Bytes.Span);
+        to.Flag(update.Definitions is not null);
+        if (update.Definitions is { } definitions)
+            to.Rest(definitions.Bytes.Span);
     }
 
     private static MapUpdate ReadUpdate(ref ByteReader from) =>
-        new(from.Incarnation(), from.Map()) { Users = from.Flag() ? UserRegistry.Decode(from.Rest()) : null };
+        new(from.Incarnation(), from.Map()) { Definitions = from.Flag() ? DefinitionSet.Decode(from.Rest()) : null };
 
     private static void Write(ByteWriter to, MapProposal proposal)
     {

@@ -21,8 +21,8 @@ internal static class StatusFormats
         new ByteFormat<PeerMessage, UsersUpdate>(
             (byte)'O',
             Write,
-            static (ref from) => new(from.Incarnation(), UserRegistry.Decode(from.Rest())),
-            static m => sizeof(ulong) + m.Registry.Bytes.Length),
+            static (ref from) => new(from.Incarnation(), DefinitionSet.Decode(from.Rest())),
+            static m => sizeof(ulong) + m.Definitions.Bytes.Length),
         new ByteFormat<PeerMessage, ForgetVote>(
             (byte)'F', Write, ReadForgetVote, static m => FixedBytes + (m.Absent.Count * sizeof(ulong))),
         new ByteFormat<PeerMessage, KeysRead>(
@@ -201,7 +201,7 @@ internal static class StatusFormats
     private static void Write(ByteWriter to, UsersUpdate message)
     {
         to.Incarnation(message.Replica);
-        to.Rest(message.Registry.Bytes.Span);
+        to.Rest(message.Definitions.Bytes.Span);
     }
 
     private static void Write(ByteWriter to, VoteState vote)

@@ -10,7 +10,7 @@ public sealed class DefinitionTests : RoundSpec
     public DefinitionTests()
         : base(new ReplicaSettings { Durable = true })
     {
-        Nodes["n3"].Turn(() => Nodes["n3"].Replica.Administration.PutLibraries(("lib", "code")));
+        Nodes["n3"].Turn(() => Nodes["n3"].Replica.Definitions.PutLibraries(("lib", "code")));
         Client.Lines("ACL SETUSER old on nopass +@all").ShouldBe("OK");
         Nodes.Run(100);
     }
@@ -22,13 +22,13 @@ public sealed class DefinitionTests : RoundSpec
     [InlineData("MULTI\nFUNCTION FLUSH\nEXEC")]
     public void A_node_that_has_just_been_cut_off_changes_nothing(string command)
     {
-        var before = Nodes["n3"].Replica.Administration.Registry;
+        var before = Nodes["n3"].Replica.Definitions.Current;
         Isolate("n3");
 
         Client.Lines(command, "PING")
             .ShouldEndWith("NOQUORUM needed replies from 2 of 3 voters, got: n3; not applied PONG");
 
-        Nodes["n3"].Replica.Administration.Registry.ShouldBeSameAs(before);
+        Nodes["n3"].Replica.Definitions.Current.ShouldBeSameAs(before);
     }
 
     [Fact]

@@ -12,9 +12,9 @@ public sealed class StoredLibraryTests
     {
         var stored = Convert.FromHexString("010100" + "0100000000000000" + "0320206C" + "0200000078FF");
 
-        UserRegistry.Empty.WithLibraries([("l", "x\u00ff")], nowMs: 0).Bytes.ToArray().ShouldBe(stored);
-        UserRegistry.Decode(stored).Libraries.ShouldBe([("l", "x\u00ff")]);
-        UserRegistry.Decode(stored).Users.ShouldBeEmpty();
+        DefinitionSet.Empty.With(DefinitionKind.Library, nowMs: 0, [("l", "x\u00ff")]).Bytes.ToArray().ShouldBe(stored);
+        DefinitionSet.Decode(stored).Libraries.ShouldBe([("l", "x\u00ff")]);
+        DefinitionSet.Decode(stored).Users.ShouldBeEmpty();
     }
 
     [Fact]
@@ -34,9 +34,10 @@ public sealed class StoredLibraryTests
     [Fact]
     public void Deleting_many_libraries_brings_no_deleted_user_back()
     {
-        var stale = UserRegistry.Empty.With("ann", "on", nowMs: 1);
-        var deletions = Enumerable.Range(0, UserRegistry.MaxLibraries).Select(static i => ($"l{i}", ""));
+        var stale = DefinitionSet.Empty.With(DefinitionKind.User, nowMs: 1, ("ann", "on"));
+        var deletions = Enumerable.Range(0, DefinitionSet.MaxLibraries).Select(static i => ($"l{i}", ""));
 
-        stale.With("ann", "", nowMs: 2).WithLibraries(deletions, nowMs: 3).Merge(stale).Users.ShouldBeEmpty();
+        stale.With(DefinitionKind.User, nowMs: 2, ("ann", ""))
+            .With(DefinitionKind.Library, nowMs: 3, deletions).Merge(stale).Users.ShouldBeEmpty();
     }
 }

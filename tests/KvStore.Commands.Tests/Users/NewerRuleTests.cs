@@ -16,11 +16,11 @@ public sealed class NewerRuleTests : IDisposable
     [InlineData("(~a resetchannels +@all -future)")]
     public void A_rule_about_unknown_commands_survives_a_change_of_its_user(string rule)
     {
-        _store.Replica.Administration.PutUsers(("u", $"on nopass ~* &* +@all {rule}"));
+        _store.Replica.Definitions.PutUsers(("u", $"on nopass ~* &* +@all {rule}"));
 
         _store.Send("ACL SETUSER u -keys\nACL DRYRUN u GET k\n").ShouldBe("OK\nOK\n");
 
-        _store.Replica.Administration.Users.Single().Rules.ShouldContain(rule);
+        _store.Replica.Definitions.Current.Users.Single().Rules.ShouldContain(rule);
     }
 
     [Theory]
@@ -29,7 +29,7 @@ public sealed class NewerRuleTests : IDisposable
     [InlineData("db=0")]
     public void A_user_with_an_unknown_restriction_may_do_nothing_until_it_is_reset(string rule)
     {
-        _store.Replica.Administration.PutUsers(("u", $"on nopass ~* &* +@all {rule}"));
+        _store.Replica.Definitions.PutUsers(("u", $"on nopass ~* &* +@all {rule}"));
 
         _store.Send("AUTH u any\n").ShouldContain("WRONGPASS");
         _store.Send("ACL DRYRUN u SELECT 1\n").ShouldContain("no permissions");

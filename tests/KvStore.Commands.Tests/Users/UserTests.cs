@@ -81,7 +81,7 @@ public sealed class UserTests : IDisposable
     [Fact]
     public void A_password_that_is_taken_away_while_it_is_looked_at_lets_no_client_in()
     {
-        _store.Replica.Administration.PutUsers(("alice", $"on #{Credential.Of("secret"u8).Text} +@all")).ShouldBeNull();
+        _store.Replica.Definitions.PutUsers(("alice", $"on #{Credential.Of("secret"u8).Text} +@all")).ShouldBeNull();
         var client = TestStore.Connect(9);
         var batch = new CommandBatch(_store.Limits);
         new RequestParser(_store.Limits, StoreCommands.Table).Parse("AUTH alice secret\n"u8.ToArray(), batch);
@@ -95,7 +95,7 @@ public sealed class UserTests : IDisposable
     [Fact]
     public void In_a_transaction_nothing_is_hashed()
     {
-        _store.Replica.Administration.PutUsers(("alice", $"on #{Credential.Of("secret"u8).Text} +@all")).ShouldBeNull();
+        _store.Replica.Definitions.PutUsers(("alice", $"on #{Credential.Of("secret"u8).Text} +@all")).ShouldBeNull();
         _store.Send("MULTI\nAUTH alice secret\nEXEC\n").ShouldContain("for the first time inside a transaction");
         _store.IsClosed.ShouldBeTrue();
     }
@@ -120,7 +120,7 @@ public sealed class UserTests : IDisposable
         _store.ServerInfo.Sessions.Add(client);
         _store.SendAs(client, "PING\n").ShouldBe("PONG\n");
         _store.ServerInfo.Loading = isLoading;
-        _store.Replica.Administration.PutUsers(
+        _store.Replica.Definitions.PutUsers(
             ("default", $"on #{Credential.Of("pw"u8).Text} ~* &* +@all")).ShouldBeNull();
         _store.ServerInfo.Disconnected.ShouldBe(isLoading ? [client] : []);
     }
@@ -154,7 +154,7 @@ public sealed class UserTests : IDisposable
         store.Send("ACL USERS\n").ShouldBe("bob\ndefault\n\n");
         store.Send("ACL SETUSER bob on\n").ShouldStartWith("ERR user 'bob' is set in this node's configuration");
         store.Send("ACL DELUSER bob\n").ShouldStartWith("ERR user 'bob' is set in this node's configuration");
-        store.Replica.Administration.PutUsers(("bob", "on nopass ~* &* +@all")).ShouldBeNull();
+        store.Replica.Definitions.PutUsers(("bob", "on nopass ~* &* +@all")).ShouldBeNull();
         store.Send("ACL DRYRUN bob set b:1 x\n").ShouldContain("no permissions");
     }
 

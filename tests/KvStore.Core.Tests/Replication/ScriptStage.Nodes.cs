@@ -59,7 +59,7 @@ internal sealed partial class ScriptStage
                 output.Append($"{(awaited.Count == 0 ? "nobody" : string.Join(", ", awaited))}\n");
                 break;
             case ["users"]:
-                foreach (var user in replica.Administration.Users)
+                foreach (var user in replica.Definitions.Current.Users)
                     output.Append($"{user.Name} {user.Rules}\n");
                 break;
             case ["conflicts"]:

@@ -108,7 +108,7 @@ internal sealed partial class ScriptStage : IDisposable
                 Plant(replica, planted, value);
                 break;
             case ["user", var name, .. var rules]:
-                replica.Administration.PutUsers((name, string.Join(' ', rules))).ShouldBeNull();
+                replica.Definitions.PutUsers((name, string.Join(' ', rules))).ShouldBeNull();
                 break;
             case ["keep"]:
                 output.Append($"{replica.Administration.KeepGeneration() ?? "kept"}\n");

@@ -45,7 +45,10 @@ public sealed class MoveGuardTests
         using var cluster = new GroupCluster(groups: 1, replicas: 1);
         cluster.Set("k", "v");
         var map = SlotMap.Initial.With(new("g1", default, default), new("g2", RangeSet.All, RangeSet.All));
-        var foreign = new MapUpdate(new(99), map with { Lineage = 99, Epoch = 7 }) { Users = UserRegistry.Empty };
+        var foreign = new MapUpdate(new(99), map with { Lineage = 99, Epoch = 7 })
+        {
+            Definitions = DefinitionSet.Empty,
+        };
         cluster.Net.Turn(cluster["g1-1"], r => r.Receive(foreign));
         cluster.Serving("k").ShouldBe([cluster["g1-1"]]);
     }

@@ -77,7 +77,10 @@ public sealed class PeerCodecTests
             3,
             Records(3)) { Collected = Vector, CollectedClock = 9, Registry = 77, Suspects = [5] },
         new TransferRefused(new(1), 2),
-        new UsersUpdate(new(1), UserRegistry.Empty.With("älice", "on ~a*", 5).With("bob", "", 6)),
+        new UsersUpdate(
+            new(1),
+            DefinitionSet.Empty.With(DefinitionKind.User, 5, ("älice", "on ~a*"))
+                .With(DefinitionKind.User, 6, ("bob", ""))),
         new Prepare(new(1), 2, new(3, new(4))),
         new Promise(new(1), 2, new(3, new(4)), Vector, Tail: null) { Beyond = Vector },
         new Promise(new(1), 2, new(3, new(4)), Vector, new Proposal(new(5, new(6)), new(new(7), 8, 2, Records(2)))),
@@ -174,7 +177,7 @@ public sealed class PeerCodecTests
         },
         new MapRequest(new(1)),
         new MapUpdate(new(1), Moving),
-        new MapUpdate(new(1), Moving) { Users = UserRegistry.Empty.With("ann", "on", nowMs: 2) },
+        new MapUpdate(new(1), Moving) { Definitions = DefinitionSet.Empty.With(DefinitionKind.User, 2, ("ann", "on")) },
         new MapProposal(1, 2, new(3, new(4)), Moving),
         new MapAnswer(new(1), new(2, new(3, new(4)), new(3, new(4)), Moving)) { HasLostVotes = true },
         new PlanRequest(new(1), 2, Moving.Groups, 3) { Pins = Moving.Pins },

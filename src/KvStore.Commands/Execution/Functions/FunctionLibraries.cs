@@ -1,7 +1,7 @@
 using System.Text;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Operations;
+using KvStore.Core.Replication.Metadata;
 
 namespace KvStore.Commands.Execution.Functions;
 
@@ -16,7 +16,7 @@ internal sealed record Library(string Name, string Code, IReadOnlyList<LibraryFu
 /// The cluster's function libraries. Their code is replicated with the users, and a node compiles what has changed
 /// when a command next needs it. Used on the store's turn.
 /// </summary>
-internal sealed class FunctionLibraries(Administration store, IScripts scripts)
+internal sealed class FunctionLibraries(Definitions store, IScripts scripts)
 {
     /// <summary>A longer name is looked up through the heap.</summary>
     private const int MaxStackName = 128;
@@ -36,7 +36,7 @@ internal sealed class FunctionLibraries(Administration store, IScripts scripts)
     private long _retryAtMs;
 
     // Null while a rebuild is unfinished.
-    private UserRegistry? _compiled = UserRegistry.Empty;
+    private DefinitionSet? _compiled = DefinitionSet.Empty;
 
     /// <summary>The libraries as of the last <see cref="Refresh"/>.</summary>
     public IReadOnlyCollection<Library> All => _libraries.Values;
@@ -46,7 +46,7 @@ internal sealed class FunctionLibraries(Administration store, IScripts scripts)
     /// <summary>The function with a name, in any case; or null. A miss retries the libraries that failed.</summary>
     public LibraryFunction? Find(ReadOnlySpan<byte> name, long elapsedMs)
     {
-        var mayRetry = store.Registry == _compiled && elapsedMs >= _retryAtMs;
+        var mayRetry = store.Current == _compiled && elapsedMs >= _retryAtMs;
         Refresh();
         var text = name.Length <= MaxStackName ? stackalloc char[name.Length] : new char[name.Length];
         Encoding.Latin1.GetChars(name, text);
@@ -60,7 +60,7 @@ internal sealed class FunctionLibraries(Administration store, IScripts scripts)
     /// <summary>Compiles changed libraries, for a limited time. Must not be called while a function runs.</summary>
     public void Refresh()
     {
-        if (store.Registry != _compiled)
+        if (store.Current != _compiled)
             Rebuild(retriesFailed: _compiled is not null);
     }
 
@@ -129,17 +129,17 @@ internal sealed class FunctionLibraries(Administration store, IScripts scripts)
         }
         _functions.Dictionary.Clear();
         // Two nodes may have accepted one function name at once. On every node, the first library by name has it.
-        foreach (var function in store.Registry.Libraries.SelectMany(library => _libraries[library.Name].Functions))
+        foreach (var function in store.Current.Libraries.SelectMany(library => _libraries[library.Name].Functions))
             _functions.Dictionary.TryAdd(function.Name, function);
         if (All.All(static library => library.Error is not Pending))
-            _compiled = store.Registry;
+            _compiled = store.Current;
     }
 
     private void ReadRegistry(bool retriesFailed)
     {
         var old = _libraries;
         _libraries = new(StringComparer.Ordinal);
-        foreach (var (name, code) in store.Registry.Libraries)
+        foreach (var (name, code) in store.Current.Libraries)
         {
             var isKept = old.TryGetValue(name, out var known) && known.Code == code
                 && (known.Error is null || !retriesFailed);

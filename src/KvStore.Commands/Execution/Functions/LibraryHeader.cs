@@ -32,8 +32,8 @@ internal static class LibraryHeader
         name = given is ['"', .., '"'] or ['\'', .., '\''] ? given[1..^1] : given;
         if (name.Length == 0 || !name.All(static c => char.IsAsciiLetterOrDigit(c) || c == '_'))
             return "ERR Library names can only contain letters, numbers, or underscores(_) and must be at least one character long";
-        if (name.Length > UserRegistry.MaxLibraryNameBytes)
-            return $"ERR a library's name must not exceed {UserRegistry.MaxLibraryNameBytes} bytes";
+        if (name.Length > DefinitionSet.MaxLibraryNameBytes)
+            return $"ERR a library's name must not exceed {DefinitionSet.MaxLibraryNameBytes} bytes";
         return words[0].Equals("#!lua", StringComparison.OrdinalIgnoreCase)
             ? null
             : $"ERR Engine '{words[0][2..]}' not found";

@@ -44,7 +44,7 @@ internal static class KvDataCommands
 
     public static void Settings(ref CommandContext context)
     {
-        var settings = context.Replica.Administration.ClusterSettings.ToList();
+        var settings = context.Replica.Definitions.Current.Settings.ToList();
         context.Reply.Array(settings.Count);
         foreach (var (name, value) in settings)
             context.Reply.Bulk($"{name} {value}");

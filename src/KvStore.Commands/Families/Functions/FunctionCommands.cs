@@ -57,7 +57,7 @@ internal static class FunctionCommands
     public static void Dump(ref CommandContext context)
     {
         var output = new ArrayBufferWriter<byte>();
-        foreach (var (_, code) in context.Replica.Administration.Registry.Libraries)
+        foreach (var (_, code) in context.Replica.Definitions.Current.Libraries)
         {
             output.Write([LibraryRecord]);
             RdbText.Write(output, Encoding.Latin1.GetBytes(code));
@@ -84,7 +84,7 @@ internal static class FunctionCommands
         if (!DumpPayload.IsSound(dump))
             return "ERR DUMP payload version or checksum are wrong";
         var input = new ByteCursor(dump[..^DumpPayload.FooterBytes]);
-        var roomBytes = UserRegistry.MaxLibraryBytes;
+        var roomBytes = DefinitionSet.MaxLibraryBytes;
         while (input.Remaining > 0)
         {
             if (input.Byte() != LibraryRecord)
@@ -92,7 +92,7 @@ internal static class FunctionCommands
             var budget = new DumpBudget(roomBytes);
             var code = Encoding.Latin1.GetString(RdbText.Read(ref input, budget));
             roomBytes -= code.Length;
-            if (budget.IsTooLong || roomBytes < 0 || libraries.Count == UserRegistry.MaxLibraries)
+            if (budget.IsTooLong || roomBytes < 0 || libraries.Count == DefinitionSet.MaxLibraries)
                 return "ERR too many libraries: the payload exceeds the limit on their number or size";
             if (input.HasFailed)
                 return "ERR Failed loading library payload";
@@ -106,11 +106,11 @@ internal static class FunctionCommands
     }
 
     private static HashSet<string> Names(ref readonly CommandContext context) =>
-        context.Replica.Administration.Registry.Libraries.Select(static l => l.Name).ToHashSet(StringComparer.Ordinal);
+        context.Replica.Definitions.Current.Libraries.Select(static l => l.Name).ToHashSet(StringComparer.Ordinal);
 
     private static void Delete(ref readonly CommandContext context, IEnumerable<string> names)
     {
-        if (Completes(in context, context.Replica.Administration.PutLibraries([.. names.Select(static n => (n, ""))])))
+        if (Completes(in context, context.Replica.Definitions.PutLibraries([.. names.Select(static n => (n, ""))])))
             context.Reply.Ok();
     }
 

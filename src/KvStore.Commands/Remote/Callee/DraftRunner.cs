@@ -45,7 +45,7 @@ internal sealed class DraftRunner(
             return;
         }
 
-        var definitions = replica.Administration.Registry;
+        var definitions = replica.Definitions.Current;
         var outcome = session.Run(execute);
         Ran.Add((session, outcome));
         if (outcome is null || !request.MayWrite)
@@ -55,7 +55,7 @@ internal sealed class DraftRunner(
         NeedsEntry |= request.IsRepeat;
         var roomBytes = outcome == RunOutcome.Failed ? -1 : (sequencer.RoomBytes - receipts.Drafted.Length) / 2;
         // The next leader may lack the libraries, so it must not replay their acknowledgement.
-        if (replica.Administration.Registry != definitions)
+        if (replica.Definitions.Current != definitions)
             (session.Definitions, NeedsEntry, roomBytes) = (replica.Quorum.ConfirmDefinitions(request.Level), true, -1);
         receipts.Add(request.Client, request.Number, session.Replies(), roomBytes - Receipts.HeadBytes);
     }

@@ -1,4 +1,4 @@
-using KvStore.Core.Replication.Operations;
+using KvStore.Core.Replication.Metadata;
 
 namespace KvStore.Commands.Views.Settings;
 
@@ -8,17 +8,17 @@ namespace KvStore.Commands.Views.Settings;
 /// </summary>
 public sealed class SharedSettings
 {
-    private readonly Administration _store;
+    private readonly Definitions _store;
     private readonly Dictionary<Setting, string> _own;
 
     /// <summary>Takes the current values as the node's own, and from now on applies the cluster's.</summary>
-    public SharedSettings(SettingTable table, Administration store)
+    public SharedSettings(SettingTable table, Definitions store)
     {
         ArgumentNullException.ThrowIfNull(table);
         ArgumentNullException.ThrowIfNull(store);
         _store = store;
         _own = table.All.Where(static s => s.SharedName is not null).ToDictionary(static s => s, static s => s.Value);
-        store.SettingsChanged = Apply;
+        store.Changed += Apply;
         Apply();
     }
 
@@ -29,8 +29,9 @@ public sealed class SharedSettings
     public string? Publish(IEnumerable<Setting> settings) => Put(settings, static setting => setting.Value);
 
     /// <summary>Has every node return to its own values. Returns null, or an error.</summary>
-    public string? Unset(IEnumerable<Setting> settings) =>
-        Put(settings.Where(s => s.SharedName is { } name && _store.FindSetting(name) is not null), static _ => null);
+    public string? Unset(IEnumerable<Setting> settings) => Put(
+        settings.Where(s => s.SharedName is { } name && _store.Current.FindSetting(name) is not null),
+        static _ => null);
 
     /// <summary>Runs an action that applies the file again. A value that has changed there is unset.</summary>
     public void Reload(Action applyFile)
@@ -55,7 +56,7 @@ public sealed class SharedSettings
     {
         foreach (var (setting, own) in _own)
         {
-            var value = _store.FindSetting(setting.SharedName!) ?? own;
+            var value = _store.Current.FindSetting(setting.SharedName!) ?? own;
             if (value != setting.Value && setting.Change(value) is null && value != own && setting.Line is not null)
                 Overridden?.Invoke(setting);
         }

@@ -20,7 +20,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
 
     public bool AwaitsSync => _questions.Count > 0 && !IsStored;
 
-    private bool IsStored => !context.Settings.Durable || _claimed == context.UsersHash;
+    private bool IsStored => !context.Settings.Durable || _claimed == context.DefinitionsHash;
 
     private bool MayAskPeers => context.ActiveProtocol >= ProtocolVersion.LastingFaults;
 
@@ -42,7 +42,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
             _questions[question.Replica] = question;
         else if (message is DefinitionsStored answer)
             Note(answer);
-        if (_open.Count > 0 && _asked!.Definitions != context.UsersHash)
+        if (_open.Count > 0 && _asked!.Definitions != context.DefinitionsHash)
             Ask();
         Settle();
     }
@@ -62,7 +62,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
         Settle();
     }
 
-    public void SyncStarting() => _syncing = context.UsersHash;
+    public void SyncStarting() => _syncing = context.DefinitionsHash;
 
     public void SyncDone() => _synced = _syncing;
 
@@ -74,7 +74,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
 
     private void Ask()
     {
-        _asked = new(Self, electorate.Registry, _lastNumber, context.UsersHash);
+        _asked = new(Self, electorate.Registry, _lastNumber, context.DefinitionsHash);
         foreach (var voter in electorate.Voters)
         {
             if (voter.Incarnation == Self)
@@ -106,7 +106,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
     }
 
     private bool Agrees(DefinitionsQuestion question) =>
-        question.Definitions == context.UsersHash && electorate.MayVote(question.Registry);
+        question.Definitions == context.DefinitionsHash && electorate.MayVote(question.Registry);
 
     private void Note(DefinitionsStored answer)
     {
@@ -130,7 +130,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
     // An older build reports only in its status what it has, and not whether that is synced.
     private bool HasConfirmed(RegisteredReplica voter, Confirmation confirmation) =>
         !MayAskPeers && peers.Find(voter.Incarnation) is { } peer
-            ? peer.Ready && peers.IsHeard(peer) && peer.UsersHash == context.UsersHash
+            ? peer.Ready && peers.IsHeard(peer) && peer.DefinitionsHash == context.DefinitionsHash
             : _answers.TryGetValue(voter.ReplicaId, out var answer)
                 && answer.Registry == electorate.Registry && answer.Number >= confirmation.Number;
 }

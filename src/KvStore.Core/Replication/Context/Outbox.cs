@@ -54,7 +54,7 @@ public sealed class Outbox
     internal void Persist(LogItem item) => _items.Add(item);
 
     /// <summary>Replaces the last registry that waits to be written. False if there is none.</summary>
-    internal bool TryReplaceUsers(UsersItem item)
+    internal bool TryReplaceDefinitions(UsersItem item)
     {
         // In its place, because a slot map must be stored after the users that came with it.
         var index = _items.FindLastIndex(static waiting => waiting is UsersItem);

@@ -38,7 +38,7 @@ internal sealed class ReplicaContext
     public ulong HashSeed { get; }
 
     /// <summary>The hash of the users and settings that this replica knows.</summary>
-    public ulong UsersHash { get; set; } = UserRegistry.Empty.Hash;
+    public ulong DefinitionsHash { get; set; } = DefinitionSet.Empty.Hash;
 
     /// <summary>What versions are stamped with.</summary>
     public HybridClock Clock { get; } = new();

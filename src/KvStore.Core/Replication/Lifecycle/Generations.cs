@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// (<see cref="DivergentHistory"/>), and takes the operator's choice if neither does.
 /// </summary>
 internal sealed class Generations(
-    ReplicaContext context, ReplicatedUsers users, Peers peers, Origins origins, Rebuild rebuild, Registrar registrar)
+    ReplicaContext context, Definitions definitions, Peers peers, Origins origins, Rebuild rebuild, Registrar registrar)
 {
     // In memory only: a choice that is lost before it takes effect is asked for again.
     private (ulong Kept, ulong Replaced) _choice;
@@ -35,7 +35,7 @@ internal sealed class Generations(
                 .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count();
             var isWritten = rebuild.WasWritten
                 || origins.Pending.Last > 0
-                || users.Registry.HasContents
+                || definitions.Current.HasContents
                 || peers.Serving().Any(static p => p.Entries > 0);
             return new GenerationStanding(
                 registry.Generation,

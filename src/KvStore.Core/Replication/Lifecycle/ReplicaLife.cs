@@ -9,7 +9,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// </remarks>
 internal sealed class ReplicaLife(
     ReplicaContext context,
-    ReplicatedUsers users,
+    Definitions definitions,
     Peers peers,
     MutationStream stream,
     TombstoneCollector collector,
@@ -25,7 +25,8 @@ internal sealed class ReplicaLife(
     public Bootstrap Bootstrap =>
         field ??= new(context, peers, contents, board, repairs.Receiver, Registrar, returns, stream, groups);
 
-    public Generations Generations => field ??= new(context, users, peers, stream.Origins, returns.Rebuild, Registrar);
+    public Generations Generations =>
+        field ??= new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar);
 
     public CommitForks Forks => field ??= new(context, peers.Registrations, peers, stream.Origins, Registrar);
 
@@ -74,7 +75,7 @@ internal sealed class ReplicaLife(
     private void Register(Peer peer, ReplicaStatus status)
     {
         Registrar.Answer(status);
-        users.Answer(status);
+        definitions.Answer(status);
         if (peers.Registrations.Note(status, out var before))
         {
             collector.Closer.ScheduleSyncBeyondGaps(peer, status, before?.Status);

@@ -91,9 +91,7 @@ public sealed record TailItem(Proposal Proposal) : LogItem;
 /// <summary>The state of the replica registry, whose own codec knows what the bytes mean.</summary>
 public sealed record RegistryItem(ReadOnlyMemory<byte> State) : LogItem;
 
-/// <summary>
-/// The users that were made while nodes ran, all of them: a later item takes the place of an earlier.
-/// </summary>
+/// <summary>A whole <see cref="DefinitionSet"/>. A later item replaces an earlier one.</summary>
 public sealed record UsersItem(ReadOnlyMemory<byte> State) : LogItem;
 
 /// <summary>The slot map, and this replica's vote on the next one. A later item replaces an earlier one.</summary>

@@ -132,7 +132,7 @@ internal sealed class Peer(IncarnationId replica, string member)
     public WriteLimits Limits { get; private set; }
 
     /// <summary>The hash of the users and settings that it knows.</summary>
-    public ulong UsersHash { get; private set; }
+    public ulong DefinitionsHash { get; private set; }
 
     /// <summary>The newest epoch of the slot map that it has reported.</summary>
     public long MapEpoch { get; private set; }
@@ -157,7 +157,7 @@ internal sealed class Peer(IncarnationId replica, string member)
         (Member, Name, Gateway) = (status.Member, status.Name, status.Gateway);
         (Ready, Complete, Entries) = (status.Ready, status.Complete, status.Entries);
         (Vector, ReplicaId, Generation, Limits) = (status.Applied, status.ReplicaId, status.Generation, status.Limits);
-        (Synced, Vote, UsersHash, HasStopped) = (status.Synced, status.Vote, status.Users, false);
+        (Synced, Vote, DefinitionsHash, HasStopped) = (status.Synced, status.Vote, status.Users, false);
         MapEpoch = Math.Max(MapEpoch, status.MapEpoch);
         Protocol = status.Protocol;
     }

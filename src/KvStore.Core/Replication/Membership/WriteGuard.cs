@@ -83,7 +83,8 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
     {
         var mine = context.Settings.Limits;
         // While a change of the cluster's settings spreads, the limits differ for a moment.
-        var serving = peers.All.Where(p => p.Ready && peers.IsWitness(p) && p.UsersHash == context.UsersHash).ToList();
+        var serving = peers.All
+            .Where(p => p.Ready && peers.IsWitness(p) && p.DefinitionsHash == context.DefinitionsHash).ToList();
         if (serving.TrueForAll(p => p.Limits == mine))
             return null;
         var prevailing = serving

@@ -1,20 +1,18 @@
 namespace KvStore.Core.Replication.Operations;
 
 /// <summary>
-/// Operator actions on a replica (settings, users, voters, repair), and the states that call for one.
+/// Operator actions on a replica (limits, voters, repair), and the states that call for one.
 /// </summary>
 public sealed class Administration
 {
     private readonly ReplicaContext _context;
-    private readonly ReplicatedUsers _users;
     private readonly StatusBoard _board;
     private readonly SyncScheduler _scheduler;
     private readonly ReplicaLife _life;
 
-    internal Administration(
-        ReplicaContext context, ReplicatedUsers users, StatusBoard board, Repairs repairs, ReplicaLife life)
+    internal Administration(ReplicaContext context, StatusBoard board, Repairs repairs, ReplicaLife life)
     {
-        (_context, _users, _board, _scheduler, _life) = (context, users, board, repairs.Scheduler, life);
+        (_context, _board, _scheduler, _life) = (context, board, repairs.Scheduler, life);
     }
 
     /// <summary>The current limits and intervals.</summary>
@@ -25,35 +23,6 @@ public sealed class Administration
     {
         get => _board.Gateway;
         set => _board.Gateway = value;
-    }
-
-    /// <summary>The users that were created at run time.</summary>
-    public IEnumerable<RegisteredUser> Users => _users.Registry.Users;
-
-    /// <summary>The users, settings and function libraries. Another instance after each change.</summary>
-    public UserRegistry Registry => _users.Registry;
-
-    /// <summary>True while the log is replayed, so that <see cref="Users"/> may be missing or outdated.</summary>
-    public bool IsRestoringUsers => _context.Stage.IsRecovering;
-
-    /// <summary>True within <see cref="UsersChanged"/> if the users are those of a cluster just joined.</summary>
-    public bool IsReplacingUsers => _users.IsReplacing;
-
-    /// <summary>Called when <see cref="Users"/> changes, on this node or another.</summary>
-    public Action? UsersChanged
-    {
-        get => _users.Changed;
-        set => _users.Changed = value;
-    }
-
-    /// <summary>The settings that have a value for the whole cluster.</summary>
-    public IEnumerable<(string Name, string Value)> ClusterSettings => _users.Registry.Settings;
-
-    /// <summary>Called when a result of <see cref="FindSetting"/> may have changed.</summary>
-    public Action? SettingsChanged
-    {
-        get => _users.SettingsChanged;
-        set => _users.SettingsChanged = value;
     }
 
     /// <summary>The latest requested repair for each peer, ordered by name.</summary>
@@ -77,13 +46,6 @@ public sealed class Administration
     /// <summary>Why this replica last discarded its data; null if it never has.</summary>
     public string? RebuildReason => _life.Registrar.RebuildReason;
 
-    /// <summary>The value that a setting was given for the whole cluster; null for none.</summary>
-    public string? FindSetting(string name) => _users.Registry.FindSetting(name);
-
-    /// <summary>Gives settings their values for the whole cluster, or none. Returns null, or an error.</summary>
-    public string? PutSettings(IEnumerable<(string Name, string? Value)> changes) =>
-        _users.Put([.. changes.Select(static change => UserRegistry.OfSetting(change.Name, change.Value))]);
-
     /// <summary>
     /// Changes the memory limit until the process ends. Peers are told at once: while limits differ, the nodes in the
     /// minority reject writes.
@@ -100,15 +62,6 @@ public sealed class Administration
     /// <summary>Sets <see cref="GroupSettings.IsFounder"/>, which is known only after recovery has begun.</summary>
     public void SetFounder(bool isFounder) =>
         _context.Settings = Settings with { Group = Settings.Group with { IsFounder = isFounder } };
-
-    /// <summary>Creates or changes users on all replicas, all or none. Empty rules delete a user.</summary>
-    /// <returns>Null on success, otherwise a complete error line.</returns>
-    public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) => _users.Put(changes);
-
-    /// <summary>Stores function libraries on all replicas, all or none. Empty code deletes one.</summary>
-    /// <returns>Null on success, otherwise a complete error line.</returns>
-    public string? PutLibraries(params IReadOnlyList<(string Name, string Code)> changes) =>
-        _users.PutLibraries(changes);
 
     /// <summary>Schedules anti-entropy with every serving peer, one at a time. Returns their number.</summary>
     public int Repair() => _scheduler.Repair();

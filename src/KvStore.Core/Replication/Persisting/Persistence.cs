@@ -21,7 +21,7 @@ public sealed class Persistence
     internal Persistence(
         ReplicaContext context,
         Peers peers,
-        ReplicatedUsers users,
+        Definitions definitions,
         Contents contents,
         MutationStream stream,
         Quorum quorum,
@@ -30,8 +30,8 @@ public sealed class Persistence
     {
         (_context, _registrations, _contents, _origins) = (context, peers.Registrations, contents, stream.Origins);
         (_quorum, _groups, _returns) = (quorum, groups, returns);
-        _snapshot = new(context, _registrations, users, contents, _origins, returns.Held, groups.Store, quorum);
-        _recovery = new(context, _registrations, users, contents, stream, groups.Store, quorum, returns);
+        _snapshot = new(context, _registrations, definitions, contents, _origins, returns.Held, groups.Store, quorum);
+        _recovery = new(context, _registrations, definitions, contents, stream, groups.Store, quorum, returns);
     }
 
     /// <summary>Whether the replica has a log.</summary>

@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Persisting;
 internal sealed class ReplicaRecovery(
     ReplicaContext context,
     Registrations registrations,
-    ReplicatedUsers users,
+    Definitions definitions,
     Contents contents,
     MutationStream stream,
     MapStore maps,
@@ -53,7 +53,7 @@ internal sealed class ReplicaRecovery(
                 maps.Restore(map);
                 break;
             case UsersItem known:
-                users.Restore(UserRegistry.Decode(known.State));
+                definitions.Restore(DefinitionSet.Decode(known.State));
                 break;
             case CollectedItem collected when contents.IsPossible(collected.Clock):
                 context.Watermark.Adopt(collected.Vector, collected.Clock);

@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Persisting;
 internal sealed class ReplicaSnapshot(
     ReplicaContext context,
     Registrations registrations,
-    ReplicatedUsers users,
+    Definitions definitions,
     Contents contents,
     Origins origins,
     HeldReturns returns,
@@ -48,8 +48,8 @@ internal sealed class ReplicaSnapshot(
             claims.Insert(0, protocol);
         claims.AddRange(quorum.Electorate.UnfinishedChange);
         claims.Add(new RegistryItem(registrations.Registry.Bytes));
-        if (users.Registry != UserRegistry.Empty)
-            claims.Add(new UsersItem(users.Registry.Bytes));
+        if (definitions.Current != DefinitionSet.Empty)
+            claims.Add(new UsersItem(definitions.Current.Bytes));
         if (maps.Item is { } map)
             claims.Add(map);
         // A folder whose contents were never given up is the store that its identity says.

@@ -21,7 +21,7 @@ internal sealed class Rebuild(
     Tail tail,
     MutationStream stream,
     TombstoneCollector collector,
-    ReplicatedUsers users)
+    Definitions definitions)
 {
     /// <summary>True if the last rebuild kept only the writes that the majority lacks.</summary>
     public bool IsOnPeers { get; private set; }
@@ -130,5 +130,5 @@ internal sealed class Rebuild(
 
     private void RequireSetAside() =>
         context.Stage.HasUnsavedContents =
-            context.Settings.Durable && (contents.Keyspace.Live > 0 || users.Registry.Libraries.Any());
+            context.Settings.Durable && (contents.Keyspace.Live > 0 || definitions.Current.Libraries.Any());
 }

@@ -18,7 +18,7 @@ public sealed class Groups
     private readonly NodeDirectory _directory;
     private readonly GroupBarrier _barrier;
     private readonly GroupOutbox _outbox;
-    private readonly UserExchange _users;
+    private readonly DefinitionExchange _definitions;
     private readonly MapIntake _intake;
     private readonly MapAcceptor _acceptor;
     private readonly MapProposer _proposer;
@@ -28,7 +28,7 @@ public sealed class Groups
     private long _reportedEpoch;
     private bool _hasSynced;
 
-    internal Groups(ReplicatedUsers users, StatusBoard status, MoveParts parts)
+    internal Groups(Definitions definitions, StatusBoard status, MoveParts parts)
     {
         (_context, _peers, _status) = (parts.Context, parts.Peers, status);
         (_store, _directory, _barrier) = (parts.Store, parts.Directory, parts.Barrier);
@@ -36,13 +36,13 @@ public sealed class Groups
         Dependencies = new(_context, _directory, parts.Causality);
         _context.Dependencies = () => Dependencies.Position;
         _outbox = new(_context);
-        _users = new(_context, registrations, users, _directory, _store);
-        _intake = new(_context, _peers, parts.Contents, _directory, _store, _users, _outbox);
+        _definitions = new(_context, registrations, definitions, _directory, _store);
+        _intake = new(_context, _peers, parts.Contents, _directory, _store, _definitions, _outbox);
         _acceptor = new(_context, registrations, _store, _outbox);
         _proposer = new(_context, registrations, _store, _outbox);
         _rebalancer = new(_context, registrations, _proposer);
         _mover = new(parts);
-        _heartbeats = new(registrations, users, status, _mover, Crossings, parts);
+        _heartbeats = new(registrations, definitions, status, _mover, Crossings, parts);
         _store.Changed = OnMapChanged;
         OnMapChanged();
     }
@@ -181,7 +181,7 @@ public sealed class Groups
     public void FetchMap(IncarnationId from) => _intake.Request(from);
 
     /// <summary>Sends this replica's slot map to a node, when one of its replies has shown that it is behind.</summary>
-    public void OfferMap(IncarnationId to) => _outbox.Send(to, _users.Update);
+    public void OfferMap(IncarnationId to) => _outbox.Send(to, _definitions.Update);
 
     /// <summary>
     /// Asks the rebalancer for a plan. Repeat it until <see cref="RebalanceState.Number"/> has reached the number; the
@@ -303,14 +303,14 @@ public sealed class Groups
         {
             case NodeHeartbeat heartbeat when _directory.IsOfMember(heartbeat) && _intake.OnHeartbeat(heartbeat):
                 _directory.Note(heartbeat);
-                _users.OnHeartbeat(heartbeat);
+                _definitions.OnHeartbeat(heartbeat);
                 break;
             case MapRequest request:
                 OfferMap(request.Replica);
                 break;
             case MapUpdate update:
                 _intake.OnUpdate(update);
-                _users.OnUpdate(update);
+                _definitions.OnUpdate(update);
                 break;
             case MapProposal proposal when IsActive:
                 _acceptor.OnProposal(proposal);
@@ -343,7 +343,7 @@ public sealed class Groups
         IsSplit = Map.IsSplit;
         IsRouting = Served != Map.Pins.Everything || IsSplit;
         IsActive |= Map.Epoch > 0 || Name != SlotMap.DefaultGroup;
-        _users.OnMapChanged();
+        _definitions.OnMapChanged();
         MapChanged?.Invoke(this, EventArgs.Empty);
     }
 }

@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Sharding;
 /// </summary>
 internal sealed class Heartbeats(
     Registrations registrations,
-    ReplicatedUsers users,
+    Definitions definitions,
     StatusBoard status,
     Mover mover,
     CrossingSample crossings,
@@ -45,7 +45,7 @@ internal sealed class Heartbeats(
                 WallMs = _context.Time.WallMs,
                 MemoryBytes = keyspace.MemoryBytes,
                 MemoryLimitBytes = settings.MemoryLimitBytes,
-                Users = users.Registry.Hash,
+                Users = definitions.Current.Hash,
                 Move = mover.Report,
                 Protocol = _context.Protocol(),
             };

@@ -10,7 +10,7 @@ internal sealed class MapIntake(
     Contents contents,
     NodeDirectory directory,
     MapStore store,
-    UserExchange users,
+    DefinitionExchange definitions,
     GroupOutbox outbox)
 {
     /// <summary>Many heartbeats show the same newer map, and one request is enough.</summary>
@@ -29,7 +29,7 @@ internal sealed class MapIntake(
         !peers.Serving().Any(p => p.MapEpoch > store.Map.Epoch)
         && (peers.Registrations.ReportOf(peers.Registrations.Donor)?.Status.MapEpoch ?? 0) <= store.Map.Epoch
         && (store.Map.Epoch > 0 || !directory.AwaitsHeartbeats)
-        && users.IsCurrent
+        && definitions.IsCurrent
         && (!peers.Registrations.Vote.IsDamaged || HasWitness)
         && (Stranger is not null || !directory.Others.Any(node => directory.IsAlive(node.Replica) && IsNewer(node)));
 
@@ -92,7 +92,7 @@ internal sealed class MapIntake(
             Stranger = (directory.Find(update.Replica)?.Name ?? "", context.ElapsedMs);
             return;
         }
-        if (map.Lineage != store.Map.Lineage && !users.TryJoin(update))
+        if (map.Lineage != store.Map.Lineage && !definitions.TryJoin(update))
         {
             Request(update.Replica);
             return;
@@ -103,8 +103,8 @@ internal sealed class MapIntake(
 
     // A map that neither this replica nor its peers have made would hide the keys and replace the users that it has.
     private bool WouldLoseData(SlotMap map) => !store.Owned.IsEmpty && context.Stage.IsComplete
-        && (contents.Keyspace.Count > 0 || users.HasUsers)
-        && !users.HasFounded(map)
+        && (contents.Keyspace.Count > 0 || definitions.HasContents)
+        && !definitions.HasFounded(map)
         && !IsOfPeers(map);
 
     private bool IsOfPeers(SlotMap map) => peers.Serving().Any(p => directory.Find(p.Replica)?.Lineage == map.Lineage);

@@ -11,7 +11,7 @@ namespace KvStore.Core.Replication.Statuses;
 /// </remarks>
 internal sealed class StatusBoard(
     ReplicaContext context,
-    ReplicatedUsers users,
+    Definitions definitions,
     Peers peers,
     Contents contents,
     Origins origins,
@@ -98,7 +98,7 @@ internal sealed class StatusBoard(
             FinalExpiry = contents.Expiry.Final.Synced,
             Registry = peers.Registrations.Synced.Hash,
             Vote = peers.Registrations.Vote with { Promised = tail.Promised, Undecided = tail.Undecided },
-            Users = users.Registry.Hash,
+            Users = definitions.Current.Hash,
             NowMs = context.Time.ReportedMs(context.Stage.IsServing),
             WallMs = context.Time.WallMs,
             StartedMs = context.StartedMs,

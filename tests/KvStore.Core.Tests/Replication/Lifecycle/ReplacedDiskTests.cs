@@ -55,14 +55,14 @@ public sealed class ReplacedDiskTests
         using var cluster = Started(voters: 3);
         cluster.SetsAside = static _ => false;
         var newcomer = ReplaceFirstDisks(cluster, replaced: 1);
-        cluster.Turn(newcomer, static r => r.Administration.PutLibraries(("own", "code")));
+        cluster.Turn(newcomer, static r => r.Definitions.PutLibraries(("own", "code")));
         cluster.Run(10_000);
 
-        (newcomer.Persistence.MustSetAside, newcomer.Administration.Registry.Libraries.Count()).ShouldBe((true, 1));
+        (newcomer.Persistence.MustSetAside, newcomer.Definitions.Current.Libraries.Count()).ShouldBe((true, 1));
 
         cluster.SetsAside = static _ => true;
         cluster.Run(10_000);
-        newcomer.Administration.Registry.Libraries.ShouldBeEmpty();
+        newcomer.Definitions.Current.Libraries.ShouldBeEmpty();
     }
 
     [Fact]

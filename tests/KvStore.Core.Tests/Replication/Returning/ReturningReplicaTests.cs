@@ -192,15 +192,15 @@ public sealed class ReturningReplicaTests
     {
         using var stage = new AbsenceStage();
         stage.Outvote(2);
-        stage.Cluster.Turn(stage.Nodes[2], static r => r.Administration.PutLibraries(("own", "code")));
-        stage.Cluster.Turn(stage.Nodes[0], static r => r.Administration.PutLibraries(("theirs", "code")));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Definitions.PutLibraries(("own", "code")));
+        stage.Cluster.Turn(stage.Nodes[0], static r => r.Definitions.PutLibraries(("theirs", "code")));
         stage.Cluster.Run(1_000);
         var forgotten = stage.Nodes[2].Incarnation;
 
         stage.Cluster.Loses = (from, _, message) => from == forgotten && message is UsersUpdate;
         stage.Cluster.Run(15_000);
 
-        stage.Cluster.Replicas.ShouldAllBe(static r => r.Administration.Registry.Libraries.Count() == 2);
+        stage.Cluster.Replicas.ShouldAllBe(static r => r.Definitions.Current.Libraries.Count() == 2);
     }
 
     [Theory]

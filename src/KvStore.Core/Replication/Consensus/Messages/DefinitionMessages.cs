@@ -7,7 +7,7 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="Replica">The sender.</param>
 /// <param name="Registry">The hash of the registry of replicas, as in a <see cref="QuorumMessage"/>.</param>
 /// <param name="Number">Grows with each confirmation that the sender begins.</param>
-/// <param name="Definitions">The hash of its <see cref="UserRegistry"/>.</param>
+/// <param name="Definitions">The hash of its <see cref="DefinitionSet"/>.</param>
 public sealed record DefinitionsQuestion(IncarnationId Replica, ulong Registry, long Number, ulong Definitions)
     : PeerMessage
 {

@@ -78,7 +78,7 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
     /// <summary>Its <c>kv.limits.memory</c>; 0 for no limit.</summary>
     public long MemoryLimitBytes { get; init; }
 
-    /// <summary>The hash of the users that it knows.</summary>
+    /// <summary>The hash of its users, settings and libraries.</summary>
     public ulong Users { get; init; }
 
     /// <summary>Its part in the current move.</summary>
@@ -177,8 +177,8 @@ public sealed record MapRequest(IncarnationId Replica) : GroupMessage;
 /// <summary>A slot map that the acceptors have decided on. If it is lost, heartbeats show that it exists.</summary>
 public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessage
 {
-    /// <summary>The sender's users, when they have changed or the receiver may have others; otherwise null.</summary>
-    public UserRegistry? Users { get; init; }
+    /// <summary>The sender's definitions if they have changed or the receiver may have others, or null.</summary>
+    public DefinitionSet? Definitions { get; init; }
 }
 
 /// <summary>A round of Paxos for the map of one epoch. It is repeated until it is answered.</summary>

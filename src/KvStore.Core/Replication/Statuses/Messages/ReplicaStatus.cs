@@ -46,7 +46,7 @@ public sealed record ReplicaStatus(
     /// <summary>Where it stands as a voter.</summary>
     public VoteState Vote { get; init; }
 
-    /// <summary>A hash of the users that it knows: where it differs, they are sent.</summary>
+    /// <summary>The hash of its users, settings and libraries.</summary>
     public ulong Users { get; init; }
 
     /// <summary>Its time in Unix milliseconds, without a step of its wall clock that is not confirmed.</summary>

@@ -3,7 +3,7 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Core.Tests.Sharding;
 
-public sealed class UserExchangeTests : IDisposable
+public sealed class DefinitionExchangeTests : IDisposable
 {
     private readonly GroupCluster _cluster = new(groups: 2, replicas: 1);
 
@@ -78,11 +78,11 @@ public sealed class UserExchangeTests : IDisposable
     {
         using var plain = new GroupCluster(groups: 1, replicas: 1);
         var node = plain["g1-1"];
-        plain.Net.Turn(node, static r => r.Administration.PutUsers(("default", "secret")));
+        plain.Net.Turn(node, static r => r.Definitions.PutUsers(("default", "secret")));
 
         var foreign = new MapUpdate(new(99), SlotMap.Initial with { Lineage = 99, Epoch = 1 })
         {
-            Users = UserRegistry.Empty.With("intruder", "on", nowMs: 1),
+            Definitions = DefinitionSet.Empty.With(DefinitionKind.User, nowMs: 1, ("intruder", "on")),
         };
         plain.Net.Turn(node, r => r.Receive(foreign));
 
@@ -90,8 +90,8 @@ public sealed class UserExchangeTests : IDisposable
     }
 
     private static string UsersOf(Replica replica) =>
-        string.Join(", ", replica.Administration.Users.Select(static user => $"{user.Name} {user.Rules}"));
+        string.Join(", ", replica.Definitions.Current.Users.Select(static user => $"{user.Name} {user.Rules}"));
 
     private void Put(Replica replica, string name, string rules) =>
-        _cluster.Net.Turn(replica, r => r.Administration.PutUsers((name, rules)).ShouldBeNull());
+        _cluster.Net.Turn(replica, r => r.Definitions.PutUsers((name, rules)).ShouldBeNull());
 }

@@ -1,0 +1,143 @@
+using System.Text;
+
+namespace KvStore.Core.Replication.Metadata;
+
+/// <summary>
+/// Replicates users, settings and function libraries. Every status carries their hash, and a replica with a complete
+/// keyspace sends them all to a peer whose hash differs. They are not keys, so FLUSHALL leaves them.
+/// </summary>
+/// <remarks>
+/// Invariants: the last change of a name wins, and is logged in the turn that applies it. A replica that joins a
+/// cluster takes that cluster's definitions and discards its own.
+/// </remarks>
+public sealed class Definitions
+{
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+
+    internal Definitions(ReplicaContext context, Peers peers) => (_context, _peers) = (context, peers);
+
+    /// <summary>The definitions; another instance after each change.</summary>
+    public DefinitionSet Current
+    {
+        get;
+        private set => (field, _context.DefinitionsHash) = (value, value.Hash);
+    } = DefinitionSet.Empty;
+
+    /// <summary>Called after a change by this node or another. Listeners add themselves with +=.</summary>
+    public Action? Changed { get; set; }
+
+    /// <summary>True while the log is replayed, so that <see cref="Current"/> may be outdated.</summary>
+    public bool IsRestoring => _context.Stage.IsRecovering;
+
+    /// <summary>True within <see cref="Changed"/> if the definitions are those of a cluster just joined.</summary>
+    public bool IsReplacing { get; private set; }
+
+    /// <summary>Sends a change to all groups. Set once there is a slot map; heartbeats then repair losses.</summary>
+    internal Action? Announce { get; set; }
+
+    /// <summary>Stores users, all or none. Empty rules delete one. Returns null, or an error line.</summary>
+    public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) =>
+        Put(DefinitionKind.User, changes);
+
+    /// <summary>Stores settings, all or none. A null value removes one. Returns null, or an error line.</summary>
+    public string? PutSettings(IEnumerable<(string Name, string? Value)> changes) =>
+        Put(DefinitionKind.Setting, [.. changes.Select(static c => (c.Name, c.Value is null ? "" : "=" + c.Value))]);
+
+    /// <summary>Stores libraries, all or none. Empty code deletes one. Returns null, or an error line.</summary>
+    public string? PutLibraries(params IReadOnlyList<(string Name, string Code)> changes)
+    {
+        var next = Current.With(DefinitionKind.Library, _context.NowMs, changes);
+        // Leaves room in a message for the libraries that other nodes accept at the same time.
+        var roomBytes = _context.Settings.LongestMessageBytes - (next.Bytes.Length - next.LibraryBytes);
+        var maxBytes = Math.Min(DefinitionSet.MaxLibraryBytes, roomBytes / 4);
+        if (changes.Any(static change => change.Code.Length > 0)
+            && (next.LibraryBytes > maxBytes || next.Libraries.Skip(DefinitionSet.MaxLibraries).Any()))
+            return $"ERR too many libraries: the limit is {DefinitionSet.MaxLibraries}, with {maxBytes} bytes in all";
+        Publish(next);
+        return null;
+    }
+
+    /// <summary>Sends the definitions to a peer whose hash differs.</summary>
+    internal void Answer(ReplicaStatus theirs)
+    {
+        if (theirs.Users != Current.Hash && _context.Stage.IsComplete && Announce is null)
+            _context.Outbox.SendAtOnce(theirs.Replica, new UsersUpdate(_context.Identity.Incarnation, Current));
+    }
+
+    /// <summary>Merges a peer's definitions, or takes them if this replica is joining.</summary>
+    internal void OnUpdate(UsersUpdate update)
+    {
+        // The sender has no slot map, so its definitions may be from another cluster.
+        if (Announce is not null && _context.Stage.IsComplete)
+            return;
+        // The set-aside backup needs this replica's own libraries.
+        if (_context.Stage.HasUnsavedContents)
+            return;
+        var keepsOwn = _context.Stage.IsComplete || _context.Stage.HasUnmergedWrites;
+        if (_peers.Find(update.Replica) is { } peer && !_peers.HasDivergentHistory(peer))
+            Set(keepsOwn ? Current.Merge(update.Definitions) : update.Definitions);
+    }
+
+    /// <summary>Merges the definitions of another node of this cluster.</summary>
+    internal void Merge(DefinitionSet theirs) => Set(Current.Merge(theirs));
+
+    /// <summary>Discards this node's definitions for those of the cluster that it joins.</summary>
+    internal void Replace(DefinitionSet theirs)
+    {
+        IsReplacing = true;
+        Set(theirs);
+        IsReplacing = false;
+    }
+
+    /// <summary>Restores the definitions from the log.</summary>
+    internal void Restore(DefinitionSet definitions)
+    {
+        Current = definitions;
+        Changed?.Invoke();
+    }
+
+    private string? Put(DefinitionKind kind, IReadOnlyList<(string Name, string Text)> changes)
+    {
+        var next = Current;
+        foreach (var (name, text) in changes)
+        {
+            if (name.Length == 0 || Encoding.UTF8.GetByteCount(name) > DefinitionSet.MaxNameBytes)
+                return $"ERR a user name must be 1 to {DefinitionSet.MaxNameBytes} bytes";
+            if (Encoding.UTF8.GetByteCount(text) > DefinitionSet.MaxTextBytes)
+                return $"ERR a user's rules must not exceed {DefinitionSet.MaxTextBytes} bytes";
+            next = next.With(kind, _context.NowMs, (name, text));
+        }
+        if (changes.Any(static change => change.Text.Length > 0)
+            && (next.Bytes.Length - next.LibraryBytes > DefinitionSet.MaxBytes
+                || next.Bytes.Length > _context.Settings.LongestMessageBytes))
+            return "ERR too many users: all users and their rules must fit in one message between nodes";
+        Publish(next);
+        return null;
+    }
+
+    // One transaction may make thousands of changes, so the outbox keeps only the newest set.
+    private void Publish(DefinitionSet next)
+    {
+        if (next.Hash == Current.Hash)
+            return;
+        Set(next, isOwnChange: true);
+        var update = new UsersUpdate(_context.Identity.Incarnation, Current);
+        if (Announce is not null)
+            Announce();
+        else if (_peers.HasMembers)
+            _context.Outbox.Supersede(EffectKind.Broadcast, update, static old => old is UsersUpdate);
+    }
+
+    private void Set(DefinitionSet definitions, bool isOwnChange = false)
+    {
+        if (definitions.Hash == Current.Hash)
+            return;
+        Current = definitions;
+        // Logged in this turn, so that the client's reply waits for the disk as a write's does.
+        var item = new UsersItem(definitions.Bytes);
+        if (!isOwnChange || !_context.Outbox.TryReplaceDefinitions(item))
+            _context.Log.PersistNow(item);
+        Changed?.Invoke();
+    }
+}
