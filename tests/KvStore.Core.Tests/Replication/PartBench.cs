@@ -27,7 +27,7 @@ internal sealed class PartBench
 
     public ReplicaStage Lifecycle => Context.Stage;
 
-    public LogQueue Log => Context.Log;
+    public Outbox Log => Context.Outbox;
 
     public ClockReservation Clock => Context.Reservation;
 

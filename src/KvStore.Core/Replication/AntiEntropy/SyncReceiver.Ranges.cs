@@ -251,7 +251,7 @@ internal sealed partial class SyncReceiver
         if (flushVersion <= contents.Keyspace.FlushVersion)
             return;
         contents.RaiseFlushVersion(flushVersion);
-        context.Log.Persist(new FlushVersionItem(flushVersion));
+        context.Outbox.Persist(new FlushVersionItem(flushVersion));
     }
 
     private void MergeEntries(SyncSession session, SyncRange range, TransferChunk chunk)
@@ -284,7 +284,7 @@ internal sealed partial class SyncReceiver
         }
         // What was here already is in the log already, and what was refused must not come back with it.
         if (count > 0)
-            context.Log.Persist(new EntriesItem(count, changed[..length]));
+            context.Outbox.Persist(new EntriesItem(count, changed[..length]));
         session.UnpausedBytes += chunk.Records.Length;
         session.Entries += chunk.Count;
         session.Changed += count;

@@ -185,7 +185,7 @@ internal sealed partial class SyncReceiver(
             return;
         context.Watermark.Adopt(source.Collected, source.Clock);
         context.Watermark.PersistedClock = context.Watermark.Clock;
-        context.Log.Persist(new CollectedItem(context.Watermark.Collected, context.Watermark.Clock));
+        context.Outbox.Persist(new CollectedItem(context.Watermark.Collected, context.Watermark.Clock));
     }
 
     /// <summary>
@@ -231,7 +231,7 @@ internal sealed partial class SyncReceiver(
             if (context.Stage.Source?.Clock != collectedClock || HoldsMoreOfClosed(theirs))
             {
                 discardContents();
-                context.Log.Persist(new LoadingItem(collected, collectedClock));
+                context.Outbox.Persist(new LoadingItem(collected, collectedClock));
             }
             // Of one watermark two donors may know unlike vectors; only that of the last is covered at the end.
             context.Stage.LoadFrom(new LoadSource(collected, collectedClock));

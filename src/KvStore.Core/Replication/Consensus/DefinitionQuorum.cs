@@ -14,13 +14,10 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
     private readonly Dictionary<ReplicaId, DefinitionsStored> _answers = [];
     private DefinitionsQuestion? _asked;
     private long _lastNumber;
-    private ulong _syncing;
-    private ulong _synced;
-    private ulong _claimed;
 
     public bool AwaitsSync => _questions.Count > 0 && !IsStored;
 
-    private bool IsStored => !context.Settings.Durable || _claimed == context.DefinitionsHash;
+    private bool IsStored => context.StoredDefinitions.Claimed == context.DefinitionsHash;
 
     private bool MayAskPeers => context.ActiveProtocol >= ProtocolVersion.LastingFaults;
 
@@ -62,16 +59,6 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
         Settle();
     }
 
-    public void SyncStarting() => _syncing = context.DefinitionsHash;
-
-    public void SyncDone() => _synced = _syncing;
-
-    public void SyncClaimed()
-    {
-        _claimed = _synced;
-        Settle();
-    }
-
     private void Ask()
     {
         _asked = new(Self, electorate.Registry, _lastNumber, context.DefinitionsHash);
@@ -84,7 +71,7 @@ internal sealed class DefinitionQuorum(ReplicaContext context, Peers peers, Elec
         }
     }
 
-    private void Settle()
+    public void Settle()
     {
         if (_questions.Count > 0 && IsStored)
             Answer();

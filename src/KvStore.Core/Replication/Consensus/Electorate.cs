@@ -218,7 +218,7 @@ internal sealed class Electorate(
     private void Record(ulong epoch)
     {
         Restore(epoch);
-        context.Log.Persist(new VoterItem(epoch));
+        context.Outbox.Persist(new VoterItem(epoch));
         context.NextStatusMs = 0;
     }
 

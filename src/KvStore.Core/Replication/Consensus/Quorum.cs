@@ -3,6 +3,10 @@ namespace KvStore.Core.Replication.Consensus;
 /// <summary>
 /// Everything for which a client waits on other replicas: consensus, acknowledgements (WAIT) and session tokens.
 /// </summary>
+/// <remarks>
+/// Invariants: a leader has at most one undecided entry, which follows the last committed one. A term begins and a
+/// round commits only with a majority. A voter's promise only grows, and is on its disk before it answers.
+/// </remarks>
 public sealed class Quorum
 {
     private readonly ReplicaContext _context;
@@ -28,7 +32,7 @@ public sealed class Quorum
         var (registrations, origins) = (peers.Registrations, stream.Origins);
         Tail = new(context, registrations, origins, contents.Renewals);
         _renewed = new(context, peers, contents, Tail);
-        _horizon = new(context, registrations, origins, Tail);
+        _horizon = new(context, registrations, Tail.AwaitWrites);
         Electorate = new(context, Tail, registrations, peers, _renewed);
         Reserved = new(context, registrations, peers, contents, stream.Causality, Tail);
         Roll = new(context, registrations, peers);
@@ -182,25 +186,10 @@ public sealed class Quorum
         Settle();
     }
 
-    internal void SyncStarting()
-    {
-        _voter.SyncStarting();
-        _definitions.SyncStarting();
-        Reserved.SyncStarting();
-    }
-
-    internal void SyncDone()
-    {
-        _voter.SyncDone();
-        _definitions.SyncDone();
-        Reserved.SyncDone();
-    }
-
     internal void SyncClaimed()
     {
-        _voter.SyncClaimed();
-        _definitions.SyncClaimed();
-        Reserved.SyncClaimed();
+        _voter.SendSynced();
+        _definitions.Settle();
         Settle();
     }
 

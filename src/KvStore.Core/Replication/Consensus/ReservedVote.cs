@@ -8,20 +8,11 @@ namespace KvStore.Core.Replication.Consensus;
 internal sealed class ReservedVote(
     ReplicaContext context, Registrations registrations, Peers peers, Contents contents, Causality causality, Tail tail)
 {
-    private Phase _phase;
-    private ReplicaId _caughtUp;
-
-    private enum Phase
-    {
-        Behind,
-        CaughtUp,
-        Syncing,
-        Unclaimed,
-        Durable,
-    }
+    // The identity under which this replica has caught up.
+    private readonly SyncedValue<ReplicaId> _caughtUp = context.Durability.Track(ReplicaId.None);
 
     /// <summary>True while only a sync keeps this replica from taking its vote back.</summary>
-    public bool AwaitsSync => _phase is > Phase.Behind and < Phase.Durable;
+    public bool AwaitsSync => _caughtUp.Claimed != _caughtUp.Written;
 
     /// <summary>Logs what this voter has acknowledged, if a peer's registry is about to make it rebuild.</summary>
     public void OnRegistry(ReplicaRegistry theirs)
@@ -49,27 +40,15 @@ internal sealed class ReservedVote(
             || registry.Find(id) is not { VoteChanges: 0, Forgotten: false } self
             || registry.ReservedVotes.FirstOrDefault(e => e.ReplicaId == owed.Id) is not { } former)
             return null;
-        if (_caughtUp != id)
+        if (_caughtUp.Written != id)
         {
             if (!causality.Covers(owed.Position) || (owed.NeedsValues && contents.Keyspace.Missing.Now > 0))
                 return null;
             tail.Resume(owed);
-            (_caughtUp, _phase) = (id, Phase.CaughtUp);
+            _caughtUp.Written = id;
         }
-        return _phase == Phase.Durable
+        return _caughtUp.Claimed == id
             ? registry.With(self with { FirstId = former.VoterId, VoteChanges = former.VoteChanges })
             : null;
-    }
-
-    public void SyncStarting() => Leave(Phase.CaughtUp);
-
-    public void SyncDone() => Leave(Phase.Syncing);
-
-    public void SyncClaimed() => Leave(Phase.Unclaimed);
-
-    private void Leave(Phase phase)
-    {
-        if (_phase == phase)
-            _phase++;
     }
 }

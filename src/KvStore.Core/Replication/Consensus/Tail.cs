@@ -58,7 +58,7 @@ internal sealed class Tail(
     public void Promise(VersionStamp term)
     {
         Restore(term);
-        context.Log.Persist(new PromiseItem(Promised));
+        context.Outbox.Persist(new PromiseItem(Promised));
     }
 
     /// <summary>Stores an entry, unless its number is decided or this replica has one of a later term.</summary>
@@ -68,7 +68,7 @@ internal sealed class Tail(
         if (Includes(new UndecidedEntry(proposal.Entry.First, proposal.Term, Clock: 0)))
             return false;
         Restore(proposal);
-        context.Log.Persist(new TailItem(proposal));
+        context.Outbox.Persist(new TailItem(proposal));
         return true;
     }
 
@@ -76,11 +76,9 @@ internal sealed class Tail(
     public bool Includes(UndecidedEntry other) => other.Number <= Committed
         || (Proposal is { } own && (own.Entry.First, own.Term).CompareTo((other.Number, other.Term)) >= 0);
 
-    /// <summary>The number up to which this replica and those with these statuses may have proposed entries.</summary>
-    public long LastProposed(IEnumerable<ReplicaStatus> statuses) => statuses
-        .Select(status => Math.Max(status.Applied[registrations.CommitOrigin].Number, status.Vote.Undecided.Number))
-        .Append(Undecided.Number)
-        .Max();
+    /// <summary>Begins a wait for this replica's undecided entry, to which the caller adds the peers' writes.</summary>
+    public AwaitedWrites AwaitWrites() =>
+        new(registrations, Undecided.Number, (origin, number) => origins.AppliedOf(origin) < number);
 
     public void Restore(VersionStamp promised)
     {
@@ -121,7 +119,7 @@ internal sealed class Tail(
         var position = VersionVector.Min(_acknowledged.Position, available).Where(mark => mark.Key != origin)
             .Append(new(origin, new OriginMark(kept is null ? last : last - 1, Clock: 0)));
         Suspended = new(context.Identity.ReplicaId, new(position), _hasStoredOwnForgetting, kept);
-        context.Log.Persist(Suspended);
+        context.Outbox.Persist(Suspended);
     }
 
     /// <summary>Takes back the state of an earlier identity, and logs something, so that a sync follows.</summary>

@@ -18,10 +18,10 @@ internal sealed class Voter(
     /// <summary>Answers that wait for the disk. Beyond this the leader must ask again.</summary>
     private const int MaxUnsynced = 1024;
 
-    // In order. The first _syncing are covered by the sync in flight, and the first _synced by one that has ended.
-    private readonly List<(IncarnationId Leader, QuorumMessage Answer)> _unsynced = [];
-    private int _syncing;
-    private int _synced;
+    private readonly Queue<(IncarnationId Leader, QuorumMessage Answer)> _unsynced = [];
+
+    // Counts the answers that were ever put into that queue.
+    private readonly SyncedValue<long> _answers = context.Durability.Track(0L);
 
     // A later round of a leader covers its earlier ones, so only the last waits for missing mutations.
     private (Accept Question, long SinceMs)? _waiting;
@@ -115,17 +115,11 @@ internal sealed class Voter(
         }
     }
 
-    public void SyncStarting() => _syncing = _unsynced.Count;
-
-    public void SyncDone() => _synced = _syncing;
-
-    /// <summary>Recovery would now notice a loss of what was synced, so others may count on it.</summary>
-    public void SyncClaimed()
+    /// <summary>Sends the answers that a claimed sync covers.</summary>
+    public void SendSynced()
     {
-        for (var i = 0; i < _synced; i++)
-            Send(_unsynced[i].Leader, _unsynced[i].Answer);
-        _unsynced.RemoveRange(0, _synced);
-        (_syncing, _synced) = (_syncing - _synced, 0);
+        while (_unsynced.Count > _answers.Written - _answers.Claimed && _unsynced.TryDequeue(out var next))
+            Send(next.Leader, next.Answer);
     }
 
     private bool MayAnswer(QuorumMessage question)
@@ -163,10 +157,16 @@ internal sealed class Voter(
 
     private void AnswerAfterSync(IncarnationId leader, QuorumMessage answer)
     {
+        CorruptStateException.ThrowUnless(answer.Term <= tail.Promised, "A voter answered without logging the term.");
         if (!context.Settings.Durable)
+        {
             Send(leader, answer);
+        }
         else if (_unsynced.Count < MaxUnsynced)
-            _unsynced.Add((leader, answer));
+        {
+            _unsynced.Enqueue((leader, answer));
+            _answers.Written++;
+        }
     }
 
     private void Send(IncarnationId leader, QuorumMessage answer)

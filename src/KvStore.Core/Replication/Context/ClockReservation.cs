@@ -35,9 +35,7 @@ internal sealed class ClockReservation(ReplicaContext context)
     /// <summary>If syncs outlast even that, the waiting writes run for this long after each one.</summary>
     private const long GraceMs = 100;
 
-    private ulong _reserved;
-    private ulong _asked;
-    private ulong _syncing;
+    private readonly SyncedValue<ulong> _limit = context.Durability.Track(0UL);
 
     // The last clock that was stamped at or beyond the reservation; 0 for none.
     private ulong _beyond;
@@ -49,30 +47,32 @@ internal sealed class ClockReservation(ReplicaContext context)
     private long _lastSyncMs;
     private long _graceUntilMs;
 
-    /// <summary>On disk, and a start that did not find it would miss it.</summary>
-    public ulong Claimed { get; private set; }
+    /// <summary>The clock above which the next process is sure to stamp.</summary>
+    public ulong Claimed => _limit.Claimed;
 
     /// <summary>The greatest that was asked for, or that was seen: what a snapshot has to say.</summary>
-    public ulong Greatest => Math.Max(_asked, context.Clock.Last);
+    public ulong Greatest => Math.Max(_limit.Written, context.Clock.Last);
 
     /// <summary>
     /// Whether there is room for a batch of writes. Where not, it is better to <see cref="Extend"/> and wait for the
     /// sync first, because an exceeded reservation delays all clients.
     /// </summary>
-    public bool MayStamp => !context.Settings.Durable || Next + Margin < _reserved || context.ElapsedMs < _graceUntilMs;
+    public bool MayStamp =>
+        !context.Settings.Durable || Next + Margin < _limit.Synced || context.ElapsedMs < _graceUntilMs;
 
     /// <summary>True while a version is stamped that the reservation on disk does not cover.</summary>
-    public bool IsExceeded => _beyond != 0 && _beyond >= _reserved;
+    public bool IsExceeded => _beyond != 0 && _beyond >= _limit.Synced;
 
     private ulong Next => Math.Max((ulong)context.NowMs << HybridClock.CounterBits, context.Clock.Last);
 
     public VersionStamp Stamp()
     {
         var clock = context.Clock.Tick(context.NowMs);
-        if (context.Settings.Durable && clock >= _reserved)
+        if (context.Settings.Durable && clock >= _limit.Synced)
         {
             _beyond = clock;
             Extend();
+            CorruptStateException.ThrowUnless(clock < _limit.Written, "A version is above every clock reservation.");
         }
         _stampedMs = context.ElapsedMs;
         return new VersionStamp(clock, context.Identity.Incarnation);
@@ -90,14 +90,14 @@ internal sealed class ClockReservation(ReplicaContext context)
     /// </summary>
     public void Extend()
     {
-        if (!context.Settings.Durable || _asked > Math.Max(_reserved, Next + _lead + Margin))
+        if (!context.Settings.Durable || _limit.Written > Math.Max(_limit.Synced, Next + _lead + Margin))
             return;
-        _asked = Math.Max(_asked, Next + _lead + Step);
+        _limit.Written = Math.Max(_limit.Written, Next + _lead + Step);
         Repeat();
     }
 
     /// <summary>Logs the newest reservation, which has the log synced under every policy.</summary>
-    public void Repeat() => context.Log.Persist(new ClockReservationItem(_asked));
+    public void Repeat() => context.Outbox.Persist(new ClockReservationItem(_limit.Written));
 
     /// <summary>Moves it ahead while there are writes, so that none waits for a sync.</summary>
     /// <param name="hasTombstones">What others stamped is collected only up to what is reserved here.</param>
@@ -106,15 +106,15 @@ internal sealed class ClockReservation(ReplicaContext context)
         if (!context.Settings.Durable)
             return;
         var idle = hasTombstones ? context.Clock.Last : 0;
-        if (_asked < (context.ElapsedMs - _stampedMs < IdleMs ? Next + _lead + (Step / 2) : idle))
+        if (_limit.Written < (context.ElapsedMs - _stampedMs < IdleMs ? Next + _lead + (Step / 2) : idle))
             Extend();
     }
 
-    public void SyncStarting() => (_syncing, _syncStartedMs) = (_asked, context.ElapsedMs);
+    public void StartTiming() => _syncStartedMs = context.ElapsedMs;
 
-    public void SyncDone()
+    /// <summary>Adapts the reservation to the duration of the sync that has ended.</summary>
+    public void EndTiming()
     {
-        _reserved = Math.Max(_reserved, _syncing);
         // The shorter of two, because one stall or pause says nothing about the next sync.
         var tookMs = context.ElapsedMs - _syncStartedMs;
         var syncMs = Math.Min(tookMs, _lastSyncMs);
@@ -123,6 +123,4 @@ internal sealed class ClockReservation(ReplicaContext context)
         if (SyncsAhead * syncMs > MaxLeadMs && !IsExceeded)
             _graceUntilMs = context.ElapsedMs + GraceMs;
     }
-
-    public void SyncClaimed() => Claimed = _reserved;
 }

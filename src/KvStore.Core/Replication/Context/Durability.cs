@@ -1,63 +1,53 @@
 namespace KvStore.Core.Replication.Context;
 
-/// <summary>What a power cut would leave: told to the others, who collect nothing that it does not cover.</summary>
-internal sealed class Durability(ReplicaContext context, ClockReservation reservation)
+/// <summary>Tracks the state that would survive a power cut. Peers may rely on nothing else.</summary>
+internal sealed class Durability(ReplicaContext context)
 {
-    private VersionVector _synced = VersionVector.Empty;
-    private VersionVector? _syncing;
+    // A fixed number for each part of the replica.
+    private readonly List<ISyncedValue> _values = [];
 
-    // On stable storage, and no start could know it yet.
-    private VersionVector? _unclaimed;
-    private ReplicaRegistry _registrySynced = ReplicaRegistry.Empty;
-    private ReplicaRegistry _registrySyncing = ReplicaRegistry.Empty;
+    private SyncedValue<VersionVector> Vector => field ??= Track(VersionVector.Empty);
 
-    /// <summary>All that was put into the outbox has been written, and is about to be synced.</summary>
-    /// <param name="held">What a start would have of it; nothing of a keyspace that is not complete, which a restart
-    /// gives up.</param>
-    /// <param name="registry">The registry, which was written with it.</param>
-    public void SyncStarting(VersionVector held, ReplicaRegistry registry)
+    private SyncedValue<ReplicaRegistry> Registry => field ??= Track(ReplicaRegistry.Empty);
+
+    /// <summary>Returns a value that follows every later sync.</summary>
+    public SyncedValue<T> Track<T>(T initial)
     {
-        _syncing = held;
-        _registrySyncing = registry;
-        reservation.SyncStarting();
+        var value = new SyncedValue<T>(initial, context.Settings.Durable);
+        _values.Add(value);
+        return value;
     }
 
-    /// <summary>What was written before the last <see cref="SyncStarting"/> is on stable storage.</summary>
+    /// <summary>A sync begins, of a log that has these mutations and this registry.</summary>
+    public void SyncStarting(VersionVector applied, ReplicaRegistry registry)
+    {
+        Vector.Written = VersionVector.Max(Vector.Written, applied);
+        Registry.Written = registry;
+        _values.ForEach(static value => value.SyncStarting());
+        context.Reservation.StartTiming();
+    }
+
+    /// <inheritdoc cref="Persistence.SyncDone"/>
     public void SyncDone()
     {
-        reservation.SyncDone();
-        if (_registrySynced.Hash != _registrySyncing.Hash)
-        {
-            _registrySynced = _registrySyncing;
-            context.NextStatusMs = 0;
-            context.NeedsTick = true;
-        }
-        if (_syncing is null)
-            return;
-        _unclaimed = VersionVector.Max(_unclaimed ?? VersionVector.Empty, _syncing);
-        _syncing = null;
+        var registry = Registry.Synced;
+        _values.ForEach(static value => value.SyncDone());
+        context.Reservation.EndTiming();
+        if (registry.Hash != Registry.Synced.Hash)
+            (context.NextStatusMs, context.NeedsTick) = (0, true);
     }
 
-    /// <summary>
-    /// What was there at the last <see cref="SyncDone"/> would be missed by a start that does not find it.
-    /// </summary>
-    public void SyncClaimed()
-    {
-        reservation.SyncClaimed();
-        if (_unclaimed is null)
-            return;
-        _synced = VersionVector.Max(_synced, _unclaimed);
-        _unclaimed = null;
-    }
+    /// <inheritdoc cref="Persistence.SyncClaimed"/>
+    public void SyncClaimed() => _values.ForEach(static value => value.SyncClaimed());
 
-    /// <summary>Nothing that was synced counts any more.</summary>
-    public void Forget() => (_synced, _syncing, _unclaimed) = (VersionVector.Empty, null, null);
+    /// <summary>No mutation that was synced counts any more.</summary>
+    public void Forget() => Vector.Reset(VersionVector.Empty);
 
     /// <summary>
     /// The registry that others are told to be known here. They close origins by it, and collect what a replica that is
     /// registered in it has: the next process of this node must not fall back behind it.
     /// </summary>
-    public ReplicaRegistry SyncedOf(ReplicaRegistry registry) => context.Settings.Durable ? _registrySynced : registry;
+    public ReplicaRegistry SyncedOf(ReplicaRegistry registry) => context.Settings.Durable ? Registry.Synced : registry;
 
     /// <summary>What is synced of what is held; all of it where there is no log.</summary>
     public VersionVector SyncedOf(VersionVector held) => !context.Settings.Durable
@@ -68,7 +58,7 @@ internal sealed class Durability(ReplicaContext context, ClockReservation reserv
     {
         // The clock of a mark is about what the origin may still stamp: where nothing new is held, it is as true of
         // what is synced.
-        var synced = _synced[origin];
+        var synced = Vector.Claimed[origin];
         var mark = synced.Number == held.Number ? held : synced;
         // That all there is of an origin is held is about entries that its number does not count.
         if (mark.IsClosed && !synced.IsClosed)
@@ -76,7 +66,7 @@ internal sealed class Durability(ReplicaContext context, ClockReservation reserv
         // The next process of this node begins above the reservation and knows no more of the clock that this one has
         // reached.
         return origin == context.Identity.Incarnation
-            ? mark with { Clock = Math.Min(mark.Clock, reservation.Claimed) }
+            ? mark with { Clock = Math.Min(mark.Clock, context.Reservation.Claimed) }
             : mark;
     }
 }

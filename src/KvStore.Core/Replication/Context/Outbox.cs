@@ -34,6 +34,12 @@ public sealed class Outbox
 {
     private readonly List<Effect> _effects = [];
     private readonly List<LogItem> _items = [];
+    private readonly List<LogItem> _queued = [];
+    private readonly bool _hasLog;
+    private readonly Func<bool> _hasUnreservedVersions;
+
+    internal Outbox(bool hasLog, Func<bool> hasUnreservedVersions) =>
+        (_hasLog, _hasUnreservedVersions) = (hasLog, hasUnreservedVersions);
 
     /// <summary>What must be written, before any effect that asks for it leaves.</summary>
     public IReadOnlyList<LogItem> Items => _items;
@@ -41,17 +47,42 @@ public sealed class Outbox
     /// <summary>The messages since the last <see cref="Clear"/>.</summary>
     public IReadOnlyList<Effect> Effects => _effects;
 
-    /// <summary>True while the keyspace has versions that must not leave the node yet.</summary>
-    internal Func<bool> HasUnreservedVersions { get; set; } = static () => false;
+    /// <summary>True while items wait for the next <see cref="Flush"/>.</summary>
+    internal bool HasUnwritten => _queued.Count > 0;
 
-    /// <summary>Forgets them.</summary>
+    /// <summary>Forgets <see cref="Items"/> and <see cref="Effects"/>.</summary>
     public void Clear()
     {
         _effects.Clear();
         _items.Clear();
     }
 
-    internal void Persist(LogItem item) => _items.Add(item);
+    /// <summary>Queues an item, to be logged with the next flush.</summary>
+    internal void Persist(LogItem item)
+    {
+        if (_hasLog)
+            _queued.Add(item);
+    }
+
+    /// <summary>Logs an item in this turn, after the queued ones.</summary>
+    internal void PersistNow(LogItem item)
+    {
+        Persist(item);
+        Flush();
+    }
+
+    /// <summary>Logs an item in this turn, before the queued ones.</summary>
+    internal void PersistAhead(LogItem item)
+    {
+        if (_hasLog)
+            _items.Add(item);
+    }
+
+    internal void Flush()
+    {
+        _items.AddRange(_queued);
+        _queued.Clear();
+    }
 
     /// <summary>Replaces the last registry that waits to be written. False if there is none.</summary>
     internal bool TryReplaceDefinitions(UsersItem item)
@@ -87,7 +118,7 @@ public sealed class Outbox
     /// messages between voters carry entries.
     /// </summary>
     internal void SendAtOnce(IncarnationId replica, PeerMessage message) =>
-        _effects.Add(new Effect(EffectKind.Send, replica, message, AfterWrite: HasUnreservedVersions()));
+        _effects.Add(new Effect(EffectKind.Send, replica, message, AfterWrite: _hasUnreservedVersions()));
 
     /// <summary>Sends a message that has no versions in it, and so never waits for the log.</summary>
     internal void SendWithoutData(IncarnationId replica, PeerMessage message) =>

@@ -14,9 +14,11 @@ internal sealed class ReplicaContext
     public ReplicaContext(ReplicaSettings settings, ReplicaIdentity identity, ulong hashSeed)
     {
         (Settings, Identity, HashSeed, Time) = (settings, identity, hashSeed, new(settings));
-        (Log, Reservation, Watermark) = (new(this), new(this), new(this));
-        Durability = new(this, Reservation);
-        Outbox.HasUnreservedVersions = () => Reservation.IsExceeded;
+        Durability = new(this);
+        (Reservation, Watermark) = (new(this), new(this));
+        Outbox = new(settings.Durable, () => Reservation.IsExceeded);
+        (StoredDefinitions, StoredMapEpoch) = (Durability.Track(0UL), Durability.Track(0L));
+        StoredDefinitions.Written = DefinitionSet.Empty.Hash;
     }
 
     /// <summary>Only the memory limits and the founder flag change after construction.</summary>
@@ -25,8 +27,6 @@ internal sealed class ReplicaContext
     public ReplicaIdentity Identity { get; }
 
     public ReplicaStage Stage { get; } = new();
-
-    public LogQueue Log { get; }
 
     public ClockReservation Reservation { get; }
 
@@ -38,12 +38,15 @@ internal sealed class ReplicaContext
     public ulong HashSeed { get; }
 
     /// <summary>The hash of the users and settings that this replica knows.</summary>
-    public ulong DefinitionsHash { get; set; } = DefinitionSet.Empty.Hash;
+    public ulong DefinitionsHash => StoredDefinitions.Written;
+
+    /// <summary>That hash, on its way to the disk.</summary>
+    public SyncedValue<ulong> StoredDefinitions { get; }
 
     /// <summary>What versions are stamped with.</summary>
     public HybridClock Clock { get; } = new();
 
-    public Outbox Outbox { get; } = new();
+    public Outbox Outbox { get; }
 
     public Markers Markers => field ??= new(this);
 
@@ -77,11 +80,9 @@ internal sealed class ReplicaContext
     /// <summary>
     /// The epoch of the slot map that statuses report: it is on disk, and no write ignores its fence.
     /// </summary>
-    public long MapEpoch
-    {
-        get => IsWritingFenced() ? Math.Max(field - 1, 0) : field;
-        set;
-    }
+    public long MapEpoch => IsWritingFenced() ? Math.Max(StoredMapEpoch.Synced - 1, 0) : StoredMapEpoch.Synced;
+
+    public SyncedValue<long> StoredMapEpoch { get; }
 
     /// <summary>True while a command that began before the fence still writes to the fenced ranges.</summary>
     public Func<bool> IsWritingFenced { get; set; } = static () => false;
@@ -89,7 +90,7 @@ internal sealed class ReplicaContext
     /// <summary>The writes of other groups on which the mutations that leave now may depend.</summary>
     public Func<VersionVector> Dependencies { get; set; } = static () => VersionVector.Empty;
 
-    public StoredProtocol StoredProtocol => field ??= new(Settings, Outbox);
+    public StoredProtocol StoredProtocol => field ??= new(this);
 
     /// <summary>The protocol versions that statuses and heartbeats report.</summary>
     public Func<ProtocolReport> Protocol { get; set; } = static () => default;

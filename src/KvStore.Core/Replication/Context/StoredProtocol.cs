@@ -1,15 +1,15 @@
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>The protocol versions in a replica's log. They take effect only once they are on disk.</summary>
-internal sealed class StoredProtocol(ReplicaSettings settings, Outbox outbox)
+internal sealed class StoredProtocol(ReplicaContext context)
 {
     private static readonly ProtocolItem Initial = new(ProtocolVersion.Oldest, Cluster: 0, ProtocolVersion.Oldest);
 
-    private ProtocolItem _syncing = Initial;
+    private readonly SyncedValue<ProtocolItem> _item = context.Durability.Track(Initial);
 
-    public ProtocolItem Written { get; private set; } = Initial;
+    public ProtocolItem Written => _item.Written;
 
-    public ProtocolItem Synced { get; private set; } = Initial;
+    public ProtocolItem Synced => _item.Synced;
 
     /// <summary>The item that a snapshot needs; null for none.</summary>
     public ProtocolItem? Item => Written == Initial ? null : Written;
@@ -29,26 +29,19 @@ internal sealed class StoredProtocol(ReplicaSettings settings, Outbox outbox)
 
     public void Restore(ProtocolItem item)
     {
-        if (item.Required > settings.NewestProtocol)
+        if (item.Required > context.Settings.NewestProtocol)
             throw Outdated("The data folder needs", item.Required);
-        Written = Synced = _syncing = item with { Required = Math.Max(Written.Required, item.Required) };
+        _item.Reset(item with { Required = Math.Max(Written.Required, item.Required) });
     }
 
-    public void SyncStarting() => _syncing = Written;
-
-    public void SyncDone() => Synced = _syncing;
-
     public OutdatedBuildException Outdated(string subject, byte version) => new(
-        $"{subject} protocol {version}, but this build speaks only up to protocol {settings.NewestProtocol}. "
+        $"{subject} protocol {version}, but this build speaks only up to protocol {context.Settings.NewestProtocol}. "
         + "Start this node with a newer build, on the same data folder.");
 
-    // Straight into the outbox, so that it precedes every item of the new version.
+    // It must precede every item of the new version.
     private void Write(ProtocolItem item)
     {
-        Written = item;
-        if (settings.Durable)
-            outbox.Persist(item);
-        else
-            Synced = _syncing = item;
+        _item.Written = item;
+        context.Outbox.PersistAhead(item);
     }
 }

@@ -29,7 +29,7 @@ internal sealed class Contents : IDisposable
         Keyspace = new(context.HashSeed);
         Expiry = new(context, Keyspace);
         Live = Expiry.Live;
-        Renewals = new(context.Log, Keyspace, record => Apply(record, out _));
+        Renewals = new(context.Outbox, Keyspace, record => Apply(record, out _));
         Conflicts = new(context, Keyspace, Displaced);
         Unsent = new(context);
         TombstoneBudget = new(context, this);

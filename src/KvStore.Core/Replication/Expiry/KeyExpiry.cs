@@ -61,7 +61,7 @@ internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
     {
         var step = StorableStep;
         if (step is not null && step != _loggedStep)
-            context.Log.Persist(step);
+            context.Outbox.Persist(step);
         _loggedStep = step;
     }
 
@@ -158,6 +158,6 @@ internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
             return;
         var item = new ExpiryBound(context.NowMs, context.Clock.Last);
         if (Restore(item))
-            context.Log.Persist(new ExpiredItem(item));
+            context.Outbox.Persist(new ExpiredItem(item));
     }
 }

@@ -3,12 +3,11 @@ namespace KvStore.Core.Replication.Expiry;
 /// <summary>
 /// Tells up to which time no renewal of an expired key is in flight. A peer that has reported a time past a deadline
 /// does not renew that key, so the expiry is settled once its earlier writes have arrived. Unlike
-/// <see cref="ExpiryHorizon"/>, this does not wait for a minority of the replicas that is silent.
+/// <see cref="FinalExpiry"/>, this does not wait for a minority of the replicas that is silent.
 /// </summary>
-internal sealed class RenewalHorizon(ReplicaContext context, Registrations registrations, Origins origins, Tail tail)
+internal sealed class RenewalHorizon(ReplicaContext context, Registrations registrations, Func<AwaitedWrites> newWait)
 {
-    private List<(Peer Peer, long Number, long Commit)> _awaited = [];
-    private long _ownTail;
+    private AwaitedWrites? _awaited;
     private long _candidateMs;
     private long _settledMs;
 
@@ -19,11 +18,7 @@ internal sealed class RenewalHorizon(ReplicaContext context, Registrations regis
         if (2 * (live.Count + 1) < registrations.Registry.Current.Count() || !TrySettle(live))
             return _settledMs;
         _candidateMs = live.Aggregate(context.NowMs, static (least, peer) => Math.Min(least, peer.ClockMs));
-        _awaited = live.ConvertAll(peer => (
-            peer,
-            peer.Vector[peer.Replica].Number,
-            Math.Max(peer.Vector[registrations.CommitOrigin].Number, peer.Vote.Undecided.Number)));
-        _ownTail = tail.Undecided.Number;
+        _awaited = newWait().Of(live);
         TrySettle(live);
         return _settledMs;
     }
@@ -31,8 +26,7 @@ internal sealed class RenewalHorizon(ReplicaContext context, Registrations regis
     private bool TrySettle(List<Peer> live)
     {
         // A tail that only a dead peer has is not decided until the next command above level leader.
-        if (tail.Committed < _ownTail || _awaited.Exists(awaited => live.Contains(awaited.Peer)
-            && (origins.AppliedOf(awaited.Peer.Replica) < awaited.Number || tail.Committed < awaited.Commit)))
+        if (_awaited?.HaveArrived(from: live) == false)
             return false;
         _settledMs = _candidateMs;
         return true;

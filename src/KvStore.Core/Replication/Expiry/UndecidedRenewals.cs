@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Expiry;
 /// Keeps the values that an undecided entry renews, because it may be committed at any time after they have expired.
 /// They stay until its number is decided, even if another entry replaces it.
 /// </summary>
-internal sealed class UndecidedRenewals(LogQueue log, Keyspace keyspace, Action<EntryRecord> restore)
+internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<EntryRecord> restore)
 {
     // The keys and fields that the entry renews. Members below the clock belong to an earlier collection.
     private readonly List<(byte[] Name, ulong FromClock)> _renewed = [];

@@ -79,7 +79,7 @@ internal sealed class Bootstrap(
             context.Stage.Complete();
             // From now on a sync covers what is held, and the peers are told of it: a start must not take it for half
             // a keyspace.
-            context.Log.Persist(new ReadyItem());
+            context.Outbox.Persist(new ReadyItem());
         }
         if (!registrar.EnsureRegistered() && !MayServeReads())
             return;

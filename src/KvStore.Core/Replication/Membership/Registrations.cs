@@ -146,7 +146,7 @@ internal sealed class Registrations(ReplicaContext context)
         NoteForgottenByVote(registry);
         Registry = registry;
         ChangedMs = context.ElapsedMs;
-        context.Log.Persist(new RegistryItem(registry.Bytes));
+        context.Outbox.Persist(new RegistryItem(registry.Bytes));
         foreach (var store in _reports.Keys.Where(s => Registry.Find(s) is null or { Forgotten: true }).ToList())
             _reports.Remove(store);
         _relayed.Clear();

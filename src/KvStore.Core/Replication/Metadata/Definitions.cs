@@ -21,7 +21,7 @@ public sealed class Definitions
     public DefinitionSet Current
     {
         get;
-        private set => (field, _context.DefinitionsHash) = (value, value.Hash);
+        private set => (field, _context.StoredDefinitions.Written) = (value, value.Hash);
     } = DefinitionSet.Empty;
 
     /// <summary>Called after a change by this node or another. Listeners add themselves with +=.</summary>
@@ -137,7 +137,7 @@ public sealed class Definitions
         // Logged in this turn, so that the client's reply waits for the disk as a write's does.
         var item = new UsersItem(definitions.Bytes);
         if (!isOwnChange || !_context.Outbox.TryReplaceDefinitions(item))
-            _context.Log.PersistNow(item);
+            _context.Outbox.PersistNow(item);
         Changed?.Invoke();
     }
 }

@@ -49,7 +49,7 @@ internal sealed partial class MutationStream
             var clock = Apply(message, progress);
             progress.Add(message.First, message.Last, clock);
             _backlog.Add(message);
-            context.Log.Persist(new MutationsItem(message));
+            context.Outbox.Persist(new MutationsItem(message));
             NoteTerm(message, progress);
             _acknowledge.Add(message.Origin);
             ForwardedWaits.OnApplied();
@@ -156,7 +156,7 @@ internal sealed partial class MutationStream
             contents.Renewals.OnApplied(origin, progress.Applied);
         }
         if (advanced)
-            context.Log.Persist(new CoveredItem(vector));
+            context.Outbox.Persist(new CoveredItem(vector));
     }
 
     /// <summary>
@@ -172,7 +172,7 @@ internal sealed partial class MutationStream
                 (raised ??= []).Add(new(origin, progress.Mark));
         }
         if (raised is not null)
-            context.Log.Persist(new CoveredItem(new VersionVector(raised)));
+            context.Outbox.Persist(new CoveredItem(new VersionVector(raised)));
     }
 
     /// <summary>

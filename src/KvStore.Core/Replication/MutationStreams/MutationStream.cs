@@ -47,7 +47,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     /// loads can't leave yet: an owner that flushed for their sake would do nothing else until it is done.
     /// </summary>
     public bool NeedsFlush =>
-        Origins.Pending.Length > 0 || context.Log.HasUnwritten || _asks || MayAcknowledge;
+        Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || MayAcknowledge;
 
     /// <summary>True between <see cref="BeginTransaction"/> and <see cref="EndTransaction"/>.</summary>
     public bool IsInTransaction { get; private set; }
@@ -161,7 +161,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     /// </summary>
     public void Flush()
     {
-        context.Log.Flush();
+        context.Outbox.Flush();
         PublishPending();
         if (_asks)
             AskAcknowledgementsOf(context.Identity.Incarnation, number: 0);
@@ -276,7 +276,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
         if (HasPeers)
             _backlog.Add(message);
         context.Settings.MutationTap?.Invoke(message);
-        context.Log.PersistNow(new MutationsItem(message));
+        context.Outbox.PersistNow(new MutationsItem(message));
         context.Counters.MessagesPublished++;
         message = ForPeers(message);
         if (_parts.IsOneMessage(message))

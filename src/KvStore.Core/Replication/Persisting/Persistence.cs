@@ -6,6 +6,10 @@ namespace KvStore.Core.Replication.Persisting;
 /// The replica as its log sees it: recovery, sync notifications, the clock reservation and snapshots. The calling order
 /// is described on <see cref="Replica"/>.
 /// </summary>
+/// <remarks>
+/// Invariants: no stored vector precedes the data that it covers, so a sync begins only when every change is written.
+/// Replaying an item twice changes nothing.
+/// </remarks>
 public sealed class Persistence
 {
     private readonly ReplicaContext _context;
@@ -105,7 +109,7 @@ public sealed class Persistence
     /// <inheritdoc cref="Returning.HeldReturns.Last"/>
     internal ReturnItem? LastReturn => _returns.Held.Last;
 
-    private bool HasPendingItems => _origins.Pending.Length > 0 || _context.Log.HasUnwritten;
+    private bool HasPendingItems => _origins.Pending.Length > 0 || _context.Outbox.HasUnwritten;
 
     /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>
     public void Restore(LogItem item) => _recovery.Restore(item);
@@ -139,21 +143,15 @@ public sealed class Persistence
         // A restart discards an incomplete keyspace, so nothing in it counts as synced.
         _context.Durability.SyncStarting(
             _context.Stage.IsComplete ? _origins.Vector() : VersionVector.Empty, _registrations.Registry);
-        _contents.Expiry.Final.SyncStarting();
-        _quorum.SyncStarting();
-        _groups.SyncStarting();
-        _context.StoredProtocol.SyncStarting();
     }
 
     /// <summary>Reports that everything written before the last <see cref="SyncStarting"/> is on disk.</summary>
     public void SyncDone()
     {
+        var wasAwaited = _groups.AwaitsSync;
         _context.Durability.SyncDone();
         _context.NeedsTick |= !_context.Stage.IsServing;
-        _contents.Expiry.Final.SyncDone();
-        _quorum.SyncDone();
-        _groups.SyncDone();
-        _context.StoredProtocol.SyncDone();
+        _groups.SyncDone(wasAwaited);
     }
 
     /// <summary>
@@ -163,7 +161,6 @@ public sealed class Persistence
     public void SyncClaimed()
     {
         _context.Durability.SyncClaimed();
-        _contents.Expiry.Final.SyncClaimed();
         _quorum.SyncClaimed();
         _groups.SyncClaimed();
     }

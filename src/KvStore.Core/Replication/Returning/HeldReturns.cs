@@ -53,7 +53,7 @@ internal sealed class HeldReturns(ReplicaContext context)
             Enter(oldest, ReturnPhase.Done);
         _all.Add(held);
         foreach (var item in held.Items)
-            context.Log.Persist(item);
+            context.Outbox.Persist(item);
         Update(held, held.Item);
     }
 
@@ -62,7 +62,7 @@ internal sealed class HeldReturns(ReplicaContext context)
         var hasFile = held.Pages.Count > 0 && (context.Settings.Durable || context.Settings.HasSetAsideFolder);
         Update(held, held.Item with { Phase = phase == ReturnPhase.Saving && !hasFile ? ReturnPhase.Done : phase });
         if (held.IsLogged)
-            context.Log.Persist(held.Item);
+            context.Outbox.Persist(held.Item);
     }
 
     public void SetAside(HeldReturn held, MergeObstacle obstacle)

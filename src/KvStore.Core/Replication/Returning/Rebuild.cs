@@ -80,7 +80,7 @@ internal sealed class Rebuild(
         peers.Registrations.Donor = ReplicaId.None;
         // Before anything that only the new store may promise: a start that found these contents complete would serve
         // them.
-        context.Log.Persist(new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: true));
+        context.Outbox.Persist(new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: true));
     }
 
     /// <summary>
@@ -100,8 +100,8 @@ internal sealed class Rebuild(
     {
         if (HasContents || context.Watermark.Clock > 0)
         {
-            context.Log.Persist(new RebuildItem());
-            context.Log.Persist(new RegistryItem(peers.Registry.Bytes));
+            context.Outbox.Persist(new RebuildItem());
+            context.Outbox.Persist(new RegistryItem(peers.Registry.Bytes));
         }
         Clear();
     }

@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Sharding;
 internal sealed class GroupBarrier(
     ReplicaContext context, Registrations registrations, Peers peers, Origins origins, Tail tail, Causality causality)
 {
-    private (long Epoch, ulong Registry, VersionVector Writes, IncarnationId[] Open)? _target;
+    private (long Epoch, AwaitedWrites Writes, IncarnationId[] Open)? _target;
     private VersionVector? _asked;
     private long _askAgainMs;
     private long _requestedUntilMs;
@@ -40,16 +40,12 @@ internal sealed class GroupBarrier(
             || !reports.TrueForAll(r => r.Status.MapEpoch >= epoch))
             return false;
         // Writes to other ranges go on, so the first statuses that qualify set the target.
-        if (_target is not { } target || target.Epoch != epoch || target.Registry != registrations.Registry.Hash)
+        if (_target is not { } target || target.Epoch != epoch || !target.Writes.IsCurrent)
         {
-            var proposed = new OriginMark(tail.LastProposed(reports.Select(static r => r.Status)), Clock: 0);
-            var writes = reports.Aggregate(
-                new VersionVector([KeyValuePair.Create(registrations.CommitOrigin, proposed)]),
-                static (all, r) => VersionVector.Max(all, r.Status.Applied));
-            var open = reports.SelectMany(static r => r.Status.Open).ToArray();
-            _target = target = (epoch, registrations.Registry.Hash, writes, open);
+            AwaitedWrites writes = new(registrations, tail.Undecided.Number, causality.Lacks) { OfAllOrigins = true };
+            _target = target = (epoch, writes.Of(reports), [.. reports.SelectMany(static r => r.Status.Open)]);
         }
-        if (!causality.Covers(target.Writes))
+        if (!target.Writes.HaveArrived())
         {
             _isBehindUntilMs = context.ElapsedMs + context.Settings.StatusIntervalMs;
             return false;

@@ -248,14 +248,8 @@ public sealed class Groups
         Update();
     }
 
-    internal void SyncStarting() => _store.SyncStarting();
-
     // The owner may report a sync after it has drained the outbox, so the messages follow with the next flush.
-    internal void SyncDone()
-    {
-        _hasSynced |= IsActive && AwaitsSync;
-        _store.SyncDone();
-    }
+    internal void SyncDone(bool wasAwaited) => _hasSynced |= IsActive && wasAwaited;
 
     internal void SyncClaimed() => _hasSynced |= IsActive && _barrier.Requested is not null;
 

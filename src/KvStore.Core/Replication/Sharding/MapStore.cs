@@ -11,11 +11,7 @@ internal sealed class MapStore(ReplicaContext context, Contents contents)
     /// <summary>Stored in place of the vote's epoch, which the map implies, while votes may be lost.</summary>
     private const long LostVotesMark = long.MaxValue;
 
-    // Counts of changes: written, covered by the sync in flight, and synced.
-    private long _written;
-    private long _syncing;
-    private long _synced;
-    private long _syncingEpoch;
+    private readonly SyncedValue<long> _changes = context.Durability.Track(0L);
     private bool _wasNextUndecided;
 
     public SlotMap Map { get; private set; } = SlotMap.Initial;
@@ -31,7 +27,7 @@ internal sealed class MapStore(ReplicaContext context, Contents contents)
     public Action? Changed { get; set; }
 
     /// <summary>True if the map and the vote are on disk.</summary>
-    public bool IsDurable => _synced == _written || !context.Settings.Durable;
+    public bool IsDurable => _changes.Synced == _changes.Written;
 
     /// <summary>What a snapshot must contain; null if there is nothing.</summary>
     public SlotMapItem? Item => Map.Epoch == 0 && Vote.Epoch == 0 && !HasLostVotes ? null : Stored;
@@ -82,13 +78,9 @@ internal sealed class MapStore(ReplicaContext context, Contents contents)
         HasLostVotes = item.Vote.Epoch == LostVotesMark;
         Use(item.Map, HasLostVotes ? item.Vote with { Epoch = item.Map.Epoch + 1 } : item.Vote);
         // Recovery may have read it from the page cache. Every start writes to the log, so a sync follows.
-        _written++;
+        _changes.Written++;
         Changed?.Invoke();
     }
-
-    public void SyncStarting() => (_syncing, _syncingEpoch) = (_written, Map.Epoch);
-
-    public void SyncDone() => (_synced, context.MapEpoch) = (_syncing, _syncingEpoch);
 
     private static KeyRegion Show(Contents contents, SlotMap map, string group)
     {
@@ -99,6 +91,7 @@ internal sealed class MapStore(ReplicaContext context, Contents contents)
     private void Use(SlotMap map, MapVote vote)
     {
         (Map, Vote) = (map, vote);
+        context.StoredMapEpoch.Written = map.Epoch;
         Owned = Show(contents, map, context.Settings.Group.Name);
         if (contents.IsPossible(map.Clock))
             context.Clock.Observe(map.Clock);
@@ -106,9 +99,7 @@ internal sealed class MapStore(ReplicaContext context, Contents contents)
 
     private void Persist()
     {
-        _written++;
-        context.Log.Persist(Stored);
-        if (!context.Settings.Durable)
-            context.MapEpoch = Map.Epoch;
+        _changes.Written++;
+        context.Outbox.Persist(Stored);
     }
 }

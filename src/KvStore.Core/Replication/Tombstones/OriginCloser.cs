@@ -70,7 +70,7 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
             closed.Add(new(origin, progress.Mark));
         }
         if (closed.Count > 0)
-            context.Log.Persist(new CoveredItem(new VersionVector(closed)));
+            context.Outbox.Persist(new CoveredItem(new VersionVector(closed)));
     }
 
     /// <summary>

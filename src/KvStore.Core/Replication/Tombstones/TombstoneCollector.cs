@@ -14,6 +14,10 @@ namespace KvStore.Core.Replication.Tombstones;
 /// since these are at or below what its donor's clock was before, and its own is above that from the first chunk.
 /// </para>
 /// </summary>
+/// <remarks>
+/// Invariants: only a serving replica collects, only what every registered replica has synced, and only after it has
+/// logged the watermark.
+/// </remarks>
 internal sealed class TombstoneCollector(
     ReplicaContext context, Peers peers, Contents contents, Origins origins, Tail tail)
 {
@@ -36,7 +40,6 @@ internal sealed class TombstoneCollector(
     /// </summary>
     private const long IntervalMs = 1_000;
 
-    private readonly ExpiryHorizon _horizon = new(context, peers.Registrations, origins, tail, contents.Expiry.Final);
     private ulong _walkClock;
     private ulong _walkCursor;
     private long _nextWatermarkMs;
@@ -63,7 +66,7 @@ internal sealed class TombstoneCollector(
         var collected = CollectMembers(MembersPerTick);
         if (isWalkDue || _walkCursor != 0)
         {
-            var (timeMs, clock) = contents.Copies.Restrict(_horizon.Collectable);
+            var (timeMs, clock) = contents.Copies.Restrict(contents.Expiry.Final.Collectable);
             _walkCursor = contents.Keyspace.Collect(
                 _walkCursor, BucketsPerTick, _walkClock, timeMs, ref collected, clock);
         }
@@ -103,14 +106,13 @@ internal sealed class TombstoneCollector(
     }
 
     /// <summary>The keyspace is empty: the walk begins anew.</summary>
-    public void Clear()
-    {
-        (_walkCursor, _walkClock) = (0, 0);
-        _horizon.Clear();
-    }
+    public void Clear() => (_walkCursor, _walkClock) = (0, 0);
 
     private int CollectMembers(int budget)
     {
+        CorruptStateException.ThrowUnless(
+            context.Stage.IsServing && _walkClock <= context.Watermark.PersistedClock,
+            "Tombstones were collected while loading, or above the logged watermark.");
         var collected = contents.Keyspace.CollectOldestMembers(_walkClock, budget);
         // Each set that is visited also takes one of the budget, so a full slice collects less than that.
         (IsBehind, _tombstonesAfterSlice) = (collected >= budget / 2, contents.Tombstones);
@@ -130,7 +132,7 @@ internal sealed class TombstoneCollector(
             // Before the first removal: a replica that had removed a tombstone and did not know up to where would let
             // the value in again.
             context.Watermark.PersistedClock = context.Watermark.Clock;
-            context.Log.Persist(new CollectedItem(context.Watermark.Collected, context.Watermark.Clock));
+            context.Outbox.Persist(new CollectedItem(context.Watermark.Collected, context.Watermark.Clock));
         }
         return true;
     }
@@ -157,7 +159,8 @@ internal sealed class TombstoneCollector(
             context.Watermark.Adopt(common, least);
         // A snapshot may have copied a member while it was live, and must still find its expiry entry.
         if (!hasOpenOrigin && context.Watermark.SnapshotClock == OriginMark.ClosedClock)
-            _horizon.Advance(reports, Math.Min(least, context.Watermark.Clock));
+            contents.Expiry.Final.Advance(
+                reports, tail.AwaitWrites().Of(reports), Math.Min(least, context.Watermark.Clock));
     }
 
     // An entry is stamped above its leader's own mark. So the marks of the replicas bound the future entries, and only

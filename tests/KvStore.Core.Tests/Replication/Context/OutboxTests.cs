@@ -3,7 +3,7 @@ using KvStore.Core.Replication.LogItems;
 namespace KvStore.Core.Tests.Replication.Context;
 
 /// <summary>What is written, and in which order.</summary>
-public sealed class LogQueueTests
+public sealed class OutboxTests
 {
     private static readonly ClockReservationItem First = new(1);
     private static readonly ClockReservationItem Second = new(2);
