@@ -34,11 +34,11 @@ internal sealed class SetAsideShelf
     public void AfterTurn(Replica replica, Func<bool> mayWrite, long latestClockMs)
     {
         if (_wasComplete && !replica.Status.IsComplete)
-            _discarded = replica.Persistence.KnowsUnreplicated ? null : new DiscardedEntries(replica);
+            _discarded = replica.Returns.KnowsUnreplicated ? null : new DiscardedEntries(replica);
         _wasComplete = replica.Status.IsComplete;
-        if (replica.Persistence.MustSetAside && mayWrite())
+        if (replica.Returns.MustSetAside && mayWrite())
             Write(replica);
-        if (replica.Persistence.UnsavedReturn is { } held && mayWrite())
+        if (replica.Returns.UnsavedReturn is { } held && mayWrite())
             Write(replica, held);
         if (!replica.Status.IsComplete || _discarded is null)
             return;
@@ -54,7 +54,7 @@ internal sealed class SetAsideShelf
         foreach (var (key, version) in backup)
             _discarded?.Saved(key, version);
         Backups.Add(backup);
-        replica.Persistence.CompleteSetAside();
+        replica.Returns.CompleteSetAside();
     }
 
     private void Write(Replica replica, HeldReturn held)
@@ -66,6 +66,6 @@ internal sealed class SetAsideShelf
                 static write => write.Version,
                 StringComparer.Ordinal));
         }
-        replica.Persistence.Release(held);
+        replica.Returns.Release(held);
     }
 }

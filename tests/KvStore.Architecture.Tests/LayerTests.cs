@@ -83,6 +83,7 @@ public sealed class LayerTests
     [Theory]
     [InlineData("Outbox")]
     [InlineData("Persistence")]
+    [InlineData("Returns")]
     public void Commands_leave_the_effects_of_a_replica_to_the_node(string name)
     {
         var type = Project.Named("KvStore.Core").LoadTypes().GetTypes().Single(type => type.Name == name);

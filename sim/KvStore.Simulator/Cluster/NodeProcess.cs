@@ -269,7 +269,7 @@ internal sealed class NodeProcess
     {
         var isCommitted = message.Origin == LastReplica?.Quorum.Sequencer.Origin;
         _hasCommitted |= isCommitted;
-        if (message.Origin == LastReplica?.Incarnation && LastReplica.Persistence.LastReturn is not null
+        if (message.Origin == LastReplica?.Incarnation && LastReplica.Returns.Held.Last is not null
             && !LastReplica.Ready && LastReplica.Status.IsComplete)
             LastMerged = message;
         if (isCommitted || message.Origin == LastReplica?.Incarnation)

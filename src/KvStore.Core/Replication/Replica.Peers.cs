@@ -42,7 +42,7 @@ public sealed partial class Replica
                 break;
             case ReplicaStatus status:
                 HearClock(status.Name, new(status.NowMs, status.WallMs, status.Ready));
-                OnStatus(status);
+                _life.OnStatus(status);
                 break;
             case NodeHeartbeat heartbeat:
                 HearClock(heartbeat.Name, new(heartbeat.NowMs, heartbeat.WallMs, heartbeat.Is(NodeTraits.Serving)));
@@ -55,10 +55,10 @@ public sealed partial class Replica
                     _repairs.Scheduler.OnGap(holder);
                 break;
             case RegistryUpdate update:
-                OnRegistryUpdate(update);
+                _life.OnRegistry(update, Upgrades);
                 break;
             case RelayedStatus relayed:
-                _life.Receive(relayed);
+                _peers.Registrations.NoteRelayed(relayed);
                 break;
             case ForgetVote vote:
                 _absent.OnVote(vote);
@@ -83,7 +83,8 @@ public sealed partial class Replica
             case DefinitionsQuestion or DefinitionsStored:
                 break;
             default:
-                OnSyncMessage(message);
+                if (_repairs.Receive(message) is { } completed)
+                    _life.OnCompleted(completed);
                 break;
         }
     }
@@ -128,45 +129,5 @@ public sealed partial class Replica
             return;
         _context.Time.Hear(node, reading, Ready);
         _contents.Keyspace.Advance(NowMs);
-    }
-
-    private void OnStatus(ReplicaStatus status)
-    {
-        var wasHeard = _peers.Find(status.Replica) is { } peer && _peers.IsHeard(peer);
-        if (!_life.Receive(status))
-            return;
-        if (!Ready)
-            _life.Bootstrap.Load();
-        // The peer has dropped any status that came before it saw this member, or that called it unheard.
-        if (!wasHeard)
-            _status.Send();
-        _stream.Backfills.RequestAll();
-    }
-
-    private void OnRegistryUpdate(RegistryUpdate update)
-    {
-        // Logged before the registry, after which a restart could not tell any more.
-        if (Quorum.Electorate.IsLossShownBy(update.Registry))
-            Persistence.ForgetVote();
-        Quorum.Reserved.OnRegistry(update.Registry);
-        if (!_life.Registrar.OnUpdate(update))
-            return;
-        Upgrades.FollowPeers();
-        if (!Ready)
-            _life.Bootstrap.Load();
-        // Little goes on between replicas until each has said that it knows the same registry.
-        _status.Send();
-    }
-
-    private void OnSyncMessage(PeerMessage message)
-    {
-        _repairs.Receive(message);
-        if (_repairs.Receiver.TakeCompleted() is not { } session)
-            return;
-        Quorum.Electorate.OnCompleted(session);
-        _life.Bootstrap.BecomeReady();
-        _repairs.Receiver.InviteIfMore(session);
-        _stream.Backfills.RequestAll();
-        _repairs.Scheduler.StartDue();
     }
 }

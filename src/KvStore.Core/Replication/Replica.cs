@@ -26,8 +26,8 @@ namespace KvStore.Core.Replication;
 /// neither replies nor marked effects while <see cref="Persistence.HasUnreservedVersions"/>.</item>
 /// <item>For a snapshot, flush and write, call <see cref="Persistence.BeginSnapshot"/>, take chunks over any number of
 /// turns, and call <see cref="Persistence.EndSnapshot"/>, also after a failure.</item>
-/// <item>While <see cref="Persistence.MustSetAside"/>, save a backup; then call
-/// <see cref="Persistence.CompleteSetAside"/>. Likewise for <see cref="Persistence.UnsavedReturn"/>.</item>
+/// <item>While <see cref="Returns.MustSetAside"/>, save a backup; then call
+/// <see cref="Returns.CompleteSetAside"/>. Likewise for <see cref="Returns.UnsavedReturn"/>.</item>
 /// </list>
 /// </remarks>
 public sealed partial class Replica : IDisposable
@@ -74,9 +74,8 @@ public sealed partial class Replica : IDisposable
         var moves = new MoveParts(_context, _peers, _contents, _stream, Data.Writes, _repairs.Scheduler, Quorum.Tail);
         Groups = new(Definitions, _status, moves);
         var rebuild = new Rebuild(_context, _peers, _contents, Quorum.Tail, _stream, _collector, Definitions);
-        var returns = new Returns(_context, _peers, _contents, _stream, Data.Writes, rebuild);
-        _life = new(
-            _context, Definitions, _peers, _stream, _collector, _contents, _repairs, Quorum, _status, Groups, returns);
+        Returns = new(_context, _peers, _contents, _stream, Data.Writes, rebuild);
+        _life = new(_context, Definitions, _peers, _stream, _collector, _repairs, Quorum, _status, Groups, Returns);
         var relay = new StatusRelay(_context, _peers.Registrations, _peers, Leadership.Connectivity);
         _absent = new(
             _context, _peers, _stream.Origins, _contents.TombstoneBudget, Quorum, _life.Registrar, relay, Groups);
@@ -84,7 +83,7 @@ public sealed partial class Replica : IDisposable
         _stream.OnDecision = _absent.OnDecision;
 
         Upgrades = new(_context, _peers, Groups);
-        Persistence = new(_context, _peers, Definitions, _contents, _stream, Quorum, Groups, returns);
+        Persistence = new(_context, _peers, Definitions, _contents, _stream, Quorum, Groups, Returns);
         Administration = new(_context, _status, _repairs, _life);
         Status = new(_context, _peers, _contents, _stream, _repairs, _collector.Closer);
     }
@@ -106,6 +105,9 @@ public sealed partial class Replica : IDisposable
 
     /// <summary>Recovery, syncs and snapshots.</summary>
     public Persistence Persistence { get; }
+
+    /// <summary>The data that a rebuild must keep.</summary>
+    public Returns Returns { get; }
 
     /// <summary>The health of this replica's disk and its peers'.</summary>
     public Disks Disks => Leadership.Disks;
@@ -187,13 +189,7 @@ public sealed partial class Replica : IDisposable
         _status.SendIfDue();
         _repairs.Receiver.Check();
         Upgrades.FollowPeers();
-        _life.Forks.Tick();
-        if (Ready)
-            _life.Registrar.EnsureRegistered();
-        else
-            _life.Bootstrap.Load();
-        _life.Registrar.ForgetPredecessors();
-        _life.Registrar.TakeVote(Quorum.Electorate, Quorum.Reserved);
+        _life.Tick();
         _absent.Tick();
         _peers.Guard.Check();
         _stream.Tick();

@@ -83,8 +83,8 @@ internal sealed class FolderRepair(
         if (!_isMarked || written.Writer is not { } writer)
             return;
         // The kept files have the same data. Merging such an outdated backup would bring deleted keys back.
-        if (replica.Persistence is { NeedsDonor: true, MustSetAside: true })
-            replica.Persistence.CompleteSetAside();
+        if (replica.Persistence.NeedsDonor && replica.Returns.MustSetAside)
+            replica.Returns.CompleteSetAside();
         if (!replica.Ready)
             return;
         if (writer.ItemsSynced < (_caughtUpItems ??= written.Awaited))

@@ -49,9 +49,9 @@ internal sealed class SetAsideBackups(
             return;
         // Every rebuild has a new replica id, and its contents do not change until it loads. So this name is new, or
         // that of a backup of the same contents from before a restart.
-        if (replica.Persistence.MustSetAside)
+        if (replica.Returns.MustSetAside)
             _writer = new(disk, replica, $"{Prefix}{replica.Status.ReplicaId:x16}{BackupFormat.Extension}", held: null);
-        else if (replica.Persistence.UnsavedReturn is { } held)
+        else if (replica.Returns.UnsavedReturn is { } held)
             _writer = new(disk, replica, NameOf(held.Item), held);
     }
 
@@ -94,7 +94,7 @@ internal sealed class SetAsideBackups(
         else if (_writer is { Name: MergedName } merged && (merged.IsPublished || merged.Error is not null))
         {
             _writer = null;
-            replica.Persistence.Release(merged.Held!);
+            replica.Returns.Release(merged.Held!);
             log.Merged(Path.Combine(folder, MergedName), merged.Entries, merged.Error?.Message);
         }
         else if (_writer is { Error: { } error })
@@ -107,9 +107,9 @@ internal sealed class SetAsideBackups(
         {
             (_writer, Failure) = (null, null);
             if (written.Held is { } held)
-                replica.Persistence.Release(held);
+                replica.Returns.Release(held);
             else
-                replica.Persistence.CompleteSetAside();
+                replica.Returns.CompleteSetAside();
             log.Written(Path.Combine(folder, written.Name), written.Entries, written.Held?.Item.Obstacle);
             List();
         }

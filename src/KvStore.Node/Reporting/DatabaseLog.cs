@@ -30,9 +30,9 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
 
     private void ObserveFlush()
     {
-        if (replica.Persistence.UnreplicatedFlush == _flush)
+        if (replica.Returns.UnreplicatedFlush == _flush)
             return;
-        _flush = replica.Persistence.UnreplicatedFlush;
+        _flush = replica.Returns.UnreplicatedFlush;
         log.Warning(
             "the FLUSHALL of {0:u} may not have reached the majority, and is not repeated because it would delete "
                 + "their data; run it again if you still want that",

@@ -238,7 +238,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private static string Printable(string name, int maxLength = MaxNameLength) => string.Concat(
         name.Take(maxLength).Select(static c => char.IsControl(c) ? '?' : c));
 
-    private string FateOfData() => (replica.Persistence.KnowsUnreplicated, replica.Persistence.IsDurable) switch
+    private string FateOfData() => (replica.Returns.KnowsUnreplicated, replica.Persistence.IsDurable) switch
     {
         (true, _) => "writes that only it has, if any, are kept, and then merged or set aside",
         _ when replica.Persistence.NeedsDonor => "its damaged files are kept",

@@ -27,7 +27,7 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
     public void Failed(string why) => log.Error(
         "the local data can't be set aside: {0}; the node keeps it{1} and retries until it can",
         why.TrimEnd('.'),
-        replica.Persistence.MustSetAside ? ", answers LOADING," : "");
+        replica.Returns.MustSetAside ? ", answers LOADING," : "");
 
     /// <summary>Names the backups at the start, and then once an hour.</summary>
     public void Remind(IReadOnlyList<string> paths)

@@ -28,7 +28,7 @@ internal sealed class DiscardedDataIsSetAside(RunView view) : Invariant(view)
         if (machine.Process!.WasComplete && DiskPast.Of(machine) is { } disk)
         {
             Check(machine);
-            if (!machine.Process.Replica!.Persistence.KnowsUnreplicated)
+            if (!machine.Process.Replica!.Returns.KnowsUnreplicated)
                 _discarded[machine] = (new DiscardedEntries(machine.Process.Replica), disk);
         }
     }

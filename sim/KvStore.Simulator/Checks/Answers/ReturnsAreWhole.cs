@@ -37,7 +37,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         foreach (var peer in View.Recovered)
             NoteApplied(peer);
         // It has not served since, so it still owes the same.
-        if (_returns.TryGetValue(machine, out var open) && replica.Persistence.HeldReturns.Any(
+        if (_returns.TryGetValue(machine, out var open) && replica.Returns.Held.All.Any(
             held => held.Item.Id == open.Id && held.Item.Phase == ReturnPhase.Loading))
         {
             open.IsOnly = false;
@@ -46,7 +46,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         if (!machine.Process.WasComplete)
             return;
         _returns.Remove(machine);
-        if (replica.Persistence.KnowsUnreplicated)
+        if (replica.Returns.KnowsUnreplicated)
             _returns[machine] = Begin(machine, replica);
     }
 
@@ -93,7 +93,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
     {
         NoteApplied(machine);
         var replica = machine.Process!.Replica!;
-        if (!replica.Ready || replica.Persistence.UnsavedReturn is not null || !_returns.Remove(machine, out var open))
+        if (!replica.Ready || replica.Returns.UnsavedReturn is not null || !_returns.Remove(machine, out var open))
             return;
         Checked();
         if (FindUnmerged(machine, replica, open) is not { } unmerged)
@@ -108,7 +108,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
     }
 
     public override string? WhatIsUnsettled() =>
-        View.Recovered.FirstOrDefault(static m => m.Process!.Replica!.Persistence.HeldReturns.Count > 0) is { } machine
+        View.Recovered.FirstOrDefault(static m => m.Process!.Replica!.Returns.Held.All.Count > 0) is { } machine
             ? $"{machine} still holds the writes that it returned with"
             : null;
 
@@ -140,14 +140,14 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             .Where(w => !w.IsCommitted && !IsDeadline(w) && w.Number > theirs[w.Origin].Number).ToList();
         var (values, versions) = (new DiscardedEntries(replica), owed.Select(static w => w.Version).ToHashSet());
         values.Replicated(version => !versions.Contains(version));
-        var held = replica.Persistence.LastReturn!;
+        var held = replica.Returns.Held.Last!;
         if (held.Obstacle == MergeObstacle.UnknownCutoff)
             View.Coverage.Hit("return without a cutoff");
         return new(
             held.Id, replica.Status.ReplicaId, registry.Generation, DiskPast.Of(machine), stored,
             shown.ToLookup(static w => Covering.KeyOf(w.Key), StringComparer.Ordinal), owed, values)
         {
-            IsOnly = replica.Persistence.HeldReturns.Count == 1,
+            IsOnly = replica.Returns.Held.All.Count == 1,
             IsUndecidable = held.Obstacle switch
             {
                 MergeObstacle.Flush => replica.Data.FlushVersion != default,

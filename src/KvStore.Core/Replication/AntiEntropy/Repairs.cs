@@ -25,9 +25,9 @@ internal sealed class Repairs
     /// <summary>Called when a load must begin with an empty keyspace.</summary>
     public Action? DiscardContents { get; set; }
 
-    /// <summary>Takes in a message of anti-entropy.</summary>
+    /// <summary>Takes in a message of anti-entropy, and returns the session that it completes, if any.</summary>
     /// <exception cref="ArgumentException">It is none.</exception>
-    public void Receive(PeerMessage message)
+    public SyncSession? Receive(PeerMessage message)
     {
         switch (message)
         {
@@ -53,5 +53,6 @@ internal sealed class Repairs
                 throw new ArgumentException(
                     $"A replica does not know {message?.GetType().Name ?? "null"}.", nameof(message));
         }
+        return Receiver.TakeCompleted();
     }
 }

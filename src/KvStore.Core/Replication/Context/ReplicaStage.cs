@@ -1,3 +1,5 @@
+using static KvStore.Core.Replication.Context.LifecycleState;
+
 namespace KvStore.Core.Replication.Context;
 
 /// <summary>What the keyspaces had collected from which the entries of a replica that loads have come.</summary>
@@ -5,106 +7,116 @@ namespace KvStore.Core.Replication.Context;
 /// <param name="Clock">The watermark.</param>
 internal sealed record LoadSource(VersionVector Collected, ulong Clock);
 
+/// <summary>The states of a replica, in their order. A rebuild takes it back to the second or the third.</summary>
+internal abstract record LifecycleState
+{
+    /// <summary>The owner replays the log, which so far leads to <paramref name="Then"/>.</summary>
+    public sealed record Recovering(LifecycleState Then) : LifecycleState;
+
+    /// <summary>The owner saves the discarded contents. Meanwhile nothing enters or leaves the keyspace.</summary>
+    public sealed record SettingAside(LifecycleState Then) : LifecycleState;
+
+    /// <summary>It waits for a donor. Its keyspace is empty, or no longer counts.</summary>
+    public sealed record Joining : LifecycleState;
+
+    /// <summary>It has a part of a donor's keyspace.</summary>
+    public sealed record Loading(LoadSource Source) : LifecycleState;
+
+    /// <summary>Its keyspace is complete: it lacks only the writes since it served, or since it loaded.</summary>
+    public sealed record CatchingUp : LifecycleState;
+
+    /// <summary>It answers clients, acknowledges, and donates.</summary>
+    public sealed record Serving : LifecycleState;
+}
+
 /// <summary>
-/// Where a replica stands between the start of its process and its first answer, and when it has to begin again.
-/// </summary>
-internal abstract record LifecycleState;
-
-/// <summary>The owner takes in what is on disk; behind that the replica is in <paramref name="Then"/>.</summary>
-internal sealed record Recovering(LifecycleState Then) : LifecycleState;
-
-/// <summary>It has no keyspace that ever served, and receives a peer's.</summary>
-/// <param name="Source">Where the entries that it has come from; null while it has none.</param>
-internal sealed record Bootstrapping(LoadSource? Source) : LifecycleState;
-
-/// <summary>Its keyspace has served: it lacks what was written since, and nothing else.</summary>
-internal sealed record CatchingUp : LifecycleState;
-
-/// <summary>It answers clients, acknowledges, and donates.</summary>
-internal sealed record Serving : LifecycleState;
-
-/// <summary>It has given up its contents, and receives a peer's under a new identity.</summary>
-/// <param name="Source">As for <see cref="Bootstrapping"/>.</param>
-internal sealed record Rebuilding(LoadSource? Source) : LifecycleState;
-
-/// <summary>
-/// The life of a replica: recovering, then catching up or bootstrapping, then serving, and rebuilding where its
-/// contents no longer count. It decides nothing: those who find out that a step is due take it here.
+/// A replica's <see cref="LifecycleState"/> and its transitions. They assert their conditions, except while a log is
+/// replayed, which may repeat or lack items. <see cref="ReplicaLife"/> decides when one is due.
 /// </summary>
 internal sealed class ReplicaStage
 {
-    public LifecycleState State { get; private set; } = new Bootstrapping(Source: null);
+    public LifecycleState State { get; private set; } = new Joining();
 
     public bool IsRecovering => State is Recovering;
 
+    public bool IsSettingAside => Recovered is SettingAside;
+
     public bool IsServing => State is Serving;
 
-    /// <summary>Whether the keyspace has served, or serves.</summary>
-    public bool IsComplete => Behind is CatchingUp or Serving;
+    public bool IsComplete => Progress is CatchingUp or Serving;
 
-    /// <summary>
-    /// Where the entries of a keyspace that is not complete have come from; null where it is, or has none.
-    /// </summary>
-    public LoadSource? Source => Behind switch
-    {
-        Bootstrapping bootstrapping => bootstrapping.Source,
-        Rebuilding rebuilding => rebuilding.Source,
-        _ => null,
-    };
+    /// <summary>Where the entries of a half-loaded keyspace have come from; null in any other state.</summary>
+    public LoadSource? Source => (Progress as Loading)?.Source;
 
-    /// <summary>
-    /// True while discarded contents wait to be set aside. Until they are, nothing may enter or leave the keyspace.
-    /// </summary>
-    public bool HasUnsavedContents { get; set; }
-
-    /// <summary>True while a returning replica holds writes that it must merge before it serves.</summary>
+    /// <summary>True while a return has not reached <see cref="ReturnPhase.Saving"/>.</summary>
     public bool HasUnmergedWrites { get; set; }
 
     /// <inheritdoc cref="Persistence.NeedsDonor"/>
-    public bool NeedsDonor { get; set; }
+    public bool NeedsDonor { get; private set; }
 
     /// <summary>The address of a node outside the cluster that has a complete copy; null if none is known.</summary>
     public string? OutsideCopy { get; set; }
 
-    private LifecycleState Behind => State is Recovering recovering ? recovering.Then : State;
+    private LifecycleState Recovered => State is Recovering(var then) ? then : State;
 
-    public void BeginRecovery()
+    private LifecycleState Progress => Recovered is SettingAside(var then) ? then : Recovered;
+
+    public void BeginRecovery() => State = new Recovering(Recovered);
+
+    public void EndRecovery() => State = Recovered;
+
+    public void RequireDonor()
     {
-        if (State is not Recovering)
-            State = new Recovering(State);
+        Require(!IsServing, "report a damaged log");
+        NeedsDonor = true;
     }
 
-    public void EndRecovery() => State = Behind;
+    /// <summary>The contents no longer count. This can happen in any state.</summary>
+    public void Rebuild() => Advance(new Joining());
 
-    /// <summary>
-    /// All that the keyspace lacks is what was written since it served, or since the donor was asked.
-    /// </summary>
+    public void BeginSetAside()
+    {
+        Require(Progress is Joining, "set its contents aside");
+        Enter(new SettingAside(Progress));
+    }
+
+    public void EndSetAside() => Enter(Progress);
+
+    public void Empty()
+    {
+        Require(State is not (SettingAside or Serving), "empty its keyspace");
+        Advance(new Joining());
+    }
+
+    public void LoadFrom(LoadSource source)
+    {
+        Require(State is not (SettingAside or Serving), "load a keyspace");
+        if (!IsComplete)
+            Advance(new Loading(source));
+    }
+
     public void Complete()
     {
+        Require(State is not SettingAside, "complete its keyspace");
         if (!IsComplete)
-            Enter(new CatchingUp());
+            Advance(new CatchingUp());
     }
 
     public void Serve()
     {
+        Require(Progress is CatchingUp, "begin to serve");
+        Require(!HasUnmergedWrites, "serve before its held writes are merged");
         NeedsDonor = false;
-        Enter(new Serving());
+        Advance(new Serving());
     }
 
-    /// <summary>Entries begin to come from a keyspace that had collected this.</summary>
-    public void LoadFrom(LoadSource source)
+    private void Require(bool isAllowed, string step)
     {
-        if (Behind is Bootstrapping)
-            Enter(new Bootstrapping(source));
-        else if (Behind is Rebuilding)
-            Enter(new Rebuilding(source));
+        if (!isAllowed && !IsRecovering)
+            throw new CorruptStateException($"A replica in the state {State.GetType().Name} must not {step}.");
     }
 
-    /// <summary>The contents no longer count.</summary>
-    public void Rebuild() => Enter(new Rebuilding(Source: null));
+    private void Advance(LifecycleState progress) => Enter(IsSettingAside ? new SettingAside(progress) : progress);
 
-    /// <summary>The keyspace is empty.</summary>
-    public void Empty() => Enter(Behind is Rebuilding ? new Rebuilding(Source: null) : new Bootstrapping(Source: null));
-
-    private void Enter(LifecycleState state) => State = State is Recovering ? new Recovering(state) : state;
+    private void Enter(LifecycleState state) => State = IsRecovering ? new Recovering(state) : state;
 }

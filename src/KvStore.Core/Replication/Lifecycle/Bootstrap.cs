@@ -8,7 +8,6 @@ namespace KvStore.Core.Replication.Lifecycle;
 internal sealed class Bootstrap(
     ReplicaContext context,
     Peers peers,
-    Contents contents,
     StatusBoard status,
     SyncReceiver receiver,
     Registrar registrar,
@@ -18,15 +17,11 @@ internal sealed class Bootstrap(
 {
     public const string MajorityOutOfReach = "the voters have forgotten it, and it cannot reach them to load again";
 
-    /// <summary>A majority waits two status intervals for silent members, and again for each better replica.</summary>
-    private const int TurnIntervals = 2;
-
     private readonly StartQuorum _quorum = new(context, peers.Registrations, peers, groups);
-    private Peer? _leader;
-    private VersionVector _target = VersionVector.Empty;
+
+    // The peer with which a complete keyspace catches up, and its mutations when it was chosen.
+    private (Peer Donor, VersionVector Applied)? _target;
     private long _readsFromMs;
-    private long? _majoritySinceMs;
-    private long? _majorityLoadsSinceMs;
 
     /// <inheritdoc cref="Administration.AwaitedMajority"/>
     public string? AwaitedMajority { get; private set; }
@@ -36,10 +31,7 @@ internal sealed class Bootstrap(
     {
         registrar.HeedForgotten();
         AwaitedMajority = null;
-        var hasMajority = peers.IsSelfUp && !context.Stage.IsRecovering && _quorum.HasCompleteMajority();
-        _majoritySinceMs = hasMajority ? _majoritySinceMs ?? context.ElapsedMs : null;
-        if (!hasMajority || _quorum.HasCompleteMajority(ofLoading: true))
-            _majorityLoadsSinceMs = hasMajority ? _majorityLoadsSinceMs ?? context.ElapsedMs : null;
+        _quorum.CountVoters();
         if (context.Settings.Group.IsSpare)
             return;
         if (!context.Settings.MergesOnReturn && !context.Stage.IsRecovering)
@@ -47,11 +39,10 @@ internal sealed class Bootstrap(
         if (!peers.IsSelfUp
             || context.Stage.IsRecovering
             || returns.Held.BlocksLoading
-            || context.Stage.HasUnsavedContents)
+            || context.Stage.IsSettingAside)
             return;
         // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
-        if (context.ElapsedMs - _majorityLoadsSinceMs >= context.Settings.LeaderTimeoutMs
-            && _leader is not null)
+        if (_quorum.IsMajorityHeldUp && _target is not null)
             BecomeReady();
         if (context.Stage.IsServing || receiver.SyncSession is not null)
             return;
@@ -61,7 +52,7 @@ internal sealed class Bootstrap(
             AwaitMajority("its data folder is damaged, and no peer serves to repair it from");
         else if (returns.AwaitsMajority)
             AwaitMajority(MajorityOutOfReach);
-        else if (_quorum.FindObstacle(contents.Keyspace.Count) is { } obstacle)
+        else if (_quorum.FindObstacle(status.Entries) is { } obstacle)
             AwaitMajority(obstacle);
         else if (IsFirstToServe() && (context.Reservation.MayStampOrExtend() || MayServeReads()))
             BeginAlone();
@@ -72,7 +63,7 @@ internal sealed class Bootstrap(
     /// </summary>
     public void BecomeReady()
     {
-        if (context.Stage.IsServing)
+        if (context.Stage.IsServing || context.Stage.IsSettingAside)
             return;
         if (!context.Stage.IsComplete)
         {
@@ -81,7 +72,8 @@ internal sealed class Bootstrap(
             // a keyspace.
             context.Outbox.Persist(new ReadyItem());
         }
-        if (!registrar.EnsureRegistered() && !MayServeReads())
+        // Registering begins a rebuild if the registry has forgotten this replica.
+        if ((!registrar.EnsureRegistered() && !MayServeReads()) || !context.Stage.IsComplete)
             return;
         if (!groups.IsMapCurrent)
             return;
@@ -89,11 +81,9 @@ internal sealed class Bootstrap(
             registrar.Announce(receipts);
         if (context.Stage.HasUnmergedWrites)
             return;
-        contents.Expiry.ExpireRestored();
-        context.Stage.Serve();
-        _leader = null;
-        _majoritySinceMs = _majorityLoadsSinceMs = null;
-        _target = VersionVector.Empty;
+        returns.Rebuild.EndLoading();
+        _target = null;
+        _quorum.Reset();
         context.Reservation.Extend();
         peers.Guard.Check();
         status.Send();
@@ -139,15 +129,15 @@ internal sealed class Bootstrap(
     /// </summary>
     private void CatchUp(Peer donor)
     {
-        if (_leader is null || peers.Find(_leader.Replica) != _leader || !_leader.Ready || !peers.IsReachable(_leader)
-            || !peers.IsHeard(_leader) || (_leader.IsStuck && !donor.IsStuck))
-            (_leader, _target) = (donor, donor.Vector);
-        if (stream.Origins.Vector().Covers(_target))
+        if (_target is not var (chosen, applied) || peers.Find(chosen.Replica) != chosen || !chosen.Ready
+            || !peers.IsReachable(chosen) || !peers.IsHeard(chosen) || (chosen.IsStuck && !donor.IsStuck))
+            _target = (donor, applied = donor.Vector);
+        if (stream.Origins.Vector().Covers(applied))
         {
             BecomeReady();
             return;
         }
-        foreach (var (origin, mark) in _target)
+        foreach (var (origin, mark) in applied)
         {
             if (origin != context.Identity.Incarnation)
                 stream.Origins.Of(origin).Announce(mark.Number);
@@ -207,7 +197,7 @@ internal sealed class Bootstrap(
             .Count(p => (p.Complete, p.Entries, context.Identity.Incarnation)
                 .CompareTo((context.Stage.IsComplete, status.Entries, p.Replica)) >= 0);
         return (better == 0 && peers.Members.All(m => HasNothingToGive(m.Key, m.Value)))
-            || context.ElapsedMs - _majoritySinceMs >= (better + 1) * TurnIntervals * context.Settings.StatusIntervalMs;
+            || _quorum.HasWaitedFor(better);
     }
 
     /// <summary>

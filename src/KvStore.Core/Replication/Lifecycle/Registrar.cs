@@ -184,15 +184,12 @@ internal sealed class Registrar(
         Set(ReplicaRegistry.Empty);
     }
 
-    /// <summary>
-    /// Takes in what a peer knows of the registry; true where this one's is another now, which the others wait to be
-    /// told.
-    /// </summary>
+    /// <summary>Merges a peer's registry. True if a status is due, as it is after a change.</summary>
     public bool OnUpdate(RegistryUpdate update)
     {
         if (peers.Registry.DivergesFrom(update.Registry.Generation))
             return false;
-        // Into a generation a serving replica takes one in: another may have just left it.
+        // Adopt a first generation only from a serving replica: any other may just have left it.
         if (peers.Registry.Generation == 0 && !IsTakenIn(update))
             return false;
         var merged = peers.Registry.Merge(update.Registry);

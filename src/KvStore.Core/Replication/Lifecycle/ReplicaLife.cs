@@ -1,8 +1,15 @@
 namespace KvStore.Core.Replication.Lifecycle;
 
 /// <summary>
-/// Takes a replica from its start to serving, and through a rejoin: it registers, loads or catches up, and discards
-/// its data if the peers' statuses show that it was forgotten or has another history.
+/// Takes a replica through each <see cref="LifecycleState"/>. A node that was forgotten rejoins like this:
+/// <list type="number">
+/// <item>A peer answers its status with the registry (<see cref="OnRegistry"/>). It logs its vote, and holds the writes
+/// that the majority lacks (<see cref="Returns.Prepare"/>).</item>
+/// <item>It stops serving, and takes a new identity (<see cref="Registrar.BeginRebuild"/>).</item>
+/// <item>Like any new replica, it registers and loads a donor's keyspace (<see cref="Bootstrap.Load"/>).</item>
+/// <item>It merges the held writes, and serves (<see cref="Bootstrap.BecomeReady"/>).</item>
+/// <item>It takes its vote back (<see cref="Registrar.TakeVote"/>).</item>
+/// </list>
 /// </summary>
 /// <remarks>
 /// Invariants: a replica is registered before it loads, and serves only a complete keyspace under a current slot map.
@@ -13,7 +20,6 @@ internal sealed class ReplicaLife(
     Peers peers,
     MutationStream stream,
     TombstoneCollector collector,
-    Contents contents,
     Repairs repairs,
     Quorum quorum,
     StatusBoard board,
@@ -23,17 +29,67 @@ internal sealed class ReplicaLife(
     public Registrar Registrar { get; } = new(context, peers, board, repairs.Receiver, returns, quorum.Roll);
 
     public Bootstrap Bootstrap =>
-        field ??= new(context, peers, contents, board, repairs.Receiver, Registrar, returns, stream, groups);
+        field ??= new(context, peers, board, repairs.Receiver, Registrar, returns, stream, groups);
 
     public Generations Generations =>
         field ??= new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar);
 
     public CommitForks Forks => field ??= new(context, peers.Registrations, peers, stream.Origins, Registrar);
 
-    /// <summary>
-    /// Takes in a status; false where it changes nothing, since it is of no peer, or of one with another history.
-    /// </summary>
-    public bool Receive(ReplicaStatus status)
+    public void Tick()
+    {
+        Forks.Tick();
+        if (context.Stage.IsServing)
+            Registrar.EnsureRegistered();
+        else
+            Bootstrap.Load();
+        Registrar.ForgetPredecessors();
+        Registrar.TakeVote(quorum.Electorate, quorum.Reserved);
+    }
+
+    public void OnStatus(ReplicaStatus status)
+    {
+        var wasHeard = peers.Find(status.Replica) is { } peer && peers.IsHeard(peer);
+        if (!TryNote(status))
+            return;
+        if (!context.Stage.IsServing)
+            Bootstrap.Load();
+        // The peer has dropped any status that came before it saw this member, or that called it unheard.
+        if (!wasHeard)
+            board.Send();
+        stream.Backfills.RequestAll();
+    }
+
+    public void OnRegistry(RegistryUpdate update, Upgrades upgrades)
+    {
+        // Logged before the registry, after which a restart could not tell any more.
+        if (quorum.Electorate.IsLossShownBy(update.Registry))
+        {
+            quorum.Electorate.Forget();
+            groups.LoseVotes();
+        }
+        quorum.Reserved.OnRegistry(update.Registry);
+        if (!Registrar.OnUpdate(update))
+            return;
+        upgrades.FollowPeers();
+        if (!context.Stage.IsServing)
+            Bootstrap.Load();
+        // Little goes on between replicas until each has said that it knows the same registry.
+        board.Send();
+    }
+
+    /// <summary>A completed session of anti-entropy may let this replica serve or vote.</summary>
+    public void OnCompleted(SyncSession session)
+    {
+        quorum.Electorate.OnCompleted(session);
+        Bootstrap.BecomeReady();
+        repairs.Receiver.InviteIfMore(session);
+        stream.Backfills.RequestAll();
+        repairs.Scheduler.StartDue();
+    }
+
+    // False if the status is outdated, of no peer, or of one with another history.
+    private bool TryNote(ReplicaStatus status)
     {
         if (peers.Learn(status, out var replaced) is not { } peer)
             return false;
@@ -69,8 +125,6 @@ internal sealed class ReplicaLife(
             Registrar.BeginRebuild(loss);
         return true;
     }
-
-    public void Receive(RelayedStatus relayed) => peers.Registrations.NoteRelayed(relayed);
 
     private void Register(Peer peer, ReplicaStatus status)
     {

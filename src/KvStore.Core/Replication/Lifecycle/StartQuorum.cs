@@ -9,20 +9,33 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
 {
     public const string NoCompleteCopy = "no node with a complete copy serves, and kv.discovery.founders is 0";
 
-    /// <summary>Whether this replica is complete, and hears most voters with complete copies of its history.</summary>
-    /// <param name="ofLoading">Whether to count only the replicas that do not serve.</param>
-    public bool HasCompleteMajority(bool ofLoading = false)
+    /// <summary>A majority waits two status intervals for silent members, and again for each better replica.</summary>
+    private const int TurnIntervals = 2;
+
+    private long? _majoritySinceMs;
+    private long? _majorityLoadsSinceMs;
+
+    /// <summary>True once a majority with complete copies has been catching up for the leader timeout.</summary>
+    public bool IsMajorityHeldUp => context.ElapsedMs - _majorityLoadsSinceMs >= context.Settings.LeaderTimeoutMs;
+
+    /// <summary>Whether a majority has waited long enough for this many better replicas to serve first.</summary>
+    public bool HasWaitedFor(int better) =>
+        context.ElapsedMs - _majoritySinceMs >= (better + 1) * TurnIntervals * context.Settings.StatusIntervalMs;
+
+    /// <summary>Notes since when a majority with complete copies has been heard.</summary>
+    public void CountVoters()
     {
-        var voters = registrations.Registry.Current.Where(static e => e.Votes)
-            .Concat(registrations.Registry.ReservedVotes).ToList();
-        // A node that has loaded again has a new id, so its reserved vote goes by its name.
-        var present = peers.All.Where(p => p.Complete && peers.IsHeard(p) && !peers.HasDivergentHistory(p))
-            .Where(p => !ofLoading || !p.Ready)
-            .Select(static p => (p.ReplicaId, p.Name)).Append((context.Identity.ReplicaId, context.Identity.Name))
-            .Where(node => voters.Exists(v => v.ReplicaId == node.ReplicaId || (v.KeepsVote && v.Name == node.Name)))
-            .DistinctBy(static node => node.Name, StringComparer.Ordinal).Count();
-        return context.Stage.IsComplete && 2 * present > Math.Max(voters.Count, context.Settings.LeastVoters);
+        if (!peers.IsSelfUp || context.Stage.IsRecovering || !HasCompleteMajority())
+        {
+            Reset();
+            return;
+        }
+        _majoritySinceMs ??= context.ElapsedMs;
+        if (HasCompleteMajority(ofLoading: true))
+            _majorityLoadsSinceMs ??= context.ElapsedMs;
     }
+
+    public void Reset() => _majoritySinceMs = _majorityLoadsSinceMs = null;
 
     /// <summary>Why this replica may not be the first to serve; null if it may.</summary>
     /// <param name="entries">The number of entries in its keyspace.</param>
@@ -54,5 +67,20 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
         return wouldFoundOnLeftovers && present < voters
             ? $"it is waiting for all {voters} voters, because the {present} that it sees have only incomplete data"
             : null;
+    }
+
+    /// <summary>Whether this replica is complete, and hears most voters with complete copies of its history.</summary>
+    /// <param name="ofLoading">Whether to count only the replicas that do not serve.</param>
+    private bool HasCompleteMajority(bool ofLoading = false)
+    {
+        var voters = registrations.Registry.Current.Where(static e => e.Votes)
+            .Concat(registrations.Registry.ReservedVotes).ToList();
+        // A node that has loaded again has a new id, so its reserved vote goes by its name.
+        var present = peers.All.Where(p => p.Complete && peers.IsHeard(p) && !peers.HasDivergentHistory(p))
+            .Where(p => !ofLoading || !p.Ready)
+            .Select(static p => (p.ReplicaId, p.Name)).Append((context.Identity.ReplicaId, context.Identity.Name))
+            .Where(node => voters.Exists(v => v.ReplicaId == node.ReplicaId || (v.KeepsVote && v.Name == node.Name)))
+            .DistinctBy(static node => node.Name, StringComparer.Ordinal).Count();
+        return context.Stage.IsComplete && 2 * present > Math.Max(voters.Count, context.Settings.LeastVoters);
     }
 }

@@ -72,7 +72,7 @@ public sealed class Definitions
         if (Announce is not null && _context.Stage.IsComplete)
             return;
         // The set-aside backup needs this replica's own libraries.
-        if (_context.Stage.HasUnsavedContents)
+        if (_context.Stage.IsSettingAside)
             return;
         var keepsOwn = _context.Stage.IsComplete || _context.Stage.HasUnmergedWrites;
         if (_peers.Find(update.Replica) is { } peer && !_peers.HasDivergentHistory(peer))

@@ -80,12 +80,6 @@ public sealed class Persistence
     public bool IsSnapshotVoid => _contents.IsSnapshotVoid;
 
     /// <summary>
-    /// True while the owner must save the keyspace in a synced backup and then call <see cref="CompleteSetAside"/>.
-    /// Meanwhile the keyspace does not change and the replica does not load.
-    /// </summary>
-    public bool MustSetAside => _context.Stage.HasUnsavedContents;
-
-    /// <summary>
     /// True while this replica or a peer has tombstones. Their collection depends on what every replica has synced, so
     /// the owner must sync now and then, whatever its policy.
     /// </summary>
@@ -93,21 +87,6 @@ public sealed class Persistence
 
     /// <summary>True while a replica with a damaged log has not caught up. It cannot be the first to serve.</summary>
     public bool NeedsDonor => _context.Stage.NeedsDonor;
-
-    /// <summary>True during a rebuild that keeps only the writes which the peers lack.</summary>
-    public bool KnowsUnreplicated => _returns.Rebuild.IsOnPeers;
-
-    /// <summary>Writes that the owner must save in a synced backup, and then pass to <see cref="Release"/>.</summary>
-    public HeldReturn? UnsavedReturn => _returns.Held.Unsaved;
-
-    /// <summary>The version of the last FLUSHALL that a rebuild has undone, because the peers may lack it.</summary>
-    public VersionStamp UnreplicatedFlush => _returns.Flush;
-
-    /// <summary>The returns that have not been released.</summary>
-    internal IReadOnlyList<HeldReturn> HeldReturns => _returns.Held.All;
-
-    /// <inheritdoc cref="Returning.HeldReturns.Last"/>
-    internal ReturnItem? LastReturn => _returns.Held.Last;
 
     private bool HasPendingItems => _origins.Pending.Length > 0 || _context.Outbox.HasUnwritten;
 
@@ -124,7 +103,7 @@ public sealed class Persistence
     /// <summary>Reports a loss that no operator has accepted: see <see cref="NeedsDonor"/>.</summary>
     public void RequireDonor()
     {
-        _context.Stage.NeedsDonor = true;
+        _context.Stage.RequireDonor();
         ForgetVote();
     }
 
@@ -178,10 +157,4 @@ public sealed class Persistence
 
     /// <summary>Ends a snapshot. A failed one must be ended too, or it blocks tombstone collection for ever.</summary>
     public void EndSnapshot() => _snapshot.End();
-
-    /// <summary>Reports that the backup which <see cref="MustSetAside"/> asked for is on disk.</summary>
-    public void CompleteSetAside() => _context.Stage.HasUnsavedContents = false;
-
-    /// <summary>Reports that the backup of an <see cref="UnsavedReturn"/> is on disk.</summary>
-    public void Release(HeldReturn saved) => _returns.Held.Enter(saved, ReturnPhase.Done);
 }

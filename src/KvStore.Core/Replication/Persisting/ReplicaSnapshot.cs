@@ -33,8 +33,8 @@ internal sealed class ReplicaSnapshot(
     /// <inheritdoc cref="Persistence.BeginSnapshot"/>
     public IReadOnlyList<LogItem> Begin()
     {
-        // While chunks are taken nothing goes that the claims do not name as collected: the log is replayed from before
-        // them, and an old value in it that had lost to a tombstone would find nothing in its way.
+        // Collect no further tombstones until the snapshot ends. Recovery replays the log from its start, and without
+        // its tombstone a deleted value in that log would return.
         context.Watermark.SnapshotClock = context.Watermark.Clock;
         contents.IsSnapshotVoid = false;
         var claims = new List<LogItem>

@@ -59,6 +59,13 @@ internal sealed class HeldReturns(ReplicaContext context)
 
     public void Enter(HeldReturn held, ReturnPhase phase)
     {
+        var isAllowed = phase switch
+        {
+            ReturnPhase.Loading or ReturnPhase.Merging => held.Item.Phase <= ReturnPhase.Merging,
+            ReturnPhase.Done => held.Item.Phase >= ReturnPhase.Saving || held.Pages.Count == 0,
+            _ => true,
+        };
+        CorruptStateException.ThrowUnless(isAllowed, "Held writes were merged again, or released too early.");
         var hasFile = held.Pages.Count > 0 && (context.Settings.Durable || context.Settings.HasSetAsideFolder);
         Update(held, held.Item with { Phase = phase == ReturnPhase.Saving && !hasFile ? ReturnPhase.Done : phase });
         if (held.IsLogged)

@@ -52,9 +52,9 @@ internal sealed class Rebuild(
         // Half a transfer counts too, since its donor may be gone. Any other contents were dealt with before.
         var hasContents = context.Stage.IsComplete || context.Stage.Source is not null || IsOnPeers;
         IsOnPeers = hasContents && isRestOnPeers;
+        context.Stage.Rebuild();
         if (hasContents && !isRestOnPeers)
             RequireSetAside();
-        context.Stage.Rebuild();
         BecomeAnother();
     }
 
@@ -67,8 +67,15 @@ internal sealed class Rebuild(
         context.Stage.EndRecovery();
         tail.NoteAcknowledged(stream.Origins.Vector(), tail.Undecided.Number);
         IsOnPeers = context.Stage.HasUnmergedWrites;
-        if (!context.Stage.IsComplete && context.Stage.Source is null && !IsOnPeers)
+        if (context.Stage.State is LifecycleState.Joining && !IsOnPeers)
             RequireSetAside();
+    }
+
+    /// <summary>Ends a rebuild or a start: the replica serves its contents.</summary>
+    public void EndLoading()
+    {
+        contents.Expiry.ExpireRestored();
+        context.Stage.Serve();
     }
 
     /// <summary>It is another store and another origin, and claims nothing.</summary>
@@ -121,14 +128,16 @@ internal sealed class Rebuild(
 
     public void Clear()
     {
+        context.Stage.Empty();
         ForgetClaims();
         contents.Clear();
         collector.Clear();
         context.Watermark.Clear();
-        context.Stage.Empty();
     }
 
-    private void RequireSetAside() =>
-        context.Stage.HasUnsavedContents =
-            context.Settings.Durable && (contents.Keyspace.Live > 0 || definitions.Current.Libraries.Any());
+    private void RequireSetAside()
+    {
+        if (context.Settings.Durable && (contents.Keyspace.Live > 0 || definitions.Current.Libraries.Any()))
+            context.Stage.BeginSetAside();
+    }
 }

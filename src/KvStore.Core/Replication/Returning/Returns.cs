@@ -7,8 +7,11 @@ namespace KvStore.Core.Replication.Returning;
 /// and merges them before it serves: all of them, or none if versions cannot decide. Until it serves it reports nothing
 /// as synced, so no tombstone is collected and a crash may repeat the merge. docs/internals/returning.md has the rules.
 /// </summary>
-internal sealed class Returns(
-    ReplicaContext context, Peers peers, Contents contents, MutationStream stream, ClientWrites writes, Rebuild rebuild)
+/// <remarks>
+/// Invariants: writes are held or set aside before their keyspace is emptied. Held writes are merged into a complete
+/// keyspace before it serves, and are released only after that, or once they are set aside.
+/// </remarks>
+public sealed class Returns
 {
     /// <summary>A few milliseconds of a tick on each replica, and well below what the transport queues.</summary>
     private const int BytesPerSlice = 1024 * 1024;
@@ -19,47 +22,82 @@ internal sealed class Returns(
     /// <summary>Every status prompts a slice too, and a large group must not multiply the rate.</summary>
     private const long SliceIntervalMs = 50;
 
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+    private readonly Contents _contents;
+    private readonly MutationStream _stream;
+    private readonly ClientWrites _writes;
     private Run? _run;
     private long _nextSliceMs;
     private long? _waitsSinceMs;
     private ulong _stampedClock;
 
-    public HeldReturns Held { get; } = new(context);
+    internal Returns(
+        ReplicaContext context,
+        Peers peers,
+        Contents contents,
+        MutationStream stream,
+        ClientWrites writes,
+        Rebuild rebuild)
+    {
+        (_context, _peers, _contents, _stream, _writes) = (context, peers, contents, stream, writes);
+        (Held, Rebuild) = (new(context), rebuild);
+    }
 
-    public Rebuild Rebuild => rebuild;
+    /// <summary>
+    /// True while the owner must save the keyspace in a synced backup and then call <see cref="CompleteSetAside"/>.
+    /// Meanwhile the keyspace does not change and the replica does not load.
+    /// </summary>
+    public bool MustSetAside => _context.Stage.IsSettingAside;
+
+    /// <summary>True during a rebuild that keeps only the writes which the peers lack.</summary>
+    public bool KnowsUnreplicated => Rebuild.IsOnPeers;
+
+    /// <summary>Writes that the owner must save in a synced backup, and then pass to <see cref="Release"/>.</summary>
+    public HeldReturn? UnsavedReturn => Held.Unsaved;
 
     /// <summary>The version of the last FLUSHALL that the majority may lack. It is never repeated.</summary>
-    public VersionStamp Flush { get; private set; }
+    public VersionStamp UnreplicatedFlush { get; private set; }
+
+    internal HeldReturns Held { get; }
+
+    internal Rebuild Rebuild { get; }
 
     /// <summary>True while the replica must not found a generation, because its majority may be out of reach.</summary>
-    public bool AwaitsMajority =>
-        context.Stage.HasUnmergedWrites
-        && Majority(peers.Registry) is { Count: > 0 } majority
-        && !peers.All.Any(peer => peers.IsWitness(peer) && majority.Exists(entry => entry.Name == peer.Name));
+    internal bool AwaitsMajority =>
+        _context.Stage.HasUnmergedWrites
+        && Majority(_peers.Registry) is { Count: > 0 } majority
+        && !_peers.All.Any(peer => _peers.IsWitness(peer) && majority.Exists(entry => entry.Name == peer.Name));
+
+    /// <summary>Reports that the backup which <see cref="MustSetAside"/> asked for is on disk.</summary>
+    public void CompleteSetAside() => _context.Stage.EndSetAside();
+
+    /// <summary>Reports that the backup of an <see cref="UnsavedReturn"/> is on disk.</summary>
+    public void Release(HeldReturn saved) => Held.Enter(saved, ReturnPhase.Done);
 
     /// <summary>
     /// Holds the unreplicated writes if a registry says that the voters forgot this replica. False if that registry
     /// must wait, because no status has told yet what the majority has.
     /// </summary>
-    public bool Prepare(ReplicaRegistry registry)
+    internal bool Prepare(ReplicaRegistry registry)
     {
-        var id = context.Identity.ReplicaId;
+        var id = _context.Identity.ReplicaId;
         if (registry.Find(id) is not { IsForgottenByVote: true } || Majority(registry).Count == 0)
             return true;
-        if (context.Stage.IsRecovering)
+        if (_context.Stage.IsRecovering)
             return false;
-        if (!context.Stage.IsComplete || Held.Find(id) is not null)
+        if (!_context.Stage.IsComplete || Held.Find(id) is not null)
             return true;
         // A silent peer may have been on this replica's side, and may never return.
-        var holders = peers.All
-            .Where(peer => peer.Complete && peers.IsHeard(peer) && registry.IsCurrent(peer.Replica)).ToList();
+        var holders = _peers.All
+            .Where(peer => peer.Complete && _peers.IsHeard(peer) && registry.IsCurrent(peer.Replica)).ToList();
         if (holders.Count > 0)
             Hold(Compare(holders, registry));
         return holders.Count > 0 || Majority(registry).TrueForAll(HasLostData);
     }
 
     /// <summary>The keyspace is discarded, with whatever was merged into it.</summary>
-    public void OnRebuild()
+    internal void OnRebuild()
     {
         (_run, _waitsSinceMs) = (null, null);
         foreach (var each in Held.All.ToList())
@@ -72,7 +110,7 @@ internal sealed class Returns(
     }
 
     /// <summary>Sets aside all writes that are not merged yet.</summary>
-    public void Abandon(MergeObstacle obstacle)
+    internal void Abandon(MergeObstacle obstacle)
     {
         _run = null;
         while (Held.Unmerged is { } unmerged)
@@ -81,20 +119,22 @@ internal sealed class Returns(
 
     /// <summary>Merges the next slice. The replica must have caught up, and have its group's slot map.</summary>
     /// <returns>After the last slice, a registry with the receipts, to be announced; otherwise null.</returns>
-    public ReplicaRegistry? MergeSlice(SlotMap map)
+    internal ReplicaRegistry? MergeSlice(SlotMap map)
     {
         if (Held.Unmerged is not { } next)
             return null;
+        CorruptStateException.ThrowUnless(
+            _context.Stage is { IsComplete: true, IsServing: false }, "Held writes were merged outside catching up.");
         if (next.Pages.Count == 0)
         {
             Held.Enter(next, ReturnPhase.Done);
             return null;
         }
-        if (context.ElapsedMs < _nextSliceMs || !peers.Registrations.IsRegistered || !writes.MayStampOrExtend()
+        if (_context.ElapsedMs < _nextSliceMs || !_peers.Registrations.IsRegistered || !_writes.MayStampOrExtend()
             || (_run ??= Start(next, map)) is not { } run)
             return null;
-        _nextSliceMs = context.ElapsedMs + SliceIntervalMs;
-        stream.BeginTransaction(mayRollBack: false);
+        _nextSliceMs = _context.ElapsedMs + SliceIntervalMs;
+        _stream.BeginTransaction(mayRollBack: false);
         var hasMore = true;
         for (var bytes = 0L; hasMore && (bytes < BytesPerSlice || !run.Merge.MayPauseBefore(run.Writes.Current));)
         {
@@ -102,51 +142,51 @@ internal sealed class Returns(
             run.Merge.Apply(run.Writes.Current);
             hasMore = run.Writes.MoveNext();
         }
-        stream.EndTransaction();
-        stream.PublishPending();
+        _stream.EndTransaction();
+        _stream.PublishPending();
         _stampedClock = run.Merge.Clock;
         if (hasMore)
             return null;
         _run = null;
         Held.Enter(next, ReturnPhase.Saving);
-        var last = new VersionStamp(_stampedClock, context.Identity.Incarnation);
+        var last = new VersionStamp(_stampedClock, _context.Identity.Incarnation);
         return next.Item.Own
-            .Select(own => new MergeReceipt(new(own.Value.Clock, own.Key), last, stream.Origins.Pending.Last))
-            .Aggregate(peers.Registry, static (registry, receipt) => registry.With(receipt.Entry));
+            .Select(own => new MergeReceipt(new(own.Value.Clock, own.Key), last, _stream.Origins.Pending.Last))
+            .Aggregate(_peers.Registry, static (registry, receipt) => registry.With(receipt.Entry));
     }
 
     private List<RegisteredReplica> Majority(ReplicaRegistry registry) =>
-        [.. registry.Current.Where(entry => entry.Complete && entry.ReplicaId != context.Identity.ReplicaId)];
+        [.. registry.Current.Where(entry => entry.Complete && entry.ReplicaId != _context.Identity.ReplicaId)];
 
     // A committed entry is on a majority, and a live origin has its own writes.
     private Cutoffs Compare(List<Peer> holders, ReplicaRegistry registry)
     {
-        stream.PublishPending();
+        _stream.PublishPending();
         var own = new OriginProgress();
-        own.CoverUpTo(new(stream.Origins.Pending.Last, context.Clock.Last));
+        own.CoverUpTo(new(_stream.Origins.Pending.Last, _context.Clock.Last));
         return new(
-            stream.Origins.Others.Append(new(context.Identity.Incarnation, own))
-                .Where(o => o.Key != peers.Registrations.CommitOrigin
+            _stream.Origins.Others.Append(new(_context.Identity.Incarnation, own))
+                .Where(o => o.Key != _peers.Registrations.CommitOrigin
                     && !holders.Exists(peer => peer.Replica == o.Key)),
             holders.Select(static peer => peer.Vector).Aggregate(VersionVector.Max),
             registry,
-            stream.Backlog,
-            context.Watermark.Clock);
+            _stream.Backlog,
+            _context.Watermark.Clock);
     }
 
     private void Hold(Cutoffs cutoffs)
     {
-        var unreplicated = new UnreplicatedWrites(contents, cutoffs, context.NowMs);
+        var unreplicated = new UnreplicatedWrites(_contents, cutoffs, _context.NowMs);
         var pages = unreplicated.Find();
-        var isFlushed = cutoffs.IsUnseen(contents.Keyspace.FlushVersion);
+        var isFlushed = cutoffs.IsUnseen(_contents.Keyspace.FlushVersion);
         if (isFlushed)
-            Flush = contents.Keyspace.FlushVersion;
+            UnreplicatedFlush = _contents.Keyspace.FlushVersion;
         var obstacle =
-            context.StoredProtocol.Written.Required < ProtocolVersion.LastingFaults ? MergeObstacle.OldProtocol
+            _context.StoredProtocol.Written.Required < ProtocolVersion.LastingFaults ? MergeObstacle.OldProtocol
             : isFlushed ? MergeObstacle.Flush
             : !unreplicated.AreExact ? MergeObstacle.UnknownCutoff
             : MergeObstacle.None;
-        var id = context.Identity.ReplicaId;
+        var id = _context.Identity.ReplicaId;
         Held.Add(new(new(id, pages.Count, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle), pages));
     }
 
@@ -160,61 +200,61 @@ internal sealed class Returns(
             return null;
         }
         Held.Enter(next, ReturnPhase.Merging);
-        contents.Expiry.ExpireRestored();
-        var cutoffs = new Cutoffs(next.Item, peers.Registry, stream.Origins);
-        var run = new Run(new(context, contents, writes, cutoffs, floor), next.Writes.GetEnumerator());
+        _contents.Expiry.ExpireRestored();
+        var cutoffs = new Cutoffs(next.Item, _peers.Registry, _stream.Origins);
+        var run = new Run(new(_context, _contents, _writes, cutoffs, floor), next.Writes.GetEnumerator());
         run.Writes.MoveNext();
         return run;
     }
 
     private bool MayHaveMoved(in HeldWrite write, SlotMap map) =>
-        contents.Keyspace.Pins.PlaceOf(write.Name.Span) is var place
-        && (write.Cause.Clock <= map.Clock || !contents.Owned.Contains(place) || map.Fenced.Contains(place));
+        _contents.Keyspace.Pins.PlaceOf(write.Name.Span) is var place
+        && (write.Cause.Clock <= map.Clock || !_contents.Owned.Contains(place) || map.Fenced.Contains(place));
 
     // No watermark is above this clock. Without a report from every replica, only the present clock is such a bound.
     private ulong? FindFloor()
     {
-        var reports = peers.Registrations.AgreedReports() is { } all && all.TrueForAll(static r => r.Status.Complete)
+        var reports = _peers.Registrations.AgreedReports() is { } all && all.TrueForAll(static r => r.Status.Complete)
             ? all
             : null;
-        var patienceMs = peers.All.Any(peer => MayMergeFirst(peer) && !IsDeaf(peer)) ? context.Settings.SilenceMs
-            : reports is null && Majority(peers.Registry).TrueForAll(IsHeard)
-                && !peers.All.Any(peer => IsDeaf(peer) || IsSlow(peer))
-                ? context.Settings.RequestTimeoutMs
+        var patienceMs = _peers.All.Any(peer => MayMergeFirst(peer) && !IsDeaf(peer)) ? _context.Settings.SilenceMs
+            : reports is null && Majority(_peers.Registry).TrueForAll(IsHeard)
+                && !_peers.All.Any(peer => IsDeaf(peer) || IsSlow(peer))
+                ? _context.Settings.RequestTimeoutMs
             : 0;
-        if (context.ElapsedMs < (_waitsSinceMs ??= context.ElapsedMs) + patienceMs)
+        if (_context.ElapsedMs < (_waitsSinceMs ??= _context.ElapsedMs) + patienceMs)
             return null;
         return reports?.Select(static r => r.Status.CollectedClock)
-            .Append(context.Watermark.Clock).Append(_stampedClock).Max() ?? context.Clock.Last;
+            .Append(_context.Watermark.Clock).Append(_stampedClock).Max() ?? _context.Clock.Last;
     }
 
     // Its node is back as another replica, which may be waiting for this one to stop serving.
     private bool HasLostData(RegisteredReplica entry) =>
-        peers.All.Any(other => other.Name == entry.Name && !other.Complete && peers.IsHeard(other));
+        _peers.All.Any(other => other.Name == entry.Name && !other.Complete && _peers.IsHeard(other));
 
-    private bool IsHeard(RegisteredReplica entry) => peers.Find(entry.Incarnation) is { } one && peers.IsHeard(one);
+    private bool IsHeard(RegisteredReplica entry) => _peers.Find(entry.Incarnation) is { } one && _peers.IsHeard(one);
 
     // It reports a registry only once that is synced, but sends its receipts at once.
     private static bool IsSlow(Peer peer) => peer.Disk is { Condition: not DiskCondition.Quick };
 
     // It hears none of those that have this registry, so it is as far from agreeing as a silent peer.
     private bool IsDeaf(Peer peer) =>
-        peers.Registrations.ReportOf(peer.ReplicaId)?.Status.Unheard is { Count: > 0 } unheard
-        && peers.Serving().Where(other => peers.Registrations.IsAgreed(other.Replica)).ToList() is { Count: > 0 } agreed
+        _peers.Registrations.ReportOf(peer.ReplicaId)?.Status.Unheard is { Count: > 0 } unheard
+        && _peers.Serving().Where(p => _peers.Registrations.IsAgreed(p.Replica)).ToList() is { Count: > 0 } agreed
         && agreed.TrueForAll(other => unheard.Contains(other.Replica));
 
     // Replicas that return together merge in the order in which they have loaded.
     private bool MayMergeFirst(Peer peer)
     {
-        var registry = peers.Registry;
-        if (!peers.IsHeard(peer) || registry.FindCurrent(peer.Replica) is not { } entry || !peers.Serving().Any())
+        var registry = _peers.Registry;
+        if (!_peers.IsHeard(peer) || registry.FindCurrent(peer.Replica) is not { } entry || !_peers.Serving().Any())
             return false;
         return peer.Ready
-            ? (!peers.Registrations.IsAgreed(peer.Replica) && !IsSlow(peer)) || MergeReceipt.In(registry).Any(
+            ? (!_peers.Registrations.IsAgreed(peer.Replica) && !IsSlow(peer)) || MergeReceipt.In(registry).Any(
                 receipt => receipt.Last.Incarnation == peer.Replica
-                    && stream.Origins.AppliedOf(peer.Replica) < receipt.Number)
+                    && _stream.Origins.AppliedOf(peer.Replica) < receipt.Number)
             : !peer.IsStuck && (!entry.Complete
-                || RegisteredReplica.ByAge.Compare(entry, registry.Find(context.Identity.ReplicaId)) < 0);
+                || RegisteredReplica.ByAge.Compare(entry, registry.Find(_context.Identity.ReplicaId)) < 0);
     }
 
     private sealed record Run(Merge Merge, IEnumerator<HeldWrite> Writes);

@@ -56,7 +56,7 @@ internal sealed class DefinitionExchange(
         if (HasFounded(update.Map))
             return true;
         // The set-aside backup needs this replica's own libraries.
-        if (update.Definitions is not { } theirs || context.Stage.HasUnsavedContents)
+        if (update.Definitions is not { } theirs || context.Stage.IsSettingAside)
             return false;
         _hasHeardServingNode = false;
         definitions.Replace(theirs);

@@ -9,15 +9,14 @@ public sealed class LifecycleTests
     private static readonly LoadSource Former = new(VersionVector.Empty, 5);
     private static readonly LoadSource Next = new(VersionVector.Empty, 6);
 
-    // From         | Complete    | Serve   | LoadFrom       | Rebuild    | Empty
+    // From           | Complete   | Serve   | LoadFrom   | Rebuild      | Empty   | BeginSetAside; "-" is forbidden
     private static readonly string[] Table =
     [
-        "bootstrapping      | catching up | serving | bootstrapping+ | rebuilding | bootstrapping",
-        "bootstrapping from | catching up | serving | bootstrapping+ | rebuilding | bootstrapping",
-        "catching up        | catching up | serving | catching up    | rebuilding | bootstrapping",
-        "serving            | serving     | serving | serving        | rebuilding | bootstrapping",
-        "rebuilding         | catching up | serving | rebuilding+    | rebuilding | rebuilding",
-        "rebuilding from    | catching up | serving | rebuilding+    | rebuilding | rebuilding",
+        "SettingAside | -          | -       | -          | SettingAside | -       | SettingAside",
+        "Joining      | CatchingUp | -       | Loading    | Joining      | Joining | SettingAside",
+        "Loading      | CatchingUp | -       | Loading    | Joining      | Joining | -",
+        "CatchingUp   | CatchingUp | Serving | CatchingUp | Joining      | Joining | -",
+        "Serving      | Serving    | -       | -          | Joining      | -       | -",
     ];
 
     private static readonly Action<ReplicaStage>[] Steps =
@@ -27,80 +26,79 @@ public sealed class LifecycleTests
         static l => l.LoadFrom(Next),
         static l => l.Rebuild(),
         static l => l.Empty(),
+        static l => l.BeginSetAside(),
     ];
 
-    public static TheoryData<string, int, string, bool> Transitions()
+    public static TheoryData<string, int, string> Transitions(bool areAllowed)
     {
-        var data = new TheoryData<string, int, string, bool>();
+        var data = new TheoryData<string, int, string>();
         foreach (var row in Table.Select(static r => r.Split('|', StringSplitOptions.TrimEntries)))
         {
-            for (var step = 0; step < Steps.Length; step++)
-            {
-                data.Add(row[0], step, row[step + 1], false);
-                data.Add(row[0], step, row[step + 1], true);
-            }
+            foreach (var step in Enumerable.Range(0, Steps.Length).Where(i => areAllowed == (row[i + 1] != "-")))
+                data.Add(row[0], step, areAllowed ? row[step + 1] : row[0]);
         }
         return data;
     }
 
     [Theory]
-    [MemberData(nameof(Transitions))]
-    public void A_step_leads_where_the_table_says(string from, int step, string to, bool inRecovery)
+    [MemberData(nameof(Transitions), true)]
+    public void A_step_leads_where_the_table_says(string from, int step, string to)
     {
-        var lifecycle = In(from);
-        if (inRecovery)
-            lifecycle.BeginRecovery();
-        Steps[step](lifecycle);
-        lifecycle.IsRecovering.ShouldBe(inRecovery);
-        if (inRecovery)
+        var (running, recovering) = (In(from), In(from));
+        recovering.BeginRecovery();
+        foreach (var stage in new[] { running, recovering })
         {
-            lifecycle.IsServing.ShouldBeFalse("it waits for its owner, whatever it does behind that");
-            Name(((Recovering)lifecycle.State).Then).ShouldBe(to);
+            Steps[step](stage);
+            stage.IsRecovering.ShouldBe(stage == recovering);
+            stage.IsServing.ShouldBe(stage == running && to == "Serving");
+            stage.IsComplete.ShouldBe(to is "CatchingUp" or "Serving");
+            stage.Source.ShouldBe(to == "Loading" ? Next : null);
+            stage.EndRecovery();
+            stage.State.GetType().Name.ShouldBe(to);
         }
-        lifecycle.IsComplete.ShouldBe(to is "catching up" or "serving");
-        lifecycle.Source.ShouldBe(to.EndsWith('+') ? Next : null);
-        lifecycle.EndRecovery();
-        Name(lifecycle.State).ShouldBe(to);
-        lifecycle.IsServing.ShouldBe(to == "serving");
+    }
+
+    [Theory]
+    [MemberData(nameof(Transitions), false)]
+    public void A_forbidden_step_fails_unless_a_log_is_replayed(string from, int step, string stays)
+    {
+        var stage = In(from);
+        Should.Throw<CorruptStateException>(() => Steps[step](stage));
+        stage.State.GetType().Name.ShouldBe(stays);
+
+        stage.BeginRecovery();
+        Should.NotThrow(() => Steps[step](stage));
     }
 
     [Fact]
-    public void A_replica_begins_with_a_keyspace_that_never_served() =>
-        Name(new ReplicaStage().State).ShouldBe("bootstrapping");
+    public void A_replica_with_unmerged_writes_must_not_serve()
+    {
+        var stage = In("CatchingUp");
+        stage.HasUnmergedWrites = true;
+        Should.Throw<CorruptStateException>(stage.Serve);
+    }
 
     [Fact]
     public void Recovery_that_begins_twice_ends_once()
     {
-        var lifecycle = In("serving");
-        lifecycle.BeginRecovery();
-        lifecycle.BeginRecovery();
-        lifecycle.EndRecovery();
-        Name(lifecycle.State).ShouldBe("serving");
-        lifecycle.EndRecovery();
-        Name(lifecycle.State).ShouldBe("serving");
+        var stage = In("Serving");
+        stage.BeginRecovery();
+        stage.BeginRecovery();
+        stage.EndRecovery();
+        stage.IsServing.ShouldBeTrue();
     }
 
     private static ReplicaStage In(string state)
     {
-        var lifecycle = new ReplicaStage();
-        if (state == "catching up")
-            lifecycle.Complete();
-        if (state == "serving")
-            lifecycle.Serve();
-        if (state.StartsWith("rebuilding", StringComparison.Ordinal))
-            lifecycle.Rebuild();
-        if (state.EndsWith(" from", StringComparison.Ordinal))
-            lifecycle.LoadFrom(Former);
-        return lifecycle;
+        var stage = new ReplicaStage();
+        if (state == "SettingAside")
+            stage.BeginSetAside();
+        if (state == "Loading")
+            stage.LoadFrom(Former);
+        if (state is "CatchingUp" or "Serving")
+            stage.Complete();
+        if (state == "Serving")
+            stage.Serve();
+        return stage;
     }
-
-    /// <summary>With a plus where it loads from <see cref="Next"/>.</summary>
-    private static string Name(LifecycleState state) => state switch
-    {
-        Bootstrapping b => "bootstrapping" + (b.Source == Next ? "+" : b.Source is null ? "" : " from"),
-        Rebuilding r => "rebuilding" + (r.Source == Next ? "+" : r.Source is null ? "" : " from"),
-        CatchingUp => "catching up",
-        Serving => "serving",
-        _ => state.GetType().Name,
-    };
 }

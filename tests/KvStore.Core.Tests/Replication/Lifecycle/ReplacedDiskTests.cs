@@ -58,7 +58,7 @@ public sealed class ReplacedDiskTests
         cluster.Turn(newcomer, static r => r.Definitions.PutLibraries(("own", "code")));
         cluster.Run(10_000);
 
-        (newcomer.Persistence.MustSetAside, newcomer.Definitions.Current.Libraries.Count()).ShouldBe((true, 1));
+        (newcomer.Returns.MustSetAside, newcomer.Definitions.Current.Libraries.Count()).ShouldBe((true, 1));
 
         cluster.SetsAside = static _ => true;
         cluster.Run(10_000);
@@ -76,7 +76,7 @@ public sealed class ReplacedDiskTests
         cluster.Turn(cluster.Replicas.First(static r => r.Ready), static r => r.Data.FlushAll());
         cluster.Run(60_000);
 
-        (newcomer.Ready, newcomer.Persistence.MustSetAside, newcomer.Data.Digest()).ShouldBe((false, true, digest));
+        (newcomer.Ready, newcomer.Returns.MustSetAside, newcomer.Data.Digest()).ShouldBe((false, true, digest));
 
         cluster.SetsAside = static _ => true;
         cluster.Run(10_000);

@@ -17,6 +17,7 @@ public sealed class BackfillsTests
     public BackfillsTests()
     {
         _backfills = new(_bench.Context, _bench.Registrations, _bench.Peers, _bench.Origins);
+        _bench.Lifecycle.Complete();
         _bench.Lifecycle.Serve();
         _bench.Hear(PartBench.StatusOf(3, All));
         _bench.Hear(PartBench.StatusOf(2, All));

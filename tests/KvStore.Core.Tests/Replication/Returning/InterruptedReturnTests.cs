@@ -108,7 +108,7 @@ public sealed class InterruptedReturnTests : IDisposable
         _stage.StepUntil(() =>
         {
             Enumerable.Range(0, Keys).ShouldAllBe(key => Has($"draft{key}") || Has($"final{key}"));
-            return Returning.Persistence.LastReturn?.Phase == ReturnPhase.Done && Cluster.UnderWay.Count == 0;
+            return Returning.Returns.Held.Last?.Phase == ReturnPhase.Done && Cluster.UnderWay.Count == 0;
         });
 
         ShouldBeRenamed(Returning, Keys);
@@ -140,13 +140,13 @@ public sealed class InterruptedReturnTests : IDisposable
     private IEnumerable<string> Finals() => Enumerable.Range(0, Keys).Select(static key => $"final{key}").Where(Has);
 
     private void RunUntil(ReturnPhase phase) =>
-        _stage.StepUntil(() => Returning.Persistence.LastReturn?.Phase == phase);
+        _stage.StepUntil(() => Returning.Returns.Held.Last?.Phase == phase);
 
     private void ShouldBeRenamed(Replica back, int keys)
     {
         Cluster.CheckIdentical();
         (back.Ready, back.Data.Count, Finals().Count()).ShouldBe((true, keys, keys));
-        back.Persistence.HeldReturns.ShouldBeEmpty();
+        back.Returns.Held.All.ShouldBeEmpty();
         Cluster.SetAside(back).ShouldBeEmpty();
     }
 }

@@ -227,7 +227,7 @@ public sealed class ReturningReplicaTests
 
         stage.Cluster.Replicas.ShouldAllBe(static r => r.Data.Count == 1 && ReplicaCluster.Get(r, "from") == "v");
         stage.Cluster.SetAside(stage.Nodes[2]).ShouldHaveSingleItem().Keys.ShouldBe(["to", "-from"]);
-        stage.Nodes[2].Persistence.LastReturn!.Obstacle.ShouldBe(obstacle);
+        stage.Nodes[2].Returns.Held.Last!.Obstacle.ShouldBe(obstacle);
         stage.Cluster.Written(stage.Nodes[2]).OfType<ReturnItem>().Any()
             .ShouldBe(obstacle != MergeObstacle.OldProtocol);
     }
@@ -243,7 +243,7 @@ public sealed class ReturningReplicaTests
         stage.Heal();
 
         stage.Nodes[2].Ready.ShouldBeTrue();
-        stage.Nodes[2].Persistence.UnsavedReturn.ShouldNotBeNull();
+        stage.Nodes[2].Returns.UnsavedReturn.ShouldNotBeNull();
     }
 
     [Fact]
@@ -276,7 +276,7 @@ public sealed class ReturningReplicaTests
 
         stage.Heal();
 
-        (stage.Nodes[2].Persistence.UnreplicatedFlush, stage.Nodes[2].Data.Count).ShouldBe((flush, 1));
+        (stage.Nodes[2].Returns.UnreplicatedFlush, stage.Nodes[2].Data.Count).ShouldBe((flush, 1));
     }
 
     [Fact]
