@@ -166,7 +166,7 @@ internal sealed class Pair : IDisposable
         "key:"u8.CopyTo(name);
         key.TryFormat(name[4..], out _, "D12");
         BinaryPrimitives.WriteInt64LittleEndian(_value, _random.NextInt64());
-        replica.Data.Set(name, _value);
+        replica.Writes.Set(name, _value);
     }
 
     private (long Count, long Bytes) Differences()

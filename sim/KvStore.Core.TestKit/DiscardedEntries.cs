@@ -89,7 +89,7 @@ internal sealed class DiscardedEntries
             var version = StorageKey.Parse(key) is { Collection: KeyType.Chunks } chunk
                 ? replica.Data.NewestVersion(new StorageKey(chunk.Database, chunk.Key).ToArray())
                 : entry.Version;
-            var fieldMs = replica.Data.FieldDeadlineOf(key);
+            var fieldMs = replica.Data.Live.FieldDeadlineOf(key);
             var isFieldFirst = fieldMs != 0 && (entry.ExpiresAtMs == 0 || fieldMs < entry.ExpiresAtMs);
             onEntry(Encoding.Latin1.GetString(key), version, isFieldFirst ? fieldMs : entry.ExpiresAtMs);
         }

@@ -37,6 +37,9 @@ internal sealed partial class ReplicaCluster : IDisposable
     /// <summary>Sees every mutation once, when it is published.</summary>
     public Action<Mutations>? Published { get; set; }
 
+    /// <summary>Sees each new process before it recovers.</summary>
+    public Action<Replica>? Created { get; set; }
+
     /// <summary>Sees what a replica has written to its log.</summary>
     public Action<Replica, LogItem>? Logged { get; set; }
 
@@ -149,6 +152,7 @@ internal sealed partial class ReplicaCluster : IDisposable
         var id = new IncarnationId(0x100 + ++_starts);
         var settings = Told(_settings with { Name = name });
         var replica = new Replica(settings, id, hashSeed: id.Value * 31, Member(id), replicaId);
+        Created?.Invoke(replica);
         replica.Advance(NowMs);
         _replicas.Add(id, replica);
         _disks.Add(id, new Disk());
@@ -288,7 +292,7 @@ internal sealed partial class ReplicaCluster : IDisposable
     }
 
     public static void Set(Replica replica, string key, string value, long expiresAtMs = 0) =>
-        replica.Data.Set(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), expiresAtMs);
+        replica.Writes.Set(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), expiresAtMs);
 
     public static string? Get(Replica replica, string key) =>
         replica.Data.TryGet(Encoding.UTF8.GetBytes(key), out var entry) ? Encoding.UTF8.GetString(entry.Value) : null;

@@ -127,7 +127,7 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     public string? ChangeVoters(string? added, string? removed) => Ask($"voters +{added} -{removed}");
 
     public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs) =>
-        Replica.Data.Set(name, value, expiresAtMs);
+        Replica.Writes.Set(name, value, expiresAtMs);
 
     public string? Start() => Ask("snapshot");
 
@@ -185,7 +185,6 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
         Snapshots = this,
         Replica = Replica,
         Scripts = DispatchProxy.Create<IScripts, NoCluster>(),
-        Observers = shown.Observers,
         Subscriptions = new Subscriptions(DispatchProxy.Create<ISubscriptionsHost, NoCluster>()),
     };
 

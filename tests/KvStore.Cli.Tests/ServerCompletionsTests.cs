@@ -13,7 +13,7 @@ public sealed class ServerCompletionsTests : IDisposable
     {
         _node.Serve();
         foreach (var key in (string[])["name", "names:1", "nab*x", "two words", "motto"])
-            _node.Replica.Data.Set(Encoding.UTF8.GetBytes(key), "v"u8, 0);
+            _node.Replica.Writes.Set(Encoding.UTF8.GetBytes(key), "v"u8, 0);
     }
 
     public void Dispose() => _node.Dispose();

@@ -43,7 +43,7 @@ internal sealed class TestData : IDataAdministration
 
     public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs)
     {
-        Target?.Data.Set(name, value, expiresAtMs);
+        Target?.Writes.Set(name, value, expiresAtMs);
         Ask($"import {Encoding.Latin1.GetString(name)} {Encoding.Latin1.GetString(value)} {expiresAtMs}");
     }
 

@@ -89,7 +89,7 @@ internal sealed class TestHost
     private bool RunWaiting()
     {
         var hasRun = Store.Dispatcher.ServeWaiters();
-        while (Removes && Store.Removals.HasWork && Replica.Data.MayWriteNow)
+        while (Removes && Store.Removals.HasWork && Replica.Writes.MayStamp)
             Store.Removals.RunSlice();
         Remote.Settle();
         Store.Parts.Tracking.Flush();

@@ -61,7 +61,6 @@ internal sealed class TestStore : IDisposable
             Snapshots = ServerInfo.Snapshots,
             Replica = Replica,
             Scripts = scripts ?? new TestScripts(),
-            Observers = shown.Observers,
             Subscriptions = Channels.Subscriptions,
         };
         Parts = new CommandParts(table, views, Limits);

@@ -18,22 +18,22 @@ internal sealed partial class ChaosRun
         switch (_random.Next(100))
         {
             case 0 when _random.Next(_flushRarity) == 0:
-                replica.Data.FlushDatabase(database);
+                replica.Writes.FlushDatabase(database);
                 break;
             case < 15:
-                replica.Data.Delete(Name(KeyType.None, database, key));
+                replica.Writes.Delete(Name(KeyType.None, database, key));
                 break;
             case < 20:
-                replica.Data.Set(Name(KeyType.None, database, key), "text"u8, expiresAtMs);
+                replica.Writes.Set(Name(KeyType.None, database, key), "text"u8, expiresAtMs);
                 break;
             case < 25:
-                replica.Data.SetExpiry(Name(KeyType.None, database, key), expiresAtMs);
+                replica.Writes.SetExpiry(Name(KeyType.None, database, key), expiresAtMs);
                 break;
             case < 40:
-                replica.Data.Delete(field);
+                replica.Writes.Delete(field);
                 break;
             default:
-                replica.Data.Set(field, new byte[_random.Next(_random.Next(150))], expiresAtMs);
+                replica.Writes.Set(field, new byte[_random.Next(_random.Next(150))], expiresAtMs);
                 break;
         }
     }

@@ -242,16 +242,16 @@ internal sealed partial class ChaosRun : IDisposable
         switch (_random.Next(60))
         {
             case 0 when _random.Next(_flushRarity) == 0:
-                replica.Data.FlushAll();
+                replica.Writes.FlushAll();
                 break;
             case < 12:
-                replica.Data.Delete(key);
+                replica.Writes.Delete(key);
                 break;
             case < 22:
                 ReplicaCluster.Set(replica, name, "short-lived", replica.NowMs + _random.Next(4_000));
                 break;
             case < 26:
-                replica.Data.SetExpiry(key, _random.Next(2) * (replica.NowMs + _random.Next(4_000)));
+                replica.Writes.SetExpiry(key, _random.Next(2) * (replica.NowMs + _random.Next(4_000)));
                 break;
             default:
                 ReplicaCluster.Set(replica, name, new string('v', _random.Next(_random.Next(150))));

@@ -17,7 +17,7 @@ internal sealed class BlockedCommands(BlockedClients blocked, Replica replica)
     {
         var (spec, session) = (context.Spec, context.Session);
         context.Waiter = null;
-        waiter.IsInRounds = replica.Data.IsDrafting;
+        waiter.IsInRounds = session.IsInRounds;
         waiter.NeedsLeader = waiter.IsInRounds
             || (spec.Writes && CommandLevels.Of(spec, context.Arguments, session.Levels) == ConsistencyLevel.Leader);
         context.Suspend(blocked.Wait(session, waiter));

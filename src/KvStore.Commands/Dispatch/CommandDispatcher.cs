@@ -57,7 +57,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         if (session.Waiting is BatchYield)
             session.Waiting = null;
         // The requests of a round share one budget.
-        if (!_views.Replica.Data.IsDrafting)
+        if (!session.IsInRounds)
             _budget.Renew();
         if (session.Closing)
         {
@@ -157,7 +157,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     // A remote session that has spent its budget is handed back instead, and a round expires fields before a request.
     private bool Yields(CommandBatch batch, ClientSession session) => !IsInScript
         && ((_budget.IsSpent && session.Remote is null)
-            || (session.Waiting is null && !_views.Replica.Data.IsDrafting && UsesLocalKeys(session)
+            || (session.Waiting is null && !session.IsInRounds && UsesLocalKeys(session)
                 && _dueFields.RunSlice(batch, commands: 1, session)));
 
     private void Dispatch(CommandBatch batch, CommandSpec spec, ref CommandContext context, ref NodeState state)

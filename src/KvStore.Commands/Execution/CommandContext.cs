@@ -165,7 +165,7 @@ public ref struct CommandContext
     internal Waiter? Waiter { get; set; }
 
     /// <summary>True if a long command may run in slices, with other clients' commands in between.</summary>
-    internal readonly bool MayRunInSlices => !Replica.Data.IsDrafting;
+    internal readonly bool MayRunInSlices => !Session.IsInRounds;
 
     /// <summary>Argument <paramref name="index"/>; 0 is the command's name.</summary>
     public readonly ReadOnlySpan<byte> this[int index]

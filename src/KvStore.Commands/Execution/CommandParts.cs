@@ -27,11 +27,10 @@ public sealed class CommandParts
         ArgumentNullException.ThrowIfNull(limits);
         (Table, Views, Limits) = (table, views, limits);
         Statistics = new(table, views.Time);
-        CheckedStreams = new(views.Observers);
-        RoundEffects = new(CheckedStreams.Clear);
-        Running = new(views.Replica.Data, RoundEffects) { RolledBack = CheckedStreams.Clear };
-        Watched = new(views.Observers, Running, views.Replica.Data);
-        Waiters = new(views.Observers, table.Types, views.Replica.Data);
+        CheckedStreams = new(views.Replica.Changes);
+        Running = new(views.Replica.Scope, CheckedStreams.Clear);
+        Watched = new(views.Replica.Changes, Running);
+        Waiters = new(views.Replica.Changes, table.Types);
         Blocked = new(views.Replica, views.Server, Waiters);
         Tracking = new(views);
         Connections = new(views, Watched, Tracking);
@@ -111,8 +110,6 @@ public sealed class CommandParts
     internal WatchedKeys Watched { get; }
 
     internal RunningTransaction Running { get; }
-
-    internal RoundEffects RoundEffects { get; }
 
     internal CheckedStreams CheckedStreams { get; }
 

@@ -57,7 +57,7 @@ internal static class AtomicWrites
     public static CommandMethod Around(CommandMethod method) => (ref CommandContext context) =>
     {
         var data = context.Replica.Data;
-        var hasBegun = data.TryBeginCommand();
+        var hasBegun = data.Scope.TryBeginCommand();
         try
         {
             method(ref context);
@@ -65,7 +65,7 @@ internal static class AtomicWrites
         finally
         {
             if (hasBegun)
-                data.EndTransaction();
+                data.Scope.EndTransaction();
         }
     };
 }

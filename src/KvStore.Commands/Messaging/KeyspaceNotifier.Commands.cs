@@ -72,7 +72,7 @@ public sealed partial class KeyspaceNotifier
     // The members of a collection are entries of their own, and their changes within one command one change of the
     // collection. A key that a command removes to write it again was written; one that it writes twice, as MSET may,
     // was written twice.
-    private void Remember(StorageKey name, in EntryView entry)
+    private void Remember(StorageKey name, in EntryView entry, WriteStage stage)
     {
         var isWritten = entry.Kind == EntryKind.Value;
         var change = Find(name);
@@ -83,7 +83,7 @@ public sealed partial class KeyspaceNotifier
         }
         change.IsWritten = isWritten || (name.IsMember && change.IsWritten);
         change.HasExpiry = entry.ExpiresAtMs != 0;
-        change.Number = NextNumber;
+        (change.Number, change.Stage) = (NextNumber, stage);
     }
 
     private KeyChange? Find(StorageKey name)
@@ -157,9 +157,9 @@ public sealed partial class KeyspaceNotifier
     {
         if (named is not { } keyEvent)
             return;
-        if (IsDrafting)
+        if (change.Stage == WriteStage.Drafted)
         {
-            AddToRound(new NamedEvent((int)keyEvent.Class, keyEvent.Name, change.Database, change.Key));
+            _running.HoldEvent(new NamedEvent((int)keyEvent.Class, keyEvent.Name, change.Database, change.Key));
             return;
         }
         _local.Publish(keyEvent, change.Database, change.Key);
@@ -167,14 +167,6 @@ public sealed partial class KeyspaceNotifier
             peers.Add(change.Number, keyEvent, change.Database, change.Key);
         else if (peers.Wanted != KeyspaceEventClasses.None)
             ShareAtCommit(keyEvent, change);
-    }
-
-    private void AddToRound(NamedEvent named)
-    {
-        if (_running.HoldsEffects)
-            _running.Hold(() => _round.Events.Add(named), named.Key.Length);
-        else
-            _round.Events.Add(named);
     }
 
     // The numbers of a transaction's mutations are final only then.
@@ -191,6 +183,8 @@ public sealed partial class KeyspaceNotifier
         public KeyType Collection => collection;
 
         public bool IsWritten { get; set; }
+
+        public WriteStage Stage { get; set; }
 
         public bool HasExpiry { get; set; }
 

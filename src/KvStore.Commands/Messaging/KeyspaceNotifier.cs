@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Replication;
@@ -19,13 +18,12 @@ namespace KvStore.Commands.Messaging;
 /// <param name="peers">Carries events to the peers that publish them.</param>
 public sealed partial class KeyspaceNotifier(
     CommandParts parts, Subscriptions subscriptions, Replica replica, SharedKeyEvents peers)
-    : IKeyspaceObserver, ICommandObserver
+    : IChangeListener, ICommandObserver
 {
     private readonly CommandExecutor _executor = parts.Executor;
     private readonly CommandViews _views = parts.Views;
     private readonly CollectionTypes _types = parts.Table.Types;
     private readonly SubscriberEvents _local = new(subscriptions, peers, replica, parts.Running);
-    private readonly RoundEffects _round = parts.RoundEffects;
     private int _depth;
     private long _evicted;
 
@@ -55,9 +53,6 @@ public sealed partial class KeyspaceNotifier(
     // The keyspace reports a change before its mutation is numbered.
     private long NextNumber => replica.Status.LastNumber + 1;
 
-    // The writes of a draft are reported again when they are committed.
-    private bool IsDrafting => replica.Data.IsDrafting;
-
     // What the node reads while it loads is no news.
     private bool IsLoading => _views.Server.Loading;
 
@@ -73,11 +68,22 @@ public sealed partial class KeyspaceNotifier(
     /// <summary>Has a peer's mutations applied, and then publishes their events in place of derived ones.</summary>
     public void Receive(NamedMutations named, Action<Mutations> apply) => _local.Receive(named, apply);
 
-    void IKeyspaceObserver.OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
+    // As in Redis, a flush has no event.
+    void IChangeListener.OnChange(in Change change)
+    {
+        if (change.Kind == ChangeKind.Written)
+            OnWritten(change.Name, change.Entry, change.Stage);
+        else if (change.Kind == ChangeKind.Expired)
+            OnExpired(change.Name);
+        else if (change.Kind == ChangeKind.Missing)
+            Expiries.Cancel(change.Name);
+    }
+
+    private void OnWritten(ReadOnlySpan<byte> key, in EntryView entry, WriteStage stage)
     {
         var isEvicted = entry.Kind == EntryKind.Deleted && HasEvicted();
         var name = StorageKey.Parse(key);
-        if (entry.Kind == EntryKind.Value && !name.IsExpiry && !name.IsFieldDeadline && !IsDrafting)
+        if (entry.Kind == EntryKind.Value && !name.IsExpiry && !name.IsFieldDeadline && stage != WriteStage.Drafted)
             Expiries.OnWritten(key, entry);
         if (Wanted == KeyspaceEventClasses.None || IsLoading || !IsOwned(key))
             return;
@@ -88,26 +94,25 @@ public sealed partial class KeyspaceNotifier(
         }
         else if (_depth > 0 && !isEvicted)
         {
-            Remember(name, entry);
+            Remember(name, entry, stage);
         }
-        else if (!IsDrafting)
+        else if (stage != WriteStage.Drafted)
         {
             var derived = isEvicted ? KeyEvent.Evicted
                 : name.IsExpiry && entry.ExpiresAtMs == 0 ? KeyEvent.Persist
                 : EventOf(entry.Kind == EntryKind.Value, name.Collection);
-            _local.PublishDerived(derived, name.Database, name.Key);
+            _local.PublishDerived(derived, name.Database, name.Key, isNamed: stage == WriteStage.Decided);
             if (entry.Version.Incarnation == replica.Incarnation)
                 peers.Add(NextNumber, derived, name.Database, name.Key);
         }
     }
 
-    /// <inheritdoc/>
-    public void OnExpired(ReadOnlySpan<byte> key)
+    private void OnExpired(ReadOnlySpan<byte> key)
     {
         var name = StorageKey.Parse(key);
         if (_local.IsSilent || IsLoading || !IsOwned(key) || name.IsFieldDeadline)
             return;
-        if (replica.Data.FieldDeadlineOf(key) is not 0 and var deadlineMs && deadlineMs <= replica.NowMs)
+        if (replica.Data.Live.FieldDeadlineOf(key) is not 0 and var deadlineMs && deadlineMs <= replica.NowMs)
         {
             _local.Publish(KeyEvent.FieldExpired, name.Database, name.Key);
             if (IsLastMember(name))
@@ -119,30 +124,23 @@ public sealed partial class KeyspaceNotifier(
         }
     }
 
-    void IKeyspaceObserver.OnMissing(ReadOnlySpan<byte> key) => Expiries.Cancel(key);
-
-    void IKeyspaceObserver.OnFlushed()
-    {
-        // Redis says nothing of it either.
-    }
-
     private void Observe()
     {
         _evicted = replica.Status.Counters.Evicted;
-        _views.Observers.Remove(this);
+        replica.Changes.Unsubscribe(this);
         _executor.RemoveObserver(this);
-        (_executor.NamedEvents, _round.Announce) = (null, null);
+        (_executor.NamedEvents, _running.Announce) = (null, null);
         if ((peers.Published | peers.Wanted) == KeyspaceEventClasses.None)
             return;
-        _views.Observers.Add(this);
+        replica.Changes.SubscribeEarly(this);
         _executor.AddObserver(this);
-        (_executor.NamedEvents, _round.Announce) = (_named, AnnounceCommitted);
+        (_executor.NamedEvents, _running.Announce) = (_named, AnnounceCommitted);
     }
 
-    private void AnnounceCommitted(NamedMutations named, Action<Mutations> apply)
+    private void AnnounceCommitted(NamedMutations named)
     {
         peers.Committed = named;
-        Receive(named, apply);
+        _local.PublishNamed(named);
     }
 
     private KeyEvent EventOf(bool isWritten, KeyType collection) => (isWritten, collection) switch

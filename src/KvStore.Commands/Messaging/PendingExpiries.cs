@@ -37,7 +37,7 @@ internal sealed class PendingExpiries(Replica replica, Action<byte[]> announce)
             announce(key);
             return;
         }
-        var deadlineMs = replica.Data.DeadlineOf(name) is > 0 and var knownMs ? knownMs : replica.NowMs;
+        var deadlineMs = replica.Data.Live.DeadlineOf(name) is > 0 and var knownMs ? knownMs : replica.NowMs;
         _byKey.Add(key, _queue.AddLast(new Expiry(key, deadlineMs, replica.ElapsedMs)));
         _bytes += key.Length + OverheadBytes;
         while (_bytes > MaxBytes)

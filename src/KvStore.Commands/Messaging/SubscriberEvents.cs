@@ -14,7 +14,7 @@ namespace KvStore.Commands.Messaging;
 internal sealed class SubscriberEvents(
     Subscriptions subscriptions, SharedKeyEvents peers, Replica replica, RunningTransaction transaction)
 {
-    // The keyspace channels of the keys that a peer's named mutations have changed so far; null at any other time.
+    // The keyspace channels of the keys that named mutations have changed so far; null at any other time.
     private HashSet<byte[]>? _changed;
 
     public KeyspaceEvents Events { get; set; }
@@ -37,12 +37,12 @@ internal sealed class SubscriberEvents(
         Publish(keyEvent, database, key, relays: true);
 
     /// <summary>Publishes an event that was derived from an entry, unless the command's own events follow.</summary>
-    public void PublishDerived(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key)
+    public void PublishDerived(KeyEvent keyEvent, int database, ReadOnlySpan<byte> key, bool isNamed)
     {
-        if (_changed is null)
+        if (_changed is null && !isNamed)
             Publish(keyEvent, database, key);
         else
-            _changed.Add(KeyChannel(database, key));
+            (_changed ??= new(BytesComparer.Instance)).Add(KeyChannel(database, key));
     }
 
     /// <summary>
@@ -51,10 +51,16 @@ internal sealed class SubscriberEvents(
     /// </summary>
     public void Receive(NamedMutations named, Action<Mutations> apply)
     {
-        var changed = _changed = new HashSet<byte[]>(BytesComparer.Instance);
+        _changed = new(BytesComparer.Instance);
         apply(named.Mutations);
-        _changed = null;
-        if (changed.Count == 0)
+        PublishNamed(named);
+    }
+
+    /// <summary>Publishes the events of the named mutations that have just been applied.</summary>
+    public void PublishNamed(NamedMutations named)
+    {
+        (var changed, _changed) = (_changed, null);
+        if (changed is not { Count: > 0 })
             return;
         foreach (var (eventClass, name, database, key) in named.Events)
         {

@@ -44,7 +44,7 @@ public sealed class RemoteExecution
         var (blocked, tracking) = (parts.Blocked, parts.Tracking);
         (_replica, _transport, _nodes) = (replica, new(replica), new(replica));
         var (connections, limits) = (parts.Connections, parts.Limits);
-        _rounds = new(replica, _transport, parts.RoundEffects, waiters, execute, parts.Budget);
+        _rounds = new(replica, _transport, parts.Running, waiters, execute, parts.Budget);
         _incoming = new(
             replica, parts.Views.Server, _transport, new(parts.Table, replica.Quorum, tracking), parts.Waiters, _rounds,
             (link, id) => new(link, id, connections, blocked, limits));

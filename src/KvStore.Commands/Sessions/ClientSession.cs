@@ -207,6 +207,9 @@ public sealed class ClientSession
     /// <summary>Set if it runs the commands of a connection of another node.</summary>
     internal IRemoteSession? Remote { get; init; }
 
+    /// <summary>True if its request is above level leader, and so runs in a round.</summary>
+    internal bool IsInRounds => Remote is { IsInRounds: true };
+
     /// <summary>For a group's part of a command on all keys: the ranges that the group must serve.</summary>
     internal KeyRegion ExpectedRegion { get; set; }
 

@@ -1,12 +1,16 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Writes;
 
 namespace KvStore.Commands.Sessions;
 
 /// <summary>
 /// The EXEC or script that runs now. If it exceeds a limit that Redis does not have, it is rolled back. So the effects
-/// that others could observe, such as messages and keyspace events, are held until it ends. Used on the store's turn.
+/// that others could observe, such as messages and keyspace events, are held until it ends. In a draft they are held
+/// until its round is committed. Used on the store's turn.
 /// </summary>
-internal sealed class RunningTransaction(ReplicaData data, RoundEffects round)
+/// <param name="scope">Keeps or undoes the writes.</param>
+/// <param name="undone">Called when writes are given up, for caches of what they had changed.</param>
+internal sealed class RunningTransaction(WriteScope scope, Action undone)
 {
     /// <summary>Beyond this the held effects take place at once, even if a rollback follows.</summary>
     private const long MaxHeldBytes = 64 << 20;
@@ -15,6 +19,8 @@ internal sealed class RunningTransaction(ReplicaData data, RoundEffects round)
     private const int EffectBytes = 128;
 
     private readonly Queue<(Action Effect, bool SurvivesRollback)> _held = new();
+    private readonly List<NamedEvent> _roundEvents = [];
+    private readonly List<Action> _roundMessages = [];
     private long _heldBytes;
     private bool _isBegun;
     private bool _hasKeptWrites;
@@ -23,23 +29,29 @@ internal sealed class RunningTransaction(ReplicaData data, RoundEffects round)
     public bool HoldsEffects { get; private set; }
 
     /// <summary>True if a write that happens now may be rolled back. An eviction is not.</summary>
-    public bool IsWriting => HoldsEffects && data.MayRollBack;
+    public bool IsWriting => HoldsEffects && scope.MayRollBack;
 
     /// <summary>Whether a rollback would undo a write.</summary>
-    public bool HasWritten => data.HasUncommittedWrites;
+    public bool HasWritten => scope.HasUncommittedWrites;
 
     /// <summary>The error of the limit for which it must be rolled back; null if there is none.</summary>
     public string? Excess { get; private set; }
 
-    /// <summary>Called after writes were undone, for caches of what they had changed.</summary>
-    public Action? RolledBack { get; set; }
+    /// <summary>True while messages must be given to <see cref="HoldMessage"/>.</summary>
+    public bool HoldsMessages => HoldsEffects || scope.IsDrafting;
+
+    /// <summary>True if the round has messages, and so needs an entry even without a write.</summary>
+    public bool HasRoundMessages => _roundMessages.Count > 0;
+
+    /// <summary>Publishes the events of a committed round; null while notifications are off.</summary>
+    public Action<NamedMutations>? Announce { get; set; }
 
     /// <summary>Begins one. Returns false, and does nothing, inside another.</summary>
     public bool TryBegin()
     {
         if (_isBegun)
             return false;
-        data.BeginTransaction();
+        scope.BeginTransaction();
         (_isBegun, HoldsEffects) = (true, true);
         return true;
     }
@@ -47,7 +59,7 @@ internal sealed class RunningTransaction(ReplicaData data, RoundEffects round)
     /// <summary>Notes that a command was refused or stopped by a limit. Does nothing outside a transaction.</summary>
     public void Exceed(string error)
     {
-        if (data.MayRollBack && !_hasKeptWrites)
+        if (scope.MayRollBack && !_hasKeptWrites)
             Excess = error;
     }
 
@@ -68,12 +80,34 @@ internal sealed class RunningTransaction(ReplicaData data, RoundEffects round)
     /// <summary>Has a message published at the commit, which for a draft is that of its round.</summary>
     public void HoldMessage(Action publish, int copiedBytes)
     {
-        if (!data.IsDrafting)
-            Hold(publish, copiedBytes);
-        else if (HoldsEffects)
-            Hold(() => round.Messages.Add(publish), copiedBytes);
+        if (scope.IsDrafting)
+            AddToRound(_roundMessages, publish, copiedBytes);
         else
-            round.Messages.Add(publish);
+            Hold(publish, copiedBytes);
+    }
+
+    /// <summary>Has the event of a drafted write published when its round is committed.</summary>
+    public void HoldEvent(NamedEvent named) => AddToRound(_roundEvents, named, named.Key.Length);
+
+    /// <summary>Publishes the events and messages of a round whose entry has been applied.</summary>
+    public void CommitRound(Mutations entry)
+    {
+        Announce?.Invoke(new(entry, [.. _roundEvents]));
+        _roundMessages.ForEach(static publish => publish());
+        ClearRound();
+    }
+
+    /// <summary>Gives up a round that was not committed.</summary>
+    public void DiscardRound()
+    {
+        ClearRound();
+        undone();
+    }
+
+    public void ClearRound()
+    {
+        _roundEvents.Clear();
+        _roundMessages.Clear();
     }
 
     /// <summary>
@@ -82,19 +116,19 @@ internal sealed class RunningTransaction(ReplicaData data, RoundEffects round)
     /// </summary>
     public void KeepWrites()
     {
-        if (data.IsDrafting)
+        if (scope.IsDrafting)
             return;
         _hasKeptWrites |= HasWritten;
-        data.KeepWrites();
+        scope.KeepWrites();
         Release(isRolledBack: false);
     }
 
     /// <summary>Opens a savepoint again, which is also needed to drop overwritten values.</summary>
     public void Resume()
     {
-        if (!_isBegun || data.MayRollBack)
+        if (!_isBegun || scope.MayRollBack)
             return;
-        data.BeginTransaction();
+        scope.BeginTransaction();
         HoldsEffects = true;
     }
 
@@ -105,17 +139,25 @@ internal sealed class RunningTransaction(ReplicaData data, RoundEffects round)
         (_isBegun, _hasKeptWrites, Excess) = (false, false, null);
         if (excess is null)
         {
-            data.EndTransaction();
+            scope.EndTransaction();
         }
         else
         {
             var hasWritten = HasWritten;
-            data.RollBack();
+            scope.RollBack();
             if (hasWritten)
-                RolledBack?.Invoke();
+                undone();
         }
         Release(isRolledBack: excess is not null);
         return excess;
+    }
+
+    private void AddToRound<T>(List<T> effects, T effect, int copiedBytes)
+    {
+        if (HoldsEffects)
+            Hold(() => effects.Add(effect), copiedBytes);
+        else
+            effects.Add(effect);
     }
 
     private void Release(bool isRolledBack)

@@ -1,5 +1,4 @@
 using KvStore.Core.Memory;
-using KvStore.Core.Replication.Writes;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
@@ -32,8 +31,7 @@ internal sealed class Watch
 /// Finds the connections that watch a key when a client, a peer, a repair or time has changed it. It observes the
 /// keyspace while there are any. Used on the store's turn only.
 /// </summary>
-internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransaction transaction, ReplicaData data)
-    : IKeyspaceObserver
+internal sealed class WatchedKeys(ChangeFeed changes, RunningTransaction transaction) : IChangeListener
 {
     /// <summary>What a watched key takes beside its bytes, roughly.</summary>
     private const int OverheadBytes = 128;
@@ -45,22 +43,22 @@ internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransactio
 
     /// <summary>Has a change of a key break a watch.</summary>
     /// <param name="watch">The watch.</param>
-    /// <param name="database">The key's database.</param>
+    /// <param name="session">Its connection.</param>
     /// <param name="key">The key.</param>
     /// <param name="exists">Whether it is there now.</param>
-    public void Add(Watch watch, int database, ReadOnlySpan<byte> key, bool exists)
+    public void Add(Watch watch, ClientSession session, ReadOnlySpan<byte> key, bool exists)
     {
-        var name = NameOf(database, key).ToArray();
+        var name = new StorageKey(session.Database, key).ToArray();
         if (!_watched.TryGetValue(name, out var watches))
         {
             if (_watched.Count == 0)
-                observers.Add(this);
+                changes.SubscribeEarly(this);
             _watched.Add(name, watches = []);
         }
         if (!watches.TryAdd(watch, exists))
             return;
         watch.Keys.Add(name);
-        watch.IsInRounds = data.IsDrafting;
+        watch.IsInRounds = session.IsInRounds;
         watch.Bytes += name.Length + OverheadBytes;
     }
 
@@ -78,50 +76,45 @@ internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransactio
     /// <summary>Breaks the watches on the keys of a region.</summary>
     public void BreakIn(KeyRegion region, PinTable pins)
     {
-        foreach (var name in _watched.Keys.Where(name => region.Contains(pins.PlaceOf(name))))
-            Break(name, isGone: false);
+        foreach (var (_, watches) in _watched.Where(key => region.Contains(pins.PlaceOf(key.Key))))
+            Break(watches, isGone: false, WriteStage.Committed);
     }
 
     /// <inheritdoc/>
-    public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry) =>
-        Break(KeyOf(key), isGone: entry.Kind != EntryKind.Value, isUncommitted: transaction.IsWriting);
-
-    /// <inheritdoc/>
-    public void OnExpired(ReadOnlySpan<byte> key)
+    public void OnChange(in Change change)
     {
-        // An expiry is not undone with a draft, so it concerns every watch.
-        if (!_watched.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(KeyOf(key), out var watches))
-            return;
-        foreach (var (watch, existed) in watches)
-            watch.IsBroken |= existed;
+        if (change.AffectsAllKeys)
+        {
+            foreach (var watches in _watched.Values)
+                BreakAtCommit(watches, isGone: true, change.Stage);
+        }
+        else if (_watched.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(KeyOf(change.Name), out var watches))
+        {
+            // An expiry is never undone, so it concerns every watch at once.
+            if (change.Kind == ChangeKind.Expired)
+                Break(watches, isGone: true, WriteStage.Committed);
+            else if (change.Kind == ChangeKind.Written)
+                BreakAtCommit(watches, isGone: change.Entry.Kind != EntryKind.Value, change.Stage);
+        }
     }
 
-    /// <inheritdoc/>
-    public void OnFlushed()
-    {
-        foreach (var name in _watched.Keys)
-            Break(name, isGone: true, isUncommitted: transaction.IsWriting);
-    }
-
-    // That what was not there is gone is no change.
-    private void Break(Dictionary<Watch, bool> watches, bool isGone)
+    // Removing a key that was absent is no change.
+    private static void Break(Dictionary<Watch, bool> watches, bool isGone, WriteStage stage)
     {
         foreach (var (watch, existed) in watches)
-            watch.IsBroken |= (existed || !isGone) && (watch.IsInRounds ? !data.IsApplyingDraft : !data.IsDrafting);
+        {
+            var ignored = watch.IsInRounds ? WriteStage.Decided : WriteStage.Drafted;
+            watch.IsBroken |= (existed || !isGone) && stage != ignored;
+        }
     }
 
-    private void Break(ReadOnlySpan<byte> name, bool isGone, bool isUncommitted = false)
+    private void BreakAtCommit(Dictionary<Watch, bool> watches, bool isGone, WriteStage stage)
     {
-        if (!_watched.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var watches))
-            return;
-        if (isUncommitted)
-            BreakAtCommit(watches, isGone);
+        if (transaction.IsWriting)
+            transaction.Hold(() => Break(watches, isGone, stage));
         else
-            Break(watches, isGone);
+            Break(watches, isGone, stage);
     }
-
-    private void BreakAtCommit(Dictionary<Watch, bool> watches, bool isGone) =>
-        transaction.Hold(() => Break(watches, isGone));
 
     // Valid until the next call.
     private ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> entry) =>
@@ -131,10 +124,6 @@ internal sealed class WatchedKeys(KeyspaceObservers observers, RunningTransactio
     {
         _watched.Remove(name);
         if (_watched.Count == 0)
-            observers.Remove(this);
+            changes.Unsubscribe(this);
     }
-
-    // Valid until the next call.
-    private ReadOnlySpan<byte> NameOf(int database, ReadOnlySpan<byte> key) =>
-        new StorageKey(database, key).In(ref _name);
 }

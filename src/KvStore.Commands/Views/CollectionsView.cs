@@ -23,7 +23,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
 
     /// <inheritdoc/>
     public NewCollection? Create(ReadOnlySpan<byte> key, int members) =>
-        members > 1 ? data.Create(new(database, key), type) : null;
+        members > 1 ? data.Writes.Create(new(database, key), type) : null;
 
     /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry) =>
@@ -40,7 +40,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     /// <inheritdoc/>
     public bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member)
     {
-        if (data.Delete(Name(key, member)))
+        if (data.Writes.Delete(Name(key, member)))
             return true;
         // Throws for a key of another type.
         Check(key);
@@ -52,7 +52,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         where TVisitor : IEntryVisitor, allows ref struct
     {
         if (Members(key).Count > 0)
-            data.VisitMembers(Name(key), ref visitor);
+            data.Live.VisitMembers(Name(key), ref visitor);
     }
 
     /// <inheritdoc/>
@@ -62,20 +62,21 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         WriteLimit.Check(key.Length, members.Count);
         // A string replaces an earlier one that has not arrived yet, where collections would merge.
         if (type == KeyType.Chunks)
-            data.Erase(Name(key));
+            data.Writes.Erase(Name(key));
         else
-            data.Delete(Name(key));
+            data.Writes.Delete(Name(key));
         foreach (var (member, value) in members)
-            data.Set(Name(key, member), value, expiresAtMs);
+            data.Writes.Set(Name(key, member), value, expiresAtMs);
     }
 
     /// <inheritdoc/>
-    public long DeadlineOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field) => data.FieldDeadlineOf(Name(key, field));
+    public long DeadlineOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field) =>
+        data.Live.FieldDeadlineOf(Name(key, field));
 
     /// <inheritdoc/>
     public IReadOnlyList<(byte[] Field, long DeadlineMs)> Deadlines(ReadOnlySpan<byte> key)
     {
-        if (!data.HasFieldDeadlines(Name(key)))
+        if (!data.Live.HasFieldDeadlines(Name(key)))
             return [];
         var deadlines = new List<(byte[], long)>();
         foreach (var member in Members(key))
@@ -88,12 +89,12 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
 
     /// <inheritdoc/>
     public void SetDeadline(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field, long deadlineMs) =>
-        data.SetFieldDeadline(Name(key, field), deadlineMs);
+        data.Writes.SetFieldDeadline(Name(key, field), deadlineMs);
 
     /// <summary>Checks the type of a key, and returns its deadline; 0 for none.</summary>
     public long Check(ReadOnlySpan<byte> key)
     {
-        var expiresAtMs = data.ExpiryOfMembers(Name(key), out var found);
+        var expiresAtMs = data.Live.Members(Name(key), out var found).ExpiresAtMs;
         return found == type || found == KeyType.None ? expiresAtMs : throw new WrongTypeException();
     }
 
@@ -103,7 +104,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
 
     /// <summary>Writes a member, whatever the type of its key.</summary>
     public void Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, long expiresAtMs) =>
-        data.Set(Name(key, member), value, expiresAtMs);
+        data.Writes.Set(Name(key, member), value, expiresAtMs);
 
     // A name is valid until the next one is made.
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) => new StorageKey(database, key).In(ref _name);

@@ -39,9 +39,6 @@ public sealed record CommandViews
     /// <summary>The replica. Commands use its facets; only the store drives it.</summary>
     public required Replica Replica { get; init; }
 
-    /// <summary>Those who are told of every change.</summary>
-    public required KeyspaceObservers Observers { get; init; }
-
     /// <summary>Who has subscribed to what.</summary>
     public required ISubscriptions Subscriptions { get; init; }
     /// <summary>The scripts of the node.</summary>

@@ -75,7 +75,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
             value = new(entry.Value, entry.ExpiresAtMs);
             return true;
         }
-        value = type == KeyType.Chunks ? data.ChunkedString(name) : default;
+        value = type == KeyType.Chunks ? data.Live.ChunkedString(name) : default;
         type = type.ForClients();
         return type == KeyType.String;
     }
@@ -88,7 +88,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
 
     /// <inheritdoc/>
     public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
-        data.Set(Name(key), value, expiresAtMs);
+        data.Writes.Set(Name(key), value, expiresAtMs);
 
     /// <inheritdoc/>
     public void SetChunks(
@@ -96,7 +96,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     {
         ArgumentNullException.ThrowIfNull(chunks);
         WriteLimit.Check(key.Length, chunks.Count);
-        var hasBegun = data.TryBeginCommand();
+        var hasBegun = data.Scope.TryBeginCommand();
         if (replaces)
             Delete(key);
         Span<byte> buffer = stackalloc byte[Chunks.NameBytes];
@@ -106,10 +106,10 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
             if (replaces && stored.IsEmpty)
                 continue;
             var name = new StorageKey(database, key, KeyType.Chunks, Chunks.NameOf(number, buffer));
-            data.Set(name.In(ref _name), stored, expiresAtMs);
+            data.Writes.Set(name.In(ref _name), stored, expiresAtMs);
         }
         if (hasBegun)
-            data.EndTransaction();
+            data.Scope.EndTransaction();
     }
 
     /// <inheritdoc/>
@@ -126,7 +126,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
         }
         if (type == KeyType.None)
             return false;
-        var expiresAtMs = data.ExpiryOfCollection(Name(source));
+        var expiresAtMs = data.Live.ExpiryOfCollection(Name(source));
         var members = new List<(byte[] Name, byte[] Value)>();
         foreach (var member in Collections(type).Members(source))
             members.Add((member.Name.ToArray(), member.Value.ToArray()));
@@ -135,27 +135,27 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     }
 
     /// <inheritdoc/>
-    public bool Delete(ReadOnlySpan<byte> key) => data.Delete(Name(key));
+    public bool Delete(ReadOnlySpan<byte> key) => data.Writes.Delete(Name(key));
 
     /// <inheritdoc/>
     public bool TryGetExpiry(ReadOnlySpan<byte> key, out long expiresAtMs)
     {
         data.TryGet(Name(key), out var entry, out var type);
-        expiresAtMs = type.IsCollection() ? data.ExpiryOfCollection(Name(key)) : entry.ExpiresAtMs;
+        expiresAtMs = type.IsCollection() ? data.Live.ExpiryOfCollection(Name(key)) : entry.ExpiresAtMs;
         return type != KeyType.None;
     }
 
     /// <inheritdoc/>
-    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => data.TryMeasure(Name(key), out usage);
+    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => data.Live.TryMeasure(Name(key), out usage);
 
     /// <inheritdoc/>
-    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => data.SetExpiry(Name(key), expiresAtMs);
+    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => data.Writes.SetExpiry(Name(key), expiresAtMs);
 
     /// <inheritdoc/>
-    public void Flush() => data.FlushDatabase(database);
+    public void Flush() => data.Writes.FlushDatabase(database);
 
     /// <inheritdoc/>
-    public void FlushAll() => data.FlushAll();
+    public void FlushAll() => data.Writes.FlushAll();
 
     /// <inheritdoc/>
     public ulong Scan<TVisitor>(ulong cursor, int budget, ref TVisitor visitor, RangeSet stops = default)
@@ -166,10 +166,10 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     public ulong NextRandom() => data.NextRandom();
 
     /// <inheritdoc/>
-    public VersionStamp NextStamp() => data.NextStamp();
+    public VersionStamp NextStamp() => data.Writes.NextStamp();
 
     /// <inheritdoc/>
-    public bool MakeRoom() => data.MakeRoom();
+    public bool MakeRoom() => data.Writes.MakeRoom();
 
     /// <summary>The storage key of a key, valid until the next name is made.</summary>
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) =>

@@ -1,10 +1,9 @@
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Views;
 
-/// <summary>The databases and observers of a replica, as commands use them.</summary>
+/// <summary>The databases of a replica, as commands use them.</summary>
 public sealed class ReplicaViews
 {
     /// <summary>Shows <paramref name="replica"/>.</summary>
@@ -15,12 +14,8 @@ public sealed class ReplicaViews
         [
             .. Enumerable.Range(0, StorageKey.Databases).Select(database => new DatabaseView(replica.Data, database)),
         ];
-        Observers = new KeyspaceObservers(observer => replica.Data.Observer = observer);
     }
 
     /// <summary>The databases, from 0 to 15.</summary>
     public IReadOnlyList<IKeyspace> Databases { get; }
-
-    /// <summary>Those who are told of every change.</summary>
-    public KeyspaceObservers Observers { get; }
 }

@@ -46,7 +46,7 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     private bool IsPastLastRange => _range > (onlyRange ?? RangeSet.Ranges - 1);
 
     /// <summary>Ends this walk, and returns the cursor from which another can go on; 0 at the end.</summary>
-    public UInt128 Suspend()
+    public UInt128 Suspend(Copies copies)
     {
         var position = IsPastLastRange
             ? 0
@@ -55,18 +55,18 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
             return position;
         // Random, so that the ticket of another node or of an earlier process finds nothing.
         var ticket = (uint)data.NextRandom() | 1;
-        data.Unsent.Keep(ticket, _parts);
+        copies.Unsent.Keep(ticket, _parts);
         return position | ((UInt128)ticket << PositionBits);
     }
 
     /// <summary>Goes to a cursor; 0 is the start. False if it is within a string whose copy is gone.</summary>
-    public bool TryResume(UInt128 cursor)
+    public bool TryResume(UInt128 cursor, Copies copies)
     {
         var (ticket, position) = UInt128.DivRem(cursor, UInt128.One << PositionBits);
         var rest = position / RangeSet.Ranges;
         _range = ticket != 0 && position == 0 ? RangeSet.Ranges : onlyRange ?? (int)(position % RangeSet.Ranges);
         (_pass, _within) = ((int)(rest % Passes), (ulong)(rest / Passes));
-        _parts = data.Unsent.Take((uint)ticket) ?? [];
+        _parts = copies.Unsent.Take((uint)ticket) ?? [];
         return ticket == 0 || HasParts;
     }
 
@@ -98,7 +98,7 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
         var name = StorageKey.Parse(key);
         // The last step of a range may run on into the next.
         if (name.IsMember && name.Collection != KeyType.Chunks && Slot.Of(key) / RangeSet.SlotsPerRange == _range)
-            output.Visit(ExpiringField.Join(key, data.FieldDeadlineOf(key)), entry);
+            output.Visit(ExpiringField.Join(key, data.Live.FieldDeadlineOf(key)), entry);
     }
 
     void IKeyVisitor.Visit(ReadOnlySpan<byte> key, KeyType type)
@@ -108,14 +108,14 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
         // Reading chunks may expire some, which a visitor must not do.
         if (type == KeyType.Chunks)
             _chunked.Add(name.ToArray());
-        else if (type == KeyType.String && data.TryGetOwn(name, out var entry))
+        else if (type == KeyType.String && data.Live.TryGetOwn(name, out var entry))
             output.Visit(name, entry);
     }
 
     private void ReadChunked(byte[] key)
     {
         var version = data.NewestVersion(key);
-        var value = data.ChunkedString(key);
+        var value = data.Live.ChunkedString(key);
         if (format < BackupFormat.Version && value.Length <= data.LongestPlainBytes)
         {
             output.Visit(key, new(version, EntryKind.Value, value.ExpiresAtMs, value.Value));

@@ -1,3 +1,5 @@
+using KvStore.Core.Storage;
+
 namespace KvStore.Core.Replication;
 
 /// <summary>
@@ -88,8 +90,17 @@ public sealed partial class Replica : IDisposable
         Status = new(_context, _peers, _contents, _stream, _repairs, _collector.Closer);
     }
 
-    /// <summary>Reads and writes the keyspace.</summary>
+    /// <summary>Reads the keyspace.</summary>
     public ReplicaData Data { get; }
+
+    /// <summary>Writes the keyspace.</summary>
+    public ClientWrites Writes => Data.Writes;
+
+    /// <summary>Groups writes into transactions.</summary>
+    public WriteScope Scope => Data.Scope;
+
+    /// <summary>Reports the changes of the keyspace.</summary>
+    public ChangeFeed Changes => _contents.Keyspace.Changes;
 
     /// <summary>Consensus, acknowledgements and session tokens.</summary>
     public Quorum Quorum { get; }
@@ -113,7 +124,7 @@ public sealed partial class Replica : IDisposable
     public Disks Disks => Leadership.Disks;
 
     /// <summary>Copies for exact backups.</summary>
-    public Copies Copies => field ??= new(_context, _contents, _stream, _repairs, Data);
+    public Copies Copies => field ??= new(_context, _contents, _stream, _repairs, Data, _collector);
 
     /// <summary>Operator actions.</summary>
     public Administration Administration { get; }
@@ -201,13 +212,14 @@ public sealed partial class Replica : IDisposable
         _collector.Closer.CloseGone(
             _repairs.Receiver.SyncSession?.Donor ?? IncarnationId.None, _contents.TombstoneBudget.IsSpent);
         _repairs.Scheduler.StartDue();
-        _collector.Collect();
+        _collector.Collect(Copies.CollectionLimit);
         // After a restart, renewals may be later in the log, or among the mutations that are yet to be fetched.
         // And until a transfer runs, no peer may have corrected the time.
         if (Data.SweepsExpired && (Ready || (!_context.Stage.IsComplete && _repairs.Receiver.IsTransferring)))
             _contents.Expiry.ExpireDue();
         _repairs.Scheduler.CheckSuspects();
         _contents.Reclaim();
+        Copies.Tick();
         _contents.Scrub();
         Data.Reads.Tick();
         Markers.Tick();

@@ -132,9 +132,8 @@ public sealed unsafe partial class Keyspace
         var saved = new SavedEntries();
         var removed = Scrubber.Sift(_partitions[partition], partition, slots, ref judge, saved);
         saved.WriteTo(this, _nowMs);
-        // The key of a corrupt record may be corrupt too, so observers cannot be told which keys are gone.
         if (removed > 0)
-            _observer?.OnFlushed();
+            Changes.Report(ChangeKind.Damaged);
         return removed;
     }
 

@@ -22,7 +22,7 @@ public sealed unsafe partial class Keyspace
             return 0;
         var before = FlushVersion;
         FlushVersion = flushVersion;
-        _observer?.OnFlushed();
+        Changes.Report(ChangeKind.Flushed, flushVersion);
         if (UndoLog is not null)
             return FlushUndoably(UndoLog, before);
         // The usual FLUSHALL covers everything: millions of records need not be visited to be forgotten.
@@ -42,7 +42,7 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     public void Clear()
     {
-        _observer?.OnFlushed();
+        Changes.Report(ChangeKind.Discarded);
         DropAll();
         FlushVersion = VersionStamp.None;
         _newest = VersionStamp.None;
@@ -54,7 +54,6 @@ public sealed unsafe partial class Keyspace
         _arena.Dispose();
         (_arena, FlushVersion) = (contents.Arena, contents.FlushVersion);
         contents.Partitions.CopyTo(_partitions, 0);
-        Observer = _observer;
         foreach (var (slot, since) in contents.Suspects)
             _suspects[slot] = since;
         ListSuspects();
@@ -67,7 +66,6 @@ public sealed unsafe partial class Keyspace
         log.OnFlushed(new Flushed(_arena, [.. _partitions], before, [.. _suspects]));
         _arena = new Arena();
         CreatePartitions();
-        Observer = _observer;
         DropAll();
         return dropped;
     }

@@ -81,7 +81,7 @@ public sealed unsafe partial class Keyspace
 
     /// <summary>Whether a key has no entry of any kind, and nobody needs to see its members one by one.</summary>
     internal bool MayAddWhole(ReadOnlySpan<byte> key) =>
-        _observer is null && UndoLog is null && MembersOf(key).Key == null;
+        !Changes.HasListeners && UndoLog is null && MembersOf(key).Key == null;
 
     /// <summary>Stores a client's new collection under a key for which <see cref="MayAddWhole"/> is true.</summary>
     internal void Add(ReadOnlySpan<byte> key, PackedBuilder members)
@@ -121,8 +121,8 @@ public sealed unsafe partial class Keyspace
         scoped in EntryView entry,
         scoped ref VersionStamp previous)
     {
-        // Observers were told that the key has expired, and its deletion changes nothing for them.
-        var isSeen = _observer is not null && (entry.Kind != EntryKind.Deleted || !HasOnlyLapsed(partition, place));
+        // Clients see no change when an expired key is deleted, or an absent key gets a deadline.
+        var isVisible = Changes.HasListeners && (entry.Kind != EntryKind.Deleted || !HasOnlyLapsed(partition, place));
         var hasDeadlines = place.Type == KeyTypes.FieldDeadline
             || (place.Type == KeyType.Hash && !entry.IsLapsed && FieldExpirer.DeadlinesOf(place.Key) != null);
         var stored = hasDeadlines ? StoreWithDeadlines(partition, ref place, key, entry)
@@ -132,9 +132,11 @@ public sealed unsafe partial class Keyspace
                 ? StoreString(partition, ref place, key, entry)
                 : StoreAndReview(partition, ref place, key, entry, ref previous);
         Uses.Touch(place.Key, place.Hash);
-        // The expiry of an absent key is no change that a client could see.
-        if (isSeen && (place.Type != KeyTypes.Expiry || partition.MembersOf(place.Key).HasValues))
-            _observer!.OnChanged(key, stored);
+        if (Changes.HasListeners)
+        {
+            isVisible &= place.Type != KeyTypes.Expiry || partition.MembersOf(place.Key).HasValues;
+            Changes.ReportWritten(key, stored, isVisible);
+        }
         return stored;
     }
 

@@ -41,7 +41,6 @@ public sealed unsafe partial class Keyspace : IDisposable
     private readonly ulong _seed;
     private Arena _arena = new();
     private VersionStamp _newest;
-    private IKeyspaceObserver? _observer;
     private byte[] _owner = [];
 
     /// <summary>Creates an empty keyspace.</summary>
@@ -79,17 +78,8 @@ public sealed unsafe partial class Keyspace : IDisposable
 
     internal IncarnationIds Incarnations => _codec.Incarnations;
 
-    /// <summary>Is told of every change; null for none.</summary>
-    public IKeyspaceObserver? Observer
-    {
-        get => _observer;
-        set
-        {
-            _observer = value;
-            foreach (var partition in _partitions)
-                partition.Expirer.Observer = value;
-        }
-    }
+    /// <summary>Reports every change.</summary>
+    public ChangeFeed Changes { get; } = new();
 
     /// <summary>Entries of any kind.</summary>
     public long Count => Sum(static p => p.Counts.Entries);
@@ -198,6 +188,7 @@ public sealed unsafe partial class Keyspace : IDisposable
             _partitions[i] = new Partition(_arena, _codec, _seed);
             _partitions[i].UsePins(Pins);
             _partitions[i].Expirer.Kept = Kept;
+            _partitions[i].Expirer.Changes = Changes;
         }
     }
 

@@ -8,57 +8,65 @@ namespace KvStore.Core.Undo;
 
 /// <summary>
 /// Undoes this replica's own writes from before-images, with their versions, digests and order of arrival. Nothing else
-/// may write, collect or scrub between <see cref="Begin"/> and its end. Observers are not told of the undoing.
+/// may write, collect or scrub while a savepoint is open. Savepoints nest.
 /// </summary>
 /// <remarks>
-/// An entry is copied when it is first overwritten, so the log is bounded by what the keyspace had and by the names
-/// that were added. A deleted large set and a flushed keyspace are not copied: they are freed only at the commit.
+/// An entry is copied when it is first overwritten after a <see cref="Begin"/>, so each savepoint's images are bounded
+/// by what the keyspace had and by the names that were added. A deleted large set and a flushed keyspace are not
+/// copied: they are freed once no rollback needs them.
 /// </remarks>
 internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
 {
+    private readonly Stack<Savepoint> _savepoints = new();
     private BeforeImage* _last;
-    private Keyspace.Flushed? _flushed;
     private byte[] _name = [];
 
-    // A later version was written since Begin.
+    // A later version was written since the last Begin, even if that savepoint has ended.
     private VersionStamp _newestBefore;
 
     // An image has an older member's place in a packed page, which means nothing without the others.
     private bool _hasPlaces;
 
+    /// <summary>Opens a savepoint.</summary>
     public void Begin()
     {
-        (_newestBefore, _hasPlaces) = (keyspace.Newest, false);
+        _newestBefore = keyspace.Newest;
+        _hasPlaces &= _savepoints.Count > 0;
+        _savepoints.Push(new((nint)_last, Flushed: null));
         keyspace.UndoLog = this;
     }
 
-    /// <summary>Keeps the writes.</summary>
+    /// <summary>Ends the innermost savepoint and keeps its writes, which an outer one may still undo.</summary>
     public void Commit()
     {
-        keyspace.UndoLog = null;
-        if (_flushed is not null)
+        var (start, flushed) = Pop();
+        if (keyspace.UndoLog is { } outer)
         {
-            _flushed.Arena.Dispose();
-            _flushed = null;
-            _last = null;
+            if (flushed is not null)
+                outer.OnFlushed(flushed);
+            return;
         }
-        for (; _last != null; RemoveLast())
+        if (flushed is not null)
+        {
+            flushed.Arena.Dispose();
+            _last = (BeforeImage*)start;
+        }
+        for (; (nint)_last != start; RemoveLast())
         {
             if (_last->Dropped != null)
                 PartitionOf(BeforeImage.Key(_last)).Large.Drop(_last->Dropped);
         }
     }
 
-    /// <summary>Undoes the writes.</summary>
+    /// <summary>Ends the innermost savepoint and undoes its writes.</summary>
     /// <param name="nowMs">Unix milliseconds.</param>
     public void RollBack(long nowMs)
     {
-        keyspace.UndoLog = null;
-        if (_flushed is not null)
-            keyspace.PutBack(_flushed);
-        _flushed = null;
+        var (start, flushed) = Pop();
+        if (flushed is not null)
+            keyspace.PutBack(flushed);
         var owners = new HashSet<byte[]>(BytesComparer.Instance);
-        for (; _last != null; RemoveLast())
+        for (; (nint)_last != start; RemoveLast())
         {
             var name = BeforeImage.Key(_last);
             if (_last->Dropped != null)
@@ -122,9 +130,16 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
 
     void IUndoLog.OnFlushed(Keyspace.Flushed contents)
     {
-        _flushed = contents;
+        _savepoints.Push(_savepoints.Pop() with { Flushed = contents });
         // Putting these contents back discards all later writes, which therefore need no images.
         keyspace.UndoLog = null;
+    }
+
+    private Savepoint Pop()
+    {
+        var savepoint = _savepoints.Pop();
+        keyspace.UndoLog = _savepoints.TryPeek(out var outer) && outer.Flushed is null ? this : null;
+        return savepoint;
     }
 
     private Partition PartitionOf(ReadOnlySpan<byte> key) => keyspace.PartitionOf(Slot.Of(key));
@@ -179,4 +194,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
             partition.Write(ref place, member, partition.Codec.EntryOf(page, MemberCodec.HeaderOf(page, at)));
         }
     }
+
+    /// <summary>The last image before a savepoint, and the contents that its first flush has replaced.</summary>
+    private readonly record struct Savepoint(nint Start, Keyspace.Flushed? Flushed);
 }

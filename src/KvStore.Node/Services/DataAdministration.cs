@@ -40,7 +40,7 @@ internal sealed class DataAdministration(
         replica.Administration.Repair() > 0 ? null : "no other node is ready and reachable";
 
     public void Import(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs) =>
-        replica.Data.Set(name, value, expiresAtMs);
+        replica.Writes.Set(name, value, expiresAtMs);
 
     public string? Forget(string name) => replica.Administration.Forget(name);
 

@@ -44,7 +44,7 @@ internal static class JitWarmUp
         using var origin = new Replica(new() { Name = "origin" }, new(1), 1, "origin");
         using var peer = new Replica(new() { Name = "peer" }, new(2), 2, "peer");
         Join(origin, peer, nowMs: 1);
-        origin.Data.Set("k"u8, "v"u8);
+        origin.Writes.Set("k"u8, "v"u8);
         origin.Flush();
         Deliver(origin, peer);
     }

@@ -141,7 +141,6 @@ internal sealed class NodeServices : IDisposable
         return new CommandViews
         {
             Databases = data.Databases,
-            Observers = data.Observers,
             Replica = _replica,
             Time = _node.Time,
             Server = _info,

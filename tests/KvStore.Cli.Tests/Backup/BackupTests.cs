@@ -44,8 +44,8 @@ public sealed class BackupTests : IDisposable
     [Fact]
     public async Task What_has_expired_meanwhile_is_left_out()
     {
-        _node.Replica.Data.Set("stays"u8, "1"u8, FakeNode.StartMs + 9000);
-        _node.Replica.Data.Set("expires"u8, "1"u8, FakeNode.StartMs + 1000);
+        _node.Replica.Writes.Set("stays"u8, "1"u8, FakeNode.StartMs + 9000);
+        _node.Replica.Writes.Set("expires"u8, "1"u8, FakeNode.StartMs + 1000);
         (await _kv.RunAsync("backup", _folder, "--at", _node.Port, "--json")).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldStartWith("""{"keys":2,"bytes":""");
         using var other = new FakeNode("node-2", new(8));
@@ -58,11 +58,11 @@ public sealed class BackupTests : IDisposable
     [Fact]
     public async Task A_collection_counts_as_one_key()
     {
-        _node.Replica.Data.Set("text"u8, "1"u8);
+        _node.Replica.Writes.Set("text"u8, "1"u8);
         for (var i = 0; i < 600; i++)
         {
             var member = new StorageKey(i % 2, [(byte)(i % 100 / 2)], KeyType.Set, BitConverter.GetBytes(i));
-            _node.Replica.Data.Set(member.ToArray(), []);
+            _node.Replica.Writes.Set(member.ToArray(), []);
         }
         using var other = new FakeNode("node-2", new(8));
 
@@ -113,7 +113,7 @@ public sealed class BackupTests : IDisposable
     {
         await _kv.RunAsync("backup", _folder, "--at", _node.Port);
         var bytes = File.ReadAllBytes(FileName);
-        _node.Replica.Data.Set("a"u8, "1"u8, 0);
+        _node.Replica.Writes.Set("a"u8, "1"u8, 0);
         (await _kv.RunAsync("backup", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldBe($"kv: {FileName} already exists: choose another folder, or remove it\n");
         File.ReadAllBytes(FileName).ShouldBe(bytes);
@@ -151,10 +151,10 @@ public sealed class BackupTests : IDisposable
     [Fact]
     public async Task A_database_with_keys_is_restored_into_only_if_told_how()
     {
-        _node.Replica.Data.Set("a"u8, "backed up"u8, 0);
+        _node.Replica.Writes.Set("a"u8, "backed up"u8, 0);
         await _kv.RunAsync("backup", _folder, "--at", _node.Port);
-        _node.Replica.Data.Set("a"u8, "newer"u8, 0);
-        _node.Replica.Data.Set("b"u8, "other"u8, 0);
+        _node.Replica.Writes.Set("a"u8, "newer"u8, 0);
+        _node.Replica.Writes.Set("b"u8, "other"u8, 0);
         (await _kv.RunAsync("restore", _folder, "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldStartWith("kv: the store has 2 keys: --replace removes them first, --merge ");
         Contents(_node.Replica)["a"].Value.ShouldBe("newer");
@@ -261,7 +261,7 @@ public sealed class BackupTests : IDisposable
                 .. Enumerable.Repeat((byte)i, 100),
             ] };
             var name = new StorageKey(0, key).ToArray();
-            replica.Data.Set(name, value, i % 3 == 0 ? FakeNode.StartMs + 1_000_000 + i : 0);
+            replica.Writes.Set(name, value, i % 3 == 0 ? FakeNode.StartMs + 1_000_000 + i : 0);
         }
     }
 

@@ -98,7 +98,7 @@ public sealed class ChunkedBackupTests : IDisposable
         {
             if (_target.Replica.Data.CountMembers("k"u8).Live == 0)
                 return;
-            _target.Replica.Data.Set("k"u8, "mine"u8);
+            _target.Replica.Writes.Set("k"u8, "mine"u8);
             _target.OnBatch = null;
         };
 
@@ -114,7 +114,7 @@ public sealed class ChunkedBackupTests : IDisposable
         await AskAsync(_source, "BITOP NOT k k");
         Directory.Delete(_folder);
         // The folder is created when the first page has arrived.
-        _source.OnBatch = () => _ = Directory.Exists(_folder) && _source.Replica.Data.Delete("k"u8);
+        _source.OnBatch = () => _ = Directory.Exists(_folder) && _source.Replica.Writes.Delete("k"u8);
 
         await CopyAsync("--merge");
 

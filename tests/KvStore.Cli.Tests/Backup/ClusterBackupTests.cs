@@ -32,7 +32,7 @@ public sealed class ClusterBackupTests : IDisposable
     {
         using var cluster = new FakeCluster("g1-1", "g1-2", "g1-3");
         cluster.Net.Loses = (_, to, _) => to == cluster["g1-1"].Replica.Incarnation;
-        cluster.Net.Turn(cluster["g1-2"].Replica, static replica => replica.Data.Set("k"u8, "v"u8));
+        cluster.Net.Turn(cluster["g1-2"].Replica, static replica => replica.Writes.Set("k"u8, "v"u8));
         cluster.Pass(200);
         cluster.Net.Loses = static (_, _, _) => false;
 

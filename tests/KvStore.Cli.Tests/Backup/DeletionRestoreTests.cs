@@ -31,11 +31,11 @@ public sealed class DeletionRestoreTests : IDisposable
         string[] names = ["gone", "rewritten", "h.old", "h.new", "h.later", "s.gone", "s.kept"];
         var createdAtMs = new BackupDecoder(await File.ReadAllBytesAsync(Fixture)).CreatedAtMs;
         foreach (var name in (string[])["gone", "h.old", "s.gone", "s.kept"])
-            data.Set(NameOf(name), "v"u8);
+            data.Writes.Set(NameOf(name), "v"u8);
         _node.Replica.Persistence.Restore(
             new ClockReservationItem((ulong)createdAtMs << HybridClock.CounterBits));
-        data.Set(NameOf("rewritten"), "v"u8);
-        data.Set(NameOf("h.later"), "v"u8);
+        data.Writes.Set(NameOf("rewritten"), "v"u8);
+        data.Writes.Set(NameOf("h.later"), "v"u8);
 
         (await _kv.RunAsync("restore", Fixture, mode, "--at", _node.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
 
@@ -47,7 +47,7 @@ public sealed class DeletionRestoreTests : IDisposable
     public async Task Deletions_are_refused_before_any_change_until_the_upgrade_is_complete()
     {
         _node.Replica.Upgrades.Limit = ProtocolVersion.Oldest;
-        _node.Replica.Data.Set("gone"u8, "v"u8);
+        _node.Replica.Writes.Set("gone"u8, "v"u8);
 
         (await _kv.RunAsync("restore", Fixture, "--replace", "--at", _node.Port)).ShouldBe(ExitCode.ErrorReply);
 

@@ -72,7 +72,7 @@ public sealed class RestoreTests : IDisposable
     {
         Write(2, ("a", "1"));
         _node.Replica.Administration.ChangeMemoryLimit(_node.Replica.Data.MemoryBytes + 100, EvictionPolicy.NoEviction);
-        _node.Replica.Data.Set("large"u8, new byte[1000]);
+        _node.Replica.Writes.Set("large"u8, new byte[1000]);
         (await RestoreAsync("--merge")).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldContain("OOM");
         (await RestoreAsync("--replace")).ShouldBe(ExitCode.Ok, _kv.Error);
@@ -115,11 +115,11 @@ public sealed class RestoreTests : IDisposable
     {
         string[] names = ["absent", "older", "older-deleted", "same", "later", "deleted"];
         Set("older", "older-deleted", "deleted");
-        _node.Replica.Data.Delete("older-deleted"u8);
+        _node.Replica.Writes.Delete("older-deleted"u8);
         Set("same");
         Write(2, _node.Replica.Data.NewestVersion("same"u8), [.. names.Select(static name => (name, "backup"))]);
         Set("later");
-        _node.Replica.Data.Delete("deleted"u8);
+        _node.Replica.Writes.Delete("deleted"u8);
 
         (await RestoreAsync("--newer")).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldBe("3 keys restored, 3 skipped (the database has the same or a later version)\n");
@@ -147,9 +147,9 @@ public sealed class RestoreTests : IDisposable
         Write(2, (FieldOfH, "backup"));
         Set(FieldOfH);
         if (flushes)
-            _node.Replica.Data.FlushAll();
+            _node.Replica.Writes.FlushAll();
         else
-            _node.Replica.Data.Delete("h"u8);
+            _node.Replica.Writes.Delete("h"u8);
         (await RestoreAsync("--newer")).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldStartWith("0 keys restored, 1 skipped");
     }
@@ -164,7 +164,7 @@ public sealed class RestoreTests : IDisposable
         (await RestoreAsync(flag)).ShouldBe(ExitCode.Ok, _kv.Error);
 
         _node.Replica.Data.CountMembers("h"u8).Live.ShouldBe(1);
-        _node.Replica.Data.FieldDeadlineOf([0xFF, 0x10, 1, .. "hf"u8]).ShouldBe(1L << 41);
+        _node.Replica.Data.Live.FieldDeadlineOf([0xFF, 0x10, 1, .. "hf"u8]).ShouldBe(1L << 41);
     }
 
     [Fact]
@@ -172,11 +172,12 @@ public sealed class RestoreTests : IDisposable
     {
         Write(2, (FieldOfH, "backup"));
         Set(FieldOfH + "2");
-        _node.Replica.Data.SetExpiry("h"u8, FakeNode.StartMs + 60_000);
+        _node.Replica.Writes.SetExpiry("h"u8, FakeNode.StartMs + 60_000);
 
         (await RestoreAsync("--newer")).ShouldBe(ExitCode.Ok, _kv.Error);
 
-        (Get(FieldOfH), _node.Replica.Data.ExpiryOfCollection("h"u8)).ShouldBe(("backup", FakeNode.StartMs + 60_000));
+        (Get(FieldOfH), _node.Replica.Data.Live.ExpiryOfCollection("h"u8))
+            .ShouldBe(("backup", FakeNode.StartMs + 60_000));
     }
 
     [Theory]
@@ -231,7 +232,7 @@ public sealed class RestoreTests : IDisposable
     }
 
     private void Set(params string[] names) =>
-        Array.ForEach(names, name => _node.Replica.Data.Set(Bytes(name), "live"u8));
+        Array.ForEach(names, name => _node.Replica.Writes.Set(Bytes(name), "live"u8));
 
     private string? Get(string name) =>
         _node.Replica.Data.TryGet(Bytes(name), out var entry) ? Encoding.Latin1.GetString(entry.Value) : null;

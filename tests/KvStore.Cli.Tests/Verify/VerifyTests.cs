@@ -16,7 +16,7 @@ public sealed class VerifyTests : IDisposable
         _first.Nodes = [.. _first.Nodes, .. _second.Nodes];
         _first.Serve();
         for (var i = 0; i < 500; i++)
-            _first.Replica.Data.Set(Encoding.ASCII.GetBytes($"key:{i}"), "v"u8);
+            _first.Replica.Writes.Set(Encoding.ASCII.GetBytes($"key:{i}"), "v"u8);
         _second.Learn(_first);
     }
 
@@ -52,8 +52,8 @@ public sealed class VerifyTests : IDisposable
     [Fact]
     public async Task Where_nodes_differ_the_slots_and_keys_are_named()
     {
-        _second.Replica.Data.Set("only here \n"u8, "v"u8);
-        _second.Replica.Data.Delete("key:7"u8);
+        _second.Replica.Writes.Set("only here \n"u8, "v"u8);
+        _second.Replica.Writes.Delete("key:7"u8);
         (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldEndWith("differs: 2 slots\n");
         _kv.Output.ShouldContain($"slot {Slot.Of("key:7"u8)}: 1 key differs\n  key:7\n    node-1: 1795000000000.");
@@ -66,9 +66,9 @@ public sealed class VerifyTests : IDisposable
     public async Task What_is_listed_is_bounded()
     {
         for (var i = 0; i < 40; i++)
-            _second.Replica.Data.Set(Encoding.ASCII.GetBytes($"{{t{i % 5}}}{i / 5}"), "v"u8);
+            _second.Replica.Writes.Set(Encoding.ASCII.GetBytes($"{{t{i % 5}}}{i / 5}"), "v"u8);
         for (var i = 0; i < 20; i++)
-            _second.Replica.Data.Set(Encoding.ASCII.GetBytes($"{{t0}}more{i}"), "v"u8);
+            _second.Replica.Writes.Set(Encoding.ASCII.GetBytes($"{{t0}}more{i}"), "v"u8);
         (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldEndWith("differs: 5 slots\n");
         _kv.Output.Split('\n').Count(static l => l.StartsWith("slot ", StringComparison.Ordinal)).ShouldBe(3);
@@ -81,7 +81,7 @@ public sealed class VerifyTests : IDisposable
     public async Task A_slot_of_many_keys_lists_the_first_ten()
     {
         for (var i = 0; i < 300; i++)
-            _second.Replica.Data.Set(Encoding.ASCII.GetBytes($"{{t}}{i}"), "v"u8);
+            _second.Replica.Writes.Set(Encoding.ASCII.GetBytes($"{{t}}{i}"), "v"u8);
         (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldContain(": 300 keys differ, the first 10 are\n");
         _kv.Output.Split('\n').Count(static l => l.StartsWith("  {t}", StringComparison.Ordinal)).ShouldBe(10);
@@ -90,7 +90,7 @@ public sealed class VerifyTests : IDisposable
     [Fact]
     public async Task A_write_that_is_under_way_at_the_first_look_is_no_difference()
     {
-        _first.Replica.Data.Set("a"u8, "v"u8);
+        _first.Replica.Writes.Set("a"u8, "v"u8);
         _kv.OnPause = () => _second.Learn(_first);
         (await RunAsync(Verify)).ShouldBe(ExitCode.Ok, _kv.Error);
         _kv.Output.ShouldEndWith("identical\n");
@@ -100,8 +100,8 @@ public sealed class VerifyTests : IDisposable
     public async Task Tombstones_that_differ_for_a_few_looks_are_no_difference()
     {
         var pauses = 0;
-        _first.Replica.Data.Set("a"u8, "v"u8);
-        _first.Replica.Data.Delete("a"u8);
+        _first.Replica.Writes.Set("a"u8, "v"u8);
+        _first.Replica.Writes.Delete("a"u8);
         _kv.OnPause = () =>
         {
             if (++pauses == 4)
@@ -114,8 +114,8 @@ public sealed class VerifyTests : IDisposable
     public async Task Writes_that_never_stop_to_one_slot_leave_it_undecided()
     {
         var writes = 0;
-        _first.Replica.Data.Set("a"u8, "v"u8);
-        _kv.OnPause = () => _first.Replica.Data.Set("a"u8, Encoding.ASCII.GetBytes($"{++writes}"));
+        _first.Replica.Writes.Set("a"u8, "v"u8);
+        _kv.OnPause = () => _first.Replica.Writes.Set("a"u8, Encoding.ASCII.GetBytes($"{++writes}"));
         (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldEndWith(
             "can't tell: the same slots kept changing during the check; try again when there are fewer writes\n");
@@ -125,9 +125,9 @@ public sealed class VerifyTests : IDisposable
     [Fact]
     public async Task Writes_that_go_on_elsewhere_do_not_hide_a_difference()
     {
-        _second.Replica.Data.Set("lost"u8, "v"u8);
-        _first.Replica.Data.Set("a"u8, "v"u8);
-        _kv.OnPause = () => _first.Replica.Data.Set("a"u8, "w"u8);
+        _second.Replica.Writes.Set("lost"u8, "v"u8);
+        _first.Replica.Writes.Set("a"u8, "v"u8);
+        _kv.OnPause = () => _first.Replica.Writes.Set("a"u8, "w"u8);
         (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldContain("  lost\n");
         _kv.Output.ShouldEndWith("differs: 1 slot\n");
@@ -138,7 +138,7 @@ public sealed class VerifyTests : IDisposable
     {
         using var empty = new FakeNode("node-3", new(9));
         using var other = new FakeNode("node-4", new(10));
-        empty.Replica.Data.FlushAll();
+        empty.Replica.Writes.FlushAll();
         (await RunAsync($"verify {empty.Port} {other.Port}")).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldMatch(
             "differs: a FLUSHALL did not reach every node .floors: node-3 [1-9][0-9.]+@9, node-4 0.0@0");
@@ -164,7 +164,7 @@ public sealed class VerifyTests : IDisposable
     [Fact]
     public async Task One_endpoint_stands_for_its_cluster()
     {
-        _first.Replica.Data.Set("only"u8, "here"u8);
+        _first.Replica.Writes.Set("only"u8, "here"u8);
         (await RunAsync($"verify {_first.Port}")).ShouldBe(ExitCode.ErrorReply);
         _kv.Output.ShouldContain("differs: ");
     }

@@ -48,7 +48,7 @@ public sealed class BackupWalkTests : IEntryVisitor, IDisposable
     public void A_string_keeps_its_base_and_is_plain_if_the_format_has_no_chunks(int at, int format, KeyType form)
     {
         _source.Send("SET k base\n");
-        _source.Replica.Data.Set(new StorageKey(0, "k"u8, KeyType.Chunks, [0, 0, 0, 2]).ToArray(), "chunk"u8);
+        _source.Replica.Writes.Set(new StorageKey(0, "k"u8, KeyType.Chunks, [0, 0, 0, 2]).ToArray(), "chunk"u8);
         _source.Send($"SETRANGE k {at} x\nPEXPIRE k 100\n");
 
         for (var walk = new BackupWalk(_source.Replica.Data, this, format); !walk.IsOver;)
@@ -94,7 +94,7 @@ public sealed class BackupWalkTests : IEntryVisitor, IDisposable
         var walk = new BackupWalk(_source.Replica.Data, this, BackupFormat.Version);
         while (!walk.HasParts)
             walk.Step();
-        return $"{walk.Suspend()}";
+        return $"{walk.Suspend(_source.Replica.Copies)}";
     }
 
     void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)

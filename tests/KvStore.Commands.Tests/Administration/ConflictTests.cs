@@ -70,7 +70,7 @@ public sealed class ConflictTests
     {
         _store.Replica.MemberUp(_store.Replica.Member);
         _store.Replica.Tick();
-        _store.Replica.Data.Set(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(mine));
+        _store.Replica.Writes.Set(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(mine));
         _store.Replica.MemberUp("other#1");
         var other = new RegisteredReplica(
             new(0xab),

@@ -87,7 +87,7 @@ public sealed class ExactBackupTests : IDisposable
         var (copy, value) = (new TestCopy(_store.Replica), new byte[1 << 20]);
         copy.Read();
         for (var i = 0; i < 65; i++)
-            _store.Replica.Data.Set("k"u8, value);
+            _store.Replica.Writes.Set("k"u8, value);
 
         copy.Read().ShouldBe("TRYAGAIN the keys change faster than the backup reads them");
     }

@@ -173,8 +173,8 @@ public sealed class EveryTypeTests : IDisposable
     [Fact]
     public void An_export_leaves_out_the_members_of_a_type_that_lost_a_conflict()
     {
-        _store.Replica.Data.Set(new StorageKey(0, "k"u8, KeyType.Set, "m"u8).ToArray(), []);
-        _store.Replica.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), []);
+        _store.Replica.Writes.Set(new StorageKey(0, "k"u8, KeyType.Set, "m"u8).ToArray(), []);
+        _store.Replica.Writes.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), []);
         using var target = new TestStore();
         Import(target);
         (target.Send("TYPE k\n"), target.Replica.Data.EntryCount).ShouldBe(("set\n", 1));

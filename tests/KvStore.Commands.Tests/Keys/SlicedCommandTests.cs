@@ -12,7 +12,7 @@ public sealed class SlicedCommandTests : IDisposable
     public SlicedCommandTests()
     {
         for (var i = 0; i < Keys; i++)
-            _store.Replica.Data.Set(Encode($"key:{i}"), Encode($"{i}"));
+            _store.Replica.Writes.Set(Encode($"key:{i}"), Encode($"{i}"));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class SlicedCommandTests : IDisposable
     public void Randomkey_among_expired_keys_is_sliced(int liveKeys, string expected)
     {
         for (var i = liveKeys; i < Keys; i++)
-            _store.Replica.Data.Set(Encode($"key:{i}"), "v"u8, TestStore.StartMs + 1);
+            _store.Replica.Writes.Set(Encode($"key:{i}"), "v"u8, TestStore.StartMs + 1);
         _store.Replica.Advance(TestStore.StartMs + 2);
         _store.Time.Step = TimeSpan.FromMilliseconds(1);
         var reply = _store.Resp("RANDOMKEY");

@@ -150,8 +150,8 @@ public sealed class KeyspaceEventTests : IDisposable
     {
         var field = kind == KeyType.Hash ? "field"u8 : default;
         var name = new StorageKey(database, "key"u8, kind, field).ToArray();
-        ((IKeyspaceObserver)_store.Notifier).OnChanged(
-            name, new EntryView(new VersionStamp(1, new(8)), entry, 0, []));
+        ((IChangeListener)_store.Notifier).OnChange(
+            new(ChangeKind.Written, name, new EntryView(new VersionStamp(1, new(8)), entry, 0, [])));
     }
 
     private string Read() => ((TestPushes)_listener.Pushes!).Take();

@@ -117,8 +117,8 @@ public sealed class NamedEventTests : IDisposable
         receiver.SendAs(listener, "PSUBSCRIBE __keyevent@*\n");
         receiver.Notify("EA");
 
-        receiver.Replica.Data.Set("imported"u8, "1"u8);
-        _reader.Replica.Data.Set("owned"u8, "1"u8);
+        receiver.Replica.Writes.Set("imported"u8, "1"u8);
+        _reader.Replica.Writes.Set("owned"u8, "1"u8);
 
         ((TestPushes)listener.Pushes!).Take().ShouldBeEmpty();
         Events().ShouldBe(["0 set owned"]);
@@ -146,7 +146,7 @@ public sealed class NamedEventTests : IDisposable
             {
                 var record = EntryRecord.Read(ref records, mutations.Origin);
                 var entry = new EntryView(new VersionStamp(1, Peer), (EntryKind)record.Kind, 0, []);
-                ((IKeyspaceObserver)_reader.Notifier).OnChanged(record.Key, entry);
+                ((IChangeListener)_reader.Notifier).OnChange(new(ChangeKind.Written, record.Key, entry));
             }
         });
 

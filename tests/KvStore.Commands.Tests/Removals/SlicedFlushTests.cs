@@ -108,7 +108,7 @@ public sealed class SlicedFlushTests
     private static void Fill(Replica replica)
     {
         for (var i = 0; i < Keys; i++)
-            replica.Data.Set(Encoding.ASCII.GetBytes($"k{i}"), "1"u8);
+            replica.Writes.Set(Encoding.ASCII.GetBytes($"k{i}"), "1"u8);
     }
 
     private static void RunSlice(BlockingCluster cluster)

@@ -147,7 +147,7 @@ public sealed class LateEntryTests : IDisposable
             // The member of the position follows that of the group.
             var position = replica.Data.Members("s"u8, out _)[1].Name;
             var name = new StorageKey(0, "s"u8, KeyType.Stream, position).ToArray();
-            replica.Data.Set(name, Convert.FromHexString("000000000000000300000000000000000000000000000003"));
+            replica.Writes.Set(name, Convert.FromHexString("000000000000000300000000000000000000000000000003"));
         });
         Heal();
 

@@ -200,7 +200,7 @@ public sealed class ChunkedStringTests : IDisposable
         var (client, key) = (groups.Connect("g1-2"), groups.KeyOf("g1"));
         client.Lines($"SET {key} base");
         var name = new StorageKey(0, System.Text.Encoding.ASCII.GetBytes(key), KeyType.Chunks, [0, 0, 0, 9]).ToArray();
-        groups["g1-2"].Turn(() => groups["g1-2"].Replica.Data.Set(name, "x"u8));
+        groups["g1-2"].Turn(() => groups["g1-2"].Replica.Writes.Set(name, "x"u8));
         client.Lines($"SETRANGE {key} 20000 {new string('v', 60_000)}");
         client.Lines([.. Enumerable.Range(100, 600).Select(i => $"SETBIT {key} {i * 8 * Chunks.Bytes} 1")]);
         client.Lines($"PEXPIREAT {key} 9000000000000");

@@ -174,7 +174,7 @@ public sealed class InvalidationTests : TrackingFixture
     [InlineData("RESET")]
     public void Nothing_is_kept_or_observed_after_the_last_client_stops_tracking(string stop)
     {
-        Store.Replica.Data.Observer.ShouldBeNull();
+        Store.Replica.Changes.HasListeners.ShouldBeFalse();
         var other = Connect(5, "CLIENT TRACKING ON", "GET k");
         var broadcast = Connect(6, "CLIENT TRACKING ON BCAST");
         Send("CLIENT TRACKING ON", "MGET k j");
@@ -186,6 +186,6 @@ public sealed class InvalidationTests : TrackingFixture
         Send(stop);
         TrackingInfo().ShouldBe(
             "tracking_clients:0 tracking_total_keys:0 tracking_total_items:0 tracking_total_prefixes:0");
-        Store.Replica.Data.Observer.ShouldBeNull();
+        Store.Replica.Changes.HasListeners.ShouldBeFalse();
     }
 }

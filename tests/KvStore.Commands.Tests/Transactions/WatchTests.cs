@@ -129,16 +129,16 @@ public sealed class WatchTests : IDisposable
     [Fact]
     public void The_keyspace_tells_of_changes_only_while_a_key_is_watched()
     {
-        _store.Replica.Data.Observer.ShouldBeNull();
+        _store.Replica.Changes.HasListeners.ShouldBeFalse();
         _store.Send("WATCH a b a\n");
         _store.SendAs(_other, "WATCH a\n");
-        _store.Replica.Data.Observer.ShouldNotBeNull();
+        _store.Replica.Changes.HasListeners.ShouldBeTrue();
         _store.Send("UNWATCH\n");
-        _store.Replica.Data.Observer.ShouldNotBeNull();
+        _store.Replica.Changes.HasListeners.ShouldBeTrue();
         _other.IsRemembered.ShouldBeTrue();
         _store.Parts.Connections.End(_other);
         _other.IsRemembered.ShouldBeFalse();
-        _store.Replica.Data.Observer.ShouldBeNull();
+        _store.Replica.Changes.HasListeners.ShouldBeFalse();
     }
 
     [Fact]
@@ -155,18 +155,18 @@ public sealed class WatchTests : IDisposable
     public void Several_observers_hear_of_every_change_and_may_leave_while_they_do()
     {
         var heard = new List<string>();
-        var observers = new KeyspaceObservers(observer => _store.Replica.Data.Observer = observer);
+        var observers = _store.Replica.Changes;
         var first = new Listener("1", heard);
         var second = new Listener("2", heard) { Leaves = observers };
-        observers.Add(first);
-        observers.Add(second);
+        observers.Subscribe(first);
+        observers.Subscribe(second);
         _store.Send("SET a 1 PX 10\n");
         _store.Replica.Advance(TestStore.StartMs + 10);
-        observers.Add(second);
+        observers.Subscribe(second);
         _store.Send("GET a\nFLUSHALL\n");
-        heard.ShouldBe(["1 a", "2 a", "1 a expired", "2 a expired", "1 flushed"]);
-        observers.Remove(first);
-        _store.Replica.Data.Observer.ShouldBeNull();
+        heard.ShouldBe(["1 Written a", "2 Written a", "1 Expired a", "2 Expired a", "1 Flushed"]);
+        observers.Unsubscribe(first);
+        _store.Replica.Changes.HasListeners.ShouldBeFalse();
     }
 
     private string Transact() => _store.Send("MULTI\nPING\nEXEC\n");
@@ -174,7 +174,7 @@ public sealed class WatchTests : IDisposable
     private void Write(KeyType kind, int database, string key, string field)
     {
         var (keyBytes, fieldBytes) = (Encoding.ASCII.GetBytes(key), Encoding.ASCII.GetBytes(field));
-        _store.Replica.Data.Set(new StorageKey(database, keyBytes, kind, fieldBytes).ToArray(), "v"u8);
+        _store.Replica.Writes.Set(new StorageKey(database, keyBytes, kind, fieldBytes).ToArray(), "v"u8);
     }
 
     private void Receive(RecordKind kind, string key, int ahead)
@@ -185,20 +185,14 @@ public sealed class WatchTests : IDisposable
         _store.Replica.Persistence.Restore(new EntriesItem(1, bytes.AsMemory(0, record.Write(bytes, origin: default))));
     }
 
-    private sealed class Listener(string name, List<string> heard) : IKeyspaceObserver
+    private sealed class Listener(string name, List<string> heard) : IChangeListener
     {
-        public KeyspaceObservers? Leaves { get; init; }
+        public ChangeFeed? Leaves { get; init; }
 
-        public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry) => Hear(Encoding.ASCII.GetString(key));
-
-        public void OnExpired(ReadOnlySpan<byte> key) => Hear(Encoding.ASCII.GetString(key) + " expired");
-
-        public void OnFlushed() => Hear("flushed");
-
-        private void Hear(string what)
+        public void OnChange(in Change change)
         {
-            heard.Add($"{name} {what}");
-            Leaves?.Remove(this);
+            heard.Add($"{name} {change.Kind} {Encoding.ASCII.GetString(change.Name)}".TrimEnd());
+            Leaves?.Unsubscribe(this);
         }
     }
 }

@@ -26,7 +26,7 @@ public sealed class CorruptMemberTests
         cluster.Turn(sound, replica =>
         {
             for (var i = 0; i < count; i++)
-                replica.Data.Set(NameOf(type, $"m{i:D5}"), "value 42"u8);
+                replica.Writes.Set(NameOf(type, $"m{i:D5}"), "value 42"u8);
         });
         cluster.Run(2_000);
 

@@ -77,7 +77,7 @@ public sealed class PackingPropertyTests
                     _owed.RemoveAll(e => !_plain.Entries.ContainsKey(e.Id));
                     break;
                 case 1 or 2:
-                    RollBack();
+                    RunSavepoint(new UndoLog(_keyspace), depth: 0);
                     break;
                 default:
                     WriteSome(mayBeLate: true);
@@ -141,14 +141,33 @@ public sealed class PackingPropertyTests
             }
         }
 
-        private void RollBack()
+        private void RunSavepoint(UndoLog undo, int depth)
         {
-            var (before, undo) = (_plain.Copy(), new UndoLog(_keyspace));
+            var before = _plain.Copy();
             undo.Begin();
-            WriteSome(mayBeLate: false);
-            WriteSome(mayBeLate: false);
+            for (var steps = depth == 0 ? 3 : _random.Next(1, 3); steps > 0; steps--)
+            {
+                if (depth < 2 && _random.Next(3) == 0)
+                    RunSavepoint(undo, depth + 1);
+                else if (_random.Next(15) == 0)
+                    Flush();
+                else
+                    WriteSome(mayBeLate: false);
+            }
+            if (depth > 0 && _random.Next(2) == 0)
+            {
+                undo.Commit();
+                return;
+            }
             undo.RollBack(NowMs);
             _plain = before;
+            _keyspace.Count.ShouldBe(before.Entries.Count);
+        }
+
+        private void Flush()
+        {
+            _keyspace.RaiseFlushVersion(new(_clock += 2, new(1)));
+            _plain = new();
         }
 
         private void WriteSome(bool mayBeLate)

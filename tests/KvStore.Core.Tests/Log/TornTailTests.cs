@@ -81,10 +81,10 @@ public sealed class TornTailTests
 
         static void Transact(Replica replica, string value)
         {
-            replica.Data.BeginTransaction();
+            replica.Scope.BeginTransaction();
             for (var i = 0; i < 10; i++)
                 ReplicaCluster.Set(replica, "key:" + i, value);
-            replica.Data.EndTransaction();
+            replica.Scope.EndTransaction();
         }
     }
 

@@ -54,7 +54,7 @@ public sealed class HonestyTests
                 && (m is BackfillEnd || m is Mutations { Origin: var origin } && origin == one.Incarnation);
         cluster.Turn(one, r => ReplicaCluster.Set(r, key, "old"));
         cluster.DeliverAll();
-        cluster.Turn(third, r => r.Data.Delete(Encoding.UTF8.GetBytes(key)));
+        cluster.Turn(third, r => r.Writes.Delete(Encoding.UTF8.GetBytes(key)));
         cluster.DeliverAll();
         other.Data.Tombstones.ShouldBe(1);
         cluster.StepSnapshot(other);
@@ -76,7 +76,7 @@ public sealed class HonestyTests
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "k", "v"));
         one.Persistence.BeginSnapshot();
         one.Persistence.IsSnapshotVoid.ShouldBeFalse();
-        cluster.Turn(one, static r => r.Data.FlushAll());
+        cluster.Turn(one, static r => r.Writes.FlushAll());
         one.Persistence.IsSnapshotVoid.ShouldBeTrue(
             "a power cut may leave the snapshot and not the log that says what was flushed");
     }
@@ -173,7 +173,7 @@ public sealed class HonestyTests
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.Run(1_000);
         cluster.Kill(lost);
-        cluster.Turn(one, static r => r.Data.Delete("k"u8));
+        cluster.Turn(one, static r => r.Writes.Delete("k"u8));
         cluster.Run(5_000);
         cluster.Turn(one, r => r.Administration.Forget(name).ShouldBeNull());
         cluster.Run(5_000);

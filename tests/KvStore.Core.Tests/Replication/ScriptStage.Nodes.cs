@@ -110,7 +110,7 @@ internal sealed partial class ScriptStage
     {
         for (var i = 0; i < count; i++)
         {
-            if (!replica.Data.MakeRoom())
+            if (!replica.Writes.MakeRoom())
             {
                 output.Append($"no room behind {i} of {count}\n");
                 return;

@@ -93,10 +93,10 @@ internal sealed partial class ScriptStage : IDisposable
         switch (command)
         {
             case ["set", _, var value]:
-                replica.Data.Set(key, Encoding.UTF8.GetBytes(value));
+                replica.Writes.Set(key, Encoding.UTF8.GetBytes(value));
                 break;
             case ["set", _, var value, "px", var ms]:
-                replica.Data.Set(key, Encoding.UTF8.GetBytes(value), replica.NowMs + long.Parse(ms));
+                replica.Writes.Set(key, Encoding.UTF8.GetBytes(value), replica.NowMs + long.Parse(ms));
                 break;
             case ["fill", var count, var size]:
                 Fill(replica, int.Parse(count), int.Parse(size), output);
@@ -117,13 +117,13 @@ internal sealed partial class ScriptStage : IDisposable
                 replica.Administration.Repair();
                 break;
             case ["del", _]:
-                output.Append($"{replica.Data.Delete(key)}\n");
+                output.Append($"{replica.Writes.Delete(key)}\n");
                 break;
             case ["get", var name]:
                 output.Append($"{ReplicaCluster.Get(replica, name) ?? "(nil)"}\n");
                 break;
             case ["flushall"]:
-                replica.Data.FlushAll();
+                replica.Writes.FlushAll();
                 break;
             default:
                 throw new InvalidOperationException($"no such command: {string.Join(' ', command)}");
@@ -132,10 +132,10 @@ internal sealed partial class ScriptStage : IDisposable
 
     private static void Together(Replica replica, string[] commands, StringBuilder output)
     {
-        replica.Data.BeginTransaction();
+        replica.Scope.BeginTransaction();
         foreach (var command in commands)
             Client(replica, command.Split(' '), output);
-        replica.Data.EndTransaction();
+        replica.Scope.EndTransaction();
     }
 
     private void DeliverNextVote(StringBuilder output)

@@ -85,7 +85,7 @@ public sealed class MoveChaosTests
         cluster.Net.Turn(replica, r =>
         {
             ReplicaCluster.Set(r, key, $"v{step}");
-            expected[key] = random.Next(4) == 0 && r.Data.Delete(GroupCluster.Bytes(key)) ? null : $"v{step}";
+            expected[key] = random.Next(4) == 0 && r.Writes.Delete(GroupCluster.Bytes(key)) ? null : $"v{step}";
         });
     }
 

@@ -114,12 +114,12 @@ public sealed class MoveGuardTests
         for (var number = 0; number < 2_000; number++)
         {
             var member = new StorageKey(0, key, KeyType.List, Bytes($"m{number:d5}")).ToArray();
-            cluster.Net.Turn(cluster["g1-1"], r => r.Data.Set(member, "v"u8));
+            cluster.Net.Turn(cluster["g1-1"], r => r.Writes.Set(member, "v"u8));
         }
         cluster.Plan(entriesPerSecond: 1_000);
         cluster.RunUntil(() => receiver.Data.Count > 0);
         receiver.Administration.ChangeMemoryLimit(1, EvictionPolicy.AllKeysLru);
-        cluster.Net.Turn(receiver, static r => r.Data.MakeRoom());
+        cluster.Net.Turn(receiver, static r => r.Writes.MakeRoom());
         receiver.Administration.ChangeMemoryLimit(0, EvictionPolicy.AllKeysLru);
         cluster.RunUntil(() => cluster.IsAtRest);
         receiver.Data.CountMembers(key).Live.ShouldBe(2_000);

@@ -17,7 +17,7 @@ public sealed class MoveStepTests
         cluster.Net.Loses = (_, to, message) => to == unaware.Incarnation && message is MapUpdate;
         cluster.Plan();
         cluster.Net.Run(2_000);
-        cluster.Net.Turn(unaware, static r => r.Data.FlushAll());
+        cluster.Net.Turn(unaware, static r => r.Writes.FlushAll());
         cluster.Net.Loses = static (_, _, _) => false;
         cluster.RunUntil(() => cluster.IsAtRest);
         cluster.Of("g2").Select(r => ReplicaCluster.Get(r, key)).ShouldBe(["kept", "kept"]);

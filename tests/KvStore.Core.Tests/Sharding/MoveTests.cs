@@ -53,7 +53,7 @@ public sealed class MoveTests
         cluster.Net.AheadMs[donor] = 30_000;
         cluster.Net.Turn(donor, r => ReplicaCluster.Set(r, key, "lock"));
         var token = donor.Data.NewestVersion(Bytes(key));
-        cluster.Net.Turn(donor, r => r.Data.Delete(Bytes(key)));
+        cluster.Net.Turn(donor, r => r.Writes.Delete(Bytes(key)));
         cluster.Rebalance();
         cluster.Net.Turn(cluster["g2-3"], r => ReplicaCluster.Set(r, key, "lock"));
         cluster["g2-3"].Data.NewestVersion(Bytes(key)).ShouldBeGreaterThan(token);
@@ -69,15 +69,15 @@ public sealed class MoveTests
         byte[] Member(int number) => new StorageKey(3, key, type, Bytes($"m{number:d5}")).ToArray();
         var donor = cluster["g1-2"];
         for (var number = 0; number < 2_000; number++)
-            cluster.Net.Turn(donor, r => r.Data.Set(Member(number), "old"u8));
+            cluster.Net.Turn(donor, r => r.Writes.Set(Member(number), "old"u8));
         cluster.Net.DeliverAll();
         cluster.Plan(entriesPerSecond: 1_000);
         cluster.RunUntil(() => cluster["g2-1"].Data.Count > 500);
-        cluster.Net.Turn(donor, r => (r.Data.Delete(Member(0)) && r.Data.Delete(Member(1_999))).ShouldBeTrue());
-        cluster.Net.Turn(donor, r => r.Data.Set(Member(1), "new"u8));
+        cluster.Net.Turn(donor, r => (r.Writes.Delete(Member(0)) && r.Writes.Delete(Member(1_999))).ShouldBeTrue());
+        cluster.Net.Turn(donor, r => r.Writes.Set(Member(1), "new"u8));
         cluster.RunUntil(() => cluster.Map.Fenced != RangeSet.None);
         var deadline = cluster.Net.NowMs + 500_000;
-        cluster.Net.Turn(donor, r => r.Data.SetExpiry(new StorageKey(3, key).ToArray(), deadline));
+        cluster.Net.Turn(donor, r => r.Writes.SetExpiry(new StorageKey(3, key).ToArray(), deadline));
         cluster.RunUntil(() => cluster.IsAtRest);
         var members = cluster["g2-2"].Data.Members(new StorageKey(3, key).ToArray(), out _);
         (members.Type, members.Count, members.ExpiresAtMs).ShouldBe((type, 1_998, deadline));
@@ -92,8 +92,8 @@ public sealed class MoveTests
         using var cluster = new GroupCluster(groups: 2);
         var (key, deadline) = (Bytes(MovingKey()), cluster.Net.NowMs + 500_000);
         byte[] Member(string name) => new StorageKey(0, key, KeyType.Hash, Bytes(name)).ToArray();
-        cluster.Net.Turn(cluster["g1-2"], r => r.Data.Set(Member("old"), "1"u8, deadline));
-        cluster.Net.Turn(cluster["g1-2"], r => r.Data.Set(Member("new"), "2"u8));
+        cluster.Net.Turn(cluster["g1-2"], r => r.Writes.Set(Member("old"), "1"u8, deadline));
+        cluster.Net.Turn(cluster["g1-2"], r => r.Writes.Set(Member("new"), "2"u8));
         cluster.Rebalance();
         cluster["g2-2"].Data.TryGet(Member("old"), out var old).ShouldBeTrue();
         cluster["g2-2"].Data.TryGet(Member("new"), out var later).ShouldBeTrue();

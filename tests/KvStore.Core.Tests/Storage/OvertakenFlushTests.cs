@@ -72,7 +72,7 @@ public sealed class OvertakenFlushTests
         using var keyspace = new Keyspace(hashSeed: 1);
         Write(keyspace);
         var (reserved, observer) = (keyspace.Memory.Reserved, new CountingObserver());
-        keyspace.Observer = observer;
+        keyspace.Changes.Subscribe(observer);
         keyspace.RaiseFlushVersion(new VersionStamp(Writes - 100, new(1)));
         keyspace.Memory.Reserved.ShouldBeLessThan(reserved / 2);
         observer.Calls.ShouldBe(1);
@@ -110,14 +110,10 @@ public sealed class OvertakenFlushTests
         }
     }
 
-    private sealed class CountingObserver : IKeyspaceObserver
+    private sealed class CountingObserver : IChangeListener
     {
         public int Calls { get; private set; }
 
-        public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry) => Calls++;
-
-        public void OnExpired(ReadOnlySpan<byte> key) => Calls++;
-
-        public void OnFlushed() => Calls++;
+        public void OnChange(in Change change) => Calls++;
     }
 }

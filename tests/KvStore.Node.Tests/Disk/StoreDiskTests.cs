@@ -34,7 +34,7 @@ public sealed class StoreDiskTests : NodeSpec
         await RunUntilAsync(() => replica.Persistence.MayStamp);
 
         replica.Advance(replica.NowMs + 60_000);
-        replica.Data.Set("key"u8, "value"u8);
+        replica.Writes.Set("key"u8, "value"u8);
         var awaited = log.Awaited;
         Write().ShouldBeFalse("the mutation must not be published");
         log.Answerable.ShouldBeLessThan(awaited);

@@ -138,7 +138,6 @@ public sealed class GatewayActorTests : NodeSpec
                 Data = DispatchProxy.Create<IDataAdministration, Nothing>(),
                 Snapshots = DispatchProxy.Create<ISnapshots, Nothing>(),
                 Replica = replica,
-                Observers = shown.Observers,
                 Subscriptions = DispatchProxy.Create<ISubscriptions, Nothing>(),
                 Scripts = new LuaScripts(new ScriptSettings(), TimeProvider.System, seed: 1, static (_, _) => { }),
             };

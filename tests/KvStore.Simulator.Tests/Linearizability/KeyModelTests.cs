@@ -99,7 +99,6 @@ public sealed class KeyModelTests
                 Snapshots = DispatchProxy.Create<ISnapshots, NoServerInfo>(),
                 Replica = _replica,
                 Scripts = new LuaScripts(new ScriptSettings(), TimeProvider.System, seed: 1, static (_, _) => { }),
-                Observers = shown.Observers,
                 Subscriptions = DispatchProxy.Create<ISubscriptions, NoServerInfo>(),
             };
             _dispatcher = new(new CommandParts(StoreCommands.Table, views, RequestLimits.Default));

@@ -109,7 +109,7 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
     {
         var keyspace = NodeInspection.KeyspaceOf(replica);
         var name = StorageKey.Parse(key.Bytes);
-        var fieldMs = replica.Data.FieldDeadlineOf(key.Bytes);
+        var fieldMs = replica.Data.Live.FieldDeadlineOf(key.Bytes);
         if (name.IsExpiry
             || (fieldMs != 0 && fieldMs <= View.LatestClockMs)
             || !keyspace.TryRead(key.Bytes, out var entry, out _)

@@ -2,7 +2,6 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Writes;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -13,8 +12,7 @@ namespace KvStore.Commands.Execution.Blocking;
 /// The waiters of this node by key. While there are any, it observes the keyspace and notes which of their keys have
 /// changed, whether a command, a peer or a repair wrote them. Used on the store's turn.
 /// </summary>
-internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes types, ReplicaData data)
-    : IKeyspaceObserver
+internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IChangeListener
 {
     /// <summary>The most memory for all waiters. One client can name many long keys.</summary>
     public const long MaxBytes = 256 * 1024 * 1024;
@@ -67,7 +65,7 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
     public void Add(Waiter waiter)
     {
         if (_queues.Count == 0)
-            observers.Add(this);
+            changes.SubscribeEarly(this);
         foreach (var position in waiter.KeyPositions)
         {
             var name = new StorageKey(waiter.Session.Database, waiter.Arguments[position]).ToArray();
@@ -111,32 +109,24 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
         _bytes -= waiter.Bytes;
         NeedingLeader -= waiter.NeedsLeader ? 1 : 0;
         if (_queues.Count == 0)
-            observers.Remove(this);
+            changes.Unsubscribe(this);
     }
 
     /// <inheritdoc/>
-    public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
+    public void OnChange(in Change change)
     {
-        if (QueueOf(key) is not { } queue)
-            return;
-        Changes++;
-        if (CanEndWait(StorageKey.Parse(key)))
-            MarkReady(queue);
-    }
-
-    /// <inheritdoc/>
-    public void OnExpired(ReadOnlySpan<byte> key)
-    {
-        if (QueueOf(key) is { } queue)
-            MarkReady(queue);
-    }
-
-    /// <inheritdoc/>
-    public void OnFlushed()
-    {
-        Changes++;
-        foreach (var queue in _queues.Values)
-            MarkReady(queue);
+        if (change.AffectsAllKeys)
+        {
+            Changes++;
+            foreach (var queue in _queues.Values)
+                MarkReady(queue, change.Stage);
+        }
+        else if (change.Kind != ChangeKind.Missing && QueueOf(change.Name) is { } queue)
+        {
+            Changes += change.Kind == ChangeKind.Written ? 1 : 0;
+            if (change.Kind == ChangeKind.Expired || CanEndWait(StorageKey.Parse(change.Name)))
+                MarkReady(queue, change.Stage);
+        }
     }
 
     // Not pushes, XACK, scripts or transactions: a busy queue would get one of them through for each round trip.
@@ -163,11 +153,11 @@ internal sealed class WaitQueues(KeyspaceObservers observers, CollectionTypes ty
         return true;
     }
 
-    private void MarkReady(KeyQueue queue)
+    private void MarkReady(KeyQueue queue, WriteStage stage)
     {
-        if (queue.InRounds > 0 && !data.IsApplyingDraft)
+        if (queue.InRounds > 0 && stage != WriteStage.Decided)
             ReadyForRound.Add(queue);
-        if (queue.InRounds < queue.Waiters.Count && !data.IsDrafting)
+        if (queue.InRounds < queue.Waiters.Count && stage != WriteStage.Drafted)
             Ready.Add(queue);
     }
 }

@@ -27,7 +27,7 @@ internal sealed class WaiterRunner(
     /// <summary>True while waiters need a round, in whose draft <see cref="Serve()"/> runs them.</summary>
     public bool HasReadyForRound => queues.ReadyForRound.Count > 0;
 
-    private ReadyQueues Ready => _replica.Data.IsDrafting ? queues.ReadyForRound : queues.Ready;
+    private ReadyQueues Ready => _replica.Scope.IsDrafting ? queues.ReadyForRound : queues.Ready;
 
     private ReplyWriter Reply => field ??= new ReplyWriter(_output);
 
@@ -47,7 +47,7 @@ internal sealed class WaiterRunner(
         }
         if (!HasReady
             || views.Server.Loading
-            || (!_replica.Data.MayWriteNow && views.Server.WriteRefusal is null)
+            || (!_replica.Writes.MayStamp && views.Server.WriteRefusal is null)
             || (queues.NeedingLeader > 0 && !_replica.Leadership.IsLeading))
             return false;
         // The list grows when a waiter writes another key, as BLMOVE does.
@@ -72,7 +72,7 @@ internal sealed class WaiterRunner(
                 return false;
             var waiter = next.Value;
             next = next.Next;
-            if (waiter.IsInRounds != _replica.Data.IsDrafting)
+            if (waiter.IsInRounds != _replica.Scope.IsDrafting)
                 continue;
             // The loop may have read the push before a close that came earlier.
             if (type == waiter.Type && type != KeyType.Stream && waiter.Session.IsSocketClosed?.Invoke() == true)

@@ -18,9 +18,9 @@ internal sealed class BatchBudget(Replica replica)
     private double _microseconds;
 
     /// <summary>True once no further command should begin.</summary>
-    public bool IsSpent => _microseconds >= MaxMicroseconds || _data.WrittenBytes >= _spentAtBytes;
+    public bool IsSpent => _microseconds >= MaxMicroseconds || _data.Writes.WrittenBytes >= _spentAtBytes;
 
-    public void Renew() => (_spentAtBytes, _microseconds) = (_data.WrittenBytes + _maxBytes, 0);
+    public void Renew() => (_spentAtBytes, _microseconds) = (_data.Writes.WrittenBytes + _maxBytes, 0);
 
     public void SpendTime(double microseconds) => _microseconds += microseconds;
 

@@ -21,7 +21,7 @@ internal sealed class DatabaseFlush(Replica replica, TimeProvider time, int firs
         var slice = new TurnSlice(time);
         do
         {
-            _cursor = replica.Data.DeleteKeys(_database, _cursor, KeysPerStep, Command.RegionIn(replica.Groups));
+            _cursor = replica.Writes.DeleteKeys(_database, _cursor, KeysPerStep, Command.RegionIn(replica.Groups));
             if (_cursor == 0 && _database++ == last)
                 return true;
         }

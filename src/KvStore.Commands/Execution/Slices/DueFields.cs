@@ -16,7 +16,7 @@ internal sealed class DueFields(Replica replica)
     private byte[] _name = [];
 
     /// <summary>False if it is certain that no command has to wait.</summary>
-    public bool MayBeMany => _data.UsesManyFieldDeadlines;
+    public bool MayBeMany => _data.Live.UsesManyFieldDeadlines;
 
     /// <summary>Does one slice for the next commands of a batch; false if they need none, and may begin.</summary>
     public bool RunSlice(CommandBatch batch, int commands, ClientSession session)
@@ -26,20 +26,20 @@ internal sealed class DueFields(Replica replica)
             ref readonly var request = ref batch[at];
             if (request.Command is not CommandSpec spec)
                 continue;
-            if (RunSlice(spec, batch.ArgumentsOf(in request), session.Database))
+            if (RunSlice(spec, batch.ArgumentsOf(in request), session))
                 return true;
             if (spec.Role != TransactionRole.Executes || session.Transaction is not { } transaction)
                 continue;
             foreach (ref readonly var queued in transaction.Commands)
             {
-                if (RunSlice(queued.Command, transaction.ArgumentsOf(in queued), session.Database))
+                if (RunSlice(queued.Command, transaction.ArgumentsOf(in queued), session))
                     return true;
             }
         }
         return false;
     }
 
-    private bool RunSlice(CommandShape command, RequestArguments arguments, int database)
+    private bool RunSlice(CommandShape command, RequestArguments arguments, ClientSession session)
     {
         var spec = command as CommandSpec;
         if (spec is { Subcommands.Count: > 0 } && arguments.Count > 1)
@@ -48,9 +48,10 @@ internal sealed class DueFields(Replica replica)
             return false;
         foreach (var i in Admission.DeclaredKeys(spec, arguments))
         {
-            var key = new StorageKey(database, arguments[i]).In(ref _name);
-            if (_data.ExpireFieldSlice(key)
-                || (_data.IsDrafting && replica.Groups.Owns(key) && _data.ConfirmFieldSlice(key, Lists(spec))))
+            var key = new StorageKey(session.Database, arguments[i]).In(ref _name);
+            if (_data.Live.ExpireFieldSlice(key)
+                || (session.IsInRounds && replica.Groups.Owns(key)
+                    && _data.Writes.ConfirmFieldSlice(key, Lists(spec))))
                 return true;
         }
         return false;

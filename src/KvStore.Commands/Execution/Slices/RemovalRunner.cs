@@ -41,7 +41,7 @@ public sealed class RemovalRunner
             _removals.Take().End(Interrupted + refusal);
         else if (!_removals.Next.Command.RegionIn(_replica.Groups).Without(_replica.Groups.Owned).IsEmpty)
             _removals.Take().End(Interrupted + "its slot has moved to another group");
-        else if (_replica.Data.MayWriteNow)
+        else if (_replica.Writes.MayStamp)
             Run(_removals.Take());
     }
 

@@ -9,7 +9,7 @@ namespace KvStore.Commands.Execution.Tracking;
 /// Server-assisted client-side caching: <c>CLIENT TRACKING</c>. Every node applies every write, so it needs only its
 /// own keyspace to invalidate its own clients. It observes nothing while no client tracks. Used on the store's turn.
 /// </summary>
-public sealed class ClientTracking : IKeyspaceObserver
+public sealed class ClientTracking : IChangeListener
 {
     /// <summary>The default of <see cref="MaxKeys"/>, as in Redis.</summary>
     public const int DefaultMaxKeys = TrackingTable.DefaultMaxKeys;
@@ -61,18 +61,13 @@ public sealed class ClientTracking : IKeyspaceObserver
         Table.Trim();
     }
 
-    // The writes of a draft are reported again when they are committed.
-    void IKeyspaceObserver.OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
+    void IChangeListener.OnChange(in Change change)
     {
-        if (!_views.Replica.Data.IsDrafting)
-            OnKeyChanged(key, _writer);
-    }
-
-    void IKeyspaceObserver.OnExpired(ReadOnlySpan<byte> key) => OnKeyChanged(key, writer: null);
-
-    void IKeyspaceObserver.OnFlushed()
-    {
-        if (!_views.Replica.Data.IsDrafting)
+        if (change.Kind == ChangeKind.Expired)
+            OnKeyChanged(change.Name, writer: null);
+        else if (change is { Kind: ChangeKind.Written, Stage: not WriteStage.Drafted })
+            OnKeyChanged(change.Name, _writer);
+        else if (change is { AffectsAllKeys: true, Stage: not WriteStage.Drafted })
             InvalidateAll();
     }
 
@@ -98,7 +93,7 @@ public sealed class ClientTracking : IKeyspaceObserver
         _trackers.Add(tracker.State, tracker);
         if (_trackers.Count == 1)
         {
-            _views.Observers.Add(this);
+            _views.Replica.Changes.SubscribeEarly(this);
             ActiveChanged?.Invoke(true);
         }
         return tracker;
@@ -115,7 +110,7 @@ public sealed class ClientTracking : IKeyspaceObserver
         Stopped?.Invoke(session);
         if (_trackers.Count > 0)
             return;
-        _views.Observers.Remove(this);
+        _views.Replica.Changes.Unsubscribe(this);
         ActiveChanged?.Invoke(false);
     }
 

@@ -83,7 +83,7 @@ internal static class KvExportCommand
             {
                 PartBytes = PartBytes(in context),
             };
-            if (!walk.TryResume(cursor))
+            if (!walk.TryResume(cursor, context.Replica.Copies))
             {
                 context.Reply.Error("TRYAGAIN the node no longer has the long string at this cursor; start again");
                 return;
@@ -96,7 +96,7 @@ internal static class KvExportCommand
                 return;
             }
             context.Reply.Array(3);
-            context.Reply.Bulk($"{walk.Suspend()}");
+            context.Reply.Bulk($"{walk.Suspend(context.Replica.Copies)}");
             context.Reply.Bulk(page.Records);
             context.Reply.Integer(page.Count);
         }

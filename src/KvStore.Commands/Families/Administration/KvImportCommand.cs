@@ -84,9 +84,9 @@ public static class KvImportCommand
             { IsExpiry: true } or { IsFieldDeadline: true } or { Collection: KeyType.Chunks })
             context.Reply.Error("ERR only the deletion of a key or a member can be imported"u8);
         else if (context.Count == 4)
-            context.Reply.Integer(context.Replica.Data.Delete(context[2]) ? 1 : 0);
+            context.Reply.Integer(context.Replica.Writes.Delete(context[2]) ? 1 : 0);
         else if (VersionAt(ref context, 4) is { } version)
-            context.Reply.Integer(context.Replica.Data.DeleteOlder(context[2], version) ? 1 : 0);
+            context.Reply.Integer(context.Replica.Writes.DeleteOlder(context[2], version) ? 1 : 0);
         else
             context.Reply.Error(Errors.Syntax);
     }
@@ -182,8 +182,8 @@ public static class KvImportCommand
         if (newest != inBackup)
             return newest > inBackup;
         // The same value with another deadline was renewed where the backup was made. The node's own renewal wins.
-        return data.RuleOf(name).Exists
-            || (data.FieldDeadlineOf(name) is not 0 and var ownMs && ownMs <= data.NowMs)
+        return data.Live.RuleOf(name).Exists
+            || (data.Live.FieldDeadlineOf(name) is not 0 and var ownMs && ownMs <= data.NowMs)
             || (expiresAtMs != 0 && expiresAtMs <= data.NowMs)
             || (data.TryGet(name, out var entry) && entry.ExpiresAtMs == expiresAtMs);
     }
@@ -199,19 +199,19 @@ public static class KvImportCommand
         {
             if (data.TryGet(name, out var same) && same.Version == version)
             {
-                data.SetExpiry(KeyOf(name), expiresAtMs);
+                data.Writes.SetExpiry(KeyOf(name), expiresAtMs);
                 return;
             }
             // As for a key, a later renewal or HPERSIST applies to the backup's value too.
-            if (data.FieldDeadlineAfter(name, version) is { } laterMs && (laterMs == 0 || laterMs > data.NowMs))
+            if (data.Live.FieldDeadlineAfter(name, version) is { } laterMs && (laterMs == 0 || laterMs > data.NowMs))
                 fieldMs = laterMs;
         }
-        var hasBegun = fieldMs != 0 && data.TryBeginCommand();
+        var hasBegun = fieldMs != 0 && data.Scope.TryBeginCommand();
         Store(ref context, name, inBackup, expiresAtMs);
         if (fieldMs != 0)
-            data.SetFieldDeadline(name, fieldMs);
+            data.Writes.SetFieldDeadline(name, fieldMs);
         if (hasBegun)
-            data.EndTransaction();
+            data.Scope.EndTransaction();
     }
 
     private static void Store(
@@ -226,7 +226,7 @@ public static class KvImportCommand
         // which would lose the other members early.
         if (StorageKey.NamesMember(name) && data.TryGet(name, out var member) && member.ExpiresAtMs != 0
             && (expiresAtMs == 0 || expiresAtMs > member.ExpiresAtMs))
-            data.SetExpiry(KeyOf(name), expiresAtMs);
+            data.Writes.SetExpiry(KeyOf(name), expiresAtMs);
     }
 
     // Members of another type would hide the imported ones, or be hidden and come back later.
@@ -236,7 +236,7 @@ public static class KvImportCommand
         {
             if (!keepsKeyVersion)
             {
-                data.Delete(KeyOf(name));
+                data.Writes.Delete(KeyOf(name));
                 return;
             }
             // One by one, because a tombstone of the key would outdate the remaining members of the backup.
@@ -244,7 +244,7 @@ public static class KvImportCommand
             var members = new List<byte[]>(other.Count);
             foreach (var member in other)
                 members.Add(new StorageKey(owner.Database, owner.Key, other.Type, member.Name).ToArray());
-            members.ForEach(member => data.Delete(member));
+            members.ForEach(member => data.Writes.Delete(member));
         }
     }
 
@@ -258,14 +258,14 @@ public static class KvImportCommand
     /// <summary>The deadline that the key was given after the backup's entry was written; null for none.</summary>
     private static long? LaterExpiry(ReplicaData data, ReadOnlySpan<byte> name, VersionStamp inBackup)
     {
-        var rule = data.RuleOf(name);
+        var rule = data.Live.RuleOf(name);
         if (rule.Version > inBackup && !rule.HasPassed(data.NowMs))
             return rule.DeadlineMs;
         if (!StorageKey.NamesMember(name))
             return null;
         // A member that came back without the expiry of its collection would keep that alive for ever.
         var key = KeyOf(name);
-        return data.ExpiryOfCollection(key) is > 0 and var expiresAtMs && data.NewestVersion(key) > inBackup
+        return data.Live.ExpiryOfCollection(key) is > 0 and var expiresAtMs && data.NewestVersion(key) > inBackup
             ? expiresAtMs
             : null;
     }

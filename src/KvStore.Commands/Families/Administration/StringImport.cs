@@ -46,7 +46,7 @@ internal readonly ref struct StringImport(
 
     private bool IsFirst => Chunks.NumberOf(_name.Member) == 0;
 
-    private bool IsMarked => data.TryGetOwn(_key, out var own) && own.Value.SequenceEqual(_part.Version);
+    private bool IsMarked => data.Live.TryGetOwn(_key, out var own) && own.Value.SequenceEqual(_part.Version);
 
     /// <summary>Compares the part with the key, and writes nothing.</summary>
     public PartEffect Plan()
@@ -68,34 +68,34 @@ internal readonly ref struct StringImport(
     /// <summary>Writes the part, in place of the key's value or into it.</summary>
     public void Write(bool replaces)
     {
-        var hasBegun = data.TryBeginCommand();
+        var hasBegun = data.Scope.TryBeginCommand();
         if (replaces)
             Clear();
-        var deadlineMs = replaces ? expiresAtMs : data.ExpiryOfCollection(_key);
+        var deadlineMs = replaces ? expiresAtMs : data.Live.ExpiryOfCollection(_key);
         for (var rest = _part.Records; !rest.IsEmpty;)
         {
             var chunk = EntryRecord.Read(ref rest, IncarnationId.None);
             if (replaces || Wins(chunk))
-                data.Set(NameOf(chunk.Key), chunk.Value, deadlineMs);
+                data.Writes.Set(NameOf(chunk.Key), chunk.Value, deadlineMs);
         }
         if (hasBegun)
-            data.EndTransaction();
+            data.Scope.EndTransaction();
     }
 
     private void Clear()
     {
         if (_part.IsLast)
         {
-            data.Erase(_key);
+            data.Writes.Erase(_key);
             return;
         }
-        data.Set(_key, _part.Version, expiresAtMs);
-        data.Set(NameOf(_name.Member), [], expiresAtMs);
+        data.Writes.Set(_key, _part.Version, expiresAtMs);
+        data.Writes.Set(NameOf(_name.Member), [], expiresAtMs);
     }
 
     // The same string with another deadline was renewed where the backup was made. The node's own renewal wins.
     private bool IsLater() => data.NewestVersion(_key) is var newest && (inBackup > newest
-        || (inBackup == newest && !data.RuleOf(_key).Exists && data.ExpiryOfCollection(_key) != expiresAtMs));
+        || (inBackup == newest && !data.Live.RuleOf(_key).Exists && data.Live.ExpiryOfCollection(_key) != expiresAtMs));
 
     private bool Wins(scoped in EntryRecord chunk) => inBackup is null || !data.TryGet(NameOf(chunk.Key), out _);
 

@@ -56,7 +56,7 @@ internal struct ExpiryArgument
             return false;
         var isSeconds = _unit is Unit.Seconds or Unit.AtSecond;
         var baseMs = _unit is Unit.Seconds or Unit.Milliseconds
-            ? context.Replica.Data.StartOf(expiresAtMs, isSeconds ? 1000 : 1)
+            ? context.Replica.Data.Live.StartOf(expiresAtMs, isSeconds ? 1000 : 1)
             : 0;
         if (expiresAtMs > 0 && (!isSeconds || expiresAtMs <= long.MaxValue / 1000))
         {

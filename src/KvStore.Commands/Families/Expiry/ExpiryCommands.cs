@@ -45,8 +45,8 @@ internal static class ExpiryCommands
     {
         var remaining = !context.Keyspace.TryGetExpiry(context[1], out var expiresAtMs) ? -2
             : expiresAtMs == 0 ? -1
-            : unitMs == 1 ? context.Replica.Data.RemainingMs(expiresAtMs)
-            : (context.Replica.Data.RemainingMs(expiresAtMs) + (unitMs / 2)) / unitMs;
+            : unitMs == 1 ? context.Replica.Data.Live.RemainingMs(expiresAtMs)
+            : (context.Replica.Data.Live.RemainingMs(expiresAtMs) + (unitMs / 2)) / unitMs;
         context.Reply.Integer(remaining);
     }
 
@@ -63,7 +63,7 @@ internal static class ExpiryCommands
     {
         if (!TryConditions(ref context, out var conditions) || !context.TryInteger(2, out var when))
             return;
-        var baseMs = isRelative ? context.Replica.Data.StartOf(when, unitMs) : 0;
+        var baseMs = isRelative ? context.Replica.Data.Live.StartOf(when, unitMs) : 0;
         if (when > long.MaxValue / unitMs || when < long.MinValue / unitMs || when * unitMs > long.MaxValue - baseMs)
         {
             context.Reply.Error(Errors.InvalidExpireTime(context.Spec));

@@ -164,7 +164,7 @@ internal struct FieldArguments
             return context.Refuse("ERR invalid expire time, must be >= 0"u8);
         var unitMs = time is FieldTime.Seconds or FieldTime.AtSecond ? 1000 : 1;
         var baseMs = value > 0 && time is FieldTime.Seconds or FieldTime.Milliseconds
-            ? context.Replica.Data.StartOf(value, unitMs)
+            ? context.Replica.Data.Live.StartOf(value, unitMs)
             : 0;
         if (value > (MaxDeadlineMs - baseMs) / unitMs)
             return context.Refuse(Errors.InvalidExpireTime(context.Spec));

@@ -56,7 +56,7 @@ internal static class FieldExpiryCommands
                 continue;
             }
             if (time is FieldTime.Seconds or FieldTime.Milliseconds)
-                ms = context.Replica.Data.RemainingMs(ms);
+                ms = context.Replica.Data.Live.RemainingMs(ms);
             context.Reply.Integer(time is FieldTime.Seconds or FieldTime.AtSecond ? (ms + 999) / 1000 : ms);
         }
     }

@@ -31,7 +31,7 @@ internal static class MessageCommands
     {
         if (context[1].Length > context.Limits.MaxKeyBytes)
             context.ExceedLimit(RequestError.KeyTooLong(context[1].Length, context.Limits).Message);
-        else if (context.Running.HoldsEffects || context.Replica.Data.IsDrafting)
+        else if (context.Running.HoldsMessages)
             PublishAtCommit(in context, isSharded);
         else
             context.Reply.Integer(context.Subscriptions.Publish(isSharded, context[1], context[2]));

@@ -19,7 +19,7 @@ internal static class WatchCommands
         for (var i = 1; i < context.Count; i++)
         {
             var exists = context.Keyspace.TypeOf(context[i]) != KeyType.None;
-            context.Watched.Add(watch, context.Keyspace.Database, context[i], exists);
+            context.Watched.Add(watch, context.Session, context[i], exists);
         }
         if (watch.Bytes > context.Limits.MaxTransactionBytes)
         {

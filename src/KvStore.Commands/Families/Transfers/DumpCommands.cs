@@ -66,7 +66,7 @@ internal static class DumpCommands
                 context.Reply.Error("ERR Bad data format"u8);
             return;
         }
-        var baseMs = timeToLive == 0 || isAbsolute ? 0 : context.Replica.Data.StartOf(timeToLive);
+        var baseMs = timeToLive == 0 || isAbsolute ? 0 : context.Replica.Data.Live.StartOf(timeToLive);
         // A sum beyond all time is negative, and has passed, as in Redis.
         var expiresAtMs = unchecked(timeToLive + baseMs);
         if (timeToLive != 0 && expiresAtMs <= context.Keyspace.NowMs)

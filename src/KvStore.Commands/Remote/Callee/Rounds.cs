@@ -19,7 +19,7 @@ internal sealed class Rounds
     private readonly Replica _replica;
     private readonly Sequencer _sequencer;
     private readonly LinkTransport _transport;
-    private readonly RoundEffects _effects;
+    private readonly RunningTransaction _running;
     private readonly WaiterRunner _waiters;
     private readonly Receipts _receipts;
     private readonly DraftRunner _draft;
@@ -34,10 +34,10 @@ internal sealed class Rounds
     private bool _hasAnswered;
 
     public Rounds(
-        Replica replica, LinkTransport transport, RoundEffects effects, WaiterRunner waiters, BatchExecutor execute,
-        BatchBudget budget)
+        Replica replica, LinkTransport transport, RunningTransaction running, WaiterRunner waiters,
+        BatchExecutor execute, BatchBudget budget)
     {
-        (_replica, _transport, _effects, _waiters) = (replica, transport, effects, waiters);
+        (_replica, _transport, _running, _waiters) = (replica, transport, running, waiters);
         _sequencer = replica.Quorum.Sequencer;
         _receipts = new(_sequencer);
         _draft = new(replica, _sequencer, _receipts, execute, budget);
@@ -56,7 +56,7 @@ internal sealed class Rounds
     public void Add(RemoteSession session)
     {
         // The receipt of a waiter that was served must be in the entry that has its writes.
-        if (_replica.Data.IsDrafting)
+        if (_replica.Scope.IsDrafting)
             _served.Enqueue(session);
         else
             _waiting.Add((session, NowMs));
@@ -94,7 +94,7 @@ internal sealed class Rounds
         if (hasAnswered || _open is not null || !HasWork || !MayBegin())
             return;
         var hearsAll = _sequencer.HearsVoters(ConsistencyLevel.All);
-        _effects.Clear();
+        _running.ClearRound();
         _draft.Begin(MayWrite());
         var (kept, culprit) = (0, RunServed());
         var count = _waiting.Count;
@@ -186,11 +186,11 @@ internal sealed class Rounds
 
     private void Propose()
     {
-        var hasEntry = _sequencer.HasWritten || _draft.NeedsEntry || _effects.Messages.Count > 0;
+        var hasEntry = _sequencer.HasWritten || _draft.NeedsEntry || _running.HasRoundMessages;
         if (hasEntry || _draft.Ran.Count > 0 || _asksAll)
         {
             var receipts = hasEntry ? (ReadOnlyMemory<byte>?)_receipts.Drafted.ToArray() : null;
-            _open = (_sequencer.Propose(receipts, Commit), _draft.Ran, NowMs);
+            _open = (_sequencer.Propose(receipts, OnCommitted), _draft.Ran, NowMs);
         }
         else
         {
@@ -204,7 +204,7 @@ internal sealed class Rounds
     private void Discard(RemoteSession culprit)
     {
         _sequencer.Discard();
-        _effects.Discard();
+        _running.DiscardRound();
         foreach (var (session, _) in _draft.Ran)
         {
             if (session == culprit)
@@ -217,17 +217,17 @@ internal sealed class Rounds
             served.Abandon(error: null);
     }
 
-    private void Commit(Mutations entry, Action<Mutations> apply)
+    private void OnCommitted(Mutations entry)
     {
         _receipts.Read(entry);
-        _effects.Commit(entry, apply);
+        _running.CommitRound(entry);
     }
 
     private void Answer(RemoteSession session, RunOutcome? outcome, Round round)
     {
         if (round.State == RoundState.InDoubt)
         {
-            _effects.Discard();
+            _running.DiscardRound();
             _waiting.RemoveAll(w => w.Session == session);
             session.Abandon(error: null);
         }

@@ -196,7 +196,7 @@ internal sealed class Router(
             return false;
         foreach (var i in context.Spec.KeysIn(context.Arguments))
         {
-            if (replica.Data.HasExpired(new StorageKey(context.Session.Database, context[i]).In(ref _name)))
+            if (replica.Data.Live.HasExpired(new StorageKey(context.Session.Database, context[i]).In(ref _name)))
                 return true;
         }
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Sessions;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 
@@ -10,7 +9,7 @@ namespace KvStore.Commands.Views.Types;
 /// It observes the keyspace while it has any, and lowers a bound when an entry arrives below it. Used on the store's
 /// turn.
 /// </summary>
-internal sealed class CheckedStreams(KeyspaceObservers observers) : IKeyspaceObserver
+internal sealed class CheckedStreams(ChangeFeed changes) : IChangeListener
 {
     /// <summary>The name of a stream's entry begins with this byte and the entry's id.</summary>
     public const byte EntryTag = 0xFF;
@@ -34,7 +33,7 @@ internal sealed class CheckedStreams(KeyspaceObservers observers) : IKeyspaceObs
         if (!_streams.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var stream))
         {
             if (_streams.Count == 0)
-                observers.Add(this);
+                changes.SubscribeEarly(this);
             _streams.Add(name.ToArray(), stream = new CheckedStream());
             _bytes += name.Length + StreamBytes;
         }
@@ -48,17 +47,20 @@ internal sealed class CheckedStreams(KeyspaceObservers observers) : IKeyspaceObs
     public void Clear()
     {
         if (_streams.Count > 0)
-            observers.Remove(this);
+            changes.Unsubscribe(this);
         _streams.Clear();
         _bytes = 0;
     }
 
     /// <inheritdoc/>
-    public void OnChanged(ReadOnlySpan<byte> key, in EntryView entry)
+    public void OnChange(in Change change)
     {
-        if (!StorageKey.NamesMember(key) || entry.Kind != EntryKind.Value)
+        if (change.AffectsAllKeys)
+            Clear();
+        if (change is not { Kind: ChangeKind.Written, Entry.Kind: EntryKind.Value }
+            || !StorageKey.NamesMember(change.Name))
             return;
-        var name = StorageKey.Parse(key);
+        var name = StorageKey.Parse(change.Name);
         if (name is not { Collection: KeyType.Stream, Member: [EntryTag, .. var rest] }
             || !_streams.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name.Owner.In(ref _name), out var stream)
             || !BinaryPrimitives.TryReadUInt128BigEndian(rest, out var id)
@@ -67,14 +69,6 @@ internal sealed class CheckedStreams(KeyspaceObservers observers) : IKeyspaceObs
         foreach (var bound in stream.Groups.Values)
             bound.LowerBelow(id);
     }
-
-    /// <inheritdoc/>
-    public void OnExpired(ReadOnlySpan<byte> key)
-    {
-    }
-
-    /// <inheritdoc/>
-    public void OnFlushed() => Clear();
 
     /// <summary>The id up to which a group has passed all entries that this replica has.</summary>
     public sealed class Bound(CheckedStream stream, (UInt128 Generation, UInt128 Floor) origin)

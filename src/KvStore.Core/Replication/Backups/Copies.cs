@@ -1,21 +1,48 @@
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
 namespace KvStore.Core.Replication.Backups;
 
 /// <summary>Serves the copies from which exact backups are made; see docs/internals/backups.md.</summary>
-public sealed class Copies
+/// <remarks>
+/// Invariants: a cut has only committed writes, and whole transactions. No copy outlives the contents that it began on.
+/// </remarks>
+public sealed class Copies : IChangeListener
 {
     /// <summary>Changes cost only a copy of their bytes, and must leave faster than clients write.</summary>
     private const int ChangedBytesPerWalkedByte = 16;
 
+    /// <summary>Each copy has a queue, to which every write is added.</summary>
+    private const int MaxCopies = 4;
+
+    /// <summary>A reader only stores its pages, so one that asks for none in this time has gone.</summary>
+    private const long KeptMs = 30_000;
+
+    private readonly List<OpenCopy> _open = [];
     private readonly ReplicaContext _context;
     private readonly Contents _contents;
     private readonly MutationStream _stream;
     private readonly SyncScheduler _syncs;
     private readonly ReplicaData _data;
+    private readonly TombstoneCollector _collector;
 
-    internal Copies(ReplicaContext context, Contents contents, MutationStream stream, Repairs repairs, ReplicaData data)
+    internal Copies(
+        ReplicaContext context, Contents contents, MutationStream stream, Repairs repairs, ReplicaData data,
+        TombstoneCollector collector)
     {
         (_context, _contents, _stream, _syncs, _data) = (context, contents, stream, repairs.Scheduler, data);
+        (_collector, Unsent) = (collector, new(context));
     }
+
+    internal UnsentEntries Unsent { get; }
+
+    /// <summary>
+    /// Expiries beyond this must not be collected. A copy may have queued a member, and its walk must still find the
+    /// expiry entry that applies to it.
+    /// </summary>
+    internal ExpiryBound CollectionLimit => _open.Aggregate(
+        new ExpiryBound(long.MaxValue, ulong.MaxValue),
+        static (limit, copy) => copy.HasWalked ? limit : limit.Within(copy.Collectable));
 
     // A later write may depend on one that is missing, and a sync session brings a transaction entry by entry.
     private bool HasOnlyWholeTransactions =>
@@ -30,11 +57,11 @@ public sealed class Copies
     public CopyPage? Read(long ticket, int walkedBytes, out string? refusal)
     {
         refusal = "ERR an exact backup cannot be read in a transaction";
-        if (_stream.IsInTransaction || _data.IsDrafting)
+        if (_data.Scope.IsOpen)
             return null;
-        // This queues the writes of the current turn.
+        // The log gets the writes of this turn before the backup does.
         _stream.PublishPending();
-        var copy = ticket == 0 ? _contents.Copies.Open() : _contents.Copies.Find(ticket);
+        var copy = ticket == 0 ? Open() : _open.Find(open => open.Ticket == ticket);
         refusal = copy is not null ? FailureOf(copy)
             : ticket == 0 ? "TRYAGAIN the node is serving too many backups"
             : "TRYAGAIN the node no longer has this backup's copy; start again";
@@ -45,7 +72,7 @@ public sealed class Copies
         }
         copy.ReadAtMs = _context.ElapsedMs;
         var changes = copy.TakeChanges(walkedBytes * ChangedBytesPerWalkedByte);
-        var entries = copy.Walk(walkedBytes, _contents.Copies.Collectable);
+        var entries = copy.Walk(walkedBytes, _collector.Collectable);
         var state = !copy.HasWalked ? CopyState.Walking : copy.HasChanges ? CopyState.Draining : CopyState.Current;
         CopyCut? cut = state == CopyState.Current && HasOnlyWholeTransactions
             ? new(_data.NowMs, _data.FlushVersion, _data.LongestPlainBytes, _contents.Keyspace.Pins, _contents.Owned)
@@ -54,7 +81,45 @@ public sealed class Copies
     }
 
     /// <summary>Ends a copy, if it is open.</summary>
-    public void Close(long ticket) => _contents.Copies.Close(ticket);
+    public void Close(long ticket) => CloseWhere(copy => copy.Ticket == ticket);
+
+    // A flush is part of the cut instead.
+    void IChangeListener.OnChange(in Change change)
+    {
+        if (change.Kind == ChangeKind.Discarded)
+            CloseWhere(static _ => true);
+        for (var i = 0; i < _open.Count && change.Kind == ChangeKind.Written; i++)
+            _open[i].Add(change.Name, change.Entry);
+    }
+
+    /// <summary>Frees the memory of abandoned backups.</summary>
+    internal void Tick()
+    {
+        Unsent.DropAbandoned();
+        if (_open.Count > 0)
+            CloseWhere(copy => _context.ElapsedMs - copy.ReadAtMs >= KeptMs);
+    }
+
+    private OpenCopy? Open()
+    {
+        if (_open.Count == MaxCopies)
+            return null;
+        if (_open.Count == 0)
+            _contents.Keyspace.Changes.Subscribe(this);
+        // Random, so that the ticket of another node or of an earlier process finds nothing.
+        _open.Add(new(_contents.Keyspace, ticket: (long)(_data.NextRandom() >> 1) | 1)
+        {
+            Collectable = _collector.Collectable,
+            RottenEntries = _context.Counters.RottenEntries,
+        });
+        return _open[^1];
+    }
+
+    private void CloseWhere(Predicate<OpenCopy> matches)
+    {
+        if (_open.RemoveAll(matches) > 0 && _open.Count == 0)
+            _contents.Keyspace.Changes.Unsubscribe(this);
+    }
 
     private string? FailureOf(OpenCopy copy) =>
         copy.HasOverflowed ? "TRYAGAIN the keys change faster than the backup reads them"

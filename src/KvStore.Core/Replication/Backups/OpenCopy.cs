@@ -32,7 +32,7 @@ internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
     /// <summary>When its last page was read, in elapsed milliseconds.</summary>
     public long ReadAtMs { get; set; }
 
-    /// <summary>The number of corrupt entries that had been repaired when it began. A repair is not queued.</summary>
+    /// <summary>The number of corrupt entries that had been repaired when it began.</summary>
     public long RottenEntries { get; init; }
 
     /// <summary>The expiries that could be collected when the walk reached its current range.</summary>
@@ -45,11 +45,11 @@ internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
     public bool HasOverflowed => _queuedBytes > MaxQueuedBytes;
 
     /// <summary>Queues a committed change, unless the walk has yet to reach its range.</summary>
-    public void Add(in EntryRecord record)
+    public void Add(ReadOnlySpan<byte> name, in EntryView entry)
     {
-        if (HasOverflowed || Slot.Of(record.Key) / Keyspace.SlotsPerPartition > _range)
+        if (HasOverflowed || Slot.Of(name) / Keyspace.SlotsPerPartition > _range)
             return;
-        _changes.Add(EntryRecord.Of(record.Key, record.Entry), IncarnationId.None);
+        _changes.Add(EntryRecord.Of(name, entry), IncarnationId.None);
         if (_changes.Length >= BlockBytes)
             Seal();
         if (HasOverflowed)

@@ -50,10 +50,10 @@ internal sealed class Proposer(
     }
 
     /// <summary>Asks the voters to store an entry, or only to confirm the term.</summary>
-    public Round Propose(Mutations? entry, Action<Mutations, Action<Mutations>>? commit = null)
+    public Round Propose(Mutations? entry, Action<Mutations>? onCommitted = null)
     {
         var term = _term ?? throw new CorruptStateException("A round was proposed without a term.");
-        var round = NextRound(entry, commit);
+        var round = NextRound(entry, onCommitted);
         term.Propose(round);
         Send(term, round);
         return round;
@@ -172,7 +172,7 @@ internal sealed class Proposer(
         return true;
     }
 
-    private Round NextRound(Mutations? entry, Action<Mutations, Action<Mutations>>? commit = null)
+    private Round NextRound(Mutations? entry, Action<Mutations>? onCommitted = null)
     {
         CorruptStateException.ThrowUnless(
             entry is null || entry.First == tail.Committed + 1, "An entry does not follow the last committed one.");
@@ -183,7 +183,7 @@ internal sealed class Proposer(
         {
             Beyond = voter.Beyond(),
             StartedMs = context.ElapsedMs,
-            Commit = commit,
+            OnCommitted = onCommitted,
         };
     }
 
@@ -209,20 +209,16 @@ internal sealed class Proposer(
         context.Counters.Rounds++;
         if (round.Entry is not { } entry)
             return;
-        if (round.Commit is { } commit)
-            commit(entry, Apply);
-        else
-            Apply(entry);
-    }
-
-    private void Apply(Mutations entry)
-    {
         var isPublished = entry.Records.Length <= context.Settings.MessageBytes
             || context.ActiveProtocol < ProtocolVersion.LastingFaults || MustPublish();
-        var term = _term!.Stamp;
-        stream.Commit(entry, isPublished);
-        if (isPublished)
-            return;
+        stream.Commit(entry, isPublished, wasDrafted: round.OnCommitted is not null);
+        if (!isPublished)
+            SendToEach(term.Stamp, entry);
+        round.OnCommitted?.Invoke(entry);
+    }
+
+    private void SendToEach(VersionStamp term, Mutations entry)
+    {
         foreach (var peer in peers.All)
         {
             if (electorate.Find(peer.Replica) is null)

@@ -42,7 +42,7 @@ public sealed class Quorum
         _voter = new(context, Electorate, Tail, _large, outOfOrder, _renewed, stream);
         _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream);
         Sequencer = new(
-            context, registrations, Electorate, leadership, _proposer, Tail, data.Draft, data.Writes, stream);
+            context, registrations, Electorate, leadership, _proposer, Tail, data.Writes, stream);
         leadership.Connectivity.Electorate = () => (Electorate.Voters, Electorate.Size);
     }
 

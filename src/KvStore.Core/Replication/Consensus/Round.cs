@@ -35,6 +35,6 @@ public sealed class Round
     /// <summary>When it was first sent, on the replica's monotonic clock.</summary>
     internal long StartedMs { get; init; }
 
-    /// <summary>Is given the entry and the action that applies it; null for a round that clients did not run.</summary>
-    internal Action<Mutations, Action<Mutations>>? Commit { get; init; }
+    /// <summary>Is given the entry once it is applied; null for a round that clients did not run.</summary>
+    internal Action<Mutations>? OnCommitted { get; init; }
 }

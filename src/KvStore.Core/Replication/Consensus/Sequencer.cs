@@ -16,7 +16,7 @@ public sealed class Sequencer
     private readonly Leadership _leadership;
     private readonly Proposer _proposer;
     private readonly Tail _tail;
-    private readonly Draft _draft;
+    private readonly WriteScope _scope;
     private readonly ClientWrites _writes;
     private readonly MutationStream _stream;
 
@@ -33,12 +33,11 @@ public sealed class Sequencer
         Leadership leadership,
         Proposer proposer,
         Tail tail,
-        Draft draft,
         ClientWrites writes,
         MutationStream stream)
     {
         (_context, _registrations, _electorate, _leadership) = (context, registrations, electorate, leadership);
-        (_proposer, _tail, _draft, _writes, _stream) = (proposer, tail, draft, writes, stream);
+        (_proposer, _tail, _scope, _writes, _stream) = (proposer, tail, writes.Scope, writes, stream);
     }
 
     /// <summary>The origin of this database's committed mutations.</summary>
@@ -58,17 +57,17 @@ public sealed class Sequencer
         && _context.ElapsedMs - round.StartedMs < _context.Settings.LeaderTimeoutMs ? round : null;
 
     /// <summary>True once the draft should take no further command.</summary>
-    public bool IsFull => _draft.IsOpen && _draft.SizeBytes >= _context.Settings.MessageBytes / 2;
+    public bool IsFull => _scope.DraftBytes >= _context.Settings.MessageBytes / 2;
 
     /// <summary>The most bytes of an entry.</summary>
     public int MaxEntryBytes => _context.Settings.LongestAtomicBytes;
 
     /// <summary>The room for receipts, which must fit into one message; negative if the draft is too large.</summary>
-    public int RoomBytes => Math.Min(_context.Settings.LongestMessageBytes, MaxEntryBytes - _draft.SizeBytes)
+    public int RoomBytes => Math.Min(_context.Settings.LongestMessageBytes, MaxEntryBytes - _scope.DraftBytes)
         - EntryRecord.MaxSize(keyLength: 0, valueLength: 0);
 
     /// <summary>True once the draft has written.</summary>
-    public bool HasWritten => _draft.SizeBytes > 0;
+    public bool HasWritten => _scope.DraftBytes > 0;
 
     /// <summary>Counts the voters that are alive, and finds the leader that a majority follows.</summary>
     public MajorityView CountVoters() => _leadership.Among(_electorate.Voters, _electorate.Size);
@@ -105,7 +104,7 @@ public sealed class Sequencer
 
     /// <summary>Begins a round, after <see cref="TryPrepare"/>.</summary>
     /// <param name="mayWrite">True to make room first, by evictions at level one.</param>
-    public void BeginDraft(bool mayWrite) => _draft.Begin(Origin, hasRoom: !mayWrite || _writes.MakeRoom());
+    public void BeginDraft(bool mayWrite) => _scope.BeginDraft(Origin, hasRoom: !mayWrite || _writes.MakeRoom());
 
     /// <summary>
     /// Writes tombstones over the keys that the draft has found expired, because a later leader's clock may be behind.
@@ -114,23 +113,18 @@ public sealed class Sequencer
 
     /// <summary>Undoes the draft's writes, and asks the voters to commit them.</summary>
     /// <param name="receipts">Stored with the entry. Null if there is nothing to commit.</param>
-    /// <param name="commit">Is given the committed entry and the action that applies it, which it must call.</param>
-    public Round Propose(ReadOnlyMemory<byte>? receipts, Action<Mutations, Action<Mutations>> commit)
+    /// <param name="onCommitted">Is given the entry once it is committed and applied.</param>
+    public Round Propose(ReadOnlyMemory<byte>? receipts, Action<Mutations> onCommitted)
     {
         if (receipts is { } bytes)
-            _draft.Add(EntryRecord.OfReceipt(_writes.NextStamp(), bytes.Span));
-        var round = _proposer.Propose(_draft.End(Committed + 1), (entry, apply) =>
-        {
-            _draft.IsApplying = true;
-            commit(entry, apply);
-            _draft.IsApplying = false;
-        });
+            _scope.Add(EntryRecord.OfReceipt(_writes.NextStamp(), bytes.Span));
+        var round = _proposer.Propose(_scope.EndDraft(Committed + 1), onCommitted);
         _proposer.Settle();
         return round;
     }
 
     /// <summary>Undoes the draft's writes, and forgets them.</summary>
-    public void Discard() => _draft.End(Committed + 1);
+    public void Discard() => _scope.EndDraft(Committed + 1);
 
     /// <summary>Whether every voter has applied a committed round. One with an entry needs a later round.</summary>
     public bool IsEverywhere(Round round) => _proposer.IsEverywhere(round);

@@ -8,6 +8,9 @@ namespace KvStore.Core.Replication.Entries;
 /// What the replica holds: the keyspace, and the rules by which an entry enters it. An entry that is older than what
 /// was collected does not.
 /// </summary>
+/// <remarks>
+/// Invariants: the greater version wins, in any order of arrival. An entry whose tombstone was collected stays deleted.
+/// </remarks>
 internal sealed class Contents : IDisposable
 {
     // 20,000 buckets a second are five milliseconds of it, and a million keys are gone over within a minute.
@@ -31,9 +34,7 @@ internal sealed class Contents : IDisposable
         Live = Expiry.Live;
         Renewals = new(context.Outbox, Keyspace, record => Apply(record, out _));
         Conflicts = new(context, Keyspace, Displaced);
-        Unsent = new(context);
         TombstoneBudget = new(context, this);
-        Copies = new(context, Keyspace);
     }
 
     public Keyspace Keyspace { get; }
@@ -43,10 +44,6 @@ internal sealed class Contents : IDisposable
     public KeyExpiry Expiry { get; }
 
     public UndecidedRenewals Renewals { get; }
-
-    public UnsentEntries Unsent { get; }
-
-    public OpenCopies Copies { get; }
 
     public LiveKeys Live { get; }
 
@@ -58,8 +55,8 @@ internal sealed class Contents : IDisposable
     /// <summary>The keys that this replica's group owns. Clients' counts and scans leave the others out.</summary>
     public KeyRegion Owned { get; set; } = RangeSet.All;
 
-    /// <summary>Collects the changes of ranges that this replica is sending to another group.</summary>
-    public ChangedNames? Changes { get; set; }
+    /// <summary>True while this replica sends some of its keys to another group.</summary>
+    public bool IsSendingKeys { get; set; }
 
     /// <summary>Deleted and expired keys that wait to be collected. A missing value waits for a peer instead.</summary>
     public long Tombstones => Keyspace.Count - Keyspace.Live - Keyspace.Missing.Now;
@@ -102,8 +99,7 @@ internal sealed class Contents : IDisposable
     /// <summary>Takes in an entry; true when it is what its key has now.</summary>
     /// <param name="record">The entry, or a flush version.</param>
     /// <param name="previous">The version that the key had.</param>
-    /// <param name="isDrafted">True if it will be undone.</param>
-    public bool Apply(in EntryRecord record, out VersionStamp previous, bool isDrafted = false)
+    public bool Apply(in EntryRecord record, out VersionStamp previous)
     {
         previous = VersionStamp.None;
         _context.Clock.Observe(record.WrittenClock);
@@ -117,13 +113,10 @@ internal sealed class Contents : IDisposable
         }
         Displaced.Known = record.Replaced;
         var outcome = Keyspace.Apply(record.Key, record.Entry, out previous, out _, Displaced);
-        Changes?.Add(record.Key);
         if (outcome == ApplyOutcome.Diverged)
             _context.Counters.Diverged++;
         if (outcome == ApplyOutcome.Restored)
             _context.Counters.RottenEntries++;
-        if (Copies.Count > 0 && outcome == ApplyOutcome.Applied && !isDrafted)
-            Copies.Add(record);
         return outcome == ApplyOutcome.Applied;
     }
 
@@ -135,7 +128,6 @@ internal sealed class Contents : IDisposable
     public ApplyOutcome Write(
         ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp replaced, out EntryView stored)
     {
-        Changes?.Add(key);
         var outcome = Keyspace.Apply(key, entry, out replaced, out stored);
         // A deletion that was forgotten here may still be known to the others: of the key, of a member that it covers,
         // or of the key of a member.
@@ -144,18 +136,11 @@ internal sealed class Contents : IDisposable
         return outcome;
     }
 
-    /// <summary>Frees a slice of the memory of deleted collections, and the copies of abandoned backups.</summary>
-    public void Reclaim()
-    {
-        Keyspace.Reclaim(MembersFreedPerTick);
-        Unsent.DropAbandoned();
-        Copies.CloseAbandoned();
-    }
+    /// <summary>Frees a slice of the memory of deleted collections.</summary>
+    public void Reclaim() => Keyspace.Reclaim(MembersFreedPerTick);
 
     public void RaiseFlushVersion(VersionStamp version)
     {
-        if (version > Keyspace.FlushVersion)
-            Changes?.Lose("the donor was flushed");
         if (Keyspace.RaiseFlushVersion(version) > 0)
             IsSnapshotVoid = true;
     }
@@ -183,7 +168,6 @@ internal sealed class Contents : IDisposable
         Keyspace.Clear();
         Expiry.Clear();
         Renewals.Clear();
-        Copies.CloseAll();
         IsSnapshotVoid = true;
     }
 

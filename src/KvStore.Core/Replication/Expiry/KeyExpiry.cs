@@ -9,6 +9,10 @@ namespace KvStore.Core.Replication.Expiry;
 /// expired: not in this process, and not in the next one, which learns from the log up to which time values had
 /// expired. Only the peers' time can overrule that (<see cref="MarkEarly"/>), until the expiry is <see cref="Final"/>.
 /// </summary>
+/// <remarks>
+/// Invariants: expiry keeps the version and makes no mutation. A final expiry is never reversed. An undecided renewal
+/// keeps its values.
+/// </remarks>
 internal sealed class KeyExpiry(ReplicaContext context, Keyspace keyspace)
 {
     /// <summary>

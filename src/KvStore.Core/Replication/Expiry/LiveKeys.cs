@@ -1,13 +1,60 @@
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Sets;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Expiry;
 
-/// <summary>Reads the keyspace as clients see it. A read expires the due values that it meets.</summary>
-internal sealed class LiveKeys(ReplicaContext context, Keyspace keyspace, KeyExpiry expiry)
+/// <summary>Reads keys and deadlines as clients see them. A read expires the due values that it meets.</summary>
+public sealed class LiveKeys
 {
+    private readonly ReplicaContext _context;
+    private readonly Keyspace _keyspace;
+    private readonly KeyExpiry _expiry;
+
+    internal LiveKeys(ReplicaContext context, Keyspace keyspace, KeyExpiry expiry) =>
+        (_context, _keyspace, _expiry) = (context, keyspace, expiry);
+
     /// <summary>Collects the keys that reads find expired while a draft is open; null at other times.</summary>
-    public HashSet<byte[]>? FoundExpired { get; set; }
+    internal HashSet<byte[]>? FoundExpired { get; set; }
+
+    /// <inheritdoc cref="Keyspace.UsesManyFieldDeadlines"/>
+    public bool UsesManyFieldDeadlines => _keyspace.UsesManyFieldDeadlines;
+
+    /// <summary>Whether a key has expired here and is not collected yet, so that a renewal may be in flight.</summary>
+    public bool HasExpired(ReadOnlySpan<byte> key) =>
+        (!Exists(key) && _keyspace.HasLapsed(key)) || _keyspace.HasMissingFields(key);
+
+    /// <inheritdoc cref="Keyspace.RuleOf"/>
+    public ExpiryRule RuleOf(ReadOnlySpan<byte> name) => _keyspace.RuleOf(name);
+
+    /// <inheritdoc cref="NodeClock.StartOf"/>
+    public long StartOf(long timeToLive, int unitMs = 1) =>
+        _expiry.StartOf(Math.Clamp(timeToLive, 0, int.MaxValue) * unitMs);
+
+    /// <inheritdoc cref="NodeClock.RemainingMs"/>
+    public long RemainingMs(long deadlineMs) => _context.Time.RemainingMs(deadlineMs);
+
+    /// <summary>The effective deadline of a string or member, also of one that has expired; 0 for none.</summary>
+    public long DeadlineOf(ReadOnlySpan<byte> name) => _keyspace.TryGet(name, out var entry)
+        ? RuleOf(name).DeadlineOf(entry.Version, entry.ExpiresAtMs)
+        : 0;
+
+    /// <inheritdoc cref="Keyspace.ExpiryOfCollection"/>
+    public long ExpiryOfCollection(ReadOnlySpan<byte> key) => _keyspace.ExpiryOfCollection(key);
+
+    /// <summary>The deadline, or 0, that a field's name was given after a version; null if it was given none.</summary>
+    public long? FieldDeadlineAfter(ReadOnlySpan<byte> field, VersionStamp version) =>
+        HasFieldDeadlines(field) && StorageKey.Parse(field) is { Collection: KeyType.Hash } name
+        && _keyspace.TryGet(name.As(KeyTypes.FieldDeadline).ToArray(), out var entry)
+        && entry.Version > version
+            ? entry.ExpiresAtMs
+            : null;
+
+    /// <inheritdoc cref="Keyspace.HasFieldDeadlines"/>
+    public bool HasFieldDeadlines(ReadOnlySpan<byte> name) => _keyspace.HasFieldDeadlines(name);
+
+    /// <summary>A field's own deadline in Unix milliseconds, also if it has expired; 0 for none.</summary>
+    public long FieldDeadlineOf(ReadOnlySpan<byte> field) => _keyspace.ExpiryOfField(field).TimeMs;
 
     /// <summary>
     /// Finds the entry of a key that clients see: neither deleted nor expired. A read that finds it expired makes it a
@@ -18,24 +65,24 @@ internal sealed class LiveKeys(ReplicaContext context, Keyspace keyspace, KeyExp
     /// <summary>As above, and gives the type of the key. The entry of a collection's key is never returned.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type)
     {
-        if (keyspace.UsesFieldDeadlines && StorageKey.Parse(key).Collection == KeyType.Hash)
+        if (_keyspace.UsesFieldDeadlines && StorageKey.Parse(key).Collection == KeyType.Hash)
             ExpireFields(key);
-        if (!keyspace.TryRead(key, out entry, out var hasMembers))
+        if (!_keyspace.TryRead(key, out entry, out var hasMembers))
         {
-            if (hasMembers && keyspace.UsesFieldDeadlines && ExpireFields(key))
+            if (hasMembers && _keyspace.UsesFieldDeadlines && ExpireFields(key))
                 return TryGet(key, out entry, out type);
-            type = hasMembers ? keyspace.TypeOfCollection(key, context.NowMs) : KeyType.None;
+            type = hasMembers ? _keyspace.TypeOfCollection(key, _context.NowMs) : KeyType.None;
             if (hasMembers && type == KeyType.None)
                 ExpireMembers(key);
             NoteIfExpired(key, type);
             return false;
         }
         type = KeyType.String;
-        if (entry.IsLive(context.NowMs))
+        if (entry.IsLive(_context.NowMs))
             return true;
         type = KeyType.None;
         if (entry.Kind == EntryKind.Value)
-            expiry.ExpireRead(key);
+            _expiry.ExpireRead(key);
         NoteIfExpired(key, type);
         entry = default;
         return false;
@@ -45,23 +92,24 @@ internal sealed class LiveKeys(ReplicaContext context, Keyspace keyspace, KeyExp
     public bool Exists(ReadOnlySpan<byte> key) => TryGet(key, out _, out var type) || type != KeyType.None;
 
     /// <summary>Turns the expired members of a collection into tombstones.</summary>
-    public void ExpireMembers(ReadOnlySpan<byte> key) => expiry.NoteFound(keyspace.ExpireMembers(key, context.NowMs));
+    internal void ExpireMembers(ReadOnlySpan<byte> key) =>
+        _expiry.NoteFound(_keyspace.ExpireMembers(key, _context.NowMs));
 
     /// <summary>
     /// The live members of the collection under a key, and the key's type, which may also be a string.
     /// </summary>
     public MemberList Members(ReadOnlySpan<byte> key, out KeyType type)
     {
-        if (keyspace.UsesFieldDeadlines)
+        if (_keyspace.UsesFieldDeadlines)
             ExpireFields(key);
-        var members = keyspace.Members(key, context.NowMs, out var mayHaveExpired);
+        var members = _keyspace.Members(key, _context.NowMs, out var mayHaveExpired);
         type = members.Type;
         if (type == KeyType.None)
             TryGet(key, out _, out type);
         if (!mayHaveExpired)
             return members;
         ExpireMembers(key);
-        return keyspace.Members(key, context.NowMs, out _);
+        return _keyspace.Members(key, _context.NowMs, out _);
     }
 
     /// <summary>The string of a key whose type is <see cref="KeyType.Chunks"/>.</summary>
@@ -74,11 +122,11 @@ internal sealed class LiveKeys(ReplicaContext context, Keyspace keyspace, KeyExp
     /// <summary>Finds a key's own live value, even if members hide it. This does not count as a use.</summary>
     public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry)
     {
-        if (!keyspace.TryGet(key, out entry) || entry.Kind != EntryKind.Value)
+        if (!_keyspace.TryGet(key, out entry) || entry.Kind != EntryKind.Value)
             return false;
-        var deadlineMs = keyspace.RuleOf(key).DeadlineOf(entry.Version, entry.ExpiresAtMs);
+        var deadlineMs = _keyspace.RuleOf(key).DeadlineOf(entry.Version, entry.ExpiresAtMs);
         entry = new(entry.Version, entry.Kind, deadlineMs, entry.Value);
-        return entry.IsLive(context.NowMs);
+        return entry.IsLive(_context.NowMs);
     }
 
     /// <summary>Finds the base of a chunked string; see <see cref="StoredString"/>.</summary>
@@ -86,7 +134,7 @@ internal sealed class LiveKeys(ReplicaContext context, Keyspace keyspace, KeyExp
         TryGetOwn(key, out entry) && TypeOfCollection(key) == KeyType.Chunks;
 
     /// <summary>The chunks that would replace the base of a chunked string, by storage key; none without one.</summary>
-    public List<(byte[] Name, byte[] Value)> ChunksOfBase(ReadOnlySpan<byte> key)
+    internal List<(byte[] Name, byte[] Value)> ChunksOfBase(ReadOnlySpan<byte> key)
     {
         if (!TryGetBase(key, out var own))
             return [];
@@ -103,16 +151,13 @@ internal sealed class LiveKeys(ReplicaContext context, Keyspace keyspace, KeyExp
         return chunks;
     }
 
-    /// <summary>Whether clients see a collection under a key.</summary>
-    public bool IsCollection(ReadOnlySpan<byte> key) => TypeOfCollection(key) != KeyType.None;
-
     /// <summary>The type of the collection that clients see under a key, if any.</summary>
-    public KeyType TypeOfCollection(ReadOnlySpan<byte> key) => keyspace.TypeOfCollection(key, context.NowMs);
+    public KeyType TypeOfCollection(ReadOnlySpan<byte> key) => _keyspace.TypeOfCollection(key, _context.NowMs);
 
     /// <summary>As <see cref="Keyspace.TryMeasure"/>.</summary>
     public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage)
     {
-        var isSeen = keyspace.TryMeasure(key, context.NowMs, out usage);
+        var isSeen = _keyspace.TryMeasure(key, _context.NowMs, out usage);
         // A key that has expired becomes a tombstone, so that it stays away.
         if (!isSeen)
             Exists(key);
@@ -123,58 +168,58 @@ internal sealed class LiveKeys(ReplicaContext context, Keyspace keyspace, KeyExp
     public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct
     {
-        if (keyspace.UsesFieldDeadlines)
+        if (_keyspace.UsesFieldDeadlines)
             ExpireFields(key);
-        if (keyspace.VisitMembers(key, context.NowMs, ref visitor) is > 0 and var expired)
-            expiry.NoteFound(expired);
+        if (_keyspace.VisitMembers(key, _context.NowMs, ref visitor) is > 0 and var expired)
+            _expiry.NoteFound(expired);
         NoteListed(key);
     }
 
     /// <summary>The name under which an entry is copied; see <see cref="ExpiringField"/>.</summary>
-    public ReadOnlySpan<byte> JoinedName(ReadOnlySpan<byte> name) =>
-        ExpiringField.Join(name, keyspace.ExpiryOfField(name).TimeMs);
+    internal ReadOnlySpan<byte> JoinedName(ReadOnlySpan<byte> name) =>
+        ExpiringField.Join(name, _keyspace.ExpiryOfField(name).TimeMs);
 
     /// <summary>
     /// Expires a slice of the due fields of a key, or of the key of a member, if a read would have to expire more than
     /// that. If it returns true, serve others and call it again before reading the key.
     /// </summary>
     public bool ExpireFieldSlice(ReadOnlySpan<byte> name) =>
-        keyspace.HasManyDueFields(name, context.NowMs) && ExpireFields(name, LargeSets.MembersPerStep);
+        _keyspace.HasManyDueFields(name, _context.NowMs) && ExpireFields(name, LargeSets.MembersPerStep);
 
     /// <summary>Expires the one field that a peer's record names; false unless it was due before that write.</summary>
-    public bool ExpireReplacedField(in EntryRecord record)
+    internal bool ExpireReplacedField(in EntryRecord record)
     {
         if (record.Kind >= RecordKind.Flush || StorageKey.Parse(record.Key).Collection != KeyType.Hash)
             return false;
-        var deadlineMs = keyspace.ExpiryOfField(record.Key).TimeMs;
-        if (deadlineMs == 0 || deadlineMs > Math.Min(context.NowMs, record.Version.UnixMs))
+        var deadlineMs = _keyspace.ExpiryOfField(record.Key).TimeMs;
+        if (deadlineMs == 0 || deadlineMs > Math.Min(_context.NowMs, record.Version.UnixMs))
             return false;
-        if (keyspace.TryGet(record.Key, out var field) && field.Kind == EntryKind.Value)
-            expiry.ExpireRead(record.Key);
+        if (_keyspace.TryGet(record.Key, out var field) && field.Kind == EntryKind.Value)
+            _expiry.ExpireRead(record.Key);
         return true;
     }
 
     /// <summary>Tells the open draft that a client may learn of all members of a key that are absent.</summary>
-    public void NoteListed(ReadOnlySpan<byte> key)
+    internal void NoteListed(ReadOnlySpan<byte> key)
     {
-        if (FoundExpired is { } found && keyspace.CountExpiredFields(key) > 0)
+        if (FoundExpired is { } found && _keyspace.CountExpiredFields(key) > 0)
             found.Add(key.ToArray());
     }
 
     private bool IsExpiredField(ReadOnlySpan<byte> name) =>
-        keyspace.ExpiryOfField(name).TimeMs is not 0 and var deadlineMs && deadlineMs <= context.NowMs;
+        _keyspace.ExpiryOfField(name).TimeMs is not 0 and var deadlineMs && deadlineMs <= _context.NowMs;
 
     private bool ExpireFields(ReadOnlySpan<byte> name, int limit = int.MaxValue)
     {
-        var expired = keyspace.ExpireFields(name, context.NowMs, limit);
+        var expired = _keyspace.ExpireFields(name, _context.NowMs, limit);
         if (expired > 0)
-            expiry.NoteFound(expired);
+            _expiry.NoteFound(expired);
         return expired > 0;
     }
 
     private void NoteIfExpired(ReadOnlySpan<byte> name, KeyType type)
     {
-        if (FoundExpired is { } found && type == KeyType.None && keyspace.HasLapsed(name))
+        if (FoundExpired is { } found && type == KeyType.None && _keyspace.HasLapsed(name))
             found.Add(IsExpiredField(name) ? name.ToArray() : StorageKey.Parse(name).Owner.ToArray());
     }
 }

@@ -248,7 +248,7 @@ internal sealed partial class MutationStream
         {
             var record = records.Read();
             clock = record.WrittenClock;
-            // A write may replace what has expired, which observers must learn of as such.
+            // A write may replace what has expired, which listeners must learn of as such.
             if (!(contents.Keyspace.UsesFieldDeadlines && contents.Live.ExpireReplacedField(record))
                 && record.Kind == RecordKind.Deleted && message.Origin == peers.Registrations.CommitOrigin
                 && !contents.Live.ExpireFieldSlice(record.Key))

@@ -1,9 +1,15 @@
+using KvStore.Core.Storage;
+
 namespace KvStore.Core.Replication.MutationStreams;
 
 /// <summary>
 /// The numbered mutations. Those of this replica are queued, published, and kept for who missed them; those of others
 /// are applied in any order, acknowledged without gaps, and never published again.
 /// </summary>
+/// <remarks>
+/// Invariants: an origin's applied number never crosses a gap. This replica's own mutations leave only after they are
+/// written to its log.
+/// </remarks>
 internal sealed partial class MutationStream(ReplicaContext context, Peers peers, Contents contents)
 {
     /// <summary>
@@ -20,10 +26,6 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     private readonly HashSet<IncarnationId> _acknowledge = [];
     private readonly MutationParts _parts = new(context);
     private Backlog _backlog = new(context.Settings.BacklogBytes);
-
-    // Where the open transaction began, if it can be rolled back.
-    private PendingMutations.Savepoint? _savepoint;
-    private long _compactAtBytes;
     private long _acknowledgeAtMs;
     private (long Added, long AtMs) _backlogCheck;
     private bool _isAsked;
@@ -49,16 +51,9 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     public bool NeedsFlush =>
         Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || MayAcknowledge;
 
-    /// <summary>True between <see cref="BeginTransaction"/> and <see cref="EndTransaction"/>.</summary>
-    public bool IsInTransaction { get; private set; }
-
-    /// <summary>Whether mutations were queued that <see cref="RollBack"/> would discard.</summary>
-    public bool HasUncommitted => _savepoint is { } savepoint && savepoint.Last != Origins.Pending.Last;
-
-    /// <summary>False while no log, peer, subscriber or backup could read a mutation.</summary>
+    /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
     public bool HasReaders =>
-        context.Settings is { Durable: true } or { PublishesAlone: true } or { MutationTap: not null } || HasPeers
-        || contents.Copies.Count > 0;
+        context.Settings is { Durable: true } or { PublishesAlone: true } or { MutationTap: not null } || HasPeers;
 
     /// <summary>False for the only replica. It needs no backlog, since a joiner copies the contents first.</summary>
     public bool HasPeers => peers.HasMembers || peers.Registry.Entries.Count > 1;
@@ -67,68 +62,36 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
         && _acknowledge.Count > 0
         && (_isAsked || context.ElapsedMs >= _acknowledgeAtMs);
 
-    /// <summary>Queues what was accepted here.</summary>
+    /// <summary>Queues the mutation of a write outside any transaction.</summary>
     public void Queue(in EntryRecord record)
     {
         context.Counters.Published++;
-        if (!HasReaders && Origins.Pending.Count == 0)
-        {
-            Origins.Pending.Skip();
+        if (TrySkip())
             return;
-        }
-        if (IsInTransaction)
-            MakeRoom(EntryRecord.MaxSize(record.Key.Length, record.Value.Length));
         Origins.Pending.Add(record);
-        if (Origins.Pending.Length > _compactAtBytes && _savepoint is not null)
-            Compact();
         // A large record is not copied again if it ends its message.
-        var isFull = Origins.Pending.Length >= context.Settings.MessageBytes
-            || record.Value.Length >= RecordBuffer.LargeRecordBytes;
-        if (isFull && !IsInTransaction)
+        if (Origins.Pending.Length >= context.Settings.MessageBytes
+            || record.Value.Length >= RecordBuffer.LargeRecordBytes)
             PublishPending();
     }
 
-    /// <summary>What is queued from now on stays together.</summary>
-    /// <param name="mayRollBack">Whether <see cref="RollBack"/> may end it.</param>
-    public void BeginTransaction(bool mayRollBack)
+    /// <summary>Uses up the next number without a record, if nobody would read it.</summary>
+    public bool TrySkip()
     {
-        // What waits already is in the same message, and must leave all but a little of it to the transaction.
-        if (Origins.Pending.Length >= context.Settings.MessageBytes / 2)
-            PublishPending();
-        IsInTransaction = true;
-        _savepoint = mayRollBack ? Origins.Pending.End : null;
-        _compactAtBytes = context.Settings.LongestMessageBytes;
-    }
-
-    /// <summary>Whether <see cref="RollBack"/> may end the open transaction.</summary>
-    public bool MayRollBack => _savepoint is not null;
-
-    /// <summary>The open transaction will not be rolled back.</summary>
-    public void ReleaseSavepoint() => _savepoint = null;
-
-    /// <summary>The transaction is complete.</summary>
-    public void EndTransaction()
-    {
-        (IsInTransaction, _savepoint) = (false, null);
-        if (Origins.Pending.Length >= context.Settings.MessageBytes || Origins.Pending.HasFull)
-            PublishPending();
-    }
-
-    /// <summary>Ends the transaction, and discards its mutations.</summary>
-    public void RollBack()
-    {
-        var savepoint = _savepoint ?? throw new CorruptStateException("No open transaction can be rolled back.");
-        context.Counters.Published -= Origins.Pending.Last - savepoint.Last;
-        Origins.Pending.RollBack(savepoint);
-        EndTransaction();
+        if (HasReaders || Origins.Pending.Count > 0)
+            return false;
+        Origins.Pending.Skip();
+        return true;
     }
 
     /// <summary>Applies an entry that this replica has committed as the leader, and usually publishes it.</summary>
-    public void Commit(Mutations entry, bool isPublished)
+    public void Commit(Mutations entry, bool isPublished, bool wasDrafted)
     {
         context.Settings.MutationTap?.Invoke(entry);
         entry = ForPeers(entry);
+        contents.Keyspace.Changes.Stage = wasDrafted ? WriteStage.Decided : WriteStage.Committed;
         Take(entry);
+        contents.Keyspace.Changes.Stage = WriteStage.Committed;
         context.Counters.Published += entry.Count - 1;
         context.Counters.MessagesPublished++;
         if (!isPublished)
@@ -252,27 +215,8 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
             _backlog.Trim(reports.Select(static r => r.Status.Synced).Aggregate(Origins.Synced, VersionVector.Min));
     }
 
-    private void MakeRoom(int recordBytes)
-    {
-        if (Origins.Pending.Count > 0 && Origins.Pending.Length > context.Settings.LongestAtomicBytes - recordBytes)
-        {
-            Origins.Pending.Close();
-            _compactAtBytes = context.Settings.LongestMessageBytes;
-        }
-    }
-
-    // Each change of a large string queues all of it. Doubling the threshold keeps the work linear.
-    private void Compact()
-    {
-        var before = Origins.Pending.Last;
-        Origins.Pending.DiscardOverwritten(_savepoint!.Value, contents.Keyspace);
-        context.Counters.Published -= before - Origins.Pending.Last;
-        _compactAtBytes = Math.Max(context.Settings.LongestMessageBytes, 2L * Origins.Pending.Length);
-    }
-
     private void Publish(Mutations message)
     {
-        contents.Copies.Add(message);
         if (HasPeers)
             _backlog.Add(message);
         context.Settings.MutationTap?.Invoke(message);

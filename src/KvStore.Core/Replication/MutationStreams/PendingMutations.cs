@@ -49,6 +49,12 @@ internal sealed class PendingMutations(IncarnationId origin)
     /// <summary>The next message that waits; null when nothing does.</summary>
     public Mutations? Take() => HasFull ? _full.Dequeue() : Count == 0 ? null : TakeRecords();
 
+    /// <summary>The records that were queued after a savepoint, in blocks.</summary>
+    public IEnumerable<ReadOnlyMemory<byte>> RecordsAfter(Savepoint savepoint) => _full
+        .Append(new(origin, Last - Count + 1, Count, Records))
+        .Where(message => message.Last > savepoint.Last)
+        .Select(message => message.First <= savepoint.Last ? message.Records[savepoint.Length..] : message.Records);
+
     /// <summary>Discards what was queued after a savepoint, and frees its numbers. Nothing was taken since.</summary>
     public void RollBack(Savepoint savepoint)
     {
@@ -65,7 +71,7 @@ internal sealed class PendingMutations(IncarnationId origin)
     /// </summary>
     public void DiscardOverwritten(Savepoint savepoint, Keyspace keyspace)
     {
-        var from = HasFull ? default : savepoint;
+        var from = Last - Count < savepoint.Last ? savepoint : default;
         var kept = new RecordBuffer();
         kept.Add(Records.Span[..from.Length], from.Count);
         // The next record of a name replaces what the discarded one did, or peers would miss a conflict.

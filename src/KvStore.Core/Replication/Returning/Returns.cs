@@ -134,7 +134,7 @@ public sealed class Returns
             || (_run ??= Start(next, map)) is not { } run)
             return null;
         _nextSliceMs = _context.ElapsedMs + SliceIntervalMs;
-        _stream.BeginTransaction(mayRollBack: false);
+        _writes.Scope.TryBeginCommand();
         var hasMore = true;
         for (var bytes = 0L; hasMore && (bytes < BytesPerSlice || !run.Merge.MayPauseBefore(run.Writes.Current));)
         {
@@ -142,7 +142,7 @@ public sealed class Returns
             run.Merge.Apply(run.Writes.Current);
             hasMore = run.Writes.MoveNext();
         }
-        _stream.EndTransaction();
+        _writes.Scope.EndTransaction();
         _stream.PublishPending();
         _stampedClock = run.Merge.Clock;
         if (hasMore)

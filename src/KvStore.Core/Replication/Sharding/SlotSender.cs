@@ -26,10 +26,11 @@ internal sealed class SlotSender : MoveTask
     public SlotSender(SlotMove move, MoveParts parts)
         : base(move, parts.Store.Map.Pins)
     {
-        CorruptStateException.ThrowUnless(parts.Contents.Changes is null, "Two moves would send keys at once.");
+        CorruptStateException.ThrowUnless(!parts.Contents.IsSendingKeys, "Two moves would send keys at once.");
         _parts = parts;
         _reader = new(parts.Contents, move.Region, Math.Min(ChunkBytes, parts.Context.Settings.MessageBytes));
-        parts.Contents.Changes = _reader.Changes;
+        parts.Contents.IsSendingKeys = true;
+        parts.Contents.Keyspace.Changes.Subscribe(_reader.Changes);
         Report = Report with { TotalKeys = parts.Contents.Keyspace.KeysIn(move.Region) };
     }
 
@@ -99,7 +100,11 @@ internal sealed class SlotSender : MoveTask
         Report = Report with { Keys = _reader.Keys };
     }
 
-    public override void End() => _parts.Contents.Changes = null;
+    public override void End()
+    {
+        _parts.Contents.IsSendingKeys = false;
+        _parts.Contents.Keyspace.Changes.Unsubscribe(_reader.Changes);
+    }
 
     private void StartIfAwaited()
     {

@@ -1,3 +1,5 @@
+using KvStore.Core.Versioning;
+
 namespace KvStore.Core.Replication.Tombstones;
 
 /// <summary>
@@ -51,8 +53,11 @@ internal sealed class TombstoneCollector(
     /// <summary>True if the last slice left members that are due.</summary>
     public bool IsBehind { get; private set; }
 
+    /// <summary>The expiries that the last step of the walk could have collected without its limit.</summary>
+    public ExpiryBound Collectable { get; private set; }
+
     /// <summary>Draws the watermark anew where that is due, and walks on over the keyspace.</summary>
-    public void Collect()
+    public void Collect(ExpiryBound limit)
     {
         if (!context.Stage.IsServing || contents.Tombstones == 0)
             return;
@@ -66,7 +71,8 @@ internal sealed class TombstoneCollector(
         var collected = CollectMembers(MembersPerTick);
         if (isWalkDue || _walkCursor != 0)
         {
-            var (timeMs, clock) = contents.Copies.Restrict(contents.Expiry.Final.Collectable);
+            Collectable = contents.Expiry.Final.Collectable;
+            var (timeMs, clock) = Collectable.Within(limit);
             _walkCursor = contents.Keyspace.Collect(
                 _walkCursor, BucketsPerTick, _walkClock, timeMs, ref collected, clock);
         }
@@ -106,7 +112,7 @@ internal sealed class TombstoneCollector(
     }
 
     /// <summary>The keyspace is empty: the walk begins anew.</summary>
-    public void Clear() => (_walkCursor, _walkClock) = (0, 0);
+    public void Clear() => (_walkCursor, _walkClock, Collectable) = (0, 0, default);
 
     private int CollectMembers(int budget)
     {

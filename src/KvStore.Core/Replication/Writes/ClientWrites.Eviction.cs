@@ -3,7 +3,7 @@ using KvStore.Core.Storage;
 namespace KvStore.Core.Replication.Writes;
 
 /// <content>Deletes keys to stay within the memory limit.</content>
-internal sealed partial class ClientWrites
+public sealed partial class ClientWrites
 {
     /// <summary>
     /// Keys and members that one command may evict: about two milliseconds of the owner's turn. A command that this
@@ -21,43 +21,63 @@ internal sealed partial class ClientWrites
 
     private byte[] _evicted = [];
 
-    private bool MayBeEvictedByPeer => context.Settings.Eviction.IsVolatile() && stream.HasPeers;
+    private bool MayBeEvictedByPeer => _context.Settings.Eviction.IsVolatile() && _stream.HasPeers;
 
+    /// <summary>
+    /// Call before a command that may grow the data. False if the memory limit is exceeded and eviction did not free
+    /// enough. Evictions replicate as ordinary deletes, and are never rolled back. A transaction that has written is
+    /// not stopped halfway, and evicts nothing.
+    /// </summary>
     public bool MakeRoom()
     {
-        var limit = context.Settings.MemoryLimitBytes;
+        // Before-images take memory too, so a draft asks only at its start.
+        if (Scope.DraftHasRoom is { } hadRoom)
+            return hadRoom;
+        if (!Scope.MayRollBack)
+            return EvictToLimit();
+        if (_context.Settings.MemoryLimitBytes == 0 || Scope.HasUncommittedWrites)
+            return true;
+        Scope.EndTransaction();
+        var hasRoom = EvictToLimit();
+        Scope.BeginTransaction();
+        return hasRoom;
+    }
+
+    private bool EvictToLimit()
+    {
+        var limit = _context.Settings.MemoryLimitBytes;
         return limit == 0
-            || contents.Keyspace.MemoryBytes <= limit
+            || _contents.Keyspace.MemoryBytes <= limit
             || IsWithin(limit)
-            || (context.Settings.Eviction.Order() is { } order && Evict(limit, order))
-            || contents.Keyspace.MemoryBytes <= limit + contents.TombstoneBudget.MostExemptBytes;
+            || (_context.Settings.Eviction.Order() is { } order && Evict(limit, order))
+            || _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.MostExemptBytes;
     }
 
     private bool IsWithin(long limit) =>
-        contents.Keyspace.MemoryBytes <= limit + contents.TombstoneBudget.LeastExemptBytes;
+        _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.LeastExemptBytes;
 
     private bool Evict(long limit, EvictionOrder order)
     {
-        var isVolatile = context.Settings.Eviction.IsVolatile();
-        var heardClock = isVolatile ? stream.Origins.HeardClock() : ulong.MaxValue;
+        var isVolatile = _context.Settings.Eviction.IsVolatile();
+        var heardClock = isVolatile ? _stream.Origins.HeardClock() : ulong.MaxValue;
         for (var evicted = 0L; evicted < MaxEvictionsPerCommand;)
         {
-            var before = contents.Keyspace.Count;
+            var before = _contents.Keyspace.Count;
             // A limit below the size of an empty keyspace must still leave room for some tombstones.
-            var mustFree = contents.Keyspace.TombstoneBytes - contents.TombstoneBudget.LeastExemptBytes
+            var mustFree = _contents.Keyspace.TombstoneBytes - _contents.TombstoneBudget.LeastExemptBytes
                 > Math.Max(limit, Keyspace.DigestBytes) / TombstonePart;
             // Of a collection that is still being imported, only the rest would arrive.
-            if (!contents.Keyspace.SampleForEviction(
-                context.NowMs, mustFree, out var key, contents.Owned, order, isVolatile, heardClock))
+            if (!_contents.Keyspace.SampleForEviction(
+                _context.NowMs, mustFree, out var key, _contents.Owned, order, isVolatile, heardClock))
                 return false;
-            // Counted first, so that an observer of the keyspace can tell an eviction from a client's deletion.
-            context.Counters.Evicted++;
+            // Counted first, so that a listener can tell an eviction from a client's deletion.
+            _context.Counters.Evicted++;
             if (isVolatile)
                 DeleteAsSeen(KeyOf(key));
             else
                 Drop(KeyOf(key));
             // A key leaves a tombstone, and its members leave nothing.
-            evicted += 1 + before - contents.Keyspace.Count;
+            evicted += 1 + before - _contents.Keyspace.Count;
             if (IsWithin(limit))
                 return true;
         }
@@ -70,7 +90,7 @@ internal sealed partial class ClientWrites
     /// </summary>
     private void DeleteAsSeen(ReadOnlySpan<byte> key)
     {
-        var keyspace = contents.Keyspace;
+        var keyspace = _contents.Keyspace;
         var seenClock = Math.Max(keyspace.NewestVersion(key).Clock, keyspace.RuleOf(key).Version.Clock);
         Write(key, EntryView.Backdated(NextStamp(), seenClock + 1));
     }

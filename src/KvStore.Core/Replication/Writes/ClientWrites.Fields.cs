@@ -5,7 +5,7 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Writes;
 
 /// <content>Writes the deadlines of single fields of hashes.</content>
-internal sealed partial class ClientWrites
+public sealed partial class ClientWrites
 {
     // The next slice of confirmations begins near this field, and not again at the tombstones of the earlier ones.
     private byte[] _confirmed = [];
@@ -13,21 +13,21 @@ internal sealed partial class ClientWrites
     /// <summary>Gives an existing field a deadline; 0 for none. A time in the past deletes the field.</summary>
     public void SetFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs)
     {
-        if (deadlineMs != 0 && deadlineMs <= context.NowMs)
+        if (deadlineMs != 0 && deadlineMs <= _context.NowMs)
         {
             Delete(field);
             return;
         }
         // The bound for the whole hash saves two lookups.
-        var mayBeDropped = MayBeDropped(new(contents.Keyspace.EarliestFieldDeadline(field), 0))
-            && MayBeDropped(contents.Keyspace.ExpiryOfField(field));
-        if (mayBeDropped && contents.Live.TryGet(field, out var entry))
+        var mayBeDropped = MayBeDropped(new(_contents.Keyspace.EarliestFieldDeadline(field), 0))
+            && MayBeDropped(_contents.Keyspace.ExpiryOfField(field));
+        if (mayBeDropped && _contents.Live.TryGet(field, out var entry))
             Set(field, entry.Value, entry.ExpiresAtMs);
         WriteFieldDeadline(field, deadlineMs);
     }
 
     /// <summary>Writes an entry whose name may be that of an <see cref="ExpiringField"/>.</summary>
-    public void SetJoined(ReadOnlySpan<byte> joined, ReadOnlySpan<byte> value, long expiresAtMs)
+    internal void SetJoined(ReadOnlySpan<byte> joined, ReadOnlySpan<byte> value, long expiresAtMs)
     {
         var name = ExpiringField.Split(joined, out var deadlineMs);
         Set(name, value, expiresAtMs);
@@ -38,9 +38,9 @@ internal sealed partial class ClientWrites
     /// <summary>
     /// As <see cref="Delete"/> for a key, in bounded time: a hash with many due fields counts as existing.
     /// </summary>
-    public bool Drop(ReadOnlySpan<byte> key)
+    internal bool Drop(ReadOnlySpan<byte> key)
     {
-        if (!contents.Keyspace.HasManyDueFields(key, context.NowMs))
+        if (!_contents.Keyspace.HasManyDueFields(key, _context.NowMs))
             return Delete(key);
         Erase(key);
         return true;
@@ -55,17 +55,17 @@ internal sealed partial class ClientWrites
     public bool ConfirmFieldSlice(ReadOnlySpan<byte> key, bool isListed)
     {
         // While slots are sent, the key may be behind the fence.
-        if (contents.Changes is not null || contents.Keyspace.CountExpiredFields(key) <= LargeSets.MembersPerStep)
+        if (_contents.IsSendingKeys || _contents.Keyspace.CountExpiredFields(key) <= LargeSets.MembersPerStep)
             return false;
-        if (!contents.Live.Exists(key))
+        if (!_contents.Live.Exists(key))
             Erase(key);
         if (!isListed)
             return false;
         var near = StorageKey.Parse(_confirmed).Member;
-        foreach (var field in contents.Keyspace.ExpiredFields(key, near, LargeSets.MembersPerStep))
+        foreach (var field in _contents.Keyspace.ExpiredFields(key, near, LargeSets.MembersPerStep))
         {
             Erase(_confirmed = field);
-            if (draft.SizeBytes > context.Settings.LongestMessageBytes / 2)
+            if (Scope.DraftBytes > _context.Settings.LongestMessageBytes / 2)
                 break;
         }
         return true;
@@ -73,13 +73,13 @@ internal sealed partial class ClientWrites
 
     // As for a key: replicas may drop the value before the commit, or have if this clock was set back.
     private bool MayBeDropped(ExpiryBound expiry) => expiry.TimeMs != 0
-        && (MayVotersDropValues || contents.Expiry.HasReported(expiry.TimeMs, expiry.Clock));
+        && (MayVotersDropValues || _contents.Expiry.HasReported(expiry.TimeMs, expiry.Clock));
 
     // The entry of a deleted field governs nothing, but would take memory until its deadline.
     private void DropFieldDeadline(ReadOnlySpan<byte> name)
     {
         if (StorageKey.Parse(name) is { Collection: KeyType.Hash } field
-            && contents.Keyspace.TryGet(field.As(KeyTypes.FieldDeadline).In(ref _expiry), out var entry)
+            && _contents.Keyspace.TryGet(field.As(KeyTypes.FieldDeadline).In(ref _expiry), out var entry)
             && entry.Kind == EntryKind.Value)
             WriteFieldDeadline(name, 0);
     }

@@ -5,11 +5,10 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Writes;
 
 /// <summary>
-/// What clients write: stamped, applied, numbered and queued in one step, while there is memory for it. What a peer
-/// accepted is applied in any case: a replica that refused it would never be equal to the others again.
+/// Stamps, applies and queues the writes of this replica, each in one step. They go to the log and the peers with the
+/// next flush. Keys are storage keys (<see cref="StorageKey"/>).
 /// </summary>
-internal sealed partial class ClientWrites(
-    ReplicaContext context, Peers peers, Contents contents, MutationStream stream, Draft draft)
+public sealed partial class ClientWrites
 {
     /// <summary>Writing a larger collection again for older voters would make its round time out.</summary>
     private const long MaxRewrittenBytes = 4 * 1024 * 1024;
@@ -23,59 +22,82 @@ internal sealed partial class ClientWrites(
     // What a mutation takes beside its key and value, roughly.
     private const int RecordOverheadBytes = 24;
 
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+    private readonly Contents _contents;
+    private readonly MutationStream _stream;
     private NewCollection? _created;
     private byte[] _owner = [];
     private byte[] _expiry = [];
 
+    internal ClientWrites(ReplicaContext context, Peers peers, Contents contents, MutationStream stream)
+    {
+        (_context, _peers, _contents, _stream) = (context, peers, contents, stream);
+        Scope = new(context, contents, stream);
+    }
+
+    /// <summary>Groups the writes into transactions and drafts.</summary>
+    public WriteScope Scope { get; }
+
+    /// <summary>About how many bytes clients have written here, including writes that were undone.</summary>
     public long WrittenBytes { get; private set; }
 
-    public bool MayStamp => context.Reservation.MayStamp;
+    /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
+    public bool MayStamp => _context.Reservation.MayStamp;
 
     // A voter of an older build lets values expire under an undecided renewal, so the entry must carry them.
-    private bool MayVotersDropValues => draft.IsOpen && context.ActiveProtocol < ProtocolVersion.LastingFaults;
+    private bool MayVotersDropValues => Scope.IsDrafting && _context.ActiveProtocol < ProtocolVersion.LastingFaults;
 
-    public bool MayStampOrExtend() => context.Reservation.MayStampOrExtend();
+    internal bool MayStampOrExtend() => _context.Reservation.MayStampOrExtend();
 
-    public VersionStamp NextStamp() =>
-        draft.IsOpen ? context.Reservation.Stamp() with { Incarnation = draft.Origin } : context.Reservation.Stamp();
+    /// <summary>A version that no node will use again, above every version that this replica has seen.</summary>
+    public VersionStamp NextStamp() => Scope.IsDrafting
+        ? _context.Reservation.Stamp() with { Incarnation = Scope.DraftOrigin }
+        : _context.Reservation.Stamp();
 
-    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
+    /// <summary>Writes an entry.</summary>
+    /// <param name="key">The storage key.</param>
+    /// <param name="value">The value; it may point into the key's current entry.</param>
+    /// <param name="expiresAtMs">When it expires, in Unix milliseconds; 0 for never.</param>
+    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0)
     {
         // The clock right after a key's last write is reserved for its eviction.
         if (expiresAtMs == 0 && MayBeEvictedByPeer)
-            context.Reservation.Stamp();
-        if (StorageKey.NamesMember(key) && contents.Keyspace.RuleOf(key) is { IsOfCollection: true } rule)
+            _context.Reservation.Stamp();
+        if (StorageKey.NamesMember(key) && _contents.Keyspace.RuleOf(key) is { IsOfCollection: true } rule)
             SetMember(key, value, expiresAtMs, rule);
         else
             Write(key, new EntryView(NextStamp(), EntryKind.Value, expiresAtMs, value));
     }
 
+    /// <summary>Deletes a key. False if it is absent; then it writes a tombstone only over an expired key.</summary>
     public bool Delete(ReadOnlySpan<byte> key)
     {
-        var exists = contents.Live.Exists(key);
+        var exists = _contents.Live.Exists(key);
         // An expired key needs the tombstone too: a renewal that is still in flight would bring it back.
-        if (!exists && !contents.Keyspace.HasLapsed(key))
+        if (!exists && !_contents.Keyspace.HasLapsed(key))
             return false;
         Erase(key);
         if (StorageKey.NamesMember(key))
-            ResetIfEmpty(key, contents.Keyspace.RuleOf(key));
-        if (contents.Keyspace.UsesFieldDeadlines)
+            ResetIfEmpty(key, _contents.Keyspace.RuleOf(key));
+        if (_contents.Keyspace.UsesFieldDeadlines)
             DropFieldDeadline(key);
         return exists;
     }
 
+    /// <summary>Writes a tombstone even if the key is absent, so that earlier writes in flight lose to it.</summary>
     public void Erase(ReadOnlySpan<byte> key) => Write(key, new EntryView(NextStamp(), EntryKind.Deleted, 0, []));
 
     /// <summary>
     /// As <see cref="Drop"/>, for a copy of another group's key. The tombstone is backdated to its own clock, which
     /// changes no merge but keeps it out of set-aside backups: restoring it would delete the owner's key.
     /// </summary>
-    public bool DropCopy(ReadOnlySpan<byte> name)
+    internal bool DropCopy(ReadOnlySpan<byte> name)
     {
         if (StorageKey.NamesMember(name))
             return Delete(name);
-        var exists = contents.Keyspace.HasManyDueFields(name, context.NowMs) || contents.Live.Exists(name);
-        if (exists || contents.Keyspace.HasLapsed(name))
+        var exists = _contents.Keyspace.HasManyDueFields(name, _context.NowMs) || _contents.Live.Exists(name);
+        if (exists || _contents.Keyspace.HasLapsed(name))
         {
             var version = NextStamp();
             Write(name, EntryView.Backdated(version, version.Clock));
@@ -83,43 +105,61 @@ internal sealed partial class ClientWrites(
         return exists;
     }
 
-    /// <summary>Writes a tombstone that ranks at an earlier version, and so spares everything newer.</summary>
-    public void DeleteAsOf(ReadOnlySpan<byte> name, VersionStamp version)
+    /// <summary>Deletes a key or member as of a version, and keeps what is newer. False if nothing was older.</summary>
+    public bool DeleteOlder(ReadOnlySpan<byte> name, VersionStamp version)
     {
-        context.Clock.Observe(version.Clock);
+        var newest = _contents.Keyspace.NewestVersion(name);
+        if (newest < version)
+            return Delete(name);
+        if (StorageKey.NamesMember(name) || _contents.Live.TypeOfCollection(name) is KeyType.None or KeyType.Chunks
+            || newest.Clock == version.Clock)
+            return false;
+        var before = _contents.Keyspace.CountMembers(name).Live;
+        DeleteAsOf(name, version);
+        return _contents.Keyspace.CountMembers(name).Live < before;
+    }
+
+    /// <summary>Writes a tombstone that ranks at an earlier version, and so spares everything newer.</summary>
+    internal void DeleteAsOf(ReadOnlySpan<byte> name, VersionStamp version)
+    {
+        _context.Clock.Observe(version.Clock);
         var again = EntryView.Backdated(NextStamp(), version.Clock);
-        if (contents.Write(name, again, out var replaced, out var stored) == ApplyOutcome.Applied)
+        if (_contents.Write(name, again, out var replaced, out var stored) == ApplyOutcome.Applied)
             Publish(name, stored, replaced);
     }
 
     /// <summary>Writes tombstones over the keys and fields that the open draft has found expired.</summary>
-    public void ConfirmExpiries()
+    internal void ConfirmExpiries()
     {
-        var found = contents.Live.FoundExpired!;
-        contents.Live.FoundExpired = null;
+        var found = _contents.Live.FoundExpired!;
+        _contents.Live.FoundExpired = null;
         foreach (var key in found)
         {
-            if (!contents.Live.Exists(key))
+            if (!_contents.Live.Exists(key))
                 Delete(key);
             else if (!StorageKey.NamesMember(key))
-                contents.Keyspace.ExpiredFields(key, near: [], int.MaxValue).ForEach(field => Erase(field));
+                _contents.Keyspace.ExpiredFields(key, near: [], int.MaxValue).ForEach(field => Erase(field));
         }
     }
 
+    /// <summary>
+    /// Changes a key's expiry (0 for none) by writing its expiry entry, and no value. A time in the past
+    /// deletes the key. False if the key is absent.
+    /// </summary>
     public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs)
     {
-        if (expiresAtMs != 0 && expiresAtMs <= context.NowMs)
+        if (expiresAtMs != 0 && expiresAtMs <= _context.NowMs)
             return Delete(key);
-        var isString = contents.Live.TryGet(key, out var entry, out var type);
+        var isString = _contents.Live.TryGet(key, out var entry, out var type);
         if (type == KeyType.None)
             return false;
-        var currentMs = isString ? entry.ExpiresAtMs : contents.Keyspace.ExpiryOfCollection(key);
+        var currentMs = isString ? entry.ExpiresAtMs : _contents.Keyspace.ExpiryOfCollection(key);
         var isAtRisk = currentMs != 0 && MayVotersDropValues
-            && (isString || currentMs - context.NowMs < NearDeadlineMs
-                || (contents.Live.TryMeasure(key, out var usage) && usage.Bytes <= MaxRewrittenBytes));
+            && (isString || currentMs - _context.NowMs < NearDeadlineMs
+                || (_contents.Live.TryMeasure(key, out var usage) && usage.Bytes <= MaxRewrittenBytes));
         // An eviction that is in flight would take the value from under the entry.
         isAtRisk |= currentMs != 0 && expiresAtMs == 0 && MayBeEvictedByPeer;
-        var mustRewrite = isAtRisk || contents.Expiry.Planner.MayBeCollected(key, currentMs);
+        var mustRewrite = isAtRisk || _contents.Expiry.Planner.MayBeCollected(key, currentMs);
         if (isString && mustRewrite)
         {
             Set(key, entry.Value, expiresAtMs);
@@ -131,7 +171,7 @@ internal sealed partial class ClientWrites(
             key,
             isString
                 ? new(VersionStamp.None, expiresAtMs, 0, 0)
-                : contents.Expiry.Planner.Renewal(key, expiresAtMs, mustRewrite));
+                : _contents.Expiry.Planner.Renewal(key, expiresAtMs, mustRewrite));
         return true;
     }
 
@@ -141,38 +181,45 @@ internal sealed partial class ClientWrites(
     {
         var cursor = 0UL;
         do
-            cursor = DeleteKeys(database, cursor, KeysPerWalk, contents.Owned);
+            cursor = DeleteKeys(database, cursor, KeysPerWalk, _contents.Owned);
         while (cursor != 0);
     }
 
+    /// <summary>One step of <see cref="FlushDatabase"/>. Returns the next cursor, or 0 after the last key.</summary>
+    /// <param name="database">From 0 to 15.</param>
+    /// <param name="cursor">0, or the result of the last call.</param>
+    /// <param name="budget">About how many keys to delete.</param>
+    /// <param name="region">Other keys stay.</param>
     public ulong DeleteKeys(int database, ulong cursor, int budget, KeyRegion region)
     {
         var keys = new KeyNames(database);
-        var owned = region.Within(contents.Owned);
-        cursor = contents.Keyspace.ScanKeys(cursor, budget, database, Keyspace.Everything, ref keys, owned);
+        var owned = region.Within(_contents.Owned);
+        cursor = _contents.Keyspace.ScanKeys(cursor, budget, database, Keyspace.Everything, ref keys, owned);
         foreach (var key in keys.Names)
             Drop(key);
         return cursor;
     }
 
+    /// <summary>Removes everything, by raising the flush version above every version this replica has seen.</summary>
     public void FlushAll()
     {
         var version = NextStamp();
-        contents.RaiseFlushVersion(version);
+        _contents.RaiseFlushVersion(version);
         Queue(new EntryRecord(RecordKind.Flush, version, VersionStamp.None, 0, [], []));
     }
 
     /// <summary>Queues the mutation of an entry that was written here.</summary>
-    public void Publish(ReadOnlySpan<byte> key, in EntryView entry, VersionStamp replaced)
+    internal void Publish(ReadOnlySpan<byte> key, in EntryView entry, VersionStamp replaced)
     {
-        if (peers.HasMembers && !draft.IsOpen)
-            contents.Conflicts.Remember(key, entry.Version, replaced);
+        if (_peers.HasMembers && !Scope.IsDrafting)
+            _contents.Conflicts.Remember(key, entry.Version, replaced);
         Queue(new EntryRecord((RecordKind)entry.Kind, entry.Version, replaced, entry.ExpiresAtMs, key, entry.Value));
     }
 
-    // Drafts and transactions look their queued mutations up in the keyspace.
+    /// <summary>Begins a collection under an unused key; null if its members must be set one by one.</summary>
     public NewCollection? Create(StorageKey key, KeyType type) =>
-        !draft.IsOpen && !stream.MayRollBack && (_created ??= new(contents, this)).TryBegin(key, type)
+        // A savepoint's queued mutations are looked up in the keyspace.
+        !Scope.IsDrafting && !Scope.MayRollBack && (_created ??= new(_contents, this)).TryBegin(key, type)
             ? _created
             : null;
 
@@ -188,7 +235,7 @@ internal sealed partial class ClientWrites(
     private bool ResetIfEmpty(ReadOnlySpan<byte> member, in ExpiryRule rule)
     {
         var key = StorageKey.Parse(member).Owner.In(ref _owner);
-        if (contents.Expiry.Planner.Reset(key, rule) is not { } reset)
+        if (_contents.Expiry.Planner.Reset(key, rule) is not { } reset)
             return false;
         WriteExpiry(key, reset);
         return true;
@@ -197,14 +244,14 @@ internal sealed partial class ClientWrites(
     private void RewriteMembers(ReadOnlySpan<byte> key, KeyType type, long expiresAtMs)
     {
         var members = new MemberNames(StorageKey.Parse(key), type);
-        contents.Live.VisitMembers(key, ref members);
+        _contents.Live.VisitMembers(key, ref members);
         foreach (var member in members.Names)
         {
-            if (contents.Live.TryGet(member, out var entry))
-                SetJoined(contents.Live.JoinedName(member), entry.Value, expiresAtMs);
+            if (_contents.Live.TryGet(member, out var entry))
+                SetJoined(_contents.Live.JoinedName(member), entry.Value, expiresAtMs);
         }
         // As chunks, because writing the key's own entry would remove the others.
-        foreach (var (chunk, value) in contents.Live.ChunksOfBase(key))
+        foreach (var (chunk, value) in _contents.Live.ChunksOfBase(key))
             Set(chunk, value, expiresAtMs);
     }
 
@@ -217,7 +264,7 @@ internal sealed partial class ClientWrites(
 
     private void Write(ReadOnlySpan<byte> key, in EntryView entry)
     {
-        var outcome = contents.Write(key, entry, out var replaced, out var stored);
+        var outcome = _contents.Write(key, entry, out var replaced, out var stored);
         if (outcome != ApplyOutcome.Applied)
             throw new CorruptStateException(
                 $"The clock stamped {entry.Version}, and the keyspace or its flush version is above it: {outcome}.");
@@ -227,10 +274,10 @@ internal sealed partial class ClientWrites(
     private void Queue(in EntryRecord record)
     {
         WrittenBytes += record.Key.Length + record.Value.Length + RecordOverheadBytes;
-        if (draft.IsOpen)
-            draft.Add(record);
+        if (Scope.IsOpen)
+            Scope.Add(record);
         else
-            stream.Queue(record);
+            _stream.Queue(record);
     }
 
     /// <summary>The storage keys of a database's keys, for the same reason as <see cref="MemberNames"/>.</summary>

@@ -52,8 +52,7 @@ public sealed class NewCollection : IDisposable
 
     internal bool TryBegin(StorageKey key, KeyType type)
     {
-        if (key.Key.Length > MaxKeyBytes || _contents.Changes is not null
-            || !_contents.Keyspace.MayAddWhole(key.In(ref _owner)))
+        if (key.Key.Length > MaxKeyBytes || !_contents.Keyspace.MayAddWhole(key.In(ref _owner)))
             return false;
         _prefixLength = new StorageKey(key.Database, key.Key, type).In(ref _name).Length;
         _replaced = _contents.Absent;

@@ -1,35 +1,38 @@
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
-using KvStore.Core.Undo;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Writes;
 
 /// <summary>
-/// Reads and writes the keyspace of a <see cref="Replica"/>. Keys are storage keys (<see cref="StorageKey"/>). A write
-/// is applied at once, and goes to the log and the peers with the next <see cref="Replica.Flush"/>.
+/// The keyspace as commands use it: reads here, and changes through <see cref="Writes"/>. Keys are storage keys
+/// (<see cref="StorageKey"/>).
 /// </summary>
-public sealed partial class ReplicaData
+/// <remarks>
+/// Invariants: a write is stamped above everything that it replaces. No savepoint or draft outlives its turn, so the
+/// log and the peers get only committed writes.
+/// </remarks>
+public sealed class ReplicaData
 {
     private readonly ReplicaContext _context;
     private readonly Contents _contents;
-    private readonly ClientWrites _writes;
     private readonly MutationStream _stream;
-    private readonly UndoLog _undo;
-    private readonly Draft _draft;
 
     internal ReplicaData(ReplicaContext context, Peers peers, Contents contents, MutationStream stream)
     {
         (_context, _contents, _stream) = (context, contents, stream);
-        _draft = new(context, contents);
-        _writes = new(context, peers, contents, stream, _draft);
-        _undo = new(contents.Keyspace);
+        Writes = new(context, peers, contents, stream);
         Reads = new(context, peers, contents.Keyspace);
     }
 
-    internal ClientWrites Writes => _writes;
+    /// <inheritdoc cref="ClientWrites"/>
+    public ClientWrites Writes { get; }
 
-    internal Draft Draft => _draft;
+    /// <inheritdoc cref="WriteScope"/>
+    public WriteScope Scope => Writes.Scope;
+
+    /// <inheritdoc cref="LiveKeys"/>
+    public LiveKeys Live => _contents.Live;
 
     internal RecentReads Reads { get; }
 
@@ -42,9 +45,6 @@ public sealed partial class ReplicaData
     /// <summary>The keyspace itself, for the simulator's invariants.</summary>
     internal Keyspace Keyspace => _contents.Keyspace;
 
-    /// <inheritdoc cref="UnsentEntries"/>
-    internal UnsentEntries Unsent => _contents.Unsent;
-
     /// <summary>True under an LFU policy.</summary>
     public bool CountsFrequency => _context.Settings.Eviction.Order() == EvictionOrder.LeastFrequent;
 
@@ -55,41 +55,16 @@ public sealed partial class ReplicaData
         set => _contents.Keyspace.Uses.IsSuspended = value;
     }
 
-    /// <summary>Is told of every change of the keyspace; null for none.</summary>
-    public IKeyspaceObserver? Observer
-    {
-        get => _contents.Keyspace.Observer;
-        set => _contents.Keyspace.Observer = value;
-    }
-
     /// <summary>
     /// Whether <see cref="Replica.Tick"/> looks for expired values. Tests turn it off to see a read expire a value.
     /// </summary>
     public bool SweepsExpired { get; set; } = true;
-
-    /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
-    public bool MayWriteNow => _writes.MayStamp;
-
-    /// <summary>True while a transaction is open that <see cref="RollBack"/> may end.</summary>
-    public bool MayRollBack { get; private set; }
-
-    /// <summary>Whether <see cref="RollBack"/> would undo anything.</summary>
-    public bool HasUncommittedWrites => _stream.HasUncommitted || _draft.HasUncommitted;
-
-    /// <summary>True while the commands of a round run. Their writes are undone, and applied at the commit.</summary>
-    public bool IsDrafting => _draft.IsOpen;
-
-    /// <summary>True while such writes are applied by the leader that has drafted them.</summary>
-    public bool IsApplyingDraft => _draft.IsApplying;
 
     /// <summary>The longest string that one entry may have: <c>kv.limits.value</c>, or its default.</summary>
     public int LongestPlainBytes => _context.Settings.LongestBytes.Value is > 0 and var bytes ? bytes : 8 << 20;
 
     /// <inheritdoc cref="ReplicaSettings.ChunkedAboveBytes"/>
     public int ChunkedAboveBytes => _context.Settings.ChunkedAboveBytes;
-
-    /// <summary>About how many bytes clients have written here, including writes that were undone.</summary>
-    public long WrittenBytes => _writes.WrittenBytes;
 
     /// <summary>Entries with a value, including expired ones that have not been found yet.</summary>
     public long Count => _contents.Keyspace.Live;
@@ -129,22 +104,11 @@ public sealed partial class ReplicaData
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
         _contents.Live.TryGet(key, out entry, out type);
 
-    /// <inheritdoc cref="LiveKeys.ChunkedString"/>
-    public StoredString ChunkedString(ReadOnlySpan<byte> key) => _contents.Live.ChunkedString(key);
-
-    /// <inheritdoc cref="LiveKeys.TryGetOwn"/>
-    public bool TryGetOwn(ReadOnlySpan<byte> key, out EntryView entry) => _contents.Live.TryGetOwn(key, out entry);
-
     /// <inheritdoc cref="Keyspace.FetchAhead"/>
     public void FetchAhead(ReadOnlySpan<byte> key) => _contents.Keyspace.FetchAhead(key);
 
     /// <inheritdoc cref="Keyspace.FetchRecordsAhead"/>
     public void FetchRecordsAhead() => _contents.Keyspace.FetchRecordsAhead();
-
-    /// <summary>Measures a key's size and idle time, without counting as a use. False if the key is absent.</summary>
-    /// <param name="key">The storage key.</param>
-    /// <param name="usage">The result.</param>
-    public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => _contents.Live.TryMeasure(key, out usage);
 
     /// <inheritdoc cref="Keyspace.NewestVersion"/>
     public VersionStamp NewestVersion(ReadOnlySpan<byte> name) => _contents.Keyspace.NewestVersion(name);
@@ -161,13 +125,6 @@ public sealed partial class ReplicaData
         _contents.Live.NoteListed(key);
         return members;
     }
-
-    /// <summary>Visits the live members of a collection, in the order of its type.</summary>
-    /// <param name="key">The storage key of the collection.</param>
-    /// <param name="visitor">Must not change the replica.</param>
-    public void VisitMembers<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
-        where TVisitor : IEntryVisitor, allows ref struct =>
-        _contents.Live.VisitMembers(key, ref visitor);
 
     /// <inheritdoc cref="Keyspace.CountsOf"/>
     public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database, _contents.Owned);

@@ -11,8 +11,7 @@ namespace KvStore.Core.Storage.Sweeps;
 /// </summary>
 internal sealed unsafe class Expirer(Partition partition)
 {
-    /// <summary>As <see cref="Keyspace.Observer"/>.</summary>
-    public IKeyspaceObserver? Observer { get; set; }
+    public ChangeFeed? Changes { get; set; }
 
     /// <summary>Is offered each value before it is dropped.</summary>
     public KeptValues? Kept { get; set; }
@@ -74,7 +73,7 @@ internal sealed unsafe class Expirer(Partition partition)
             return;
         }
         LatestExpiredMs = Math.Max(LatestExpiredMs, ExpiryOf(place).TimeMs);
-        Observer?.OnExpired(partition.NameOf(place));
+        Report(ChangeKind.Expired, place);
     }
 
     /// <summary>
@@ -215,13 +214,14 @@ internal sealed unsafe class Expirer(Partition partition)
         Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
         entry.Value.CopyTo(valueHash);
         Rewrite(ref place, new(entry.Version, kind, entry.ExpiresAtMs, valueHash));
-        if (kind == EntryKind.Expired)
-        {
-            Observer?.OnExpired(partition.NameOf(place));
-            return;
-        }
-        Missed++;
-        Observer?.OnMissing(partition.NameOf(place));
+        Missed += kind == EntryKind.Missing ? 1 : 0;
+        Report(kind == EntryKind.Missing ? ChangeKind.Missing : ChangeKind.Expired, place);
+    }
+
+    private void Report(ChangeKind kind, EntryPlace place)
+    {
+        if (Changes is { HasListeners: true })
+            Changes.Report(kind, place.Version(partition.Codec), partition.NameOf(place));
     }
 
     // The values of a retired set that was renewed would not count as missing until the sweep has reached them.
@@ -254,7 +254,7 @@ internal sealed unsafe class Expirer(Partition partition)
         set->IsRetired = true;
         partition.TallyKey(set->Key, +1);
         LatestExpiredMs = Math.Max(LatestExpiredMs, nowMs);
-        Observer?.OnExpired(Record.Key(set->Key));
+        Changes?.Report(ChangeKind.Expired, name: Record.Key(set->Key));
         return true;
     }
 }

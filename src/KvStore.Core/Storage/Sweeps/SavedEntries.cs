@@ -29,11 +29,10 @@ internal sealed unsafe class SavedEntries
         return refused;
     }
 
-    /// <summary>Writes them into a keyspace that has none of their keys, and tells no observer.</summary>
+    /// <summary>Writes them into a keyspace that has none of their keys, and reports no change.</summary>
     public void WriteTo(Keyspace keyspace, long nowMs)
     {
-        var observer = keyspace.Observer;
-        keyspace.Observer = null;
+        keyspace.Changes.IsMuted = true;
         foreach (var (name, version, kind, expiresAtMs, value, options) in _entries)
         {
             var place = keyspace.Find(name, out var partition);
@@ -45,7 +44,7 @@ internal sealed unsafe class SavedEntries
             if (kind >= EntryKind.Expired && keyspace.Find(name, out _) is var lapsed)
                 partition.Expirer.ReviewLapsed(ref lapsed, nowMs);
         }
-        keyspace.Observer = observer;
+        keyspace.Changes.IsMuted = false;
     }
 
     private int Add<TJudge>(Partition partition, EntryPlace place, ref TJudge judge)

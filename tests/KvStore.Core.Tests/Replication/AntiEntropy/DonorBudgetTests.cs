@@ -15,7 +15,7 @@ public sealed class DonorBudgetTests
         cluster.Turn(donor, static replica =>
         {
             for (var i = 0; i < 30_000; i++)
-                replica.Data.Set(new StorageKey(0, "k"u8, KeyType.Set, BitConverter.GetBytes(i)).ToArray(), []);
+                replica.Writes.Set(new StorageKey(0, "k"u8, KeyType.Set, BitConverter.GetBytes(i)).ToArray(), []);
         });
         cluster.Run(1_000);
 

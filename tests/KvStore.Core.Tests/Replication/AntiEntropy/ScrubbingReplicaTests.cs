@@ -13,7 +13,7 @@ public sealed class ScrubbingReplicaTests
     {
         using var cluster = new ReplicaCluster(2);
         cluster.Run(2_000);
-        cluster.Turn(cluster.Replicas[0], static r => r.Data.Set("k"u8, "value"u8));
+        cluster.Turn(cluster.Replicas[0], static r => r.Writes.Set("k"u8, "value"u8));
         cluster.Run(2_000);
         var replica = cluster.Replicas[1];
         var sound = replica.Data.SlotDigest(Slot.Of("k"u8));

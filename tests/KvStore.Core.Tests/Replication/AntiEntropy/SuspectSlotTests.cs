@@ -36,7 +36,7 @@ public sealed class SuspectSlotTests
             cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "later", "1"));
             cluster.Run(15_000);
             rotten.Status.Counters.DigestMismatches.ShouldBeGreaterThan(0, $"run {run}");
-            cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("later"u8));
+            cluster.Turn(cluster.Replicas[0], static r => r.Writes.Delete("later"u8));
             cluster.Run(6_000);
             foreach (var replica in cluster.Replicas)
             {
@@ -88,7 +88,7 @@ public sealed class SuspectSlotTests
         cluster.Run(3_000);
         rotten.Status.SuspectSlots.Count.ShouldBeGreaterThanOrEqualTo(3);
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "key:1", "new here"));
-        cluster.Turn(other, static r => r.Data.Delete("key:2"u8).ShouldBeTrue());
+        cluster.Turn(other, static r => r.Writes.Delete("key:2"u8).ShouldBeTrue());
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "key:3", "new for a key that was not found"));
         cluster.Turn(rotten, static r => ReplicaCluster.Set(r, "{key:3}", "another key of the slot"));
         cluster.Loses = static (_, _, _) => false;
@@ -133,7 +133,7 @@ public sealed class SuspectSlotTests
         using var cluster = Filled(2);
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "gone", "1"));
         cluster.Run(1_000);
-        cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("gone"u8).ShouldBeTrue());
+        cluster.Turn(cluster.Replicas[0], static r => r.Writes.Delete("gone"u8).ShouldBeTrue());
         cluster.Run(5_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 0 && r.Status.CollectedClock > 0);
         Flip(cluster.Replicas[1], "key:7", 4, 1);

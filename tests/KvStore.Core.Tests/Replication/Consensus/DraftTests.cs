@@ -25,9 +25,9 @@ public sealed class DraftTests : IDisposable
         _stage.Client.Propose(_stage.N1, r =>
         {
             if (flushes)
-                r.Data.FlushAll();
-            r.Data.Delete("gone"u8);
-            r.Data.Set(Field("f"), "v"u8);
+                r.Writes.FlushAll();
+            r.Writes.Delete("gone"u8);
+            r.Writes.Set(Field("f"), "v"u8);
             ReplicaCluster.Set(r, "copy", $"{r.Data.CountMembers("k"u8).Live}");
         });
         (_stage.N1.Data.Digest(), _stage.N1.Data.Count).ShouldBe(before);
@@ -44,9 +44,9 @@ public sealed class DraftTests : IDisposable
         _stage.Client.Propose(_stage.N1, static r =>
         {
             ReplicaCluster.Set(r, "k", "before");
-            r.Data.BeginTransaction();
+            r.Scope.BeginTransaction();
             Write(r, "k", "undone");
-            r.Data.RollBack();
+            r.Scope.RollBack();
             ReplicaCluster.Set(r, "k", ReplicaCluster.Get(r, "k") + " and after");
         });
         _stage.Cluster.DeliverAll();
@@ -74,12 +74,12 @@ public sealed class DraftTests : IDisposable
     public void The_leader_knows_which_keys_its_undecided_entry_writes()
     {
         var sequencer = _stage.N1.Quorum.Sequencer;
-        _stage.Client.Propose(_stage.N1, static r => r.Data.Set(Field("f"), "v"u8));
+        _stage.Client.Propose(_stage.N1, static r => r.Writes.Set(Field("f"), "v"u8));
         (sequencer.IsWriting("k"u8), sequencer.IsWriting("other"u8)).ShouldBe((true, false));
         _stage.Cluster.DeliverAll();
         sequencer.IsWriting("k"u8).ShouldBeFalse();
 
-        _stage.Client.Propose(_stage.N1, static r => r.Data.FlushAll());
+        _stage.Client.Propose(_stage.N1, static r => r.Writes.FlushAll());
         sequencer.IsWriting("other"u8).ShouldBeTrue();
     }
 
@@ -104,7 +104,7 @@ public sealed class DraftTests : IDisposable
     {
         _stage.Client.Execute(_stage.N1, r => WriteExpiring(r, isHash, 1_000)).ShouldBe("OK");
         _stage.Cluster.Loses = static (_, _, message) => message is Accept;
-        _stage.Client.Propose(_stage.N1, static r => r.Data.SetExpiry("k"u8, r.NowMs + 60_000).ShouldBeTrue());
+        _stage.Client.Propose(_stage.N1, static r => r.Writes.SetExpiry("k"u8, r.NowMs + 60_000).ShouldBeTrue());
         _stage.Cluster.Run(2_000);
         _stage.Cluster.Replicas.Select(TypeOf).ShouldAllBe(static type => type == "None");
 
@@ -118,9 +118,9 @@ public sealed class DraftTests : IDisposable
         static string Count(Replica r) => $"{r.Data.Members("k"u8, out _).Count}";
         _stage.Client.Execute(_stage.N1, static r =>
         {
-            r.Data.Set(RenewalStage.Field("stays"), "v"u8);
-            r.Data.Set(RenewalStage.Field("f"), "v"u8);
-            r.Data.SetFieldDeadline(RenewalStage.Field("f"), r.NowMs + 20_000);
+            r.Writes.Set(RenewalStage.Field("stays"), "v"u8);
+            r.Writes.Set(RenewalStage.Field("f"), "v"u8);
+            r.Writes.SetFieldDeadline(RenewalStage.Field("f"), r.NowMs + 20_000);
             return "OK";
         });
         _stage.Cluster.AheadMs[_stage.N1] = 30_000;
@@ -137,16 +137,17 @@ public sealed class DraftTests : IDisposable
     public void A_renewal_that_is_committed_after_the_old_deadline_keeps_the_base_of_a_chunked_string(byte protocol)
     {
         using var stage = ConsensusStage.WithTerm(settings: new() { NewestProtocol = protocol });
-        static string Read(Replica r) => Encoding.ASCII.GetString(r.Data.ChunkedString("k"u8).Value).Replace('\0', '.');
+        static string Read(Replica r) =>
+            Encoding.ASCII.GetString(r.Data.Live.ChunkedString("k"u8).Value).Replace('\0', '.');
         stage.Client.Execute(stage.N1, static r =>
         {
-            r.Data.Set("k"u8, Encoding.ASCII.GetBytes(new string('b', 3_000)), r.NowMs + 1_000);
-            r.Data.Set(new StorageKey(0, "k"u8, KeyType.Chunks, [0, 0, 0, 1]).ToArray(), "c"u8, r.NowMs + 1_000);
+            r.Writes.Set("k"u8, Encoding.ASCII.GetBytes(new string('b', 3_000)), r.NowMs + 1_000);
+            r.Writes.Set(new StorageKey(0, "k"u8, KeyType.Chunks, [0, 0, 0, 1]).ToArray(), "c"u8, r.NowMs + 1_000);
             return "OK";
         });
         var before = stage.Client.Execute(stage.N1, Read);
         stage.Cluster.Loses = static (_, _, message) => message is Accept;
-        stage.Client.Propose(stage.N1, static r => r.Data.SetExpiry("k"u8, r.NowMs + 60_000).ShouldBeTrue());
+        stage.Client.Propose(stage.N1, static r => r.Writes.SetExpiry("k"u8, r.NowMs + 60_000).ShouldBeTrue());
         stage.Cluster.Run(2_000);
         stage.Cluster.Replicas.Select(TypeOf).ShouldAllBe(static type => type == "None");
 
@@ -167,8 +168,8 @@ public sealed class DraftTests : IDisposable
 
     private static string WriteExpiring(Replica replica, bool isHash, long afterMs)
     {
-        replica.Data.Set(isHash ? Field("f") : "k"u8, "v"u8);
-        return replica.Data.SetExpiry("k"u8, replica.NowMs + afterMs) ? "OK" : "no such key";
+        replica.Writes.Set(isHash ? Field("f") : "k"u8, "v"u8);
+        return replica.Writes.SetExpiry("k"u8, replica.NowMs + afterMs) ? "OK" : "no such key";
     }
 
     private static string TypeOf(Replica replica)

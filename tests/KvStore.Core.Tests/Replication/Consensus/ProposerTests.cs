@@ -165,7 +165,7 @@ public sealed class ProposerTests
         stage.Cluster.Turn(stage.N1, static r =>
         {
             r.Quorum.Sequencer.BeginDraft(mayWrite: false);
-            r.Quorum.Sequencer.Propose(ReadOnlyMemory<byte>.Empty, static (entry, apply) => apply(entry));
+            r.Quorum.Sequencer.Propose(ReadOnlyMemory<byte>.Empty, static _ => { });
         });
         stage.Cluster.Run(5_000);
         var origin = stage.N2.Quorum.Sequencer.Origin;

@@ -29,7 +29,7 @@ internal sealed class QuorumClient(ReplicaCluster cluster, ConsistencyLevel leve
 
     /// <summary>Deletes a key; whether it existed, or the error.</summary>
     public string Delete(Replica replica, string key) =>
-        Execute(replica, r => r.Data.Delete(Encoding.UTF8.GetBytes(key)) ? "1" : "0");
+        Execute(replica, r => r.Writes.Delete(Encoding.UTF8.GetBytes(key)) ? "1" : "0");
 
     /// <summary>Runs any command; its reply, or the error.</summary>
     public string Execute(Replica replica, Func<Replica, string> command)
@@ -62,7 +62,7 @@ internal sealed class QuorumClient(ReplicaCluster cluster, ConsistencyLevel leve
             command(r);
             sequencer.ConfirmExpiries();
             var receipts = sequencer.HasWritten ? ReadOnlyMemory<byte>.Empty : default(ReadOnlyMemory<byte>?);
-            round = sequencer.Propose(receipts, static (entry, apply) => apply(entry));
+            round = sequencer.Propose(receipts, static _ => { });
         });
         return round;
     }

@@ -45,11 +45,11 @@ public sealed class QuorumTests
     {
         using var cluster = Formed(3);
         var (ahead, setter) = (cluster.Replicas[2], cluster.Replicas[0]);
-        cluster.Turn(setter, static r => r.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "g"u8).ToArray(), "v"u8));
+        cluster.Turn(setter, static r => r.Writes.Set(new StorageKey(0, "k"u8, KeyType.Hash, "g"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
         cluster.AheadMs[ahead] = 30_000;
         cluster.Loses = (_, to, message) => message is Mutations && to == setter.Incarnation;
-        cluster.Turn(ahead, static r => r.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), "v"u8));
+        cluster.Turn(ahead, static r => r.Writes.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
         new QuorumClient(cluster).Set(setter, "k", "string").ShouldBe("OK");
         cluster.Loses = static (_, _, _) => false;
@@ -65,7 +65,7 @@ public sealed class QuorumTests
         var (writer, deleter) = (cluster.Replicas[2], cluster.Replicas[0]);
         cluster.AheadMs[writer] = 30_000;
         cluster.Loses = (_, to, message) => message is Mutations && to == deleter.Incarnation;
-        cluster.Turn(writer, static r => r.Data.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), "v"u8));
+        cluster.Turn(writer, static r => r.Writes.Set(new StorageKey(0, "k"u8, KeyType.Hash, "f"u8).ToArray(), "v"u8));
         cluster.DeliverAll();
         new QuorumClient(cluster).Delete(deleter, "k").ShouldBe("1");
         cluster.Loses = static (_, _, _) => false;
@@ -86,7 +86,7 @@ public sealed class QuorumTests
         cluster.Run(1_000);
         // At level one, and only the leader gets it.
         cluster.Loses = (from, to, _) => from == writer.Incarnation && to != reader.Incarnation;
-        cluster.Turn(writer, flushes ? static r => r.Data.FlushAll() : static r => ReplicaCluster.Set(r, "k", "new"));
+        cluster.Turn(writer, flushes ? static r => r.Writes.FlushAll() : static r => ReplicaCluster.Set(r, "k", "new"));
         cluster.DeliverAll();
         var expected = flushes ? "(nil)" : "new";
         client.Get(reader, "k").ShouldBe(expected);

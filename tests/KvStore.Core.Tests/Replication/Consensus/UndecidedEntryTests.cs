@@ -105,7 +105,7 @@ public sealed class UndecidedEntryTests
         client.Set(cluster["g1-1"], key, "v").ShouldBe("OK");
         client.Get(cluster["g2-1"], key).ShouldBe("(nil)");
         cluster.Net.Loses = static (_, _, message) => message is Accept;
-        var round = client.Propose(cluster["g2-1"], static r => r.Data.FlushAll());
+        var round = client.Propose(cluster["g2-1"], static r => r.Writes.FlushAll());
         cluster.Plan();
         cluster.Net.Run(5_000);
         cluster.Map.Move.ShouldNotBeNull().Phase.ShouldBe(MovePhase.Copying);
@@ -122,7 +122,7 @@ public sealed class UndecidedEntryTests
         stage.Cluster.Turn(stage.N2, static r =>
         {
             ReplicaCluster.Set(r, "other", "v");
-            r.Data.Delete("other"u8);
+            r.Writes.Delete("other"u8);
         });
         stage.Cluster.Run(10_000);
     }

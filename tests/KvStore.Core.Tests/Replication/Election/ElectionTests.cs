@@ -293,7 +293,7 @@ public sealed class ElectionTests : IDisposable
     {
         _cluster.Turn(_n1, r => ReplicaCluster.Set(r, "lock", "mine", _cluster.NowMs + 50));
         _cluster.DeliverAll();
-        _cluster.Turn(_n1, r => r.Data.SetExpiry("lock"u8, _cluster.NowMs + 60_000));
+        _cluster.Turn(_n1, r => r.Writes.SetExpiry("lock"u8, _cluster.NowMs + 60_000));
         _cluster.NowMs += 50;
         foreach (var replica in late)
             _cluster.Turn(replica, static r => r.Data.TryGet("lock"u8, out _).ShouldBeFalse());

@@ -120,10 +120,10 @@ public sealed class ConflictTests
         switch (random.Next(8))
         {
             case 0:
-                replica.Data.Delete(Encoding.UTF8.GetBytes(key));
+                replica.Writes.Delete(Encoding.UTF8.GetBytes(key));
                 break;
             case 1:
-                replica.Data.FlushAll();
+                replica.Writes.FlushAll();
                 break;
             default:
                 ReplicaCluster.Set(replica, key, "v");

@@ -34,7 +34,7 @@ public sealed class HashReplicaTests
         cluster.Turn(one, static r =>
         {
             for (var i = 0; i < Hashes; i++)
-                r.Data.Delete(Key(i)).ShouldBeTrue();
+                r.Writes.Delete(Key(i)).ShouldBeTrue();
         });
         cluster.DeliverAll();
 
@@ -51,11 +51,11 @@ public sealed class HashReplicaTests
     {
         using var replica = new Replica(new ReplicaSettings(), incarnation: new(1), hashSeed: 1, member: "one");
         replica.Advance(1_000);
-        replica.Data.Set(Field(1), "v"u8, expiresAtMs: 1_100);
+        replica.Writes.Set(Field(1), "v"u8, expiresAtMs: 1_100);
         replica.Advance(1_200);
         replica.Data.TryGet(Key(1), out _, out var type).ShouldBeFalse();
         type.ShouldBe(KeyType.None);
-        (replica.Data.ExpiryOfCollection(Key(1)), replica.Status.Counters.Expired).ShouldBe((0, 1));
+        (replica.Data.Live.ExpiryOfCollection(Key(1)), replica.Status.Counters.Expired).ShouldBe((0, 1));
         replica.Advance(1_000);
         replica.Data.TryGet(Field(1), out _).ShouldBeFalse("a clock that is set back shows it to no client again");
     }
@@ -65,9 +65,9 @@ public sealed class HashReplicaTests
     {
         using var cluster = CollectionTests.Started(1, durable: true);
         var replica = cluster.Replicas[0];
-        cluster.Turn(replica, static r => r.Data.Set("key"u8, "v"u8));
+        cluster.Turn(replica, static r => r.Writes.Set("key"u8, "v"u8));
         replica.Advance(cluster.NowMs + 5000);
-        replica.Data.FlushDatabase(0);
+        replica.Writes.FlushDatabase(0);
         replica.Persistence.HasUnreservedVersions.ShouldBeTrue();
         replica.Data.TryGet("key"u8, out _).ShouldBeFalse();
     }

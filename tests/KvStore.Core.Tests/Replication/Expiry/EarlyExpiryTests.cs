@@ -134,8 +134,8 @@ public sealed class EarlyExpiryTests : IDisposable
         {
             var key = System.Text.Encoding.ASCII.GetBytes(name);
             for (var i = 0; i < members; i++)
-                replica.Data.Set(new StorageKey(0, key, KeyType.Set, BitConverter.GetBytes(i)).ToArray(), []);
-            replica.Data.SetExpiry(key, deadlineMs);
+                replica.Writes.Set(new StorageKey(0, key, KeyType.Set, BitConverter.GetBytes(i)).ToArray(), []);
+            replica.Writes.SetExpiry(key, deadlineMs);
         }
     }
 

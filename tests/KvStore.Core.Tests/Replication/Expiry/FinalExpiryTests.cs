@@ -79,7 +79,7 @@ public sealed class FinalExpiryTests : IDisposable
         _cluster.Turn(First, r => ReplicaCluster.Set(r, "other", "v", r.NowMs + TimeToLiveMs));
         _cluster.Run(1_000);
         _cluster.Loses = (_, to, message) => to == Third.Incarnation && message is not ReplicaStatus;
-        _cluster.Turn(First, static r => r.Data.SetExpiry("k"u8, 0));
+        _cluster.Turn(First, static r => r.Writes.SetExpiry("k"u8, 0));
         _cluster.Run(15_000);
 
         _cluster.Loses = static (_, _, _) => false;

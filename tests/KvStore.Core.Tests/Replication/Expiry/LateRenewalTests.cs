@@ -42,11 +42,11 @@ public sealed class LateRenewalTests : IDisposable
             _stage.Cluster.DeliverAll();
         }
         if (command == "DEL")
-            _stage.Cluster.Turn(_stage.B, static r => r.Data.Delete("k"u8).ShouldBeFalse());
+            _stage.Cluster.Turn(_stage.B, static r => r.Writes.Delete("k"u8).ShouldBeFalse());
         else if (command == "HDEL")
             _stage.DeleteField(_stage.B, "f");
         else
-            _stage.Cluster.Turn(_stage.B, static r => r.Data.FlushDatabase(0));
+            _stage.Cluster.Turn(_stage.B, static r => r.Writes.FlushDatabase(0));
         _stage.Heal();
         _stage.AllShouldShow(null);
     }

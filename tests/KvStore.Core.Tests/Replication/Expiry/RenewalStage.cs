@@ -41,21 +41,21 @@ internal sealed class RenewalStage : IDisposable
     public void SetField(Replica replica, string field) => Turn(replica, r =>
     {
         r.Data.TryGet(Key, out _);
-        r.Data.Set(Field(field), "v"u8, r.Data.ExpiryOfCollection(Key));
+        r.Writes.Set(Field(field), "v"u8, r.Data.Live.ExpiryOfCollection(Key));
     });
 
-    public void Expire(Replica replica, long deadlineMs) => Turn(replica, r => r.Data.SetExpiry(Key, deadlineMs));
+    public void Expire(Replica replica, long deadlineMs) => Turn(replica, r => r.Writes.SetExpiry(Key, deadlineMs));
 
     /// <summary>As HPEXPIREAT, or as HPERSIST for 0.</summary>
     public void ExpireField(Replica replica, string field, long deadlineMs) => Turn(replica, r =>
     {
         if (r.Data.TryGet(Field(field), out _))
-            r.Data.SetFieldDeadline(Field(field), deadlineMs);
+            r.Writes.SetFieldDeadline(Field(field), deadlineMs);
     });
 
-    public void Delete(Replica replica) => Turn(replica, static r => r.Data.Delete(Key));
+    public void Delete(Replica replica) => Turn(replica, static r => r.Writes.Delete(Key));
 
-    public void DeleteField(Replica replica, string field) => Turn(replica, r => r.Data.Delete(Field(field)));
+    public void DeleteField(Replica replica, string field) => Turn(replica, r => r.Writes.Delete(Field(field)));
 
     /// <summary>The string or the sorted fields, and the deadline; null for an absent key.</summary>
     public (string? Contents, long DeadlineMs) Read(Replica replica)
@@ -68,8 +68,8 @@ internal sealed class RenewalStage : IDisposable
             if (type != KeyType.Hash)
                 return;
             var fields = new Fields([]);
-            r.Data.VisitMembers(Key, ref fields);
-            seen = (string.Join(' ', fields.Names.Order(StringComparer.Ordinal)), r.Data.ExpiryOfCollection(Key));
+            r.Data.Live.VisitMembers(Key, ref fields);
+            seen = (string.Join(' ', fields.Names.Order(StringComparer.Ordinal)), r.Data.Live.ExpiryOfCollection(Key));
         });
         return seen;
     }

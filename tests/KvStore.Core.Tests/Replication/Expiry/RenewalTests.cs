@@ -151,7 +151,7 @@ public sealed class RenewalTests : IDisposable
     public void Fields_that_expired_by_their_own_deadline_stay_gone_when_the_next_hash_gets_one()
     {
         var field = new Core.Storage.StorageKey(0, "k"u8, Core.Storage.KeyType.Hash, "restored"u8).ToArray();
-        _stage.Cluster.Turn(A, r => r.Data.Set(field, "v"u8, _stage.In(50)));
+        _stage.Cluster.Turn(A, r => r.Writes.Set(field, "v"u8, _stage.In(50)));
         Deliver();
         _stage.Cluster.NowMs += 50;
         // On B the field is still live when the expiry entry arrives.

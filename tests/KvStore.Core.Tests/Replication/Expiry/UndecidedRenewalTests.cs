@@ -145,18 +145,18 @@ public sealed class UndecidedRenewalTests
     {
         using var stage = Create(Shape.Fields);
         stage.Isolate(stage.N1);
-        stage.Cluster.Turn(stage.N1, static r => r.Data.SetFieldDeadline(Field("0"), 0));
+        stage.Cluster.Turn(stage.N1, static r => r.Writes.SetFieldDeadline(Field("0"), 0));
         stage.Cluster.Run(DelayMs);
         stage.Cluster.Loses = static (_, _, message) => message is DigestReply;
         stage.Cluster.Run(3_000);
         stage.Cluster.Kill(stage.N1);
         stage.Heal();
-        stage.N2.Data.HasExpired("k"u8).ShouldBeTrue();
+        stage.N2.Data.Live.HasExpired("k"u8).ShouldBeTrue();
 
         stage.Client.Execute(stage.N2, static r =>
         {
-            r.Data.Set(Field("new"), "v"u8);
-            return $"{r.Data.SetExpiry("k"u8, r.NowMs + 60_000)}";
+            r.Writes.Set(Field("new"), "v"u8);
+            return $"{r.Writes.SetExpiry("k"u8, r.NowMs + 60_000)}";
         }).ShouldBe("True");
     }
 
@@ -196,7 +196,7 @@ public sealed class UndecidedRenewalTests
         var stage = ConsensusStage.WithTerm(settings: settings ?? Settings);
         stage.Client.Propose(stage.N1, r =>
         {
-            NamesOf(shape).ForEach(name => r.Data.Set(name, "v"u8));
+            NamesOf(shape).ForEach(name => r.Writes.Set(name, "v"u8));
             if (shape == Shape.HashWithFieldDeadlines)
                 SetDeadline(r, Shape.Fields, r.NowMs + 600_000);
             SetDeadline(r, shape, r.NowMs + TimeToLiveMs);
@@ -222,9 +222,9 @@ public sealed class UndecidedRenewalTests
     private static void SetDeadline(Replica replica, Shape shape, long deadlineMs)
     {
         if (shape == Shape.Fields)
-            NamesOf(shape).ForEach(name => replica.Data.SetFieldDeadline(name, deadlineMs));
+            NamesOf(shape).ForEach(name => replica.Writes.SetFieldDeadline(name, deadlineMs));
         else
-            replica.Data.SetExpiry("k"u8, deadlineMs).ShouldBeTrue();
+            replica.Writes.SetExpiry("k"u8, deadlineMs).ShouldBeTrue();
     }
 
     private static string Read(Replica replica, Shape shape) =>

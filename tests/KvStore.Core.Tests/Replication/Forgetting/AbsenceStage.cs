@@ -76,7 +76,7 @@ internal sealed class AbsenceStage : IDisposable
         Cluster.Turn(Nodes[node], r =>
         {
             if (value is null)
-                r.Data.Delete(Encoding.UTF8.GetBytes(key));
+                r.Writes.Delete(Encoding.UTF8.GetBytes(key));
             else
                 ReplicaCluster.Set(r, key, value);
         });

@@ -22,7 +22,7 @@ public sealed class BrokenLinkTests
         }
 
         stage.Write(0, "deleted", null);
-        cluster.Turn(stage.Nodes[0], static r => r.Data.Set("\0expired"u8, "v"u8, r.NowMs + 3_000));
+        cluster.Turn(stage.Nodes[0], static r => r.Writes.Set("\0expired"u8, "v"u8, r.NowMs + 3_000));
         cluster.Run(20_000);
 
         cluster.Replicas.Select(static r => (r.Data.Tombstones, r.Status.Counters.Collected))

@@ -28,8 +28,8 @@ public sealed class ForgetReasonTests
             {
                 BitConverter.TryWriteBytes(member, job);
                 var name = new StorageKey(0, "jobs"u8, KeyType.Set, member).ToArray();
-                r.Data.Set(name, []);
-                r.Data.Delete(name);
+                r.Writes.Set(name, []);
+                r.Writes.Delete(name);
             }
         });
         stage.Cluster.Run(15_000);

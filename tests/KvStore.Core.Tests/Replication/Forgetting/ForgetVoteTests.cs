@@ -111,9 +111,9 @@ public sealed class ForgetVoteTests
         {
             for (var job = 0; job < 20_000; job++)
             {
-                r.Data.MakeRoom().ShouldBeTrue();
-                r.Data.Set(BitConverter.GetBytes((long)job << 8), "payload"u8, 0);
-                r.Data.Delete(BitConverter.GetBytes((long)job << 8));
+                r.Writes.MakeRoom().ShouldBeTrue();
+                r.Writes.Set(BitConverter.GetBytes((long)job << 8), "payload"u8, 0);
+                r.Writes.Delete(BitConverter.GetBytes((long)job << 8));
             }
         });
         stage.Cluster.Run(BudgetMs - 5_000);

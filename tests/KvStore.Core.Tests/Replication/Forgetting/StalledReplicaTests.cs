@@ -115,9 +115,9 @@ public sealed class StalledReplicaTests
             {
                 for (var i = 0; i < 500; i++)
                 {
-                    r.Data.MakeRoom().ShouldBeTrue();
-                    r.Data.Set(BitConverter.GetBytes(++job << 8), "payload"u8, 0);
-                    r.Data.Delete(BitConverter.GetBytes(job << 8));
+                    r.Writes.MakeRoom().ShouldBeTrue();
+                    r.Writes.Set(BitConverter.GetBytes(++job << 8), "payload"u8, 0);
+                    r.Writes.Delete(BitConverter.GetBytes(job << 8));
                 }
             });
             stage.Cluster.Run(1_000);

@@ -73,7 +73,7 @@ public sealed class ReplacedDiskTests
         var newcomer = ReplaceFirstDisks(cluster, replaced: 1);
         var digest = newcomer.Data.Digest();
         cluster.Run(10_000);
-        cluster.Turn(cluster.Replicas.First(static r => r.Ready), static r => r.Data.FlushAll());
+        cluster.Turn(cluster.Replicas.First(static r => r.Ready), static r => r.Writes.FlushAll());
         cluster.Run(60_000);
 
         (newcomer.Ready, newcomer.Returns.MustSetAside, newcomer.Data.Digest()).ShouldBe((false, true, digest));

@@ -68,14 +68,14 @@ public sealed class DamagedMessageTests
                 break;
             case < 6 when r.Quorum.Sequencer.TryPrepare():
                 r.Quorum.Sequencer.BeginDraft(mayWrite: true);
-                r.Data.Set(key, "committed"u8);
-                r.Quorum.Sequencer.Propose(ReadOnlyMemory<byte>.Empty, static (entry, apply) => apply(entry));
+                r.Writes.Set(key, "committed"u8);
+                r.Quorum.Sequencer.Propose(ReadOnlyMemory<byte>.Empty, static _ => { });
                 break;
             case < 10:
-                r.Data.Delete(key);
+                r.Writes.Delete(key);
                 break;
             default:
-                r.Data.Set(key, "value"u8, random.Next(4) == 0 ? cluster.NowMs + 1_000 : 0);
+                r.Writes.Set(key, "value"u8, random.Next(4) == 0 ? cluster.NowMs + 1_000 : 0);
                 break;
         }
     });

@@ -92,16 +92,16 @@ public sealed class ConvergenceTests
                 ReplicaCluster.Set(replica, key, "short-lived", replica.NowMs + (step.Value * 4));
                 break;
             case Write.Delete:
-                replica.Data.Delete(bytes);
+                replica.Writes.Delete(bytes);
                 break;
             case Write.Expire:
-                replica.Data.SetExpiry(bytes, replica.NowMs + step.Value);
+                replica.Writes.SetExpiry(bytes, replica.NowMs + step.Value);
                 break;
             case Write.Persist:
-                replica.Data.SetExpiry(bytes, 0);
+                replica.Writes.SetExpiry(bytes, 0);
                 break;
             case Write.FlushAll:
-                replica.Data.FlushAll();
+                replica.Writes.FlushAll();
                 break;
         }
     }

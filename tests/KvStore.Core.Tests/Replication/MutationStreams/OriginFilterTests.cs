@@ -96,7 +96,7 @@ public sealed class OriginFilterTests
         // One and the other forget the donor, delete, and collect: nothing that they know of held the watermark back.
         cluster.Loses = (from, to, _) => from == stranger.Incarnation || to == stranger.Incarnation;
         cluster.Turn(one, r => r.Administration.Forget(name).ShouldBeNull());
-        cluster.Turn(one, static r => r.Data.Delete("k"u8));
+        cluster.Turn(one, static r => r.Writes.Delete("k"u8));
         cluster.Run(5_000);
         one.Data.EntryCount.ShouldBe(0);
 

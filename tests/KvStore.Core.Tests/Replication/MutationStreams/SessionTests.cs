@@ -109,7 +109,7 @@ public sealed class SessionTests
         cluster.Turn(writer, static r => ReplicaCluster.Set(r, "k", "v"));
         // Tombstones, so that there is something to collect.
         cluster.Turn(writer, static r => ReplicaCluster.Set(r, "gone", "v"));
-        cluster.Turn(writer, static r => r.Data.Delete("gone"u8));
+        cluster.Turn(writer, static r => r.Writes.Delete("gone"u8));
         cluster.Turn(reader, r => r.Administration.Forget(r.Status.NameOf(away.Incarnation)).ShouldBeNull());
         cluster.Run(10_000);
 

@@ -18,14 +18,14 @@ public sealed class HashSnapshotTests
         using var cluster = CollectionTests.Started(2, durable: true);
         var one = cluster.Replicas[0];
         for (var i = 0; i < Hashes; i++)
-            cluster.Turn(one, r => r.Data.Set(Name(KeyType.Hash, i), "v"u8));
+            cluster.Turn(one, r => r.Writes.Set(Name(KeyType.Hash, i), "v"u8));
         cluster.Run(1_000);
         one.Persistence.BeginSnapshot();
         ulong cursor = 0;
         var chunks = new List<EntriesItem> { Copy(one.Persistence.SnapshotChunk(ref cursor, maxBytes: 1)) };
 
         for (var i = 0; i < Hashes; i++)
-            cluster.Turn(one, r => r.Data.Delete(Name(KeyType.None, i)));
+            cluster.Turn(one, r => r.Writes.Delete(Name(KeyType.None, i)));
         while (cursor != 0)
             chunks.Add(Copy(one.Persistence.SnapshotChunk(ref cursor, maxBytes: 5_000)));
 

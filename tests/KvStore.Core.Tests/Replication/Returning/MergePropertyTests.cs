@@ -55,7 +55,7 @@ public sealed class MergePropertyTests
     private static void AddLastingFields(Replica replica)
     {
         foreach (var key in Enumerable.Range(0, Keys).Where(static key => key % 3 != 0))
-            replica.Data.Set(AbsenceStage.Field($"k{key}", "lasting"), "v"u8);
+            replica.Writes.Set(AbsenceStage.Field($"k{key}", "lasting"), "v"u8);
     }
 
     // The majority deletes nothing, because that is where the two are meant to differ.
@@ -68,17 +68,17 @@ public sealed class MergePropertyTests
         switch (random.Next(10))
         {
             case < 3:
-                data.Set(name, value, isHash ? data.ExpiryOfCollection(key) : deadlineMs);
+                data.Writes.Set(name, value, isHash ? data.Live.ExpiryOfCollection(key) : deadlineMs);
                 return $"set({field},{deadlineMs})";
             case 3:
-                return data.SetExpiry(key, deadlineMs) ? $"expire({deadlineMs})" : "";
+                return data.Writes.SetExpiry(key, deadlineMs) ? $"expire({deadlineMs})" : "";
             case 4 when isHash && data.TryGet(name, out _) && (mayDelete || deadlineMs != 0):
-                data.SetFieldDeadline(name, deadlineMs);
+                data.Writes.SetFieldDeadline(name, deadlineMs);
                 return $"hexpire({field},{deadlineMs})";
             case 5 when mayDelete:
-                return data.Delete(key) ? "del" : "";
+                return data.Writes.Delete(key) ? "del" : "";
             case 6 when mayDelete && isHash && data.CountMembers(key).Live > 1:
-                return data.Delete(name) ? $"hdel({field})" : "";
+                return data.Writes.Delete(name) ? $"hdel({field})" : "";
             default:
                 return "";
         }
@@ -88,7 +88,7 @@ public sealed class MergePropertyTests
     {
         byte[][] names = [Encoding.ASCII.GetBytes(key), AbsenceStage.Field(key, "f0"), AbsenceStage.Field(key, "f1")];
         return string.Join('|', names.Select(name => replica.Data.TryGet(name, out var entry)
-            ? $"{Encoding.ASCII.GetString(entry.Value)} {entry.ExpiresAtMs} {replica.Data.FieldDeadlineOf(name)}"
+            ? $"{Encoding.ASCII.GetString(entry.Value)} {entry.ExpiresAtMs} {replica.Data.Live.FieldDeadlineOf(name)}"
             : ""));
     }
 }

@@ -26,7 +26,7 @@ public sealed class RebuildTests
         Cut(cluster, lost);
         cluster.Turn(lost, static r => ReplicaCluster.Set(r, "alone", "1"));
         cluster.Turn(lost, static r => ReplicaCluster.Set(r, "alone", "2"));
-        cluster.Turn(one, static r => r.Data.Delete("k"u8));
+        cluster.Turn(one, static r => r.Writes.Delete("k"u8));
         cluster.Turn(one, static r => ReplicaCluster.Set(r, "after", "v"));
         cluster.Run(5_000);
         one.Administration.Forget(name).ShouldBeNull();
@@ -164,7 +164,7 @@ public sealed class RebuildTests
         Mutations? old = null;
         cluster.Published = m => old ??= m;
         cluster.Turn(donor, static r => ReplicaCluster.Set(r, "k", "v"));
-        cluster.Turn(donor, static r => r.Data.Delete("k"u8));
+        cluster.Turn(donor, static r => r.Writes.Delete("k"u8));
         cluster.Run(3_000);
         donor.Data.EntryCount.ShouldBe(0);
         var joiner = cluster.Start();

@@ -43,12 +43,12 @@ public sealed class ReturningReplicaTests
     {
         using var stage = new AbsenceStage();
         var (cluster, member) = (stage.Cluster, new StorageKey(0, "h"u8, KeyType.Hash, "f"u8).ToArray());
-        cluster.Turn(stage.Nodes[0], r => r.Data.Set(member, "v"u8, 0));
+        cluster.Turn(stage.Nodes[0], r => r.Writes.Set(member, "v"u8, 0));
         cluster.Turn(stage.Nodes[0], r => ReplicaCluster.Set(r, "session", "v", cluster.NowMs + 5_000));
         cluster.Run(1_000);
         stage.Cut(2);
-        cluster.Turn(stage.Nodes[2], r => r.Data.Delete(member));
-        cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("session"u8, 0));
+        cluster.Turn(stage.Nodes[2], r => r.Writes.Delete(member));
+        cluster.Turn(stage.Nodes[2], static r => r.Writes.SetExpiry("session"u8, 0));
         cluster.Run(BudgetMs + 10_000);
 
         stage.Heal();
@@ -63,15 +63,15 @@ public sealed class ReturningReplicaTests
         byte[][] fields = [Field("short", "f"), Field("short", "g"), Field("long", "f"), Field("long", "g")];
         stage.Cluster.Turn(stage.Nodes[0], r =>
         {
-            Array.ForEach(fields, field => r.Data.Set(field, "v"u8));
-            r.Data.SetExpiry("short"u8, r.NowMs + 5_000);
-            r.Data.SetExpiry("long"u8, r.NowMs + 500_000);
+            Array.ForEach(fields, field => r.Writes.Set(field, "v"u8));
+            r.Writes.SetExpiry("short"u8, r.NowMs + 5_000);
+            r.Writes.SetExpiry("long"u8, r.NowMs + 500_000);
         });
         stage.Cluster.Run(1_000);
         stage.Cut(2);
-        stage.Cluster.Turn(stage.Nodes[0], r => r.Data.Delete(fields[3]));
-        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("short"u8, 0));
-        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("long"u8, 0));
+        stage.Cluster.Turn(stage.Nodes[0], r => r.Writes.Delete(fields[3]));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.SetExpiry("short"u8, 0));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.SetExpiry("long"u8, 0));
         stage.Cluster.Run(BudgetMs + 10_000);
 
         stage.Heal();
@@ -86,10 +86,10 @@ public sealed class ReturningReplicaTests
         using var stage = new AbsenceStage();
         byte[][] fields = [Field("h", "own"), Field("h", "theirs")];
         stage.Outvote(2);
-        stage.Cluster.Turn(stage.Nodes[2], r => r.Data.Set(fields[0], "v"u8));
-        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("h"u8, r.NowMs + 500_000));
+        stage.Cluster.Turn(stage.Nodes[2], r => r.Writes.Set(fields[0], "v"u8));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.SetExpiry("h"u8, r.NowMs + 500_000));
         stage.Cluster.Run(1_000);
-        stage.Cluster.Turn(stage.Nodes[0], r => r.Data.Set(fields[1], "v"u8));
+        stage.Cluster.Turn(stage.Nodes[0], r => r.Writes.Set(fields[1], "v"u8));
 
         stage.Heal();
 
@@ -105,7 +105,7 @@ public sealed class ReturningReplicaTests
         stage.Write(0, "limited", "old");
         stage.Outvote(2);
         stage.Cluster.Turn(stage.Nodes[2], static r => ReplicaCluster.Set(r, "overwritten", "v", r.NowMs + 1_000));
-        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.SetExpiry("limited"u8, r.NowMs + 1_000));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.SetExpiry("limited"u8, r.NowMs + 1_000));
         stage.Cluster.Run(2_000);
 
         stage.Heal();
@@ -144,7 +144,7 @@ public sealed class ReturningReplicaTests
         stage.Write(0, "collected", "v");
         stage.Outvote(3, 4);
         stage.Write(3, "b", "old");
-        stage.Cluster.Turn(stage.Nodes[3], static r => r.Data.Set(Field("h", "f"), "old"u8));
+        stage.Cluster.Turn(stage.Nodes[3], static r => r.Writes.Set(Field("h", "f"), "old"u8));
         stage.Cluster.Run(1_000);
         stage.Cluster.Kill(stage.Nodes[3]);
         stage.Write(4, "b", "renamed");
@@ -168,22 +168,22 @@ public sealed class ReturningReplicaTests
     {
         using var stage = new AbsenceStage();
         var (cluster, alone) = (stage.Cluster, stage.Nodes[2]);
-        cluster.Turn(alone, static r => r.Data.Set(Field("h", "old"), "v"u8));
+        cluster.Turn(alone, static r => r.Writes.Set(Field("h", "old"), "v"u8));
         stage.Outvote(2);
         var deadlineMs = cluster.NowMs + 500_000;
         if (isReplaced)
             cluster.Turn(alone, r => ReplicaCluster.Set(r, "h", "v", deadlineMs));
         else
-            cluster.Turn(alone, static r => r.Data.SetExpiry("h"u8, r.NowMs + 500));
+            cluster.Turn(alone, static r => r.Writes.SetExpiry("h"u8, r.NowMs + 500));
         cluster.Run(1_000);
-        cluster.Turn(isReplaced ? stage.Nodes[0] : alone, static r => r.Data.Set(Field("h", "new"), "v"u8));
+        cluster.Turn(isReplaced ? stage.Nodes[0] : alone, static r => r.Writes.Set(Field("h", "new"), "v"u8));
         if (!isReplaced)
-            cluster.Turn(alone, r => r.Data.SetExpiry("h"u8, deadlineMs));
+            cluster.Turn(alone, r => r.Writes.SetExpiry("h"u8, deadlineMs));
         cluster.Run(1_000);
 
         stage.Heal();
 
-        (alone.Data.CountMembers("h"u8).Live, alone.Data.ExpiryOfCollection("h"u8))
+        (alone.Data.CountMembers("h"u8).Live, alone.Data.Live.ExpiryOfCollection("h"u8))
             .ShouldBe((1, isReplaced ? 0 : deadlineMs));
     }
 
@@ -217,7 +217,7 @@ public sealed class ReturningReplicaTests
         stage.Write(0, "from", "v");
         stage.Outvote(2);
         if (obstacle == MergeObstacle.Flush)
-            stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.FlushAll());
+            stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.FlushAll());
         stage.Write(2, "from", "w");
         stage.Write(2, "from", null);
         stage.Write(2, "to", "w");
@@ -270,7 +270,7 @@ public sealed class ReturningReplicaTests
         using var stage = new AbsenceStage();
         stage.Write(0, "k", "v");
         stage.Cut(2);
-        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.FlushAll());
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.FlushAll());
         var flush = stage.Nodes[2].Data.FlushVersion;
         stage.Cluster.Run(BudgetMs + 10_000);
 
@@ -293,7 +293,7 @@ public sealed class ReturningReplicaTests
         stage.Cluster.Run(1_000);
         stage.Cut(2);
         stage.Cluster.Run(BudgetMs + 10_000);
-        stage.Cluster.Turn(stage.Nodes[2], static r => r.Data.FlushDatabase(0));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.FlushDatabase(0));
         stage.Cluster.DeliverAll();
 
         stage.Cut();

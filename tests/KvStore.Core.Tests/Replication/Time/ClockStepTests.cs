@@ -25,7 +25,7 @@ public sealed class ClockStepTests
         Step(cluster, jumping, StepMs);
         cluster.Run(3_000);
         cluster.Replicas.Select(static r => ReplicaCluster.Get(r, "k")).ShouldAllBe(static value => value == "v");
-        cluster.Turn(cluster.Replicas[0], r => r.Data.NextStamp().UnixMs.ShouldBe(cluster.NowMs));
+        cluster.Turn(cluster.Replicas[0], r => r.Writes.NextStamp().UnixMs.ShouldBe(cluster.NowMs));
 
         Step(cluster, jumping, 0);
         cluster.Run(2 * DelayMs);

@@ -80,7 +80,7 @@ public sealed class WakeTests
     }
 
     private static void Set(ReplicaCluster cluster, Replica writer, long timeToLiveMs) =>
-        cluster.Turn(writer, r => ReplicaCluster.Set(r, "new", "v", r.Data.StartOf(timeToLiveMs) + timeToLiveMs));
+        cluster.Turn(writer, r => ReplicaCluster.Set(r, "new", "v", r.Data.Live.StartOf(timeToLiveMs) + timeToLiveMs));
 
     private static void ShouldExpireAfter(ReplicaCluster cluster, long ms)
     {

@@ -153,7 +153,7 @@ public sealed class ClosingTests
         var (before, clock) = (written.ToList(), holder.Status.Vector());
         cluster.Turn(dying, static r => ReplicaCluster.Set(r, "lost", "v"));
         cluster.UnderWay.Clear();
-        cluster.Turn(dying, static r => r.Data.Delete("k"u8).ShouldBeTrue());
+        cluster.Turn(dying, static r => r.Writes.Delete("k"u8).ShouldBeTrue());
         cluster.DeliverFirst<Mutations>(holder);
         cluster.Kill(dying);
         cluster.Turn(holder, r => r.Administration.Forget(name).ShouldBeNull());

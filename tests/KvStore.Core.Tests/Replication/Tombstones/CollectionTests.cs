@@ -60,7 +60,7 @@ public sealed class CollectionTests
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.DeliverAll();
         cluster.Loses = (from, to, _) => from == paused.Incarnation || to == paused.Incarnation;
-        cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("k"u8));
+        cluster.Turn(cluster.Replicas[0], static r => r.Writes.Delete("k"u8));
         cluster.Run(60_000);
         cluster.Replicas.Take(2).ShouldAllBe(static r => r.Data.Tombstones == 1);
         ReplicaCluster.Get(paused, "k").ShouldBe("v");
@@ -131,7 +131,7 @@ public sealed class CollectionTests
         var (here, away) = (cluster.Replicas[0], cluster.Replicas[1]);
         cluster.Kill(away);
         cluster.Turn(here, static r => ReplicaCluster.Set(r, "k", "v"));
-        cluster.Turn(here, static r => r.Data.Delete("k"u8).ShouldBeTrue());
+        cluster.Turn(here, static r => r.Writes.Delete("k"u8).ShouldBeTrue());
         cluster.Run(1_000);
         cluster.Kill(here);
         var again = cluster.StartAgain(here.Incarnation);
@@ -150,7 +150,7 @@ public sealed class CollectionTests
         cluster.Turn(dead, static r => ReplicaCluster.Set(r, "of the dead", "v"));
         cluster.DeliverAll();
         cluster.Kill(dead);
-        cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("of the dead"u8));
+        cluster.Turn(cluster.Replicas[0], static r => r.Writes.Delete("of the dead"u8));
         cluster.Start(name);
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
@@ -170,7 +170,7 @@ public sealed class CollectionTests
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "v"));
         cluster.DeliverAll();
         cluster.Stalled = slow;
-        cluster.Turn(cluster.Replicas[0], static r => r.Data.Delete("k"u8));
+        cluster.Turn(cluster.Replicas[0], static r => r.Writes.Delete("k"u8));
         cluster.Run(10_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.Tombstones == 1);
         slow.Status.Synced.Covers(slow.Status.Vector()).ShouldBeFalse();
@@ -193,7 +193,7 @@ public sealed class CollectionTests
         replica.Status.Synced[replica.Incarnation].Number.ShouldBe(0);
         replica.Persistence.SyncClaimed();
         replica.Status.Synced[replica.Incarnation].Number.ShouldBe(1);
-        replica.Data.Set("c"u8, "3"u8);
+        replica.Writes.Set("c"u8, "3"u8);
         Should.Throw<CorruptStateException>(replica.Persistence.SyncStarting);
     }
 
@@ -221,7 +221,7 @@ public sealed class CollectionTests
         cluster.Turn(cluster.Replicas[0], static r => ReplicaCluster.Set(r, "k", "v"));
         var copies = cluster.UnderWay.Where(static m => m.Message is Mutations).ToList();
         cluster.DeliverAll();
-        cluster.Turn(cluster.Replicas[1], static r => r.Data.Delete("k"u8));
+        cluster.Turn(cluster.Replicas[1], static r => r.Writes.Delete("k"u8));
         cluster.Run(5_000);
         cluster.Replicas.ShouldAllBe(static r => r.Data.EntryCount == 0);
         cluster.UnderWay.AddRange(copies);
@@ -294,7 +294,7 @@ public sealed class CollectionTests
         cluster.Loses = static (_, _, m) => m is DigestRequest;
         cluster.Start(dead.Status.NameOf(dead.Incarnation));
         cluster.Turn(cluster.Replicas[1], static r => ReplicaCluster.Set(r, "k", "v"));
-        cluster.Turn(cluster.Replicas[1], static r => r.Data.Delete("k"u8));
+        cluster.Turn(cluster.Replicas[1], static r => r.Writes.Delete("k"u8));
         cluster.Run(10_000);
         cluster.Replicas[1]
             .Status.Vector()[dead.Incarnation].IsClosed.ShouldBeFalse(
@@ -324,7 +324,7 @@ public sealed class CollectionTests
     internal static void SetAndDelete(Replica replica, ReplicaCluster cluster, string key)
     {
         cluster.Turn(replica, r => ReplicaCluster.Set(r, key, "v"));
-        cluster.Turn(replica, r => r.Data.Delete(Encoding.UTF8.GetBytes(key)).ShouldBeTrue());
+        cluster.Turn(replica, r => r.Writes.Delete(Encoding.UTF8.GetBytes(key)).ShouldBeTrue());
         cluster.DeliverAll();
     }
 

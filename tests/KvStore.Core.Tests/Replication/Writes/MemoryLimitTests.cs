@@ -18,7 +18,7 @@ public sealed class MemoryLimitTests
         using var cluster = new ReplicaCluster(1);
         var replica = cluster.Replicas[0];
         Write(replica, 0, 5_000);
-        replica.Data.MakeRoom().ShouldBeTrue();
+        replica.Writes.MakeRoom().ShouldBeTrue();
         replica.Status.Counters.Evicted.ShouldBe(0);
     }
 
@@ -28,12 +28,12 @@ public sealed class MemoryLimitTests
         using var cluster = Cluster(1, EvictionPolicy.NoEviction);
         var replica = cluster.Replicas[0];
         Write(replica, 0, 2_000).ShouldBeLessThan(1_000);
-        replica.Data.MakeRoom().ShouldBeFalse();
+        replica.Writes.MakeRoom().ShouldBeFalse();
         replica.Status.Counters.Evicted.ShouldBe(0);
         replica.Data.MemoryBytes.ShouldBeInRange(Limit, Limit + 2_000);
-        replica.Data.Delete("k0"u8);
-        replica.Data.Delete("k1"u8);
-        replica.Data.MakeRoom().ShouldBeTrue();
+        replica.Writes.Delete("k0"u8);
+        replica.Writes.Delete("k1"u8);
+        replica.Writes.MakeRoom().ShouldBeTrue();
     }
 
     [Fact]
@@ -60,11 +60,11 @@ public sealed class MemoryLimitTests
         cluster.Turn(cluster.Replicas[0], static r =>
         {
             for (var i = 0; i < 2_000; i++)
-                r.Data.Set(Key(i), Value);
+                r.Writes.Set(Key(i), Value);
         });
         cluster.Run(2_000);
         cluster.Replicas[1].Data.Count.ShouldBe(2_000);
-        cluster.Replicas[1].Data.MakeRoom().ShouldBeFalse();
+        cluster.Replicas[1].Writes.MakeRoom().ShouldBeFalse();
     }
 
     [Fact]
@@ -73,10 +73,10 @@ public sealed class MemoryLimitTests
         using var cluster = Cluster(1, EvictionPolicy.AllKeysLru);
         var replica = cluster.Replicas[0];
         for (var i = 0; i < 15_000; i++)
-            replica.Data.Set(Key(i), new byte[100]);
-        replica.Data.MakeRoom().ShouldBeFalse();
+            replica.Writes.Set(Key(i), new byte[100]);
+        replica.Writes.MakeRoom().ShouldBeFalse();
         replica.Status.Counters.Evicted.ShouldBe(1_000);
-        replica.Data.MakeRoom().ShouldBeFalse();
+        replica.Writes.MakeRoom().ShouldBeFalse();
         replica.Status.Counters.Evicted.ShouldBe(2_000);
     }
 
@@ -86,9 +86,9 @@ public sealed class MemoryLimitTests
         using var cluster = Cluster(1, EvictionPolicy.AllKeysLru);
         var replica = cluster.Replicas[0];
         for (var i = 0; i < 15_000; i++)
-            replica.Data.Set(Key(i), "1"u8);
+            replica.Writes.Set(Key(i), "1"u8);
         for (var i = 0; i < 20; i++)
-            replica.Data.MakeRoom().ShouldBeFalse();
+            replica.Writes.MakeRoom().ShouldBeFalse();
         // An eighth of the limit in tombstones of 48 bytes, and one more.
         replica.Status.Counters.Evicted.ShouldBe((Limit / 8 / 48) + 1);
     }
@@ -103,9 +103,9 @@ public sealed class MemoryLimitTests
         cluster.Turn(replica, static r =>
         {
             // From 32 MiB on, glibc unmaps a block when it is freed: a process that reads on is killed.
-            r.Data.Set("the key"u8, new byte[33 << 20]);
+            r.Writes.Set("the key"u8, new byte[33 << 20]);
             r.Flush();
-            r.Data.MakeRoom().ShouldBeTrue();
+            r.Writes.MakeRoom().ShouldBeTrue();
         });
         replica.Status.Counters.Evicted.ShouldBe(1);
         replica.Data.Count.ShouldBe(0);
@@ -123,9 +123,9 @@ public sealed class MemoryLimitTests
     {
         for (var i = 0; i < count; i++)
         {
-            if (!replica.Data.MakeRoom())
+            if (!replica.Writes.MakeRoom())
                 return i;
-            replica.Data.Set(Key(first + i), Value);
+            replica.Writes.Set(Key(first + i), Value);
         }
         return count;
     }

@@ -25,7 +25,7 @@ public sealed class SharedReadsTests
             cluster.Turn(reader, r => hot.ForEach(key => ReplicaCluster.Get(r, key)));
             cluster.Turn(writer, r =>
             {
-                for (var i = 0; i < 100 && r.Data.MakeRoom(); i++)
+                for (var i = 0; i < 100 && r.Writes.MakeRoom(); i++)
                     ReplicaCluster.Set(r, $"cold{step}.{i}", Value);
             });
         }

@@ -15,10 +15,10 @@ public sealed class TransactionTests
     public void However_much_a_transaction_writes_it_is_one_message()
     {
         using var replica = NewReplica();
-        replica.Data.BeginTransaction();
+        replica.Scope.BeginTransaction();
         for (var i = 0; i < 9; i++)
             ReplicaCluster.Set(replica, "key:" + i, new string('v', 1_000));
-        replica.Data.EndTransaction();
+        replica.Scope.EndTransaction();
         Published(replica).ShouldBe([(1, 9)]);
     }
 
@@ -27,14 +27,14 @@ public sealed class TransactionTests
     {
         using var replica = NewReplica();
         ReplicaCluster.Set(replica, "before", new string('v', 400));
-        replica.Data.BeginTransaction();
+        replica.Scope.BeginTransaction();
         ReplicaCluster.Set(replica, "a", new string('v', 2_000));
-        replica.Data.EndTransaction();
+        replica.Scope.EndTransaction();
         Published(replica).ShouldBe([(1, 2)]);
         ReplicaCluster.Set(replica, "before", new string('v', 500));
-        replica.Data.BeginTransaction();
+        replica.Scope.BeginTransaction();
         ReplicaCluster.Set(replica, "a", new string('v', 100));
-        replica.Data.EndTransaction();
+        replica.Scope.EndTransaction();
         replica.Flush();
         Published(replica).ShouldBe([(1, 2), (3, 1), (4, 1)]);
     }
@@ -45,11 +45,11 @@ public sealed class TransactionTests
         using var replica = NewReplica(Settings with { LongestAtomicBytes = 20_000 });
         ReplicaCluster.Set(replica, "old", "old");
         var (digest, memory) = (replica.Data.Digest(), replica.Data.Memory.Used);
-        replica.Data.BeginTransaction();
+        replica.Scope.BeginTransaction();
         ReplicaCluster.Set(replica, "old", "new");
         Write(replica, keys: 12);
 
-        replica.Data.RollBack();
+        replica.Scope.RollBack();
 
         (replica.Data.Digest(), replica.Data.Memory.Used).ShouldBe((digest, memory));
         ReplicaCluster.Set(replica, "next", "v");
@@ -109,9 +109,9 @@ public sealed class TransactionTests
 
     private static void Commit(Replica replica, int keys)
     {
-        replica.Data.BeginTransaction();
+        replica.Scope.BeginTransaction();
         Write(replica, keys);
-        replica.Data.EndTransaction();
+        replica.Scope.EndTransaction();
     }
 
     private static void Write(Replica replica, int keys)

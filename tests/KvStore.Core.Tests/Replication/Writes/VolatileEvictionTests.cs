@@ -137,7 +137,7 @@ public sealed class VolatileEvictionTests
             stage.Cluster.Turn(replica, static r => Limit(r, 0));
         Cache(stage, stage.A, isHash);
         stage.Cluster.Turn(stage.A, static r => ReplicaCluster.Set(r, "other", ""));
-        stage.Cluster.Turn(stage.A, static r => r.Data.Delete("other"u8));
+        stage.Cluster.Turn(stage.A, static r => r.Writes.Delete("other"u8));
         stage.Cluster.Run(5_000);
         return stage;
     }
@@ -155,7 +155,7 @@ public sealed class VolatileEvictionTests
     private static void Evict(RenewalStage stage, Replica replica) => stage.Cluster.Turn(replica, static r =>
     {
         Limit(r, 1);
-        r.Data.MakeRoom();
+        r.Writes.MakeRoom();
         Limit(r, 0);
     });
 

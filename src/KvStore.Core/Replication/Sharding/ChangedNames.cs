@@ -2,10 +2,10 @@ using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
-namespace KvStore.Core.Replication.Entries;
+namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>The names in a region whose entries have changed, each once, oldest first.</summary>
-internal sealed class ChangedNames(KeyRegion region, PinTable pins)
+internal sealed class ChangedNames(KeyRegion region, PinTable pins) : IChangeListener
 {
     /// <summary>A donor that is this far behind its clients' writes gives the move up.</summary>
     private const long MaxBytes = 128L * 1024 * 1024;
@@ -20,6 +20,14 @@ internal sealed class ChangedNames(KeyRegion region, PinTable pins)
 
     /// <summary>Why the changes are no longer all known; null while they are.</summary>
     public string? Loss { get; private set; }
+
+    public void OnChange(in Change change)
+    {
+        if (change.Kind == ChangeKind.Written)
+            Add(change.Name);
+        else if (change.Kind == ChangeKind.Flushed)
+            Lose("the donor was flushed");
+    }
 
     public void Add(ReadOnlySpan<byte> name)
     {

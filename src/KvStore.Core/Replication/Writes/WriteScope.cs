@@ -1,0 +1,200 @@
+using KvStore.Core.Memory;
+using KvStore.Core.Storage;
+using KvStore.Core.Undo;
+
+namespace KvStore.Core.Replication.Writes;
+
+/// <summary>
+/// Groups writes that take effect together or not at all. A transaction (a command, EXEC or script) ends in one log
+/// item. A draft has the writes of a round of consensus, may contain transactions, and ends in an entry for the voters.
+/// </summary>
+public sealed class WriteScope
+{
+    private readonly ReplicaContext _context;
+    private readonly Contents _contents;
+    private readonly MutationStream _stream;
+    private readonly UndoLog _undo;
+    private readonly ChangeFeed _changes;
+    private PendingMutations _drafted = new(IncarnationId.None);
+    private PendingMutations.Savepoint? _savepoint;
+    private long _compactAtBytes;
+
+    internal WriteScope(ReplicaContext context, Contents contents, MutationStream stream)
+    {
+        (_context, _contents, _stream) = (context, contents, stream);
+        (_undo, _changes) = (new(contents.Keyspace), contents.Keyspace.Changes);
+    }
+
+    /// <summary>True while the commands of a round run.</summary>
+    public bool IsDrafting { get; private set; }
+
+    /// <summary>True while a transaction is open that <see cref="RollBack"/> may end.</summary>
+    public bool MayRollBack => _savepoint is not null;
+
+    /// <summary>Whether <see cref="RollBack"/> would undo anything.</summary>
+    public bool HasUncommittedWrites => _savepoint is { } savepoint && savepoint.Last != Pending.Last;
+
+    /// <summary>True in a transaction or draft, whose mutations go to <see cref="Add"/>.</summary>
+    internal bool IsOpen { get; private set; }
+
+    /// <summary>The commit origin, which the versions of a draft name.</summary>
+    internal IncarnationId DraftOrigin { get; private set; }
+
+    /// <summary>Whether the open draft began below the memory limit; null if none is open.</summary>
+    internal bool? DraftHasRoom { get; private set; }
+
+    /// <summary>The size of the open draft's mutations; 0 if none is open.</summary>
+    internal int DraftBytes => _drafted.Length;
+
+    private PendingMutations Pending => IsDrafting ? _drafted : _stream.Origins.Pending;
+
+    // Such a draft cannot be proposed, so its further mutations are not kept.
+    private bool IsOverfull => DraftBytes > _context.Settings.LongestAtomicBytes;
+
+    /// <summary>
+    /// Begins a transaction of one command, which checks its limits first and so needs no savepoint. Returns false, and
+    /// does nothing, inside a transaction or draft.
+    /// </summary>
+    public bool TryBeginCommand()
+    {
+        if (IsOpen)
+            return false;
+        Open();
+        return true;
+    }
+
+    /// <summary>Begins a transaction with a savepoint, which must end before the replica gets other input.</summary>
+    public void BeginTransaction()
+    {
+        CorruptStateException.ThrowUnless(!MayRollBack, "A transaction began inside another.");
+        if (!IsDrafting)
+        {
+            Open();
+            Enter(WriteStage.Tentative);
+        }
+        (_savepoint, _compactAtBytes) = (Pending.End, _context.Settings.LongestMessageBytes);
+        _undo.Begin();
+    }
+
+    /// <summary>Ends the savepoint and keeps its writes. The transaction stays open.</summary>
+    public void KeepWrites()
+    {
+        if (_savepoint is not { } savepoint)
+            return;
+        if (DraftBytes > _context.Settings.LongestMessageBytes / 2 && !IsOverfull)
+            Compact(savepoint);
+        _undo.Commit();
+        _savepoint = null;
+        if (IsDrafting)
+            return;
+        _context.Counters.Published += Pending.Last - savepoint.Last;
+        Enter(WriteStage.Committed);
+        if (_changes.NeedsCommits)
+            ReportCommitted(savepoint);
+    }
+
+    /// <summary>Ends the transaction and keeps its writes.</summary>
+    public void EndTransaction()
+    {
+        KeepWrites();
+        if (IsDrafting)
+            return;
+        IsOpen = false;
+        _changes.Stage = WriteStage.Committed;
+        if (Pending.Length >= _context.Settings.MessageBytes || Pending.HasFull)
+            _stream.PublishPending();
+    }
+
+    /// <summary>Ends the transaction and undoes its writes. None of them is logged or published.</summary>
+    public void RollBack()
+    {
+        var savepoint = _savepoint ?? throw new CorruptStateException("No open transaction can be rolled back.");
+        _savepoint = null;
+        Pending.RollBack(savepoint);
+        _undo.RollBack(_context.NowMs);
+        EndTransaction();
+    }
+
+    internal void BeginDraft(IncarnationId origin, bool hasRoom)
+    {
+        CorruptStateException.ThrowUnless(!IsDrafting && !MayRollBack, "A draft began inside another savepoint.");
+        if (origin != DraftOrigin)
+            _drafted = new(origin);
+        (IsOpen, IsDrafting, DraftOrigin, DraftHasRoom) = (true, true, origin, hasRoom);
+        _contents.Live.FoundExpired = new(BytesComparer.Instance);
+        Enter(WriteStage.Drafted);
+        _undo.Begin();
+    }
+
+    /// <summary>Undoes the draft, and returns its writes as the entry that begins at a number; null for none.</summary>
+    internal Mutations? EndDraft(long first)
+    {
+        CorruptStateException.ThrowUnless(!MayRollBack, "A draft ended before its transaction.");
+        (IsOpen, IsDrafting, DraftHasRoom, _contents.Live.FoundExpired) = (false, false, null, null);
+        Enter(WriteStage.Committed);
+        _undo.RollBack(_context.NowMs);
+        return _drafted.Take() is { } entry ? entry with { First = first } : null;
+    }
+
+    /// <summary>Queues the mutation of a write in the open transaction or draft.</summary>
+    internal void Add(in EntryRecord record)
+    {
+        if (IsDrafting ? IsOverfull : !PrepareStream(record))
+            return;
+        Pending.Add(record);
+        if (_savepoint is { } savepoint && Pending.Length > _compactAtBytes)
+            Compact(savepoint);
+    }
+
+    private void Open()
+    {
+        // Earlier mutations share the message, and must leave most of it to the transaction.
+        if (Pending.Length >= _context.Settings.MessageBytes / 2)
+            _stream.PublishPending();
+        IsOpen = true;
+    }
+
+    private void Enter(WriteStage stage) =>
+        (_changes.Stage, _changes.LastCommitted) = (stage, _contents.Keyspace.Newest);
+
+    // False if nobody would read the record.
+    private bool PrepareStream(in EntryRecord record)
+    {
+        // The mutations after a savepoint are counted when they are kept.
+        _context.Counters.Published += MayRollBack ? 0 : 1;
+        if (!(MayRollBack && _changes.NeedsCommits) && _stream.TrySkip())
+            return false;
+        var recordBytes = EntryRecord.MaxSize(record.Key.Length, record.Value.Length);
+        if (Pending.Count > 0 && Pending.Length > _context.Settings.LongestAtomicBytes - recordBytes)
+        {
+            Pending.Close();
+            _compactAtBytes = _context.Settings.LongestMessageBytes;
+        }
+        return true;
+    }
+
+    // Each change of a large string queues all of it. Doubling the threshold keeps the work linear.
+    private void Compact(PendingMutations.Savepoint savepoint)
+    {
+        Pending.DiscardOverwritten(savepoint, _contents.Keyspace);
+        _compactAtBytes = Math.Min(
+            Math.Max(_context.Settings.LongestMessageBytes, 2L * Pending.Length), _context.Settings.LongestAtomicBytes);
+    }
+
+    private void ReportCommitted(PendingMutations.Savepoint savepoint)
+    {
+        foreach (var block in Pending.RecordsAfter(savepoint))
+        {
+            for (var records = block.Span; !records.IsEmpty;)
+            {
+                var record = EntryRecord.Read(ref records, _context.Identity.Incarnation);
+                var kind = record.Kind == RecordKind.Flush ? ChangeKind.Flushed : ChangeKind.Written;
+                _changes.ReportCommitted(new(kind, record.Key, record.Entry));
+                // The transaction may have found its own value expired.
+                if (record.ExpiresAtMs != 0 && _contents.Keyspace.TryGet(record.Key, out var entry)
+                    && entry.IsLapsed && entry.Version == record.Version)
+                    _changes.ReportCommitted(new(ChangeKind.Expired, record.Key, entry));
+            }
+        }
+    }
+}
