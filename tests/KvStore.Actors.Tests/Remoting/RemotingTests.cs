@@ -191,11 +191,11 @@ public sealed class RemotingTests
     }
 
     [Theory]
-    [InlineData("akka.actor.provider = remoting")]
-    [InlineData("akka.remote.dot-netty.tcp.port = 70000")]
-    [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1k")]
-    public void A_setting_that_cannot_be_kept_is_refused(string hocon) =>
-        Should.Throw<ConfigurationException>(() => TestNode.Start(hocon: hocon));
+    [InlineData("akka.actor.provider = remoting", "akka.actor.provider is 'remoting'")]
+    [InlineData("akka.remote.dot-netty.tcp.port = 70000", "tcp.port is 70000")]
+    [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1k", "tcp.maximum-frame-size is 1024")]
+    public void An_invalid_setting_is_refused_with_its_name_and_value(string hocon, string reason) =>
+        Should.Throw<ConfigurationException>(() => TestNode.Start(hocon: hocon)).Message.ShouldContain(reason);
 
     private static string[] Errors(TestNode node) =>
         [.. node.Log.Events.OfType<Error>().Select(static e => e.Message.ToString()!)];

@@ -75,19 +75,31 @@ public sealed class LogItemTests
     [Fact]
     public void Any_bytes_are_items_or_refused()
     {
+        var tags = Enumerable.Range(0, 256).Select(static tag => (byte)tag)
+            .Where(static tag => !RefusalOf([tag]).Contains("unknown kind", StringComparison.Ordinal))
+            .ToList();
+        tags.Count.ShouldBe(typeof(LogItem).Assembly.GetTypes().Count(static t => t.IsSubclassOf(typeof(LogItem))));
         var random = new Random(1);
         for (var i = 0; i < 50_000; i++)
         {
             var bytes = new byte[random.Next(1, 60)];
             random.NextBytes(bytes);
-            bytes[0] = (byte)random.Next(32);
-            try
-            {
-                _ = LogItemCodec.ReadAll(bytes).ToList();
-            }
-            catch (FormatException)
-            {
-            }
+            bytes[0] = tags[i % tags.Count];
+            Should.NotThrow(() => RefusalOf(bytes), Convert.ToHexString(bytes));
+        }
+    }
+
+    // Random bytes seldom get past an item's first length.
+    [Theory]
+    [MemberData(nameof(Items))]
+    public void An_item_with_a_flipped_bit_is_read_or_refused(LogItem item)
+    {
+        var intact = Encode(item);
+        for (var bit = 0; bit < intact.Length * 8; bit++)
+        {
+            byte[] bytes = [.. intact];
+            bytes[bit / 8] ^= (byte)(1 << (bit % 8));
+            Should.NotThrow(() => RefusalOf(bytes), $"bit {bit}");
         }
     }
 
@@ -117,6 +129,19 @@ public sealed class LogItemTests
         BitConverter.TryWriteBytes(bytes.AsSpan(29), second);
         BitConverter.TryWriteBytes(bytes.AsSpan(37), secondNumber);
         Should.Throw<FormatException>(() => LogItemCodec.ReadAll(bytes).ToList());
+    }
+
+    private static string RefusalOf(byte[] bytes)
+    {
+        try
+        {
+            _ = LogItemCodec.ReadAll(bytes).ToList();
+            return "";
+        }
+        catch (FormatException refusal)
+        {
+            return refusal.Message;
+        }
     }
 
     private static byte[] Encode(params LogItem[] items)

@@ -41,13 +41,22 @@ public sealed class HashSnapshotTests
     }
 
     [Fact]
-    public void A_chunk_that_is_asked_for_outside_of_a_snapshot_ends()
+    public void Chunks_taken_outside_a_snapshot_have_every_entry_and_end()
     {
         using var cluster = CollectionTests.Started(1, durable: true);
-        ulong cursor = 0;
+        var one = cluster.Replicas[0];
+        for (var i = 0; i < Hashes; i++)
+            cluster.Turn(one, r => r.Writes.Set(Name(KeyType.Hash, i), "v"u8));
+        using var restored = new Replica(new ReplicaSettings(), incarnation: new(99), hashSeed: 1, member: "restored");
+
+        var (cursor, chunks) = (0UL, 0);
         do
-            cluster.Replicas[0].Persistence.SnapshotChunk(ref cursor, maxBytes: 100);
-        while (cursor != 0);
+            restored.Persistence.Restore(one.Persistence.SnapshotChunk(ref cursor, maxBytes: 100));
+        while (++chunks <= Hashes && cursor != 0);
+
+        chunks.ShouldBeInRange(2, Hashes);
+        for (var i = 0; i < Hashes; i++)
+            restored.Data.Keyspace.TryGet(Name(KeyType.Hash, i), out _).ShouldBeTrue($"hash {i}");
     }
 
     // A chunk is valid until the next.
