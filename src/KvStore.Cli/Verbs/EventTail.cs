@@ -14,9 +14,7 @@ namespace KvStore.Cli.Verbs;
 /// <param name="format">Returns an event as a line.</param>
 internal sealed class EventTail(CommandLine line, Terminal terminal, string[] command, Func<Reply, string> format)
 {
-    /// <summary>
-    /// How often tail asks. A person does not see the difference to at once, and a node does not feel it.
-    /// </summary>
+    /// <summary>The polling interval: short enough to look immediate, and no real load for a node.</summary>
     private static readonly TimeSpan TailInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>How often tail looks whether a node that is gone is back.</summary>

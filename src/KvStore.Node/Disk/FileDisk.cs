@@ -14,7 +14,7 @@ public sealed class FileDisk : IDisk
 {
     private const string LockName = "LOCK";
 
-    /// <summary>A sync that takes longer keeps the owner from more than the change of threads does.</summary>
+    /// <summary>Up to this duration, syncing on the caller's thread costs less than switching threads.</summary>
     private static readonly TimeSpan QuickSync = TimeSpan.FromMicroseconds(300);
 
     private readonly TimeProvider _time;

@@ -155,7 +155,7 @@ internal static class StatusFormats
             (from.Number(), (EvictionPolicy)from.Byte(), from.Int32(), from.Int32());
         return Enum.IsDefined(eviction) && key >= 0 && value >= 0
             ? new WriteLimits(memory, eviction, key, value)
-            : throw from.Malformed("limits or an eviction policy that there are not");
+            : throw from.Malformed("a negative limit or an unknown eviction policy");
     }
 
     private static void Write(ByteWriter to, RegistryUpdate message)
