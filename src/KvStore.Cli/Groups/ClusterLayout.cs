@@ -40,12 +40,7 @@ internal sealed class ClusterLayout
     /// <summary>The groups that have slots or nodes.</summary>
     public IEnumerable<NodeGroup> InUse => Groups.Where(g => g.Nodes.Count > 0 || Owners.Contains(g));
 
-    /// <summary>Asks a node, which is reached at <paramref name="asked"/>.</summary>
-    /// <exception cref="RefusedException">The node refuses.</exception>
-    public static async Task<ClusterLayout> AskAsync(NodeConnection connection, Endpoint asked) =>
-        new(await connection.AskAsync("KVSHARDS", "STATUS"), asked, connection.Address);
-
-    /// <summary>As <see cref="AskAsync"/>, but null if the node is in the only group, as in earlier releases.</summary>
+    /// <summary>Asks a node. Null if it is in the only group, as in earlier releases.</summary>
     /// <exception cref="RefusedException">There are several groups, and the user may not list them.</exception>
     public static async Task<ClusterLayout?> AskIfSeveralAsync(NodeConnection connection, Endpoint asked)
     {

@@ -39,7 +39,7 @@ public static class RequestWriter
         }
     }
 
-    private static int Header(Span<byte> room, char type, int number)
+    internal static int Header(Span<byte> room, char type, int number)
     {
         room[0] = (byte)type;
         Utf8Formatter.TryFormat(number, room[1..], out var digits);

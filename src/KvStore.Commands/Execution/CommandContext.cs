@@ -265,6 +265,17 @@ public ref struct CommandContext
         return false;
     }
 
+    /// <summary>Adds two integers, or answers Redis's error for an overflow and returns false.</summary>
+    public readonly bool TryAdd(long value, long delta, out long sum)
+    {
+        sum = unchecked(value + delta);
+        // Overflow: both operands have one sign, and the sum the other.
+        if (((value ^ sum) & (delta ^ sum)) >= 0)
+            return true;
+        Reply.Error(Errors.Overflow);
+        return false;
+    }
+
     /// <summary>
     /// Whether argument <paramref name="index"/> is short enough for a <see cref="GlobPattern"/>; answers the error and
     /// returns false where it is not.

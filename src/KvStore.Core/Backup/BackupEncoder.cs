@@ -56,14 +56,6 @@ public sealed class BackupEncoder
             EmitPending();
     }
 
-    /// <summary>Adds records that are already encoded (without origin) as one block.</summary>
-    public void AddBlock(ReadOnlySpan<byte> records, int count)
-    {
-        EmitPending();
-        EmitRecords(records, count);
-        Entries += count;
-    }
-
     /// <summary>Adds the code of a function library.</summary>
     public void AddLibrary(ReadOnlySpan<byte> code)
     {
@@ -110,18 +102,13 @@ public sealed class BackupEncoder
 
     private void EmitPending()
     {
-        EmitRecords(_pending.WrittenSpan, _pendingCount);
+        // An empty block would read as the end marker.
+        if (_pendingCount == 0)
+            return;
+        EmitBlock(_pending.WrittenCount, _pendingCount, _pending.WrittenSpan);
+        _recordBytes += _pending.WrittenCount;
         _pending.ResetWrittenCount();
         _pendingCount = 0;
-    }
-
-    private void EmitRecords(ReadOnlySpan<byte> records, int count)
-    {
-        // An empty block would read as the end marker.
-        if (count == 0)
-            return;
-        EmitBlock(records.Length, count, records);
-        _recordBytes += records.Length;
     }
 
     private void EmitBlock(int length, int count, ReadOnlySpan<byte> body)

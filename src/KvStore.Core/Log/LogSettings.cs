@@ -65,9 +65,6 @@ public sealed class LogCounters
     /// <summary>Syncs that succeeded.</summary>
     public long Syncs { get; internal set; }
 
-    /// <summary>Bytes that the last sync covered which the one before did not.</summary>
-    public long LastSyncBytes { get; internal set; }
-
     /// <summary>Segments begun.</summary>
     public long SegmentsBegun { get; internal set; }
 

@@ -30,7 +30,4 @@ public sealed record LogTail(
 
     /// <summary>The files of <see cref="SegmentMarker"/>s, which the next one replaces.</summary>
     internal IReadOnlyList<string> Markers { get; init; } = [];
-
-    /// <summary>Of a folder without a log.</summary>
-    public static LogTail Empty(ReplicaId replica) => new(replica, LogPosition.Origin, 1, null, null, [], 1, [], []);
 }

@@ -227,7 +227,6 @@ public sealed partial class LogWriter : IDisposable
             SyncTail();
             return;
         }
-        Counters.LastSyncBytes = _syncing.Offset - (Synced.Segment == _syncing.Segment ? Synced.Offset : 0);
         Synced = _syncing;
         ItemsSynced = _syncingItems;
         ItemsClaimed = _syncingClaim;

@@ -37,8 +37,6 @@ internal sealed class StopSignal : IDisposable
 
     public Task Requested => _requested.Task;
 
-    public bool IsRequested => _requested.Task.IsCompleted;
-
     /// <summary>
     /// A script's shell starts what it runs in the background with interrupts ignored, and the runtime leaves an
     /// ignored signal alone. An operator who sends one means it. To be called before anything else asks for signals.

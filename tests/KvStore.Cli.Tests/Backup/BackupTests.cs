@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Cli.Errors;
-using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -212,13 +211,9 @@ public sealed class BackupTests : IDisposable
     {
         var file = new ArrayBufferWriter<byte>();
         var encoder = new BackupEncoder(file, createdAtMs: 1);
-        var record = new byte[100];
+        var wholeBlock = new byte[BackupEncoder.BlockBytes];
         foreach (var key in "ab"u8.ToArray())
-        {
-            var length =
-                new EntryRecord(RecordKind.Value, default, default, 0, [key], "1"u8).Write(record, IncarnationId.None);
-            encoder.AddBlock(record.AsSpan(0, length), 1);
-        }
+            encoder.Add(new EntryRecord(RecordKind.Value, default, default, 0, [key], wholeBlock));
         encoder.Complete();
         Directory.CreateDirectory(_folder);
         var bytes = file.WrittenSpan.ToArray();

@@ -37,7 +37,7 @@ public sealed class BackupEncoderTests
     public void A_backup_that_was_not_completed_is_refused()
     {
         var file = new ArrayBufferWriter<byte>();
-        new BackupEncoder(file, createdAtMs: 42).AddBlock([], 0);
+        _ = new BackupEncoder(file, createdAtMs: 42);
         Should.Throw<FormatException>(() => new BackupDecoder(file.WrittenMemory).TryRead(out _, out _))
             .Message.ShouldBe("is damaged at byte 24: the file is cut short");
     }

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using KvStore.Core.Replication.Messages;
-using KvStore.Node.Store;
+using KvStore.Node.Shards;
 
 namespace KvStore.Node.Tests.Store;
 
@@ -72,7 +72,7 @@ public sealed partial class StoreActorTests : NodeSpec
 
     // The topic also carries statuses and the mutations of the replica registry.
     private Task<TestProbe> SubscribeToMutationsAsync(NodeFixture node) => SubscribeAsync(
-        node, StoreActor.MutationsTopic, static message => message is not Mutations some || KeysOf(some).Length == 0);
+        node, Shard.Topic, static message => message is not Mutations some || KeysOf(some).Length == 0);
 
     // Subscriptions spread by gossip, in their order: when the newest is known, all are.
     private async Task AwaitSubscriptionsKnownAsync(NodeFixture of, NodeFixture at)

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Text;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
@@ -33,7 +32,7 @@ internal sealed class CommandBatch() : Request(failOver: null, isRead: false)
     /// <summary>Starts a command with its name and key, which <paramref name="more"/> words follow.</summary>
     public void Begin(ReadOnlySpan<byte> name, RecordKey key, int more, ReplyHandler handler)
     {
-        _bytes.Advance(Header(_bytes.GetSpan(FramingBytes), '*', 2 + more));
+        _bytes.Advance(RequestWriter.Header(_bytes.GetSpan(FramingBytes), '*', 2 + more));
         Add(name);
         Add(key.Name);
         _commands.Add((handler, key.Database, Bytes - 2 - key.Name.Length, key.Name.Length));
@@ -42,7 +41,7 @@ internal sealed class CommandBatch() : Request(failOver: null, isRead: false)
     public void Add(ReadOnlySpan<byte> word)
     {
         var room = _bytes.GetSpan(FramingBytes + word.Length);
-        var length = Header(room, '$', word.Length);
+        var length = RequestWriter.Header(room, '$', word.Length);
         word.CopyTo(room[length..]);
         "\r\n"u8.CopyTo(room[(length + word.Length)..]);
         _bytes.Advance(length + word.Length + 2);
@@ -84,12 +83,4 @@ internal sealed class CommandBatch() : Request(failOver: null, isRead: false)
 
     /// <inheritdoc/>
     public override void Fail(Exception error) => _done.TrySetResult(error);
-
-    private static int Header(Span<byte> room, char type, int number)
-    {
-        room[0] = (byte)type;
-        Utf8Formatter.TryFormat(number, room[1..], out var digits);
-        "\r\n"u8.CopyTo(room[(1 + digits)..]);
-        return digits + 3;
-    }
 }

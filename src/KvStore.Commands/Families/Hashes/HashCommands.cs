@@ -100,13 +100,8 @@ internal static class HashCommands
             context.Reply.Error("ERR hash value is not an integer"u8);
             return;
         }
-        var sum = unchecked(value + delta);
-        // Overflow: both operands have one sign, and the sum the other.
-        if (((value ^ sum) & (delta ^ sum)) < 0)
-        {
-            context.Reply.Error(Errors.Overflow);
+        if (!context.TryAdd(value, delta, out var sum))
             return;
-        }
         Span<byte> digits = stackalloc byte[AsciiInteger.MaxLength];
         SetKeepingDeadline(context.Keyspace.Hashes, context[1], context[2], digits[..AsciiInteger.Write(digits, sum)]);
         context.Reply.Integer(sum);

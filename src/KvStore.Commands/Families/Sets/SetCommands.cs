@@ -30,21 +30,7 @@ internal static class SetCommands
         context.Reply.Integer(added);
     }
 
-    public static void Remove(ref CommandContext context)
-    {
-        var sets = context.Keyspace.Sets;
-        var removed = 0;
-        for (var i = 2; i < context.Count; i++)
-        {
-            if (!sets.Delete(context[1], context[i]))
-                continue;
-            removed++;
-            // The last member may uncover a value of another type.
-            if (i + 1 < context.Count && context.Keyspace.TypeOf(context[1]) != KeyType.Set)
-                break;
-        }
-        context.Reply.Integer(removed);
-    }
+    public static void Remove(ref CommandContext context) => MemberRemoval.Run(ref context, KeyType.Set);
 
     public static void IsMember(ref CommandContext context) =>
         context.Reply.Integer(context.Keyspace.Sets.TryGet(context[1], context[2], out _) ? 1 : 0);

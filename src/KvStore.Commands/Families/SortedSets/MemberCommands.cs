@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Members;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.SortedSets;
@@ -28,20 +29,7 @@ internal static class MemberCommands
 
     public static void ReverseRank(ref CommandContext context) => WriteRank(ref context, isReverse: true);
 
-    public static void Remove(ref CommandContext context)
-    {
-        var sets = context.Keyspace.SortedSets;
-        var removed = 0;
-        for (var i = 2; i < context.Count; i++)
-        {
-            if (!sets.Delete(context[1], context[i]))
-                continue;
-            removed++;
-            if (i + 1 < context.Count && context.Keyspace.TypeOf(context[1]) != KeyType.SortedSet)
-                break;
-        }
-        context.Reply.Integer(removed);
-    }
+    public static void Remove(ref CommandContext context) => MemberRemoval.Run(ref context, KeyType.SortedSet);
 
     /// <summary>Whether a member and its score fit in one entry; replies with an error if not.</summary>
     public static bool Fits(ref CommandContext context, ReadOnlySpan<byte> member)

@@ -63,13 +63,8 @@ internal static class CounterCommands
             context.Reply.Error(Errors.NotAnInteger);
             return;
         }
-        var sum = unchecked(value + delta);
-        // Overflow: both operands have one sign, and the sum the other.
-        if (((value ^ sum) & (delta ^ sum)) < 0)
-        {
-            context.Reply.Error(Errors.Overflow);
+        if (!context.TryAdd(value, delta, out var sum))
             return;
-        }
         Span<byte> digits = stackalloc byte[AsciiInteger.MaxLength];
         var length = AsciiInteger.Write(digits, sum);
         context.Keyspace.Set(context[1], digits[..length], entry.ExpiresAtMs);

@@ -31,8 +31,6 @@ internal sealed class RecordReader(IDiskFile file, long number, long offset)
     private int _at;
     private int _count;
 
-    public IDiskFile File => file;
-
     /// <summary>Where the next record begins; behind the last one that was valid.</summary>
     public long Offset { get; private set; } = offset;
 

@@ -39,8 +39,6 @@ internal readonly ref struct StoredStream(ICollections streams, ReadOnlySpan<byt
     public VersionStamp VersionOf(scoped ReadOnlySpan<byte> name) =>
         streams.TryGet(_key, name, out var entry) ? entry.Version : VersionStamp.None;
 
-    public void Add(scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> value) => streams.Add(_key, name, value);
-
     public void Set(scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> value) => streams.Set(_key, name, value);
 
     public bool Delete(scoped ReadOnlySpan<byte> name) => streams.Delete(_key, name);
