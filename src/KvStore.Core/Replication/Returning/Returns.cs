@@ -192,6 +192,12 @@ public sealed class Returns
 
     private Run? Start(HeldReturn next, SlotMap map)
     {
+        // A log may end between the rebuild and the item that sets these writes aside.
+        if (next.Item.Obstacle != MergeObstacle.None)
+        {
+            Held.Enter(next, ReturnPhase.Saving);
+            return null;
+        }
         if (FindFloor() is not { } floor)
             return null;
         if (next.Item.Phase == ReturnPhase.Loading && next.Writes.Any(write => MayHaveMoved(write, map)))

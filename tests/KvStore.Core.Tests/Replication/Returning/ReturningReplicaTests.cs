@@ -233,6 +233,30 @@ public sealed class ReturningReplicaTests
     }
 
     [Fact]
+    public void A_power_cut_before_the_refusal_is_logged_does_not_lead_to_a_merge()
+    {
+        using var stage = new AbsenceStage();
+        var (cluster, node) = (stage.Cluster, stage.Nodes[2]);
+        stage.Write(0, "k", "majority");
+        stage.Outvote(2);
+        cluster.Turn(node, static r => r.Writes.FlushAll());
+        stage.Write(2, "k", "minority");
+        stage.Cut();
+        for (var step = 0; step < 100 && node.Ready; step++)
+            cluster.Run(100);
+        node.Ready.ShouldBeFalse();
+
+        var log = cluster.Written(node)
+            .TakeWhile(static i => i is not ReturnItem { Phase: ReturnPhase.Saving }).ToList();
+        cluster.Kill(node);
+        cluster.RestoreCopy(node.Incarnation, log);
+        cluster.Join(cluster.StartAgain(node.Incarnation));
+        stage.Heal();
+
+        cluster.Replicas.ShouldAllBe(static r => r.Ready && ReplicaCluster.Get(r, "k") == "majority");
+    }
+
+    [Fact]
     public void One_without_a_log_serves_although_it_cannot_write_the_file()
     {
         using var stage = new AbsenceStage(durable: false, with: static s => s with { MergesOnReturn = false });
