@@ -1,5 +1,4 @@
 using KvStore.Core.Replication.Backups;
-using KvStore.Core.Replication.Sharding;
 
 namespace KvStore.Backup;
 

@@ -1,4 +1,3 @@
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Views.Settings;
 using KvStore.Core.Replication;
 

@@ -1,6 +1,5 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Operations;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Engine;
 using KvStore.Node.Disk;

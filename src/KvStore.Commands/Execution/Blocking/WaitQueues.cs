@@ -1,4 +1,3 @@
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication.Messages;

@@ -1,7 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
-using KvStore.Core.Replication.Backups;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;

@@ -1,5 +1,4 @@
 using KvStore.Commands.Remote.Links;
-using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Slots;
 

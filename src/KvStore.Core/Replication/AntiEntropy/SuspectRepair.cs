@@ -66,8 +66,7 @@ internal sealed class SuspectRepair(ReplicaContext context, Contents contents, M
         if (chunk.Suspects.Contains(slot))
         {
             range.Repair?.InDoubt.Add(slot);
-            // Which of two equal versions with unequal bytes has rotted, nothing here tells; what this one's own scrub
-            // found sound is.
+            // The donor suspects this slot, so for an equal version the local bytes are kept.
             if (context.Stage.IsComplete && Keyspace.TryGet(record.Key, out var mine) && mine.Version == record.Version)
                 return false;
             if (Keyspace.IsSuspect(slot))
@@ -90,7 +89,7 @@ internal sealed class SuspectRepair(ReplicaContext context, Contents contents, M
         return Restore(repair, slot, chunk.Vector, record);
     }
 
-    /// <summary>Takes a sound entry into a suspect slot; true when the keyspace is another now.</summary>
+    /// <summary>Restores an entry of a suspect slot from an intact copy. True if the keyspace changed.</summary>
     private bool Restore(SlotRepair repair, int slot, VersionVector theirs, in EntryRecord record)
     {
         if (!Keyspace.TryGet(record.Key, out var mine))

@@ -3,6 +3,7 @@ namespace KvStore.Core.Replication.Operations;
 /// <summary>
 /// Operator actions on a replica (limits, voters, repair), and the states that call for one.
 /// </summary>
+/// <remarks>Invariants: it has no state of its own, and each action is checked by the part that owns it.</remarks>
 public sealed class Administration
 {
     private readonly ReplicaContext _context;

@@ -1,5 +1,3 @@
-using KvStore.Core.Versioning;
-
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>A voter agrees to forget silent replicas. It is repeated, so a loss only delays the decision.</summary>

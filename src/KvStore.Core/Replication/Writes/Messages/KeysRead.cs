@@ -1,5 +1,3 @@
-using KvStore.Core.Versioning;
-
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>Storage keys that the sender's clients have read. If it is lost, they may be evicted sooner.</summary>
