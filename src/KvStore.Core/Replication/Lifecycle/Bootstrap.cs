@@ -42,7 +42,9 @@ internal sealed class Bootstrap(
             || context.Stage.IsSettingAside)
             return;
         // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
-        if (_quorum.IsMajorityHeldUp && _target is not null)
+        // A repair needs all of them first, and so does a merge, which could overwrite them.
+        if (_quorum.IsMajorityHeldUp && _target is not null
+            && context.Stage is { NeedsDonor: false, HasUnmergedWrites: false })
             BecomeReady();
         if (context.Stage.IsServing || receiver.SyncSession is not null)
             return;

@@ -1,5 +1,7 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Replication.Forgetting;
 using KvStore.Core.Tests.Replication.Tombstones;
 
 namespace KvStore.Core.Tests.Replication.Lifecycle;
@@ -56,6 +58,26 @@ public sealed class NeededDonorTests
         empty.Persistence.ReportOutsideCopy(address: null);
         cluster.Run(3_000);
         empty.Ready.ShouldBeTrue();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restarted_majority_stops_waiting_for_the_survivors_writes_unless_it_is_damaged(bool isDamaged)
+    {
+        using var stage = new AbsenceStage();
+        var (cluster, survivor) = (stage.Cluster, stage.Nodes[0].Incarnation);
+        cluster.Kill(stage.Nodes[1]);
+        cluster.Kill(stage.Nodes[2]);
+        stage.Write(0, "missed", "v");
+        cluster.Loses = (from, _, message) => from == survivor && message is Mutations or BackfillEnd or TransferChunk;
+
+        cluster.Join(cluster.StartAgain(stage.Nodes[1].Incarnation));
+        var back = cluster.StartAgain(stage.Nodes[2].Incarnation);
+        back = isDamaged ? JoinDamaged(cluster, back) : cluster.Join(back);
+        cluster.Run(3_000);
+
+        back.Ready.ShouldBe(!isDamaged);
     }
 
     private static Replica JoinDamaged(ReplicaCluster cluster, Replica replica)

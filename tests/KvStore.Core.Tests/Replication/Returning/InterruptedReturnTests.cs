@@ -122,6 +122,25 @@ public sealed class InterruptedReturnTests : IDisposable
     });
 
     [Fact]
+    public void In_a_restarted_majority_it_merges_only_after_it_has_the_survivors_writes()
+    {
+        RunUntil(ReturnPhase.Merging);
+        Cluster.Kill(Returning);
+        Cluster.Kill(_stage.Nodes[1]);
+        _stage.Write(0, $"final{Keys - 1}", "newer");
+        Cluster.Loses = (from, _, message) =>
+            from == _stage.Nodes[0].Incarnation && message is Mutations or BackfillEnd or TransferChunk;
+
+        Cluster.Join(Cluster.StartAgain(_stage.Nodes[1].Incarnation));
+        var back = Cluster.Join(Cluster.StartAgain(Returning.Incarnation));
+        Cluster.Run(10_000);
+        back.Ready.ShouldBeFalse();
+        _stage.Heal();
+
+        ReplicaCluster.Get(back, $"final{Keys - 1}").ShouldBe("newer");
+    }
+
+    [Fact]
     public void Its_mark_stays_below_what_it_has_yet_to_merge()
     {
         RunUntil(ReturnPhase.Merging);
