@@ -20,6 +20,7 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
 
     // These are bounded by the membership.
     private readonly HashSet<UniqueAddress> _removedBy = [];
+    private readonly HashSet<UniqueAddress> _heardAgain = [];
     private Dictionary<UniqueAddress, long> _silentMs = [];
     private UniqueAddress[] _unheard = [];
     private long _brokenLinkMs;
@@ -80,9 +81,13 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
         if (connected.Exists(m => !m.HasSuccessor && !m.IsUnheard && _silentMs.GetValueOrDefault(m.Node) >= SilenceMs))
             _silentMs.Clear();
         _silentMs = silent.ToDictionary(static m => m.Node, m => _silentMs.GetValueOrDefault(m.Node) + stepMs);
-        // The store notices a healed link seconds before the gossip does.
+        // The store notices a healed link seconds before the gossip does. That counts once in each silence.
+        _heardAgain.IntersectWith(_silentMs.Keys);
         foreach (var node in silent.Where(static m => !m.IsUnheard).Select(static m => m.Node).Intersect(_unheard))
-            _silentMs[node] = Math.Min(_silentMs[node], Math.Max(SilenceMs, policy.StableAfterMs / 2));
+        {
+            if (_heardAgain.Add(node))
+                _silentMs[node] = Math.Min(_silentMs[node], Math.Max(SilenceMs, policy.StableAfterMs / 2));
+        }
         _unheard = [.. silent.Where(static m => m.IsUnheard).Select(static m => m.Node)];
     }
 

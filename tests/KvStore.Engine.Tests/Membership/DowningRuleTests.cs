@@ -59,12 +59,13 @@ public sealed class DowningRuleTests
     }
 
     [Fact]
-    public void A_node_whose_store_hears_the_others_again_gives_the_gossip_time_to_follow()
+    public void A_node_whose_store_hears_the_others_again_gives_the_gossip_time_to_follow_once()
     {
         var rule = new DowningRule(Node(0), _policy);
         var cutOff = Array.ConvertAll(View("Uxx"), static member => member with { IsUnheard = member.IsSuspected });
         Run(rule, cutOff, StableAfterMs - TickMs).ShouldBe("");
-        Run(rule, View("Uxx"), StableAfterMs / 2).ShouldBe("");
+        Run(rule, View("Uxx"), (StableAfterMs / 2) - TickMs).ShouldBe("");
+        Run(rule, cutOff, TickMs).ShouldBe("");
         Run(rule, View("Uxx"), TickMs).ShouldBe("0");
     }
 
