@@ -67,7 +67,7 @@ internal sealed class PendingExpiries(Replica replica, Action<byte[]> announce)
     {
         if (_queue.Count == 0)
             return;
-        var settledMs = replica.Quorum.SettleRenewals();
+        var settledMs = replica.Renewals.Advance();
         while (_queue.First is { } first
             && (first.Value.DeadlineMs <= settledMs || replica.ElapsedMs - first.Value.FoundMs >= MaxWaitMs))
             announce(Take(first));

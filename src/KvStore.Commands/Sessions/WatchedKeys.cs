@@ -111,10 +111,14 @@ internal sealed class WatchedKeys(ChangeFeed changes, RunningTransaction transac
     private void BreakAtCommit(Dictionary<Watch, bool> watches, bool isGone, WriteStage stage)
     {
         if (transaction.IsWriting)
-            transaction.Hold(() => Break(watches, isGone, stage));
+            Hold(watches, isGone, stage);
         else
             Break(watches, isGone, stage);
     }
+
+    // Its own method, so that a write outside a transaction allocates no closure.
+    private void Hold(Dictionary<Watch, bool> watches, bool isGone, WriteStage stage) =>
+        transaction.Hold(() => Break(watches, isGone, stage));
 
     // Valid until the next call.
     private ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> entry) =>

@@ -54,7 +54,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     /// <inheritdoc/>
     public KeyType TypeOf(ReadOnlySpan<byte> key)
     {
-        data.TryGet(Name(key), out _, out var type);
+        data.Live.TryGet(Name(key), out _, out var type);
         return type.ForClients();
     }
 
@@ -70,7 +70,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     public bool TryGet(ReadOnlySpan<byte> key, out StoredString value, out KeyType type)
     {
         var name = Name(key);
-        if (data.TryGet(name, out var entry, out type))
+        if (data.Live.TryGet(name, out var entry, out type))
         {
             value = new(entry.Value, entry.ExpiresAtMs);
             return true;
@@ -82,7 +82,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
 
     /// <inheritdoc/>
     public VersionStamp VersionOf(ReadOnlySpan<byte> key) =>
-        data.TryGet(Name(key), out var entry, out var type) ? entry.Version
+        data.Live.TryGet(Name(key), out var entry, out var type) ? entry.Version
         : type == KeyType.Chunks ? data.NewestVersion(Name(key))
         : default;
 
@@ -140,7 +140,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     /// <inheritdoc/>
     public bool TryGetExpiry(ReadOnlySpan<byte> key, out long expiresAtMs)
     {
-        data.TryGet(Name(key), out var entry, out var type);
+        data.Live.TryGet(Name(key), out var entry, out var type);
         expiresAtMs = type.IsCollection() ? data.Live.ExpiryOfCollection(Name(key)) : entry.ExpiresAtMs;
         return type != KeyType.None;
     }

@@ -126,6 +126,9 @@ public sealed partial class Replica : IDisposable
     /// <summary>Copies for exact backups.</summary>
     public Copies Copies => field ??= new(_context, _contents, _stream, _repairs, Data, _collector);
 
+    /// <summary>The time up to which no renewal is in flight.</summary>
+    public RenewalHorizon Renewals => field ??= new(_context, _peers, Leadership.IsAlive, Quorum.Tail.AwaitWrites);
+
     /// <summary>Operator actions.</summary>
     public Administration Administration { get; }
 

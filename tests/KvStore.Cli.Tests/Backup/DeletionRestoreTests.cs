@@ -40,7 +40,7 @@ public sealed class DeletionRestoreTests : IDisposable
         (await _kv.RunAsync("restore", Fixture, mode, "--at", _node.Port)).ShouldBe(ExitCode.Ok, _kv.Error);
 
         _kv.Output.ShouldContain($"{applied} deletions applied");
-        string.Join(' ', names.Where(name => data.TryGet(NameOf(name), out _))).ShouldBe(left);
+        string.Join(' ', names.Where(name => data.Live.TryGet(NameOf(name), out _))).ShouldBe(left);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class DeletionRestoreTests : IDisposable
 
         _kv.Error.ShouldStartWith("kv: nothing was changed: the backup has deletions");
         (await _kv.RunAsync(_node.Port, "KVDATA", "IMPORT", "gone", "DELETED")).ShouldBe(ExitCode.ErrorReply);
-        _node.Replica.Data.TryGet("gone"u8, out _).ShouldBeTrue();
+        _node.Replica.Data.Live.TryGet("gone"u8, out _).ShouldBeTrue();
     }
 
     [Fact]

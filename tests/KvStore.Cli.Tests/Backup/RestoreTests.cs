@@ -235,7 +235,7 @@ public sealed class RestoreTests : IDisposable
         Array.ForEach(names, name => _node.Replica.Writes.Set(Bytes(name), "live"u8));
 
     private string? Get(string name) =>
-        _node.Replica.Data.TryGet(Bytes(name), out var entry) ? Encoding.Latin1.GetString(entry.Value) : null;
+        _node.Replica.Data.Live.TryGet(Bytes(name), out var entry) ? Encoding.Latin1.GetString(entry.Value) : null;
 
     private void Write(uint format, params (string Name, string Value)[] entries) =>
         Write(format, new VersionStamp(1, new(9)), entries);

@@ -17,7 +17,7 @@ public sealed class JsonStorageTests : IDisposable
     {
         _store.Resp("JSON.SET", "k", "$", "[ 1 ]");
 
-        _store.Replica.Data.TryGet(Encoding.Latin1.GetBytes(StoredName), out var entry).ShouldBeTrue();
+        _store.Replica.Data.Live.TryGet(Encoding.Latin1.GetBytes(StoredName), out var entry).ShouldBeTrue();
         entry.Value.ToArray().ShouldBe("[1]"u8.ToArray());
         _store.Resp("KVDATA", "EXPORT", "0", "FORMAT", "4").ShouldContain(StoredName);
         _store.Resp("KVDATA", "EXPORT", "0", "FORMAT", "3").ShouldStartWith("-ERR");

@@ -64,7 +64,7 @@ public sealed class PersistenceTests
     {
         _store.Send("SET a 1\nSAVE\nSET a 2\nGET a\n" + TestStore.Encode("GET", "a")).ShouldBe("OK\n");
         _store.Resp("GET", "a").ShouldBeEmpty();
-        _store.Replica.Data.TryGet("a"u8, out var entry).ShouldBeTrue();
+        _store.Replica.Data.Live.TryGet("a"u8, out var entry).ShouldBeTrue();
         entry.Value.SequenceEqual("1"u8).ShouldBeTrue();
         Snapshots.End();
         _store.Resume().ShouldBe("OK\nOK\n2\n$1\r\n2\r\n$1\r\n2\r\n");

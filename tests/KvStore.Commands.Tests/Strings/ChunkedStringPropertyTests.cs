@@ -123,7 +123,7 @@ public sealed class ChunkedStringPropertyTests : IDisposable
 
     private KeyType Form()
     {
-        _store.Replica.Data.TryGet("k"u8, out _, out var type);
+        _store.Replica.Data.Live.TryGet("k"u8, out _, out var type);
         return type;
     }
 

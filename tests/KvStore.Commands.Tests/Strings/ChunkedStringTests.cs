@@ -190,7 +190,7 @@ public sealed class ChunkedStringTests : IDisposable
         Lines("SETRANGE short 50000 x", $"RENAME short {key}", $"APPEND {key} x").ShouldBe("50001 OK 50002");
 
         _store.Replica.Data.Count.ShouldBe(1);
-        _store.Replica.Data.TryGet(System.Text.Encoding.ASCII.GetBytes(key), out _).ShouldBeTrue();
+        _store.Replica.Data.Live.TryGet(System.Text.Encoding.ASCII.GetBytes(key), out _).ShouldBeTrue();
     }
 
     [Fact]

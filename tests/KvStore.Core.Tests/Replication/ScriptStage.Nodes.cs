@@ -41,7 +41,7 @@ internal sealed partial class ScriptStage
                 while (_cluster.IsSnapshotting(replica));
                 break;
             case ["rot", var key]:
-                replica.Data.TryGet(Encoding.UTF8.GetBytes(key), out var entry).ShouldBeTrue();
+                replica.Data.Live.TryGet(Encoding.UTF8.GetBytes(key), out var entry).ShouldBeTrue();
                 Unsafe.AsRef(in MemoryMarshal.GetReference(entry.Value)) ^= 1;
                 break;
             case ["suspects"]:

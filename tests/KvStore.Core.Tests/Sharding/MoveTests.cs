@@ -81,7 +81,7 @@ public sealed class MoveTests
         cluster.RunUntil(() => cluster.IsAtRest);
         var members = cluster["g2-2"].Data.Members(new StorageKey(3, key).ToArray(), out _);
         (members.Type, members.Count, members.ExpiresAtMs).ShouldBe((type, 1_998, deadline));
-        cluster["g2-2"].Data.TryGet(Member(1), out var changed).ShouldBeTrue();
+        cluster["g2-2"].Data.Live.TryGet(Member(1), out var changed).ShouldBeTrue();
         changed.Value.ToArray().ShouldBe("new"u8.ToArray());
         donor.Data.Count.ShouldBe(0);
     }
@@ -95,8 +95,8 @@ public sealed class MoveTests
         cluster.Net.Turn(cluster["g1-2"], r => r.Writes.Set(Member("old"), "1"u8, deadline));
         cluster.Net.Turn(cluster["g1-2"], r => r.Writes.Set(Member("new"), "2"u8));
         cluster.Rebalance();
-        cluster["g2-2"].Data.TryGet(Member("old"), out var old).ShouldBeTrue();
-        cluster["g2-2"].Data.TryGet(Member("new"), out var later).ShouldBeTrue();
+        cluster["g2-2"].Data.Live.TryGet(Member("old"), out var old).ShouldBeTrue();
+        cluster["g2-2"].Data.Live.TryGet(Member("new"), out var later).ShouldBeTrue();
         (old.ExpiresAtMs, later.ExpiresAtMs).ShouldBe((deadline, 0));
     }
 

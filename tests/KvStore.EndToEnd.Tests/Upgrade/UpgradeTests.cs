@@ -198,8 +198,8 @@ public sealed class UpgradeTests : IAsyncLifetime
         recovery.Step(int.MaxValue, new ReplicaSink(replica)).ShouldBeTrue();
 
         replica.Status.ClockStepMs.ShouldBe(stepMs);
-        replica.Data.TryGet("kept"u8, out _).ShouldBeTrue();
-        replica.Data.TryGet("lease"u8, out _).ShouldBe(stepMs > 0);
+        replica.Data.Live.TryGet("kept"u8, out _).ShouldBeTrue();
+        replica.Data.Live.TryGet("lease"u8, out _).ShouldBe(stepMs > 0);
     }
 
     private async Task ShouldVoteAgainAsync(string fixture)

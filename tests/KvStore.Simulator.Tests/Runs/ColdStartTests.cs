@@ -85,7 +85,7 @@ public sealed class ColdStartTests
 
         List<Machine> Ready() => [.. cluster.Machines.Where(static m => m.Process!.Replica is { Ready: true })];
 
-        static bool Holds(Machine machine) => machine.Process!.Replica!.Data.TryGet("name"u8, out _);
+        static bool Holds(Machine machine) => machine.Process!.Replica!.Data.Live.TryGet("name"u8, out _);
 
         bool Pass(TimeSpan time, Func<bool> isEnough)
         {

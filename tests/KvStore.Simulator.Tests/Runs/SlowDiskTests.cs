@@ -56,7 +56,7 @@ public sealed class SlowDiskTests : IDisposable
             machine.Disk!.Stall(TimeSpan.FromSeconds(3));
             Run(TimeSpan.FromSeconds(6));
             machine.Process.Failure.ShouldBeNull();
-            machine.Process.Replica!.Data.TryGet(Encoding.UTF8.GetBytes($"behind:{request}"), out _).ShouldBeTrue();
+            machine.Process.Replica!.Data.Live.TryGet(Encoding.UTF8.GetBytes($"behind:{request}"), out _).ShouldBeTrue();
         }
     }
 
@@ -71,7 +71,7 @@ public sealed class SlowDiskTests : IDisposable
         machine.Process!.Tell(_queue, "SET late 1\n");
         Run(TimeSpan.FromSeconds(6));
 
-        machine.Process.Replica!.Data.TryGet("late"u8.ToArray(), out _).ShouldBeTrue();
+        machine.Process.Replica!.Data.Live.TryGet("late"u8.ToArray(), out _).ShouldBeTrue();
     }
 
     [Fact]

@@ -66,7 +66,7 @@ public sealed class SnapshotCrashTests : IDisposable
     }
 
     private bool IsNew(int key) =>
-        Node.Replica!.Data.TryGet(Encoding.ASCII.GetBytes($"{key}"), out var entry)
+        Node.Replica!.Data.Live.TryGet(Encoding.ASCII.GetBytes($"{key}"), out var entry)
         && entry.Value.SequenceEqual("new"u8);
 
     private void Start()

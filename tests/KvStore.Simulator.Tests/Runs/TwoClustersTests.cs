@@ -63,10 +63,10 @@ public sealed class TwoClustersTests : IDisposable
         ShouldBeOne();
         greater.Select(i => Membership(i).SelfUniqueAddress).ShouldBe(stays, "the greater side stays as it is");
         s_everyone.Select(i => Process(i).Incarnation).ShouldBe(processes, "nobody was started again");
-        Process(there[0]).Replica!.Data.TryGet("here"u8, out _).ShouldBeTrue();
-        Process(here[0]).Replica!.Data.TryGet("there"u8, out _).ShouldBeTrue();
-        Process(there[0]).Replica!.Data.TryGet("deleted:here"u8, out _).ShouldBeFalse();
-        Process(here[0]).Replica!.Data.TryGet("deleted:there"u8, out _).ShouldBeFalse();
+        Process(there[0]).Replica!.Data.Live.TryGet("here"u8, out _).ShouldBeTrue();
+        Process(here[0]).Replica!.Data.Live.TryGet("there"u8, out _).ShouldBeTrue();
+        Process(there[0]).Replica!.Data.Live.TryGet("deleted:here"u8, out _).ShouldBeFalse();
+        Process(here[0]).Replica!.Data.Live.TryGet("deleted:there"u8, out _).ShouldBeFalse();
         _log.Count(static line => line.StartsWith("this node is in the smaller", StringComparison.Ordinal))
             .ShouldBe(s_everyone.Length - greater.Length, "once on each node that moves");
     }
@@ -94,7 +94,7 @@ public sealed class TwoClustersTests : IDisposable
         Tell(asked, "KVCLUSTER HEAL\n");
         Run(TimeSpan.FromSeconds(20));
         ShouldBeOne();
-        Process(4).Replica!.Data.TryGet("stranger"u8, out _).ShouldBeTrue();
+        Process(4).Replica!.Data.Live.TryGet("stranger"u8, out _).ShouldBeTrue();
     }
 
     [Fact]

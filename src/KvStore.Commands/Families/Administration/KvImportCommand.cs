@@ -185,7 +185,7 @@ public static class KvImportCommand
         return data.Live.RuleOf(name).Exists
             || (data.Live.FieldDeadlineOf(name) is not 0 and var ownMs && ownMs <= data.NowMs)
             || (expiresAtMs != 0 && expiresAtMs <= data.NowMs)
-            || (data.TryGet(name, out var entry) && entry.ExpiresAtMs == expiresAtMs);
+            || (data.Live.TryGet(name, out var entry) && entry.ExpiresAtMs == expiresAtMs);
     }
 
     private static void StoreJoined(ref CommandContext context, VersionStamp? inBackup, long expiresAtMs)
@@ -197,7 +197,7 @@ public static class KvImportCommand
             return;
         if (inBackup is { } version)
         {
-            if (data.TryGet(name, out var same) && same.Version == version)
+            if (data.Live.TryGet(name, out var same) && same.Version == version)
             {
                 data.Writes.SetExpiry(KeyOf(name), expiresAtMs);
                 return;
@@ -224,7 +224,7 @@ public static class KvImportCommand
         context.Data.Import(name, context[3], expiresAtMs);
         // A member takes its collection's deadline. That is extended if the backup's is later, and never shortened,
         // which would lose the other members early.
-        if (StorageKey.NamesMember(name) && data.TryGet(name, out var member) && member.ExpiresAtMs != 0
+        if (StorageKey.NamesMember(name) && data.Live.TryGet(name, out var member) && member.ExpiresAtMs != 0
             && (expiresAtMs == 0 || expiresAtMs > member.ExpiresAtMs))
             data.Writes.SetExpiry(KeyOf(name), expiresAtMs);
     }

@@ -97,7 +97,7 @@ internal readonly ref struct StringImport(
     private bool IsLater() => data.NewestVersion(_key) is var newest && (inBackup > newest
         || (inBackup == newest && !data.Live.RuleOf(_key).Exists && data.Live.ExpiryOfCollection(_key) != expiresAtMs));
 
-    private bool Wins(scoped in EntryRecord chunk) => inBackup is null || !data.TryGet(NameOf(chunk.Key), out _);
+    private bool Wins(scoped in EntryRecord chunk) => inBackup is null || !data.Live.TryGet(NameOf(chunk.Key), out _);
 
     private byte[] NameOf(ReadOnlySpan<byte> number)
     {

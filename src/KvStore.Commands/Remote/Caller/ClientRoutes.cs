@@ -213,7 +213,7 @@ internal sealed class ClientRoutes(
         foreach (var key in keys)
         {
             // An expiry is not replicated, so this node must report its own before it stops tracking.
-            replica.Data.TryGet(new StorageKey(session.Database, key).ToArray(), out _);
+            replica.Data.Live.TryGet(new StorageKey(session.Database, key).ToArray(), out _);
             tracking.Forget(reader, key);
         }
         if (handle is not { Outcome: RunOutcome.Ran, Replies: [{ Span: [(byte)':', ..] }] })

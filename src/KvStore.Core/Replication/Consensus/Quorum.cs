@@ -17,8 +17,6 @@ public sealed class Quorum
     private readonly RenewedValues _renewed;
     private readonly Voter _voter;
     private readonly Proposer _proposer;
-    private readonly Leadership _leadership;
-    private readonly RenewalHorizon _horizon;
 
     internal Quorum(
         ReplicaContext context,
@@ -28,11 +26,10 @@ public sealed class Quorum
         ReplicaData data,
         Leadership leadership)
     {
-        (_context, _peers, _stream, _leadership) = (context, peers, stream, leadership);
+        (_context, _peers, _stream) = (context, peers, stream);
         var (registrations, origins) = (peers.Registrations, stream.Origins);
         Tail = new(context, registrations, origins, contents.Renewals);
         _renewed = new(context, peers, contents, Tail);
-        _horizon = new(context, registrations, Tail.AwaitWrites);
         Electorate = new(context, Tail, registrations, peers, _renewed);
         Reserved = new(context, registrations, peers, contents, stream.Causality, Tail);
         Roll = new(context, registrations, peers);
@@ -140,9 +137,6 @@ public sealed class Quorum
     /// <param name="isLate">Whether the client's timeout has passed.</param>
     public SessionStanding StandingOf(SessionToken token, bool isLate = false) =>
         _stream.Sessions.StandingOf(token, isLate);
-
-    /// <inheritdoc cref="RenewalHorizon.Advance"/>
-    public long SettleRenewals() => _horizon.Advance(_leadership.WritingPeers());
 
     /// <inheritdoc cref="Proposer.Decide"/>
     internal void Decide(ReplicaRegistry? registry) => _proposer.Decide(registry);

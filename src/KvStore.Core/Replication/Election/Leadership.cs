@@ -127,8 +127,7 @@ public sealed class Leadership
             || _recent.MayTouch(leader, number, key);
     }
 
-    /// <summary>The live peers whose logs make progress.</summary>
-    internal List<Peer> WritingPeers() => [.. _peers.All.Where(peer => _election.IsAlive(peer) && !peer.IsStuck)];
+    internal bool IsAlive(Peer peer) => _election.IsAlive(peer);
 
     /// <summary>Asks the leader to hand over to a node. <see cref="LeaderName"/> shows when it has.</summary>
     /// <returns>Null if the request was made, otherwise why not.</returns>

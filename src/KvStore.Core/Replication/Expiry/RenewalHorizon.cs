@@ -5,20 +5,28 @@ namespace KvStore.Core.Replication.Expiry;
 /// does not renew that key, so the expiry is settled once its earlier writes have arrived. Unlike
 /// <see cref="FinalExpiry"/>, this does not wait for a minority of the replicas that is silent.
 /// </summary>
-internal sealed class RenewalHorizon(ReplicaContext context, Registrations registrations, Func<AwaitedWrites> newWait)
+public sealed class RenewalHorizon
 {
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+    private readonly Func<Peer, bool> _isAlive;
+    private readonly Func<AwaitedWrites> _newWait;
     private AwaitedWrites? _awaited;
     private long _candidateMs;
     private long _settledMs;
 
+    internal RenewalHorizon(ReplicaContext context, Peers peers, Func<Peer, bool> isAlive, Func<AwaitedWrites> wait) =>
+        (_context, _peers, _isAlive, _newWait) = (context, peers, isAlive, wait);
+
     /// <summary>Moves the horizon as far as the last statuses allow, and returns it in Unix milliseconds.</summary>
-    public long Advance(List<Peer> live)
+    public long Advance()
     {
+        var live = _peers.All.Where(peer => _isAlive(peer) && !peer.IsStuck).ToList();
         // The other side of a partition goes on renewing.
-        if (2 * (live.Count + 1) < registrations.Registry.Current.Count() || !TrySettle(live))
+        if (2 * (live.Count + 1) < _peers.Registry.Current.Count() || !TrySettle(live))
             return _settledMs;
-        _candidateMs = live.Aggregate(context.NowMs, static (least, peer) => Math.Min(least, peer.ClockMs));
-        _awaited = newWait().Of(live);
+        _candidateMs = live.Aggregate(_context.NowMs, static (least, peer) => Math.Min(least, peer.ClockMs));
+        _awaited = _newWait().Of(live);
         TrySettle(live);
         return _settledMs;
     }

@@ -91,19 +91,6 @@ public sealed class ReplicaData
     /// <summary>Every entry at or below this version is absent.</summary>
     public VersionStamp FlushVersion => _contents.Keyspace.FlushVersion;
 
-    /// <summary>
-    /// Finds an entry that is neither deleted nor expired. An expired entry becomes a tombstone at once, so that
-    /// setting the clock back cannot revive it.
-    /// </summary>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry) => _contents.Live.TryGet(key, out entry);
-
-    /// <summary>
-    /// As <see cref="TryGet(ReadOnlySpan{byte}, out EntryView)"/>, and gives the type of the key. False for a
-    /// collection.
-    /// </summary>
-    public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry, out KeyType type) =>
-        _contents.Live.TryGet(key, out entry, out type);
-
     /// <inheritdoc cref="Keyspace.FetchAhead"/>
     public void FetchAhead(ReadOnlySpan<byte> key) => _contents.Keyspace.FetchAhead(key);
 

@@ -18,7 +18,7 @@ public sealed class ScrubbingReplicaTests
         var replica = cluster.Replicas[1];
         var sound = replica.Data.SlotDigest(Slot.Of("k"u8));
         sound.ShouldBe(cluster.Replicas[0].Data.SlotDigest(Slot.Of("k"u8)));
-        replica.Data.TryGet("k"u8, out var entry).ShouldBeTrue();
+        replica.Data.Live.TryGet("k"u8, out var entry).ShouldBeTrue();
         Unsafe.AsRef(in MemoryMarshal.GetReference(entry.Value)) ^= 1;
         // The session that would repair it.
         cluster.Loses = static (_, _, m) => m is DigestRequest;

@@ -247,7 +247,7 @@ public sealed class SuspectSlotTests
     /// <param name="bit">Which bit of the byte.</param>
     private static void Flip(Replica replica, string key, int offset, int bit)
     {
-        replica.Data.TryGet(Encoding.UTF8.GetBytes(key), out var entry).ShouldBeTrue();
+        replica.Data.Live.TryGet(Encoding.UTF8.GetBytes(key), out var entry).ShouldBeTrue();
         ref var value = ref Unsafe.AsRef(in MemoryMarshal.GetReference(entry.Value));
         Unsafe.Add(ref value, offset - key.Length) ^= (byte)(1 << bit);
     }

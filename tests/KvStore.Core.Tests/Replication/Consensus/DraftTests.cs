@@ -174,7 +174,7 @@ public sealed class DraftTests : IDisposable
 
     private static string TypeOf(Replica replica)
     {
-        replica.Data.TryGet("k"u8, out _, out var type);
+        replica.Data.Live.TryGet("k"u8, out _, out var type);
         return type.ToString();
     }
 }

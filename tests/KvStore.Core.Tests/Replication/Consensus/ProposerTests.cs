@@ -174,7 +174,7 @@ public sealed class ProposerTests
         stage.Cluster.Kill(stage.N1);
 
         stage.Client.Set(stage.N2, "k", "v").ShouldBe("OK");
-        stage.N2.Data.TryGet("k"u8, out var entry).ShouldBeTrue();
+        stage.N2.Data.Live.TryGet("k"u8, out var entry).ShouldBeTrue();
         entry.Version.Clock.ShouldBeGreaterThan(last.Clock);
     }
 

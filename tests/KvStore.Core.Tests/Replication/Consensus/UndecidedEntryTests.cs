@@ -133,7 +133,7 @@ public sealed class UndecidedEntryTests
         for (var endMs = stage.Cluster.NowMs + runMs; stage.Cluster.NowMs < endMs;)
         {
             stage.Cluster.Run(100);
-            settledMs = stage[node].Quorum.SettleRenewals();
+            settledMs = stage[node].Renewals.Advance();
         }
 
         return settledMs;

@@ -296,7 +296,7 @@ public sealed class ElectionTests : IDisposable
         _cluster.Turn(_n1, r => r.Writes.SetExpiry("lock"u8, _cluster.NowMs + 60_000));
         _cluster.NowMs += 50;
         foreach (var replica in late)
-            _cluster.Turn(replica, static r => r.Data.TryGet("lock"u8, out _).ShouldBeFalse());
+            _cluster.Turn(replica, static r => r.Data.Live.TryGet("lock"u8, out _).ShouldBeFalse());
         _cluster.DeliverAll();
     }
 

@@ -53,11 +53,11 @@ public sealed class HashReplicaTests
         replica.Advance(1_000);
         replica.Writes.Set(Field(1), "v"u8, expiresAtMs: 1_100);
         replica.Advance(1_200);
-        replica.Data.TryGet(Key(1), out _, out var type).ShouldBeFalse();
+        replica.Data.Live.TryGet(Key(1), out _, out var type).ShouldBeFalse();
         type.ShouldBe(KeyType.None);
         (replica.Data.Live.ExpiryOfCollection(Key(1)), replica.Status.Counters.Expired).ShouldBe((0, 1));
         replica.Advance(1_000);
-        replica.Data.TryGet(Field(1), out _).ShouldBeFalse("a clock that is set back shows it to no client again");
+        replica.Data.Live.TryGet(Field(1), out _).ShouldBeFalse("a clock that is set back shows it to no client again");
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class HashReplicaTests
         replica.Advance(cluster.NowMs + 5000);
         replica.Writes.FlushDatabase(0);
         replica.Persistence.HasUnreservedVersions.ShouldBeTrue();
-        replica.Data.TryGet("key"u8, out _).ShouldBeFalse();
+        replica.Data.Live.TryGet("key"u8, out _).ShouldBeFalse();
     }
 
     private static byte[] Key(int hash) =>

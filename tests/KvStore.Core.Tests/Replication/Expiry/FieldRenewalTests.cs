@@ -105,7 +105,7 @@ public sealed class FieldRenewalTests
         {
             var (replica, field) = (cluster.Replicas[random.Next(3)], $"f{random.Next(4)}");
             var command = random.Next(5);
-            if (command == 0 && replica.Data.TryGet(RenewalStage.Field(field), out _))
+            if (command == 0 && replica.Data.Live.TryGet(RenewalStage.Field(field), out _))
             {
                 stage.DeleteField(replica, field);
                 last[field] = VersionStamp.None;
@@ -125,6 +125,6 @@ public sealed class FieldRenewalTests
         stage.Heal(10_000);
         cluster.CheckIdentical();
         foreach (var (field, version) in last)
-            (stage.A.Data.TryGet(RenewalStage.Field(field), out var entry) ? entry.Version : default).ShouldBe(version);
+            (stage.A.Data.Live.TryGet(RenewalStage.Field(field), out var entry) ? entry.Version : default).ShouldBe(version);
     }
 }

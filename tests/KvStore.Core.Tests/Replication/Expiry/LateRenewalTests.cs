@@ -78,7 +78,7 @@ public sealed class LateRenewalTests : IDisposable
         replica.Persistence.Restore(Entry(RecordKind.Value, 2, 2_000, expiry, []));
         replica.Persistence.Restore(Entry(RecordKind.Value, 1, 1_000, "k"u8, "v"u8));
         replica.Persistence.Restore(Entry(RecordKind.Value, 3, 3_000, expiry, []));
-        replica.Data.TryGet("k"u8, out var entry).ShouldBeTrue();
+        replica.Data.Live.TryGet("k"u8, out var entry).ShouldBeTrue();
         entry.ExpiresAtMs.ShouldBe(3_000);
     }
 

@@ -40,7 +40,7 @@ internal sealed class RenewalStage : IDisposable
     /// <summary>Writes a field as HSET does.</summary>
     public void SetField(Replica replica, string field) => Turn(replica, r =>
     {
-        r.Data.TryGet(Key, out _);
+        r.Data.Live.TryGet(Key, out _);
         r.Writes.Set(Field(field), "v"u8, r.Data.Live.ExpiryOfCollection(Key));
     });
 
@@ -49,7 +49,7 @@ internal sealed class RenewalStage : IDisposable
     /// <summary>As HPEXPIREAT, or as HPERSIST for 0.</summary>
     public void ExpireField(Replica replica, string field, long deadlineMs) => Turn(replica, r =>
     {
-        if (r.Data.TryGet(Field(field), out _))
+        if (r.Data.Live.TryGet(Field(field), out _))
             r.Writes.SetFieldDeadline(Field(field), deadlineMs);
     });
 
@@ -63,7 +63,7 @@ internal sealed class RenewalStage : IDisposable
         (string?, long) seen = default;
         Cluster.Turn(replica, r =>
         {
-            if (r.Data.TryGet(Key, out var entry, out var type))
+            if (r.Data.Live.TryGet(Key, out var entry, out var type))
                 seen = (Encoding.UTF8.GetString(entry.Value), entry.ExpiresAtMs);
             if (type != KeyType.Hash)
                 return;

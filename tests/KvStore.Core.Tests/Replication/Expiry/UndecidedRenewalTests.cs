@@ -228,8 +228,8 @@ public sealed class UndecidedRenewalTests
     }
 
     private static string Read(Replica replica, Shape shape) =>
-        !replica.Data.TryGet("k"u8, out _, out var type) && type == Core.Storage.KeyType.None ? "gone"
-        : NamesOf(shape).TrueForAll(name => replica.Data.TryGet(name, out var entry) && entry.Value is [(byte)'v'])
+        !replica.Data.Live.TryGet("k"u8, out _, out var type) && type == Core.Storage.KeyType.None ? "gone"
+        : NamesOf(shape).TrueForAll(name => replica.Data.Live.TryGet(name, out var entry) && entry.Value is [(byte)'v'])
             ? "whole"
             : "damaged";
 }

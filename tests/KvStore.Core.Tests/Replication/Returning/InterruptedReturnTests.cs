@@ -154,7 +154,7 @@ public sealed class InterruptedReturnTests : IDisposable
 
     public void Dispose() => _stage.Dispose();
 
-    private bool Has(string key) => _stage.Nodes[0].Data.TryGet(System.Text.Encoding.ASCII.GetBytes(key), out _);
+    private bool Has(string key) => _stage.Nodes[0].Data.Live.TryGet(System.Text.Encoding.ASCII.GetBytes(key), out _);
 
     private IEnumerable<string> Finals() => Enumerable.Range(0, Keys).Select(static key => $"final{key}").Where(Has);
 

@@ -72,7 +72,7 @@ public sealed class MergePropertyTests
                 return $"set({field},{deadlineMs})";
             case 3:
                 return data.Writes.SetExpiry(key, deadlineMs) ? $"expire({deadlineMs})" : "";
-            case 4 when isHash && data.TryGet(name, out _) && (mayDelete || deadlineMs != 0):
+            case 4 when isHash && data.Live.TryGet(name, out _) && (mayDelete || deadlineMs != 0):
                 data.Writes.SetFieldDeadline(name, deadlineMs);
                 return $"hexpire({field},{deadlineMs})";
             case 5 when mayDelete:
@@ -87,7 +87,7 @@ public sealed class MergePropertyTests
     private static string Describe(Replica replica, string key)
     {
         byte[][] names = [Encoding.ASCII.GetBytes(key), AbsenceStage.Field(key, "f0"), AbsenceStage.Field(key, "f1")];
-        return string.Join('|', names.Select(name => replica.Data.TryGet(name, out var entry)
+        return string.Join('|', names.Select(name => replica.Data.Live.TryGet(name, out var entry)
             ? $"{Encoding.ASCII.GetString(entry.Value)} {entry.ExpiresAtMs} {replica.Data.Live.FieldDeadlineOf(name)}"
             : ""));
     }

@@ -76,7 +76,7 @@ public sealed class ReturningReplicaTests
 
         stage.Heal();
 
-        fields.Select(field => stage.Nodes[1].Data.TryGet(field, out var entry) ? entry.ExpiresAtMs : -1)
+        fields.Select(field => stage.Nodes[1].Data.Live.TryGet(field, out var entry) ? entry.ExpiresAtMs : -1)
             .ShouldBe([0, 0, 0, -1]);
     }
 
@@ -93,7 +93,7 @@ public sealed class ReturningReplicaTests
 
         stage.Heal();
 
-        fields.Select(field => stage.Nodes[1].Data.TryGet(field, out var entry) ? entry.ExpiresAtMs : -1)
+        fields.Select(field => stage.Nodes[1].Data.Live.TryGet(field, out var entry) ? entry.ExpiresAtMs : -1)
             .ShouldBe([0, 0]);
     }
 

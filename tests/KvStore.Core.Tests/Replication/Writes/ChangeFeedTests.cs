@@ -206,12 +206,12 @@ public sealed class ChangeFeedTests
                 case < 35:
                     replica.Writes.SetExpiry(key, _random.Next(2) * deadlineMs);
                     break;
-                case < 55 when replica.Data.TryGet(field, out _):
+                case < 55 when replica.Data.Live.TryGet(field, out _):
                     replica.Writes.SetFieldDeadline(field, deadlineMs);
                     break;
                 default:
                     replica.Writes.Set(name, value, _random.Next(2) * deadlineMs);
-                    replica.Data.TryGet(name, out _);
+                    replica.Data.Live.TryGet(name, out _);
                     break;
             }
         }
