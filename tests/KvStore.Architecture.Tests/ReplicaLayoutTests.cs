@@ -19,7 +19,7 @@ public sealed class ReplicaLayoutTests
         ("MutationStreams", "MutationStream"),
         ("Writes", "ReplicaData"),
         ("AntiEntropy", "Repairs"),
-        ("Election", "Leadership"),
+        ("Leader", "Leadership"),
         ("Consensus", "Quorum"),
         ("Tombstones", "TombstoneCollector"),
         ("Statuses", "StatusBoard"),

@@ -1,5 +1,5 @@
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Election;
+using KvStore.Core.Replication.Leader;
 
 namespace KvStore.Commands.Views;
 

@@ -1,4 +1,4 @@
-using KvStore.Core.Replication.Election;
+using KvStore.Core.Replication.Leader;
 
 namespace KvStore.Node.Log;
 

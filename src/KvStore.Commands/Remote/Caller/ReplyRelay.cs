@@ -5,7 +5,7 @@ using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Election;
+using KvStore.Core.Replication.Leader;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 

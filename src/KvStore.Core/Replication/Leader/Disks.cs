@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// Compares this replica's disk with its peers'. A slow disk is at fault only if a peer that could lead has a quick

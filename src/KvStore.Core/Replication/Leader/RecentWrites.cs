@@ -1,7 +1,7 @@
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// Searches the backlog for the last writes of a leader, to tell whether it may have served a blocked command.

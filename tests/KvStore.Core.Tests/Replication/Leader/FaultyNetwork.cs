@@ -5,7 +5,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 using KvStore.Core.Tests.Replication.Consensus;
 
-namespace KvStore.Core.Tests.Replication.Election;
+namespace KvStore.Core.Tests.Replication.Leader;
 
 /// <summary>
 /// Voters, counted from 1, whose links have lasting faults. At first n1 leads. Each node has a client that writes at

@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>Counts the requests between nodes and leaders. The replica's owner writes it.</summary>
 public sealed class ForwardCounters

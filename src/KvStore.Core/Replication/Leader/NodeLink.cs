@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// Judges the link to one node by round trips, so that one which is cut one way, or is very slow, counts as down. Times

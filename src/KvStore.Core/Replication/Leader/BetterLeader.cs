@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// Decides when a leader hands over to a follower that reaches more nodes. Each move raises the leader's coverage, so

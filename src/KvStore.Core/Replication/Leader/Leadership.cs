@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// Elects the replica that runs read-modify-write commands and proposes entries, by its links, disk and clock.

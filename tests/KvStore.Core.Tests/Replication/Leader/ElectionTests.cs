@@ -2,7 +2,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 
-namespace KvStore.Core.Tests.Replication.Election;
+namespace KvStore.Core.Tests.Replication.Leader;
 
 public sealed class ElectionTests : IDisposable
 {

@@ -1,7 +1,7 @@
 using KvStore.Core.Replication.Messages;
-using static KvStore.Core.Tests.Replication.Election.FaultyNetwork;
+using static KvStore.Core.Tests.Replication.Leader.FaultyNetwork;
 
-namespace KvStore.Core.Tests.Replication.Election;
+namespace KvStore.Core.Tests.Replication.Leader;
 
 /// <summary>A connected majority is served, whatever the other links do.</summary>
 public sealed class PartialPartitionTests

@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// Tells which of a group's live replicas are too far from their median time to lead. A leader that is ahead finds

@@ -1,10 +1,10 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
-using KvStore.Core.Replication.Election;
+using KvStore.Core.Replication.Leader;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 
-namespace KvStore.Core.Tests.Replication.Election;
+namespace KvStore.Core.Tests.Replication.Leader;
 
 /// <summary>When a replica's disk counts as faulty.</summary>
 public sealed class DiskComparisonTests : IDisposable

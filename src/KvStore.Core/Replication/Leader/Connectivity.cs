@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// Exchanges <see cref="ReachReport"/>s with the serving nodes of all groups, and derives this replica's

@@ -3,7 +3,7 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 
-namespace KvStore.Core.Tests.Replication.Election;
+namespace KvStore.Core.Tests.Replication.Leader;
 
 /// <summary>How soon the followers n2 and n3 replace their leader n1.</summary>
 public sealed class FailureDetectionTests : IDisposable

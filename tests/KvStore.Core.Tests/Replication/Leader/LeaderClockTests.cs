@@ -2,7 +2,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 using KvStore.Core.Tests.Replication.Consensus;
 
-namespace KvStore.Core.Tests.Replication.Election;
+namespace KvStore.Core.Tests.Replication.Leader;
 
 /// <summary>The replica that is next in line starts with a clock that is wrong, but within the allowed drift.</summary>
 public sealed class LeaderClockTests : IDisposable

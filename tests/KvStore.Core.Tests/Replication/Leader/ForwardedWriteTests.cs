@@ -4,7 +4,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.TestKit;
 
-namespace KvStore.Core.Tests.Replication.Election;
+namespace KvStore.Core.Tests.Replication.Leader;
 
 /// <summary>Questions about the writes that a leader has made for other nodes.</summary>
 public sealed class ForwardedWriteTests : IDisposable

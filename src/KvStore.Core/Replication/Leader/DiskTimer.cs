@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>The state of a replica's log at one tick.</summary>
 /// <param name="Syncs">The number of completed syncs.</param>

@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>
 /// Leader election without a quorum, so each side of a partition has a leader. Views travel in the statuses.

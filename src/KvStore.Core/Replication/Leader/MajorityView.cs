@@ -1,4 +1,4 @@
-namespace KvStore.Core.Replication.Election;
+namespace KvStore.Core.Replication.Leader;
 
 /// <summary>The election among the voters that one replica hears. It may be one leader timeout old.</summary>
 /// <param name="Voters">The number of voters, reachable or not.</param>
