@@ -295,7 +295,9 @@ internal sealed partial class ReplicaCluster : IDisposable
         replica.Writes.Set(Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value), expiresAtMs);
 
     public static string? Get(Replica replica, string key) =>
-        replica.Data.Live.TryGet(Encoding.UTF8.GetBytes(key), out var entry) ? Encoding.UTF8.GetString(entry.Value) : null;
+        replica.Data.Live.TryGet(Encoding.UTF8.GetBytes(key), out var entry)
+            ? Encoding.UTF8.GetString(entry.Value)
+            : null;
 
     private static void ReportUp(Replica to, Replica member)
     {

@@ -56,7 +56,8 @@ public sealed class SlowDiskTests : IDisposable
             machine.Disk!.Stall(TimeSpan.FromSeconds(3));
             Run(TimeSpan.FromSeconds(6));
             machine.Process.Failure.ShouldBeNull();
-            machine.Process.Replica!.Data.Live.TryGet(Encoding.UTF8.GetBytes($"behind:{request}"), out _).ShouldBeTrue();
+            machine.Process.Replica!.Data.Live.TryGet(Encoding.UTF8.GetBytes($"behind:{request}"), out _)
+                .ShouldBeTrue();
         }
     }
 

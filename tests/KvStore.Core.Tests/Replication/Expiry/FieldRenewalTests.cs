@@ -125,6 +125,7 @@ public sealed class FieldRenewalTests
         stage.Heal(10_000);
         cluster.CheckIdentical();
         foreach (var (field, version) in last)
-            (stage.A.Data.Live.TryGet(RenewalStage.Field(field), out var entry) ? entry.Version : default).ShouldBe(version);
+            (stage.A.Data.Live.TryGet(RenewalStage.Field(field), out var entry) ? entry.Version : default)
+                .ShouldBe(version);
     }
 }

@@ -33,7 +33,8 @@ public sealed class FirstFormatTests
         {
             using var replica = new Replica(new ReplicaSettings(), new(1), hashSeed: 1, "n1");
             replica.Persistence.Restore(item);
-            (replica.Data.Live.TryGet(Encoding.Latin1.GetBytes(expected), out _), replica.Data.Count).ShouldBe((true, 1));
+            (replica.Data.Live.TryGet(Encoding.Latin1.GetBytes(expected), out _), replica.Data.Count)
+                .ShouldBe((true, 1));
         }
     }
 
