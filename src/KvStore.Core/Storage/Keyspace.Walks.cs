@@ -1,4 +1,5 @@
 using KvStore.Core.Slots;
+using KvStore.Core.Storage.Sets;
 using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
 
@@ -139,7 +140,7 @@ public sealed unsafe partial class Keyspace
             if (within != 0 || expirer.LatestExpiredMs > nowMs)
             {
                 expirer.LatestExpiredMs = within == 0 ? nowMs : expirer.LatestExpiredMs;
-                within = Sweep.Step(_partitions[partition], within, ref sweep, ref buckets);
+                within = Step(_partitions[partition], within, ref sweep, ref buckets);
             }
             if (within == 0 && ++partition == Partitions)
                 return 0;
@@ -226,10 +227,41 @@ public sealed unsafe partial class Keyspace
         var (partition, within) = ((int)(cursor & (Partitions - 1)), cursor >> PartitionBits);
         while (budget > 0)
         {
-            within = Sweep.Step(_partitions[partition], within, ref sweep, ref budget);
+            within = Step(_partitions[partition], within, ref sweep, ref budget);
             if (within == 0 && ++partition == Partitions)
                 return 0;
         }
         return (within << PartitionBits) | (uint)partition;
+    }
+
+    /// <summary>Sweeps one page or bucket, and returns the next <see cref="WalkCursor"/>. Pages come first.</summary>
+    private static ulong Step<TSweep>(Partition partition, ulong cursor, ref TSweep sweep, ref int budget)
+        where TSweep : ISweep
+    {
+        var (pass, position) = (WalkCursor.PassOf(cursor), WalkCursor.PositionOf(cursor));
+        budget--;
+        if (pass != WalkPass.Keys)
+        {
+            var page = sweep.Needs(partition, WalkPass.Pages) ? partition.Large.Pages.From(position) : null;
+            if (page != null)
+            {
+                var next = WalkCursor.At(WalkPass.Pages, page->Id + 1);
+                if (((LargeSet*)page->Owner)->Key is var key && key != null)
+                    budget -= sweep.OnPage(partition, key, page);
+                return next;
+            }
+            position = 0;
+        }
+        if (!sweep.Needs(partition, WalkPass.Keys))
+            return 0;
+        ref var buckets = ref partition.Keys.Buckets;
+        buckets.FetchAhead(position);
+        for (var link = buckets[position]; link != 0;)
+        {
+            var key = KeyTable.RecordAt(link);
+            link = key->Next;
+            budget -= sweep.OnKey(partition, key);
+        }
+        return WalkCursor.Next(WalkPass.Keys, BucketCursor.Next(position, buckets.MaskAt(position)));
     }
 }
