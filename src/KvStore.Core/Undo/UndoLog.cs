@@ -175,7 +175,8 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     {
         var name = BeforeImage.Key(image);
         var key = keyspace.Find(name, out var partition);
-        if (partition.MembersOf(key.Key).OfType(image->Packed) is { Exists: true } unpacked)
+        // A member of another type may have unpacked them, and would keep them from being packed again.
+        while (partition.MembersOf(key.Key).First is { Exists: true } unpacked)
             partition.DropWhole(ref key, unpacked.Large, undoLog: null);
         var page = new PageView
         {
