@@ -38,6 +38,9 @@ internal unsafe struct BeforeImage
     /// </summary>
     public KeyType Packed;
 
+    /// <summary>True if <see cref="Sequence"/> is a place in a packed page, which must then stay packed.</summary>
+    public bool WasPacked;
+
     private EntryKind _kind;
     private long _expiresAtMs;
     private int _keyLength;

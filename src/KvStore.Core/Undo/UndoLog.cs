@@ -99,6 +99,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         {
             _last->Sequence =
                 isPackedMember ? (uint)place.Members.CountBefore(place.Offset, out _) + 1 : place.Header.Sequence;
+            _last->WasPacked = isPackedMember;
             _hasPlaces |= isPackedMember && _last->Version <= _newestBefore;
         }
         // A retired set gets no write, and the member comes back into the other.
@@ -162,8 +163,9 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     {
         var name = BeforeImage.Key(image);
         var place = keyspace.Find(name, out var partition);
+        var options = new MemberOptions(Sequence: image->Sequence, WasPacked: image->WasPacked);
         if (image->Version != VersionStamp.None)
-            partition.Write(ref place, name, BeforeImage.Entry(image), new(Sequence: image->Sequence));
+            partition.Write(ref place, name, BeforeImage.Entry(image), options);
         else if (place.Exists)
             partition.Remove(ref place);
         if (image->NewestOfSet != VersionStamp.None
@@ -192,7 +194,8 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
             var member =
                 new StorageKey(owner.Database, owner.Key, page.Type, partition.Codec.NameOf(page, at)).In(ref _name);
             var place = keyspace.Find(member, out _);
-            partition.Write(ref place, member, partition.Codec.EntryOf(page, MemberCodec.HeaderOf(page, at)));
+            var entry = partition.Codec.EntryOf(page, MemberCodec.HeaderOf(page, at));
+            partition.Write(ref place, member, entry, new(WasPacked: page.Type < KeyType.SortedSet));
         }
     }
 

@@ -19,6 +19,7 @@ public sealed class PackingPropertyTests
     [Theory]
     [MemberData(nameof(Seeds))]
     [InlineData(306)] // A member of another type unpacks a set in which a member has moved.
+    [InlineData(575)] // A rollback writes into a packed page that is nearly full.
     public void Packed_members_equal_plain_ones_under_any_order_of_mutations(int seed)
     {
         using var run = new Run(seed);

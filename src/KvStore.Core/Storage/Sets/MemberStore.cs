@@ -10,8 +10,12 @@ namespace KvStore.Core.Storage.Sets;
 /// <param name="WasPaged">
 /// True for a member that was taken out of a large set and is put back. A running walk will then still find it.
 /// </param>
+/// <param name="WasPacked">
+/// True for a member that a rollback returns to its packed page, which may be too long until the rollback ends.
+/// </param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct MemberOptions(IUndoLog? UndoLog = null, uint Sequence = 0, bool WasPaged = false);
+internal readonly record struct MemberOptions(
+    IUndoLog? UndoLog = null, uint Sequence = 0, bool WasPaged = false, bool WasPacked = false);
 
 /// <summary>
 /// Writes the members of a partition, and keeps its counts and digests for them. A collection is packed in its key's
@@ -52,7 +56,7 @@ internal sealed unsafe class MemberStore(Partition partition)
     {
         var own = place.MemberAt != 0 ? name[place.MemberAt..] : StorageKey.Parse(name).Member;
         var member = new PageMember(own, entry, options.Sequence);
-        if (NeedsOtherSet(ref place, member))
+        if (NeedsOtherSet(ref place, member, options.WasPacked))
         {
             WriteElsewhere(ref place, name, member, options);
             return;
@@ -178,14 +182,14 @@ internal sealed unsafe class MemberStore(Partition partition)
     }
 
     // A tombstone takes no more room than it frees, or is soon collected.
-    private static bool NeedsOtherSet(ref EntryPlace place, in PageMember member)
+    private static bool NeedsOtherSet(ref EntryPlace place, in PageMember member, bool wasPacked)
     {
         var hasValue = member.Entry.Kind == EntryKind.Value;
         if (place.Page != null)
             return hasValue && place.Set->IsRetired;
         return place.Key != null && place.Key->IsPacked && (hasValue || !place.Exists)
             && (Record.Packed(place.Key)->Type != place.Type
-                || !PackedSets.HasRoom(place.Key, !place.Exists, SizeOf(member)));
+                || !(wasPacked || PackedSets.HasRoom(place.Key, !place.Exists, SizeOf(member))));
     }
 
     private static int SizeOf(in PageMember member) => member.Name.Length + member.Entry.Value.Length + OverheadBytes;
