@@ -111,6 +111,27 @@ public sealed class TwoClustersTests : IDisposable
         ShouldBeOne();
     }
 
+    [Fact]
+    public void An_empty_node_that_loses_its_donors_founds_no_database()
+    {
+        Start();
+        Tell(0, "SET k v\n");
+        _cluster.Kill(_cluster.Machines[4]);
+        _cluster.Start(_cluster.Machines[4]);
+        // Slow enough that the node meets its donors several ticks before it has their data.
+        _cluster.Network.DelayAt["n5"] = TimeSpan.FromMilliseconds(300);
+        for (var step = 0; step < 300 && Process(4).Replica?.Status.Peers.Count(static p => p.Ready) != 4; step++)
+            Run(TimeSpan.FromMilliseconds(100));
+
+        Cut([4], [0, 1, 2, 3]);
+        Run(TimeSpan.FromSeconds(10));
+        Down([4], [0, 1, 2, 3]);
+        Run(TimeSpan.FromSeconds(40));
+
+        Membership(4).State.Members.Count.ShouldBe(1);
+        Process(4).Replica!.Ready.ShouldBeFalse();
+    }
+
     private static int[] Side(string text) => [.. text.Split(' ').Select(int.Parse)];
 
     private NodeProcess Process(int index) => _cluster.Machines[index].Process!;
