@@ -135,6 +135,32 @@ public sealed class FailoverTests : RoundSpec
     }
 
     [Fact]
+    public void A_reply_that_was_delivered_at_a_change_of_leader_does_not_end_the_next_request()
+    {
+        var (first, second, caller) = (Nodes["n1"], Nodes["n2"], Nodes["n3"].Replica);
+        // The reply stays queued for as long as the caller lacks this write.
+        Nodes.Delays = (to, message) => to == caller && message is not (ReplicaStatus or ReachReport or LinkSegment);
+        Connect("n1", "one").Lines("SET k v");
+        Client.Begin("INCR n");
+        Nodes.Run(100);
+        Client.IsWaiting.ShouldBeTrue();
+        first.Turn(() => first.Replica.Leadership.MoveTo("n2"));
+        Client.AwaitLines().ShouldBe("1");
+        second.Turn(() => second.Replica.Leadership.MoveTo("n1"));
+        Nodes.RunUntil(() => caller.Leadership.Followed == first.Replica.Incarnation);
+
+        Nodes.Delays = (to, message) => to == caller && message is not (ReplicaStatus or ReachReport);
+        Client.Begin("INCR n");
+        Nodes.Run(100);
+        OnEachNode("GET k").ShouldBe(["v", "v", "(nil)"]);
+        Connect("n1").Lines("GET n").ShouldBe("2");
+        Nodes.Delays = static (_, _) => false;
+        Nodes.Run(100);
+
+        (Client.AwaitLines(), Connect("n1").Lines("GET n")).ShouldBe(("2", "2"));
+    }
+
+    [Fact]
     public void A_reply_too_large_for_a_receipt_becomes_an_unknown_outcome_and_is_not_run_again()
     {
         Client.Lines("SETRANGE k 2000000 x");

@@ -77,6 +77,23 @@ public sealed class FaultyDiskTests
     }
 
     [Fact]
+    public void A_write_that_fills_the_disk_shows_later_and_only_the_next_is_refused()
+    {
+        using var stage = new FaultyDiskStage(1);
+        var (node, disk) = (stage.Leader, stage.Leader.Disk!);
+        stage.Ask(node, "SET small old").ShouldBe("OK");
+        disk.Capacity = disk.UsedBytes;
+        var executed = stage.Ask(node, $"SET large {new string('x', 600_000)}");
+        var refused = stage.Ask(node, "DEL small");
+        disk.Capacity = long.MaxValue;
+        stage.Run(seconds: 5);
+
+        stage.Ask(node, "EXISTS large small").ShouldBe("2");
+        executed.ShouldStartWith("ERR the last request may or may not have been applied");
+        refused.ShouldStartWith("MISCONF");
+    }
+
+    [Fact]
     public void A_reply_does_not_wait_for_a_write_that_the_leader_cannot_log()
     {
         using var stage = new FaultyDiskStage(3);

@@ -69,6 +69,29 @@ public sealed class FieldRenewalTests
         stage.AllShouldShow("next older");
     }
 
+    [Fact]
+    public void A_field_whose_renewal_has_expired_too_does_not_take_an_older_one_that_is_in_flight()
+    {
+        using var stage = new RenewalStage(replicas: 3);
+        var (cluster, isolated) = (stage.Cluster, stage.Cluster.Replicas[2]);
+        cluster.Loses = (from, to, _) => from == isolated.Incarnation || to == isolated.Incarnation;
+        stage.SetField(isolated, "older");
+        stage.SetField(stage.A, "f");
+        stage.Expire(stage.A, stage.In(100_000));
+        stage.ExpireField(stage.A, "f", stage.In(100));
+        cluster.DeliverAll();
+        stage.ExpireField(stage.B, "f", stage.In(200));
+        cluster.NowMs += 300;
+        cluster.Tick();
+        // The late renewal makes the next write look at each expired field again.
+        cluster.DeliverAll();
+        stage.SetField(stage.A, "next");
+
+        stage.Heal();
+
+        stage.AllShouldShow("next older");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -52,6 +52,26 @@ public sealed class PartialPartitionTests
     }
 
     [Fact]
+    public void A_candidate_that_has_to_wait_claims_the_role_before_its_followers_do()
+    {
+        using var net = new FaultyNetwork(5);
+        var claimants = new HashSet<IncarnationId>();
+        net.Links(5, [2, 3, 4], message =>
+        {
+            if (message is ReplicaStatus { Leader.Term: > 0 } status && status.Leader.Leader == status.Replica)
+                claimants.Add(status.Replica);
+            return 0;
+        });
+        // The candidate n2 waits because n5 still follows n1, which has nobody to hand over to.
+        net[5].Leadership.Declines = true;
+        net.Cut(1, 2, 3, 4);
+        net.Run(PromisedMs);
+
+        claimants.ShouldHaveSingleItem().ShouldBe(net[2].Incarnation);
+        net[2].Leadership.IsLeading.ShouldBeTrue();
+    }
+
+    [Fact]
     public void Of_nodes_that_reach_as_many_peers_the_one_that_serves_every_connected_majority_leads()
     {
         using var net = new FaultyNetwork(5);
