@@ -161,6 +161,32 @@ public sealed class FailoverTests : RoundSpec
     }
 
     [Fact]
+    public void A_leader_does_not_run_a_forgotten_nodes_request_without_its_earlier_writes()
+    {
+        var (leader, caller, client) = (Nodes["n1"], Nodes["n3"].Replica.Incarnation, Connect("n3", "one"));
+        client.Lines("SET earlier v");
+        Nodes["n3"].Replica.Leadership.Declines = true;
+        Nodes.Run(100);
+        Nodes.Net.Loses = (_, to, message) => to == caller && message is RegistryUpdate;
+        leader.Turn(() =>
+        {
+            leader.Replica.MemberUnreachable(Nodes["n3"].Replica.Member);
+            leader.Replica.Administration.Forget("n3").ShouldBeNull();
+            leader.Replica.MemberUp(Nodes["n3"].Replica.Member);
+        });
+        Nodes.Run(10_000);
+        leader.Replica.Status.Vector()[caller].IsClosed.ShouldBeTrue();
+
+        client.Lines("SET k v").ShouldBe("OK");
+        OnEachNode("GET k").ShouldBe(["(nil)", "(nil)", "v"]);
+        Nodes.Hosts.Select(static host => host.Replica.Leadership.LeaderName).ShouldBe(["n1", "n1", "n1"]);
+        var deleter = Connect("n3", "leader");
+        deleter.Begin("DEL k");
+
+        deleter.AwaitLines().ShouldContain("not applied");
+    }
+
+    [Fact]
     public void A_reply_too_large_for_a_receipt_becomes_an_unknown_outcome_and_is_not_run_again()
     {
         Client.Lines("SETRANGE k 2000000 x");

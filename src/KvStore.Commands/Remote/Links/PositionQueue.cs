@@ -18,6 +18,8 @@ internal sealed record Position(VersionVector Awaited, long Number, long AtMs)
     /// <summary>The last committed mutation that the sender had.</summary>
     public (IncarnationId Origin, long Number) Committed { get; private init; }
 
+    public IncarnationId Sender { get; private init; }
+
     public static void Write(ByteWriter to, Replica replica)
     {
         to.Vector(replica.Leadership.Causality.Position());
@@ -36,6 +38,7 @@ internal sealed record Position(VersionVector Awaited, long Number, long AtMs)
         return new(isPeer ? own : lacking, own[sender].Number, replica.Groups.RunningMs)
         {
             Committed = (from.Incarnation(), from.Number()),
+            Sender = sender,
         };
     }
 }
@@ -96,7 +99,7 @@ internal sealed class PositionQueue<T>(Replica replica, bool isStrict)
         if (ReferenceEquals(position, _reached))
             return true;
         var isReached = isStrict
-            ? replica.Leadership.Causality.Covers(position.Awaited)
+            ? replica.Leadership.Causality.CoversPeer(position.Awaited, position.Sender)
             : !replica.Ready || replica.Groups.Dependencies.MayProceed(position.Awaited, WaitedMs(position));
         _reached = isReached ? position : _reached;
         return isReached;

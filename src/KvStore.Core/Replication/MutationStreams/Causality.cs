@@ -7,12 +7,13 @@ namespace KvStore.Core.Replication.MutationStreams;
 public sealed class Causality
 {
     private readonly ReplicaContext _context;
+    private readonly Peers _peers;
     private readonly Origins _origins;
     private readonly Backfills _backfills;
 
-    internal Causality(ReplicaContext context, Origins origins, Backfills backfills)
+    internal Causality(ReplicaContext context, Peers peers, Origins origins, Backfills backfills)
     {
-        (_context, _origins, _backfills) = (context, origins, backfills);
+        (_context, _peers, _origins, _backfills) = (context, peers, origins, backfills);
     }
 
     /// <summary>
@@ -44,6 +45,13 @@ public sealed class Causality
         return true;
     }
 
+    /// <summary>
+    /// The same for the position of a peer. A forgotten peer may have writes beyond a closed origin, which it merges
+    /// later, so they would overwrite whatever ran without them.
+    /// </summary>
+    public bool CoversPeer(VersionVector position, IncarnationId holder) =>
+        Covers(position) && !(_peers.Find(holder) is { } peer && _peers.IsForgotten(peer) && IsAnyMissing(position));
+
     /// <summary>Asks peers for the missing mutations of a position. Call it when they are overdue.</summary>
     public void Fetch(VersionVector position)
     {
@@ -64,8 +72,12 @@ public sealed class Causality
     }
 
     internal bool Lacks(IncarnationId origin, long number) =>
+        IsMissing(origin, number) && _origins.Find(origin) is not { IsClosed: true };
+
+    private bool IsAnyMissing(VersionVector position) => position.Any(mark => IsMissing(mark.Key, mark.Value.Number));
+
+    private bool IsMissing(IncarnationId origin, long number) =>
         origin != _context.Identity.Incarnation
         && _origins.AppliedOf(origin) < number
-        && _context.Watermark.Collected[origin].Number < number
-        && _origins.Find(origin) is not { IsClosed: true };
+        && _context.Watermark.Collected[origin].Number < number;
 }

@@ -35,7 +35,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
 
     public Backfills Backfills => field ??= new(context, peers.Registrations, peers, Origins);
 
-    public Causality Causality => field ??= new(context, Origins, Backfills);
+    public Causality Causality => field ??= new(context, peers, Origins, Backfills);
 
     public ClientSessions Sessions => field ??= new(context, peers.Registrations, contents, Origins);
 
