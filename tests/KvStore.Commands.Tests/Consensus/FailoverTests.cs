@@ -165,7 +165,6 @@ public sealed class FailoverTests : RoundSpec
     {
         var (leader, caller, client) = (Nodes["n1"], Nodes["n3"].Replica.Incarnation, Connect("n3", "one"));
         client.Lines("SET earlier v");
-        Nodes["n3"].Replica.Leadership.Declines = true;
         Nodes.Run(100);
         Nodes.Net.Loses = (_, to, message) => to == caller && message is RegistryUpdate;
         leader.Turn(() =>

@@ -220,7 +220,8 @@ internal sealed class Elector(
     }
 
     private bool MaySucceed(Peer peer) =>
-        peer.Leader.Leader == Self && IsCandidate(peer) && !links.CountsStopped(peer.Replica, JustStopped);
+        peer.Leader.Leader == Self && IsCandidate(peer) && !links.CountsStopped(peer.Replica, JustStopped)
+        && !peers.IsForgotten(peer);
 
     // A replica that claimed the role because its candidate did not must not hand it straight back.
     private bool IsSettled => Live.Any(peer => peer.Leader.Leader == Self);
