@@ -51,7 +51,10 @@ internal sealed class Absences(
                 (absence.Target, absence.TargetMs, absence.StalledMs) = (synced, context.ElapsedMs, 0);
             else if (tombstones.IsSpent || (isHeard && !IsLoading(entry)))
                 absence.StalledMs += passedMs;
-            if (tombstones.IsSpent && !isHeard)
+            if (absence.Process.Id != entry.Incarnation)
+                absence.Process = (entry.Incarnation, context.ElapsedMs);
+            // A crash loop may let this replica agree for a moment, and another one never.
+            if (tombstones.IsSpent && (!isHeard || context.ElapsedMs - absence.Process.SinceMs < 2 * TimeoutMs))
                 absence.DisagreedMs += passedMs;
             else if (!awaitsRegistry || !tombstones.IsSpent)
                 absence.DisagreedMs = tombstones.IsSpent ? Math.Max(0, absence.DisagreedMs - passedMs) : 0;
@@ -76,6 +79,8 @@ internal sealed class Absences(
         public long StalledMs { get; set; }
 
         public long StuckMs { get; set; }
+
+        public (IncarnationId Id, long SinceMs) Process { get; set; }
 
         /// <summary>Its time silent or without the registry, less the time in which all had that.</summary>
         public long DisagreedMs { get; set; }
