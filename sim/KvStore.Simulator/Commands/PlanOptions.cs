@@ -27,6 +27,8 @@ internal sealed class PlanOptions
 
     private readonly Option<bool> _chunks =
         new("--chunks") { Description = "Also large strings that are changed in place, and batches that yield." };
+    private readonly Option<bool> _bulk =
+        new("--bulk") { Description = "Small keys and values take the paths of large ones." };
     private readonly Option<bool> _groups =
         new("--groups") { Description = "Two or three groups, and an operator who keeps moving slots between them." };
     private readonly Option<bool> _pins =
@@ -47,7 +49,7 @@ internal sealed class PlanOptions
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades,
+        _upgrades, _bulk,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -65,6 +67,7 @@ internal sealed class PlanOptions
         command.Options.Add(_leader);
         command.Options.Add(_collections);
         command.Options.Add(_chunks);
+        command.Options.Add(_bulk);
         command.Options.Add(_forgets);
         command.Options.Add(_groups);
         command.Options.Add(_pins);
@@ -113,6 +116,7 @@ internal sealed class PlanOptions
             plan = CalmPlan.Of(plan);
         if (parsed.GetValue(_chunks))
             plan = PlanGenerator.WithChunks(plan);
+        plan = parsed.GetValue(_bulk) ? BulkPlan.Of(plan) : plan;
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
         plan = parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;
         return parsed.GetValue(_upgrades) ? UpgradePlan.Of(plan) : plan;

@@ -166,6 +166,9 @@ internal sealed record WorkloadPlan
     /// <summary>True if half of the commands on strings change large ones in place.</summary>
     public bool Chunks { get; init; }
 
+    /// <summary>True if clients also use the commands that <see cref="BulkPlan"/> is for.</summary>
+    public bool Bulk { get; init; }
+
     /// <summary>True for <see cref="RunPlan.LockClients"/>.</summary>
     [JsonIgnore]
     public bool TakesLocks { get; init; }

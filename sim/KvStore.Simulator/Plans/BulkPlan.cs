@@ -1,0 +1,10 @@
+namespace KvStore.Simulator.Plans;
+
+/// <summary>Lowers the thresholds for large keys and values, so that small ones take the same paths.</summary>
+internal static class BulkPlan
+{
+    public static RunPlan Of(RunPlan plan) => plan with
+    {
+        Workload = plan.Workload with { Bulk = true },
+    };
+}
