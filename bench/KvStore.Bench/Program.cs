@@ -7,7 +7,7 @@ using KvStore.Bench.Servers;
 Part[] all =
 [
     .. Throughput.Parts, .. Lifecycle.Parts, Growth.Part, .. Collections.Parts, Patterns.Part, Sharding.Part,
-    Importing.Part, .. Footprint.Parts, .. Resting.Parts, Bitmaps.Part, HitRates.Part, Features.Part,
+    Importing.Part, .. Footprint.Parts, .. Resting.Parts, Bitmaps.Part, HitRates.Part, Features.Part, Cliffs.Part,
 ];
 var names = new Argument<string[]>("PART")
 {
@@ -31,6 +31,9 @@ var rows = new Option<string?>("--rows")
     Description = "Measures only the loads and data shapes whose row contains this text.",
     HelpName = "TEXT",
 };
+var commands = ListOption<string>("--commands", "For cliffs: only these commands, or reads, or writes.");
+var sizes = ListOption("--sizes", "For cliffs: the members of a key.", 1000, 100_000, 1_000_000);
+var levels = ListOption("--levels", "For cliffs: the consistency levels.", "default", "linearizable");
 var output = new Option<DirectoryInfo?>("--output")
 {
     Description = "A folder for results.md and, if the run has rows of the summary, results.svg.",
@@ -51,7 +54,7 @@ var root = new RootCommand(
     Valkey runs the JSON rows only if KV_JSON_MODULE is the path of valkey-json's libjson.so.
     """)
 {
-    names, rounds, scale, rows, output, other,
+    names, rounds, scale, rows, commands, sizes, levels, output, other,
 };
 root.SetAction(RunAsync);
 try
@@ -64,6 +67,13 @@ catch (Exception error)
     await Console.Error.WriteLineAsync(error.ToString());
     return 1;
 }
+
+static Option<T[]> ListOption<T>(string name, string description, params T[] defaults) => new(name)
+{
+    Description = description,
+    AllowMultipleArgumentsPerToken = true,
+    DefaultValueFactory = _ => defaults,
+};
 
 async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
 {
@@ -81,6 +91,11 @@ async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
     var command = string.Join(' ', ["bench/run", .. asked, $"--rounds {roundCount} --scale {factor}"]);
     if (parsed.GetValue(rows) is { } text)
         command += $" --rows '{text}'";
+    foreach (var list in new Option[] { commands, sizes, levels })
+    {
+        if (parsed.GetResult(list) is { Implicit: false } given)
+            command += $" {list.Name} {string.Join(' ', given.Tokens)}";
+    }
     var page = new ResultsPage(command + (program is null ? "" : " --base …"), roundCount, noise);
     var failed = new List<string>();
     foreach (var part in narrowed.Concat(all.Where(p => asked.Length == 0 || IsAsked(p.Name))))
@@ -94,6 +109,9 @@ async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
             {
                 Base = program?.FullName,
                 RowText = parsed.GetValue(rows) ?? "",
+                Commands = parsed.GetValue(commands)!,
+                Sizes = parsed.GetValue(sizes)!,
+                Levels = parsed.GetValue(levels)!,
             };
             if (await part.RunAsync(bench) is { Count: > 0 } figures)
                 Console.Write(await page.AddAsync(heading, figures));

@@ -20,6 +20,15 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
     /// <summary>Narrows a part to the rows that contain this text.</summary>
     public string RowText { get; init; } = "";
 
+    /// <summary>Narrows <see cref="Cliffs"/> to these commands, or to "reads" or "writes"; empty for all.</summary>
+    public IReadOnlyList<string> Commands { get; init; } = [];
+
+    /// <summary>The members of a key in <see cref="Cliffs"/>.</summary>
+    public IReadOnlyList<int> Sizes { get; init; } = [];
+
+    /// <summary>The consistency levels of <see cref="Cliffs"/>.</summary>
+    public IReadOnlyList<string> Levels { get; init; } = [];
+
     /// <summary>Sizes samples by time; null for each load's own number of requests.</summary>
     public Pacing? Pacing { get; init; }
 

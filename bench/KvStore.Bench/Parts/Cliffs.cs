@@ -1,0 +1,129 @@
+using System.Diagnostics;
+using KvStore.Bench.Results;
+using KvStore.Bench.Scaling;
+using KvStore.Bench.Servers;
+using KvStore.Commands.Execution;
+
+namespace KvStore.Bench.Parts;
+
+/// <summary>
+/// Runs every data command on keys of several sizes, on three nodes and on Redis. It prints each row to standard error,
+/// and reports those that fail, are slow or grow faster. docs/operations/sizing.md has the method.
+/// </summary>
+/// <param name="bench">The options.</param>
+/// <param name="subjects">Redis, and then KvStore at each level.</param>
+internal sealed class Cliffs(Bench bench, List<Subject> subjects)
+{
+    private const string Name = "cliffs";
+
+    // A case is repeated only while it has taken less than this for each round that was asked for.
+    private static readonly TimeSpan RoundBudget = TimeSpan.FromMilliseconds(100);
+
+    private readonly Dictionary<string, Timing[]> _atSmallerSize = new(StringComparer.Ordinal);
+    private readonly List<Figure> _listed = [];
+
+    public static Part Part { get; } = new(Name, "Data commands that are slow on large keys, beside Redis", RunAsync);
+
+    private static async Task<List<Figure>> RunAsync(Bench bench)
+    {
+        if (Cases.Missing().ToList() is [_, ..] missing)
+            throw new InvalidOperationException($"These commands have no case: {string.Join(", ", missing)}");
+        await using var running = new RunningServers();
+        var redis = running.Add(await Contender.StartRedisAsync(bench.Launcher, Peer.Redis, Peer.Redis.Name, []));
+        // A loop that spins would count its waits as CPU time.
+        var cluster = Contender.KvStore("KvStore", 3, "kv.gateway.spin=off", "kv.consistency.voters=3");
+        List<Subject> subjects = [new(redis, Subject.DefaultLevel)];
+        try
+        {
+            foreach (var server in await running.StartAsync(bench.Launcher, bench.Admit([cluster])))
+                subjects.AddRange(bench.Levels.Select(level => new Subject(server, level)));
+            return new Cliffs(bench, subjects).Run();
+        }
+        finally
+        {
+            subjects.ForEach(static subject => subject.Dispose());
+        }
+    }
+
+    private static string RowOf(Fixture fixture, Case run) => $"{fixture.Name}: {run.Command}";
+
+    private static string Cell(Timing timing) =>
+        $"{Report.Short(timing.CpuMs)} ({Report.Short(timing.WallMs)}; {timing.WaitMs:0})";
+
+    private List<Figure> Run()
+    {
+        var names = string.Join(" | ", subjects.Select(static subject => subject.Name));
+        Console.Error.WriteLine($"| ms of CPU (wall; another client's wait) | N | {names} | × Redis | listed as |");
+        foreach (var size in bench.Sizes.Select(bench.Scaled).Distinct().Order())
+        {
+            foreach (var fixture in Cases.All)
+            {
+                if (fixture.Cases.Where(run => IsWanted(fixture, run)).ToList() is [_, ..] cases)
+                    Run(fixture, cases, size);
+            }
+        }
+        return _listed;
+    }
+
+    private bool IsWanted(Fixture fixture, Case run) => bench.Wants(RowOf(fixture, run))
+        && (bench.Commands.Count == 0 || bench.Commands.Intersect(
+            [run.Command.Split(' ')[0], Cases.SpecOf(run).MayWrite ? "writes" : "reads"],
+            StringComparer.OrdinalIgnoreCase).Any());
+
+    private void Run(Fixture fixture, List<Case> cases, int size)
+    {
+        bench.Noise.Sample();
+        foreach (var subject in subjects.DistinctBy(static subject => subject.Server.Port))
+        {
+            // Redis may lack the type, which its cases then show.
+            if (subject.Build(fixture, size) is { } error && subject != subjects[0])
+                throw new InvalidOperationException($"Could not build the {fixture.Name}: {error}");
+        }
+        var (read, write) = (Measure(fixture, "GET trivial", size), Measure(fixture, "INCR trivial", size));
+        foreach (var run in cases)
+        {
+            var trivial = Cases.SpecOf(run).MayWrite ? write : read;
+            var timings = Measure(fixture, run, size).Zip(trivial, static (timing, least) => timing.Above(least));
+            Judge(RowOf(fixture, run), run, size, [.. timings]);
+        }
+    }
+
+    private Timing[] Measure(Fixture fixture, Case run, int size)
+    {
+        var runs = subjects.ConvertAll(static _ => new List<Timing>());
+        var clock = Stopwatch.StartNew();
+        do
+        {
+            foreach (var (subject, own) in subjects.Zip(runs))
+                own.Add(subject.Run(fixture, run, size));
+        }
+        while (runs[0].Count < bench.Rounds && clock.Elapsed < RoundBudget * bench.Rounds);
+        return [.. runs.Select(Timing.BestOf)];
+    }
+
+    private void Judge(string row, Case run, int size, Timing[] timings)
+    {
+        var smaller = _atSmallerSize.GetValueOrDefault(row);
+        _atSmallerSize[row] = timings;
+        var faults = string.Join("; ", Enumerable.Range(1, subjects.Count - 1)
+            .Where(i => subjects[i].Level == "linearizable" || !Cases.SpecOf(run).Has(CommandFlags.OnlyLinearizable))
+            .Select(i => timings[i].Fault(timings[0], smaller is null ? null : (smaller[i], smaller[0])))
+            .OfType<string>()
+            .Distinct(StringComparer.Ordinal));
+        var ratio = timings[0].Error is null ? $"{timings[1..].Max(static t => t.CpuMs) / timings[0].CpuMs:0.0}" : "";
+        var cells = string.Join(" | ", timings.Select(Cell));
+        Console.Error.WriteLine($"| {row} | {size} | {cells} | {ratio} | {faults} |");
+        if (faults.Length == 0 && !run.IsAlwaysShown)
+            return;
+        var title = $"{row}, N = {size:N0}{(faults.Length == 0 ? "" : $" ({faults})")}";
+        foreach (var (subject, timing) in subjects.Zip(timings).Skip(timings[0].Error is null ? 0 : 1))
+        {
+            var details = new Dictionary<string, IReadOnlyList<double>>(StringComparer.Ordinal)
+            {
+                ["wall ms"] = [timing.WallMs],
+                ["another client's longest wait, ms"] = [timing.WaitMs],
+            };
+            _listed.Add(new(Name, title, subject.Name, "CPU ms, best run", [timing.CpuMs], details));
+        }
+    }
+}
