@@ -42,7 +42,10 @@ internal unsafe struct EntryPlace
     public readonly LargeSet* Set => Page == null ? null : (LargeSet*)Page->Owner;
 
     /// <summary>The page of a member.</summary>
-    public readonly PageView Members => Page == null ? Record.Members(Key) : Page->View;
+    public readonly PageView Members =>
+        Page != null ? Page->View
+        : Type == KeyTypes.FieldDeadline ? Record.DeadlineEntries(Key)
+        : Record.Members(Key);
 
     /// <summary>Whether the offset is before the end of the page.</summary>
     public readonly bool IsInPage => Offset < Members.Length;
@@ -66,6 +69,13 @@ internal unsafe struct EntryPlace
     /// <summary>The place of the key's expiry entry.</summary>
     public readonly EntryPlace Expiry =>
         Own with { Type = KeyTypes.Expiry, Exists = Key != null && Key->HasHead && Record.Head(Key)->Expiry != null };
+
+    /// <summary>The place of the first packed deadline entry. Its page is empty if the key has none.</summary>
+    public readonly EntryPlace FirstDeadline => Own with { Type = KeyTypes.FieldDeadline, Exists = true };
+
+    /// <summary>The place of the first member of a set of this key.</summary>
+    public readonly EntryPlace FirstIn(in MemberSet set) =>
+        set.IsPackedDeadlines ? FirstDeadline : FirstOf(set.Large == null ? null : set.Large->Names.First);
 
     /// <summary>The place of the first member of a page of this key, or of its packed members for null.</summary>
     public readonly EntryPlace FirstOf(Page* page) =>

@@ -9,7 +9,7 @@ internal unsafe interface IUndoLog
     /// <summary>An entry is about to be written or removed, whether or not it exists.</summary>
     void OnWriting(Partition partition, ReadOnlySpan<byte> name, EntryPlace place, EntryKind kind);
 
-    /// <summary>The members in a key's record are about to be removed, or to become a large set.</summary>
+    /// <summary>The members and deadline entries in a key's record are about to be removed or unpacked.</summary>
     void OnUnpacking(Record* key, in PageView members);
 
     /// <summary>A large set was taken from its key. True if the log will reclaim it or give it back.</summary>

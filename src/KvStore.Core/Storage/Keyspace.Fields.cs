@@ -17,7 +17,7 @@ public sealed unsafe partial class Keyspace
 
     /// <summary>Whether a key, or the key of a member, has deadline entries or their tombstones.</summary>
     internal bool HasFieldDeadlines(ReadOnlySpan<byte> name) =>
-        UsesFieldDeadlines && FieldExpirer.DeadlinesOf(MembersOfOwner(name).Key) != null;
+        UsesFieldDeadlines && FieldExpirer.HasDeadlines(MembersOfOwner(name).Key);
 
     /// <summary>Whether a hash has fields that were renewed elsewhere, and are yet to be fetched again.</summary>
     internal bool HasMissingFields(ReadOnlySpan<byte> key) =>
@@ -30,10 +30,7 @@ public sealed unsafe partial class Keyspace
             : default;
 
     /// <summary>A lower bound of the deadlines of the unexpired fields in a field's hash; 0 if it has none.</summary>
-    internal long EarliestFieldDeadline(ReadOnlySpan<byte> field) =>
-        FieldExpirer.DeadlinesOf(MembersOfOwner(field).Key) is var set && set != null
-            ? set->Sums.Bounds.EarliestOwnMs
-            : 0;
+    internal long EarliestFieldDeadline(ReadOnlySpan<byte> field) => FieldExpirer.EarliestMs(MembersOfOwner(field).Key);
 
     /// <summary>Whether a key, or the key of a member, has more due fields than one step should expire.</summary>
     internal bool HasManyDueFields(ReadOnlySpan<byte> name, long nowMs) =>
@@ -43,8 +40,7 @@ public sealed unsafe partial class Keyspace
     internal int ExpireFields(ReadOnlySpan<byte> name, long nowMs, int limit)
     {
         var record = MembersOfOwner(name).Key;
-        var deadlines = FieldExpirer.DeadlinesOf(record);
-        if (deadlines == null || !FieldExpirer.IsAnyDue(deadlines, nowMs))
+        if (!FieldExpirer.IsAnyDue(record, nowMs))
             return 0;
         var key = new EntryPlace { Key = record, Hash = _recent.Hash, Slot = _recent.Slot };
         return PartitionOf(key.Slot).Fields.ExpireDue(key, nowMs, limit);
@@ -67,16 +63,19 @@ public sealed unsafe partial class Keyspace
             return names;
         var set = MembersOf(key).OfType(KeyType.Hash).Large;
         var start = Find(key, out var partition);
-        partition.Large.Find(set, near, ref start);
+        if (set != null)
+            partition.Large.Find(set, near, ref start);
         var page = start.Page;
         do
         {
-            for (var field = start.FirstOf(page); page->Live < page->Count && field.IsInPage; field.Skip())
+            var hasTombstones = page == null || page->Live < page->Count;
+            for (var field = start.FirstOf(page); hasTombstones && field.IsInPage; field.Skip())
             {
                 if (field.Header.Kind == EntryKind.Expired && names.Count < count)
                     names.Add(partition.NameOf(field).ToArray());
             }
-            page = PageTree.Neighbour(page) is var next && next != null ? next : set->Names.First;
+            if (page != null)
+                page = PageTree.Neighbour(page) is var next && next != null ? next : set->Names.First;
         }
         while (names.Count < count && page != start.Page);
         return names;
@@ -98,7 +97,6 @@ public sealed unsafe partial class Keyspace
         return Math.Max(oldest, Math.Max(rule.Version.Clock + 1, afterDeadline));
     }
 
-    // A field may arrive as expired before its deadline entry, or after that was collected.
     private ulong OldestPackedLapsed(ReadOnlySpan<byte> key)
     {
         var oldest = ulong.MaxValue;
@@ -117,9 +115,14 @@ public sealed unsafe partial class Keyspace
     {
         UsesFieldDeadlines = true;
         var stored = StoreMember(partition, ref place, key, entry.IsLapsed ? FieldExpirer.Unexpired(entry) : entry);
-        UsesManyFieldDeadlines |= FieldExpirer.DeadlinesOf(place.Key)->Sums.Tally.Count > LargeSets.MembersPerStep;
+        UsesManyFieldDeadlines |= partition.MembersOf(place.Key).First.Count > LargeSets.MembersPerStep;
         if (partition.MembersOf(place.Key).HasLapsed)
+        {
             partition.Fields.Review(Find(key, out _), _nowMs);
+            // The review may have moved the record, in which a long value lies.
+            place = Find(key, out _);
+            return stored.Value.Length > CopiedValueBytes ? place.Read(_codec) : stored;
+        }
         return stored;
     }
 }

@@ -124,7 +124,7 @@ public sealed unsafe partial class Keyspace
         // Clients see no change when an expired key is deleted, or an absent key gets a deadline.
         var isVisible = Changes.HasListeners && (entry.Kind != EntryKind.Deleted || !HasOnlyLapsed(partition, place));
         var hasDeadlines = place.Type == KeyTypes.FieldDeadline
-            || (place.Type == KeyType.Hash && !entry.IsLapsed && FieldExpirer.DeadlinesOf(place.Key) != null);
+            || (place.Type == KeyType.Hash && !entry.IsLapsed && FieldExpirer.HasDeadlines(place.Key));
         var stored = hasDeadlines ? StoreWithDeadlines(partition, ref place, key, entry)
             : entry.IsLapsed ? StoreAndReview(partition, ref place, key, entry, ref previous)
             : place.IsMember ? StoreMember(partition, ref place, key, entry)

@@ -111,7 +111,7 @@ public sealed unsafe partial class Keyspace : IDisposable
     }
 
     /// <summary>Has it fetch the records to which those buckets lead.</summary>
-    public void FetchRecordsAhead() => _ahead.FetchRecords(UsesFieldDeadlines);
+    public void FetchRecordsAhead() => _ahead.FetchRecords();
 
     /// <summary>Finds the entry of a key, tombstones included.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out EntryView entry)

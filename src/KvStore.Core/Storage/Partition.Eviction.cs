@@ -43,15 +43,19 @@ internal sealed unsafe partial class Partition
     /// <summary>As <see cref="Keyspace.TryMeasure"/>.</summary>
     public bool TryMeasure(Record* key, long nowMs, out long bytes)
     {
-        bytes = Arena.Capacity(key->Size);
-        if (!MembersOf(key).WithValues.Exists)
-            return MembersOf(key).HasLiveString(nowMs);
-        var set = MembersOf(key).VisibleAt(nowMs);
-        if (set.Large != null)
-            bytes += set.Large->Bytes;
-        if (set.Exists && set.Count > set.Live)
-            bytes -= (bytes - key->OwnSize) * (set.Count - set.Live) / set.Count;
-        return set.Exists;
+        var members = MembersOf(key);
+        // With the link in its bucket.
+        bytes = sizeof(ulong) + Arena.Capacity(key->Size);
+        bytes += members.Expiry == null ? 0 : Arena.Capacity(members.Expiry->Size);
+        // Tombstones and retired sets are about to be freed.
+        for (var set = members.First; set.Exists; set = set.Next)
+        {
+            if (set.Large != null)
+                bytes += set.IsRetired ? 0 : (long)(set.Large->Bytes * ((double)set.Live / set.Count));
+            else
+                bytes -= new EntryPlace { Key = key }.FirstIn(set).Members.TombstoneBytes();
+        }
+        return members.WithValues.Exists ? members.VisibleAt(nowMs).Exists : members.HasLiveString(nowMs);
     }
 
     /// <summary>When a live key expires, in Unix milliseconds; 0 for never.</summary>

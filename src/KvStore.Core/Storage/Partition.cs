@@ -155,7 +155,7 @@ internal sealed unsafe partial class Partition
     public void Shrink(ref EntryPlace place)
     {
         var (key, form) = (MembersOf(place.Key), place.Key->Form);
-        if (place.Key->IsPacked && Record.Packed(place.Key)->Count == 0)
+        if (place.Key->IsPacked && Record.Packed(place.Key)->Count == 0 && !Record.HasPackedDeadlines(place.Key))
             form &= ~RecordForm.Packed;
         if (place.Key->HasHead && key.Expiry == null && Record.Head(place.Key)->Sets == null)
             form &= ~RecordForm.Headed;

@@ -20,7 +20,7 @@ namespace KvStore.Core.Storage;
 /// </code>
 /// The incarnation id is an index because 8 bytes a key are worth saving; what few keys have stands last. A small
 /// collection is <em>packed</em> in the place of the value: a <see cref="PackedHeader"/>, and a page whose base is the
-/// record's version.
+/// record's version. A hash's deadline entries precede it, as <see cref="PackedDeadlines"/> and a page of their own.
 /// </summary>
 [StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal unsafe struct Record
@@ -118,18 +118,38 @@ internal unsafe struct Record
     public static KeyHead* Head(Record* record) =>
         (KeyHead*)(KeptHash(record) + HashBytes(record->_valueLength, record->Form));
 
-    public static PackedHeader* Packed(Record* record) => (PackedHeader*)BodyOf(record);
+    /// <summary>The header of a packed record's members. A hash may have none beside its deadline entries.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static PackedHeader* Packed(Record* record)
+    {
+        var first = Deadlines(record);
+        return first->Header.Type == KeyTypes.FieldDeadline
+            ? (PackedHeader*)((byte*)(first + 1) + first->Length)
+            : (PackedHeader*)first;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool HasPackedDeadlines(Record* record) =>
+        record->IsPacked && Deadlines(record)->Header.Type == KeyTypes.FieldDeadline;
+
+    /// <summary>Where the header of a packed record's deadline entries is, or would be added.</summary>
+    public static PackedDeadlines* Deadlines(Record* record) => (PackedDeadlines*)BodyOf(record);
 
     /// <summary>The members of a record that is packed.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static PageView Members(Record* record) => new()
+    public static PageView Members(Record* record)
     {
-        Start = BodyOf(record) + sizeof(PackedHeader),
-        End = BodyOf(record) + record->_valueLength,
-        BaseClock = record->_clock,
-        BaseIndex = (int)(record->_startIndexAndFlags >> StartIndexShift),
-        Type = Packed(record)->Type,
-    };
+        var header = Packed(record);
+        return PageOf(record, (byte*)(header + 1), BodyOf(record) + record->_valueLength, header->Type);
+    }
+
+    /// <summary>The packed deadline entries of a record; an empty page if it has none.</summary>
+    public static PageView DeadlineEntries(Record* record)
+    {
+        var start = (byte*)(Deadlines(record) + 1);
+        var length = HasPackedDeadlines(record) ? Deadlines(record)->Length : 0;
+        return PageOf(record, start, start + length, KeyTypes.FieldDeadline);
+    }
 
     /// <summary>Writes the key of a new record; <see cref="SetEntry"/> follows.</summary>
     public static void SetKey(Record* record, ReadOnlySpan<byte> key)
@@ -172,6 +192,16 @@ internal unsafe struct Record
         bytes.CopyTo(new Span<byte>((byte*)into + before, bytes.Length));
         into->_valueLength += bytes.Length - oldLength;
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static PageView PageOf(Record* record, byte* start, byte* end, KeyType type) => new()
+    {
+        Start = start,
+        End = end,
+        BaseClock = record->_clock,
+        BaseIndex = (int)(record->_startIndexAndFlags >> StartIndexShift),
+        Type = type,
+    };
 
     private static int HashBytes(int valueLength, RecordForm form) =>
         valueLength >= LongValueBytes && (form & RecordForm.Packed) == RecordForm.Plain ? sizeof(ulong) : 0;
@@ -221,6 +251,19 @@ internal struct PackedHeader
 
     /// <summary>How many have a deadline of their own, or have expired.</summary>
     public byte Extended;
+}
+
+/// <summary>The start of the deadline entries in the record of a small hash.</summary>
+[StructLayout(LayoutKind.Sequential, Pack = 1)]
+internal struct PackedDeadlines
+{
+    public PackedHeader Header;
+
+    /// <summary>The bytes of their page.</summary>
+    public ushort Length;
+
+    /// <summary>A lower bound of the deadlines of the unexpired ones, so that a read need not walk them.</summary>
+    public long EarliestMs;
 }
 
 /// <summary>The end of the record of a key that has large sets or an expiry entry. It is not aligned.</summary>

@@ -102,6 +102,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
             _last->WasPacked = isPackedMember;
             _hasPlaces |= isPackedMember && _last->Version <= _newestBefore;
         }
+        _last->WasPacked |= isPackedMember && place.Type == KeyTypes.FieldDeadline;
         // A retired set gets no write, and the member comes back into the other.
         if (place.Page != null && partition.MembersOf(place.Key).OfType(place.Type).Large is var set && set != null)
             (_last->NewestOfSet, _last->NewestValueClockOfSet) = (set->Sums.Newest, set->Sums.NewestValueClock);
@@ -110,14 +111,12 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     void IUndoLog.OnUnpacking(Record* key, in PageView members)
     {
         // A script may fill and delete a collection many times.
-        var at = members.Start;
-        while (at < members.End && MemberCodec.HeaderOf(members, at).Clock > _newestBefore.Clock)
-            at = PageView.Next(at);
-        if (at == members.End && !_hasPlaces)
+        var deadlines = Record.DeadlineEntries(key);
+        if (!_hasPlaces && AreAllNew(members) && AreAllNew(deadlines))
             return;
-        var page = new ReadOnlySpan<byte>(members.Start, members.Length);
-        Add(Record.Key(key), new(Record.Version(key, keyspace.Incarnations), EntryKind.Value, 0, page));
-        _last->Packed = members.Type;
+        if (deadlines.Length > 0)
+            AddPacked(key, deadlines);
+        AddPacked(key, members);
     }
 
     bool IUndoLog.TryKeep(Record* key, LargeSet* set)
@@ -152,6 +151,21 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         _last = image;
     }
 
+    private bool AreAllNew(in PageView members)
+    {
+        var at = members.Start;
+        while (at < members.End && MemberCodec.HeaderOf(members, at).Clock > _newestBefore.Clock)
+            at = PageView.Next(at);
+        return at == members.End;
+    }
+
+    private void AddPacked(Record* key, in PageView members)
+    {
+        var page = new ReadOnlySpan<byte>(members.Start, members.Length);
+        Add(Record.Key(key), new(Record.Version(key, keyspace.Incarnations), EntryKind.Value, 0, page));
+        _last->Packed = members.Type;
+    }
+
     private void RemoveLast()
     {
         var image = _last;
@@ -177,8 +191,10 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     {
         var name = BeforeImage.Key(image);
         var key = keyspace.Find(name, out var partition);
+        // Deadline entries join the hash that the step before has put back.
+        var areDeadlines = image->Packed == KeyTypes.FieldDeadline;
         // A member of another type may have unpacked them, and would keep them from being packed again.
-        while (partition.MembersOf(key.Key).First is { Exists: true } unpacked)
+        while (!areDeadlines && partition.MembersOf(key.Key).First is { Exists: true } unpacked)
             partition.DropWhole(ref key, unpacked.Large, undoLog: null);
         var page = new PageView
         {
@@ -195,7 +211,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
                 new StorageKey(owner.Database, owner.Key, page.Type, partition.Codec.NameOf(page, at)).In(ref _name);
             var place = keyspace.Find(member, out _);
             var entry = partition.Codec.EntryOf(page, MemberCodec.HeaderOf(page, at));
-            partition.Write(ref place, member, entry, new(WasPacked: page.Type < KeyType.SortedSet));
+            partition.Write(ref place, member, entry, new(WasPacked: areDeadlines || page.Type < KeyType.SortedSet));
         }
     }
 

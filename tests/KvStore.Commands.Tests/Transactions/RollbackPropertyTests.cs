@@ -83,6 +83,7 @@ public sealed class RollbackPropertyTests
         [
             new HashGenerator(random), new SetGenerator(random), new SortedSetGenerator(random),
             new ListGenerator(random), new StreamGenerator(random), new HyperLogLogGenerator(random),
+            new FieldExpiryGenerator(random),
         ];
 
         private readonly KeyGenerator _keys = new(random);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Replication;
 using KvStore.Core.Storage;
@@ -37,6 +38,26 @@ public sealed class CorruptMemberTests
 
         Texts(corrupt).ShouldBe(Texts(sound));
         (corrupt.Data.EntryCount, corrupt.Data.Keyspace.SuspectSlots.Count).ShouldBe((count, 0));
+        cluster.CheckIdentical();
+    }
+
+    [Fact]
+    public void A_repair_replaces_a_corrupt_deadline_entry_of_a_small_hash()
+    {
+        using var cluster = new ReplicaCluster(2);
+        cluster.Run(5_000);
+        var (field, corrupt) = (NameOf(KeyType.Hash, "f"), cluster.Replicas[1]);
+        var deadlineMs = corrupt.NowMs + 3_600_000;
+        cluster.Turn(cluster.Replicas[0], r => r.Writes.SetJoined(ExpiringField.Join(field, deadlineMs), "v"u8, 0));
+        cluster.Run(2_000);
+
+        // The deadline lies just before the entry's empty value.
+        corrupt.Data.Keyspace.TryGet(NameOf(KeyTypes.FieldDeadline, "f"), out var entry).ShouldBeTrue();
+        Unsafe.Subtract(ref MemoryMarshal.GetReference(entry.Value), 1) ^= 0x10;
+        corrupt.Data.Live.FieldDeadlineOf(field).ShouldNotBe(deadlineMs);
+        cluster.Run(20_000);
+
+        corrupt.Data.Live.FieldDeadlineOf(field).ShouldBe(deadlineMs);
         cluster.CheckIdentical();
     }
 

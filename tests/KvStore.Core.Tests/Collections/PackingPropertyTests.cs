@@ -20,9 +20,15 @@ public sealed class PackingPropertyTests
     [MemberData(nameof(Seeds))]
     [InlineData(306)] // A member of another type unpacks a set in which a member has moved.
     [InlineData(575)] // A rollback writes into a packed page that is nearly full.
-    public void Packed_members_equal_plain_ones_under_any_order_of_mutations(int seed)
+    public void Packed_members_equal_plain_ones_under_any_order_of_mutations(int seed) => Check(seed, false);
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Fields_and_their_deadlines_equal_plain_ones_under_any_order_of_mutations(int seed) => Check(seed, true);
+
+    private static void Check(int seed, bool hasDeadlines)
     {
-        using var run = new Run(seed);
+        using var run = new Run(seed, hasDeadlines);
         for (var round = 0; round < 60; round++)
         {
             run.Change();
@@ -49,6 +55,7 @@ public sealed class PackingPropertyTests
         private readonly Keyspace _keyspace;
         private readonly KeyType _type;
         private readonly int _size;
+        private readonly bool _hasDeadlines;
         private readonly HashSet<string> _shown = new(StringComparer.Ordinal);
         private PlainKey _plain = new();
         private ulong _clock = 1_800_000_000_000UL << HybridClock.CounterBits;
@@ -57,12 +64,14 @@ public sealed class PackingPropertyTests
         private ulong _cursor;
         private List<PlainKey.Entry> _owed = [];
 
-        public Run(int seed)
+        public Run(int seed, bool hasDeadlines)
         {
             (_random, _keyspace) = (new Random(seed), new Keyspace((ulong)seed));
             _samples = new MemberSamples(_random);
-            _type = Types[(uint)seed % Types.Length];
+            (_type, _hasDeadlines) = (hasDeadlines ? KeyType.Hash : Types[(uint)seed % Types.Length], hasDeadlines);
             _size = ((uint)seed / Types.Length % 6) switch { 0 => 4, 1 or 2 => 25, 3 or 4 => 80, _ => 500 };
+            // Most of these runs should be near the size at which a hash is unpacked.
+            _size = hasDeadlines ? 3 + (_size / 5) : _size;
         }
 
         private long NowMs => (long)(_clock >> HybridClock.CounterBits);
@@ -75,7 +84,10 @@ public sealed class PackingPropertyTests
                 case 0:
                     var upToClock = _clock - (ulong)_random.Next(2_000_000);
                     _keyspace.CollectAll(upToClock);
-                    _plain.Remove(e => e.Kind != EntryKind.Value && e.Version.Clock <= upToClock);
+                    // A deadline entry waits for its field, which may be in a later page.
+                    if (_hasDeadlines)
+                        _keyspace.CollectAll(upToClock);
+                    _plain.Collect(upToClock);
                     _owed.RemoveAll(e => !_plain.Entries.ContainsKey(e.Id));
                     break;
                 case 1 or 2:
@@ -85,6 +97,8 @@ public sealed class PackingPropertyTests
                     WriteSome(mayBeLate: true);
                     break;
             }
+            if (_hasDeadlines && _random.Next(2) == 0)
+                ExpireByReading();
             _keyspace.ExpireAll(NowMs);
             _plain.Expire(NowMs);
             _keyspace.Reclaim(_random.Next(200));
@@ -101,12 +115,22 @@ public sealed class PackingPropertyTests
                 var isSame = found.Version == expected.Version && found.Kind == expected.Kind
                     && found.ExpiresAtMs == expected.ExpiresAtMs && found.Value.SequenceEqual(expected.Value);
                 isSame.ShouldBeTrue(expected.Id);
+                if (expected.Type == KeyType.Hash)
+                    _keyspace.ExpiryOfField(expected.Name).TimeMs.ShouldBe(DeadlineOf(expected));
                 digest += ContentHash.DigestTerm(expected.Name, expected.View);
             }
             var live = _plain.Entries.Values.Count(static e => e.Kind == EntryKind.Value);
+            var exists = _plain.Type != KeyType.None;
             (_keyspace.Count, _keyspace.Live, _keyspace.CountsOf(0).Keys, _keyspace.SlotDigest(Slot.Of("k"u8)))
-                .ShouldBe((_plain.Entries.Count, live, Math.Min(live, 1), digest));
+                .ShouldBe((_plain.Entries.Count, live, exists ? 1 : 0, digest));
             _keyspace.Mismatches.ShouldBe(0);
+            _keyspace.SampleForEviction(NowMs, mustFree: true, out _).ShouldBe(exists);
+            _keyspace.TryMeasure("k"u8, NowMs, out _).ShouldBe(exists);
+            if (_keyspace.HasFieldDeadlines("k"u8))
+            {
+                _keyspace.ExpiredFields("k"u8, near: [], int.MaxValue).Count.ShouldBe(
+                    _plain.Entries.Values.Count(static e => e is { Type: KeyType.Hash, Kind: EntryKind.Expired }));
+            }
             CompareMembers(_keyspace.Open(NowMs), _plain.Members());
         }
 
@@ -120,6 +144,18 @@ public sealed class PackingPropertyTests
         }
 
         public void Dispose() => _keyspace.Dispose();
+
+        private long DeadlineOf(PlainKey.Entry field) => _plain.PartnerOf(field)?.ExpiresAtMs ?? 0;
+
+        private void ExpireByReading()
+        {
+            _keyspace.ExpireFields("k"u8, NowMs, int.MaxValue);
+            foreach (var field in _plain.Entries.Values.Where(e => e is { Type: KeyType.Hash, Kind: EntryKind.Value }))
+            {
+                _keyspace.TryGet(field.Name, out var found).ShouldBeTrue();
+                found.IsLapsed.ShouldBe(DeadlineOf(field) is not 0 and var deadlineMs && deadlineMs <= NowMs);
+            }
+        }
 
         private void CompareMembers(MemberList members, List<PlainKey.Entry> plain)
         {
@@ -194,11 +230,15 @@ public sealed class PackingPropertyTests
             if (_random.Next(_size * 20) == 0)
                 return new(KeyType.None, [], version, EntryKind.Deleted, 0, []);
             var type = _random.Next(_size * 40) == 0 ? Types[_random.Next(Types.Length)] : _type;
-            var (owner, name) = known.Count > 0 && (isDeletion || _random.Next(4) == 0)
+            var (owner, name) = known.Count > 0 && (isDeletion || _random.Next(_hasDeadlines ? 2 : 4) == 0)
                 && known[_random.Next(known.Count)] is var old
                     ? (old.Type, old.Member)
                     : (type, _samples.Name(type, version, _size * 20));
             var ownMs = _random.Next(30) == 0 ? NowMs + _random.Next(200) : 0;
+            if (_hasDeadlines && owner is KeyType.Hash or KeyTypes.FieldDeadline)
+                owner = _random.Next(2) == 0 ? KeyType.Hash : KeyTypes.FieldDeadline;
+            if (owner == KeyTypes.FieldDeadline && !isDeletion)
+                return new(owner, name, version, EntryKind.Value, NowMs + _random.Next(30), []);
             return isDeletion
                 ? new(owner, name, version, EntryKind.Deleted, 0, [])
                 : new(owner, name, version, EntryKind.Value, ownMs, _samples.Value(owner));

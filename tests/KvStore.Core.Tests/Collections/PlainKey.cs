@@ -15,7 +15,7 @@ internal sealed class PlainKey
     public Dictionary<string, Entry> Entries { get; private init; } = new(StringComparer.Ordinal);
 
     public KeyType Type => Entries.Values.Where(static e => e.Kind == EntryKind.Value).Select(static e => e.Type)
-        .DefaultIfEmpty().Max();
+        .Where(static type => type != KeyTypes.FieldDeadline).DefaultIfEmpty().Max();
 
     public PlainKey Copy() => new() { Entries = new(Entries, StringComparer.Ordinal), _arrivals = _arrivals };
 
@@ -31,12 +31,32 @@ internal sealed class PlainKey
 
     public void Expire(long nowMs)
     {
-        foreach (var due in Entries.Values.Where(e => e.Kind == EntryKind.Value && e.ExpiresAtMs != 0).ToList())
+        foreach (var entry in Entries.Values.Where(static e => e.Kind != EntryKind.Deleted).ToList())
         {
-            var hash = BitConverter.GetBytes(ContentHash.OfValue(due.Value));
-            if (due.ExpiresAtMs <= nowMs)
-                Entries[due.Id] = due with { Kind = EntryKind.Expired, Value = hash };
+            var isDue = HasPassed(entry) || (entry.Type == KeyType.Hash && HasPassed(PartnerOf(entry)));
+            if (entry.Kind != EntryKind.Value)
+                Entries[entry.Id] = entry with { Kind = isDue ? EntryKind.Expired : EntryKind.Missing };
+            else if (isDue && BitConverter.GetBytes(ContentHash.OfValue(entry.Value)) is var hash)
+                Entries[entry.Id] = entry with { Kind = EntryKind.Expired, Value = hash };
         }
+
+        bool HasPassed(Entry? entry) => entry is { ExpiresAtMs: not 0 } && entry.ExpiresAtMs <= nowMs;
+    }
+
+    public void Collect(ulong upToClock)
+    {
+        Remove(e => e.Version.Clock <= upToClock
+            && (e.Kind == EntryKind.Deleted || (e.Kind == EntryKind.Expired && e.Type != KeyTypes.FieldDeadline)));
+        Remove(e => e.Version.Clock <= upToClock && e.Kind == EntryKind.Expired && PartnerOf(e) is null);
+    }
+
+    /// <summary>The deadline entry that governs a field, or the field that one governs.</summary>
+    public Entry? PartnerOf(Entry entry)
+    {
+        var isField = entry.Type == KeyType.Hash;
+        var name = StorageKey.Parse(entry.Name).As(isField ? KeyTypes.FieldDeadline : KeyType.Hash).ToArray();
+        var other = Entries.GetValueOrDefault(Convert.ToHexString(name));
+        return (other?.Version > entry.Version) == isField ? other : null;
     }
 
     public void Remove(Func<Entry, bool> matches)

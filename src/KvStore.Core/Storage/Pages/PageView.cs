@@ -94,6 +94,15 @@ internal readonly unsafe struct PageView
         return (int)(at - Start);
     }
 
+    /// <summary>The bytes of the members without a value.</summary>
+    public int TombstoneBytes()
+    {
+        var bytes = 0;
+        for (byte* at = Start, next; at < End; at = next)
+            bytes += (*HeadOf(at, out next) & DeadFlag) == 0 ? 0 : (int)(next - at);
+        return bytes;
+    }
+
     /// <summary>How many members precede an offset, and how many of them have a value.</summary>
     public int CountBefore(int offset, out int live)
     {

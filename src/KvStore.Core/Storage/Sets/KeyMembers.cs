@@ -21,7 +21,7 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     /// <summary>The set of the highest type, if there is any.</summary>
     public MemberSet First =>
         key == null ? default
-        : key->IsPacked ? new(key, null, packed)
+        : key->IsPacked ? new(key, null, packed, Record.HasPackedDeadlines(key))
         : key->HasHead && Record.Head(key)->Sets is var set && set != null ? new(key, set, packed)
         : default;
 

@@ -19,6 +19,8 @@ internal static unsafe class MemberDrops
             partition.Remove(ref expiry);
             key = expiry.Own;
         }
+        if (key.Key != null && Record.HasPackedDeadlines(key.Key))
+            return DropWithDeadlines(partition, ref key, upTo, undoLog);
         var newest = VersionStamp.None;
         for (var set = partition.MembersOf(key.Key).First; set.Exists;)
         {
@@ -27,7 +29,7 @@ internal static unsafe class MemberDrops
             if (dropped <= upTo)
                 partition.DropWhole(ref key, set.Large, undoLog);
             else
-                dropped = DropEach(partition, ref key, set.Large, upTo);
+                dropped = DropEach(partition, ref key, key.FirstIn(set), upTo);
             newest = dropped > newest ? dropped : newest;
             set = next;
         }
@@ -41,8 +43,11 @@ internal static unsafe class MemberDrops
         if (set == null)
         {
             undoLog?.OnUnpacking(key.Key, Record.Members(key.Key));
-            partition.Counts.AddMembers(partition.Packed.SumsOf(key.Key).Tally, arePaged: false, -1);
-            partition.Digests.Add(key.Slot, key.Hash, -partition.DigestOf(key.FirstOf(null)));
+            for (var packed = partition.MembersOf(key.Key).First; packed.Exists; packed = packed.Next)
+            {
+                partition.Counts.AddMembers(packed.Sums.Tally, arePaged: false, -1);
+                partition.Digests.Add(key.Slot, key.Hash, -partition.DigestOf(key.FirstIn(packed)));
+            }
             key.Key = partition.Keys.Reshape(key.Key, key.Hash, key.Key->Form & ~RecordForm.Packed);
         }
         else
@@ -84,15 +89,30 @@ internal static unsafe class MemberDrops
         partition.Digests.Add(key.Slot, key.Hash, (UInt128)by * set->Digest);
     }
 
-    private static VersionStamp DropEach(Partition partition, ref EntryPlace key, LargeSet* set, VersionStamp upTo)
+    // Both pages of the record go at once, so that an undo log gets them together.
+    private static VersionStamp DropWithDeadlines(
+        Partition partition, ref EntryPlace key, VersionStamp upTo, IUndoLog? undoLog)
+    {
+        var newest = partition.MembersOf(key.Key).NewestVersion();
+        if (newest <= upTo)
+        {
+            partition.DropWhole(ref key, null, undoLog);
+            return newest;
+        }
+        var deadline = DropEach(partition, ref key, key.FirstDeadline, upTo);
+        var field = DropEach(partition, ref key, key.FirstOf(null), upTo);
+        return deadline > field ? deadline : field;
+    }
+
+    private static VersionStamp DropEach(Partition partition, ref EntryPlace key, EntryPlace first, VersionStamp upTo)
     {
         var newest = VersionStamp.None;
-        if (set != null && set->FirstClock > upTo.Clock)
+        if (first.Set != null && first.Set->FirstClock > upTo.Clock)
             return newest;
-        var page = set == null ? null : set->Names.First;
+        var page = first.Page;
         do
         {
-            var member = key.FirstOf(page);
+            var member = page == null ? first : key.FirstOf(page);
             page = page == null ? null : PageTree.Neighbour(page);
             while (member.IsInPage)
             {

@@ -34,7 +34,7 @@ internal sealed unsafe class MemberStore(Partition partition)
         place.Exists = false;
         if (place.Key == null)
             return;
-        if (place.Key->IsPacked && Record.Packed(place.Key)->Type == place.Type)
+        if (place.Key->IsPacked && Record.Packed(place.Key)->Type == PackedSets.RecordTypeFor(place.Type))
             partition.Packed.Find(ref place, member);
         for (var set = place.Key->HasHead ? Record.Head(place.Key)->Sets : null; set != null; set = set->Next)
         {
@@ -135,29 +135,22 @@ internal sealed unsafe class MemberStore(Partition partition)
         if (set != null && set->Names.First == null)
             partition.Large.Drop(Unlink(set));
         place.Page = null;
+        partition.Packed.TidyDeadlines(ref place);
         partition.Shrink(ref place);
     }
 
-    /// <summary>Turns the packed members of a key into a large set. Clients see no change.</summary>
+    /// <summary>Turns the packed members of a key into large sets. Clients see no change.</summary>
     public void Unpack(ref EntryPlace place, IUndoLog? undoLog)
     {
-        var page = Record.Members(place.Key);
-        undoLog?.OnUnpacking(place.Key, page);
-        var set = partition.Large.Add(page.Type);
-        var mark = Codec.Scratch.Mark;
-        for (var member = place.FirstOf(null); member.IsInPage; member.Skip(), Codec.Scratch.Release(mark))
-        {
-            var name = partition.NameOf(member);
-            var entry = member.Read(Codec);
-            set->Digest += ContentHash.DigestTerm(name, entry);
-            var (unknown, own) = (default(EntryPlace), name.Length - StorageKey.Parse(name).Member.Length);
-            partition.Large.Insert(set, ref unknown, new(name[own..], entry, sequence: 0), isNew: false);
-        }
-        partition.Counts.AddMembers(set->Sums.Tally, arePaged: false, -1);
-        partition.Counts.AddMembers(set->Sums.Tally, arePaged: true, +1);
+        undoLog?.OnUnpacking(place.Key, Record.Members(place.Key));
+        var set = CopyToPages(place.FirstOf(null));
+        var deadlines = CopyToPages(place.FirstDeadline);
         var form = (place.Key->Form & ~RecordForm.Packed) | RecordForm.Headed;
         place.Key = partition.Keys.Reshape(place.Key, place.Hash, form);
-        Link(place.Key, set);
+        if (set != null)
+            Link(place.Key, set);
+        if (deadlines != null)
+            Link(place.Key, deadlines);
     }
 
     /// <summary>Puts a large set into its key's chain.</summary>
@@ -188,8 +181,8 @@ internal sealed unsafe class MemberStore(Partition partition)
         if (place.Page != null)
             return hasValue && place.Set->IsRetired;
         return place.Key != null && place.Key->IsPacked && (hasValue || !place.Exists)
-            && (Record.Packed(place.Key)->Type != place.Type
-                || !(wasPacked || PackedSets.HasRoom(place.Key, !place.Exists, SizeOf(member))));
+            && (Record.Packed(place.Key)->Type != PackedSets.RecordTypeFor(place.Type)
+                || !(wasPacked || PackedSets.HasRoom(ref place, SizeOf(member))));
     }
 
     private static int SizeOf(in PageMember member) => member.Name.Length + member.Entry.Value.Length + OverheadBytes;
@@ -199,6 +192,25 @@ internal sealed unsafe class MemberStore(Partition partition)
         deadlines != 0
         || (set == null ? Record.Packed(key)->Live : set->Sums.Tally.Live) <= 1
         || (key->HasHead && Record.Head(key)->Expiry != null);
+
+    // Returns null for an empty page.
+    private LargeSet* CopyToPages(EntryPlace member)
+    {
+        if (!member.IsInPage)
+            return null;
+        var set = partition.Large.Add(member.Type);
+        for (var mark = Codec.Scratch.Mark; member.IsInPage; member.Skip(), Codec.Scratch.Release(mark))
+        {
+            var name = partition.NameOf(member);
+            var entry = member.Read(Codec);
+            set->Digest += ContentHash.DigestTerm(name, entry);
+            var (unknown, own) = (default(EntryPlace), name.Length - StorageKey.Parse(name).Member.Length);
+            partition.Large.Insert(set, ref unknown, new(name[own..], entry, sequence: 0), isNew: false);
+        }
+        partition.Counts.AddMembers(set->Sums.Tally, arePaged: false, -1);
+        partition.Counts.AddMembers(set->Sums.Tally, arePaged: true, +1);
+        return set;
+    }
 
     // Takes the member out of a retired set, or unpacks its collection.
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -226,14 +238,15 @@ internal sealed unsafe class MemberStore(Partition partition)
     private LargeSet* Open(ref EntryPlace place, ReadOnlySpan<byte> name, in PageMember member, bool mayPack)
     {
         var key = place.Key;
-        if (mayPack && SizeOf(member) <= PageView.MaxBytes && place.Type != KeyTypes.FieldDeadline
+        if (mayPack && SizeOf(member) <= PageView.MaxBytes
             && (key == null || (!partition.MembersOf(key).First.Exists
                 && (key->IsBare || (key->Kind == EntryKind.Deleted && !key->HasExpiry && Record.Body(key).IsEmpty)))))
         {
             // A list's first position has the stamp before its version.
             var first = member.Entry.Version with { Clock = Math.Max(member.Entry.Version.Clock, 1) - 1 };
             var start = place.Own.Exists ? place.OwnVersion(Codec) : first;
-            var empty = new EntryView(start, EntryKind.Deleted, 0, [(byte)place.Type, 0, 0, 0]);
+            var type = PackedSets.RecordTypeFor(place.Type);
+            var empty = new EntryView(start, EntryKind.Deleted, 0, [(byte)type, 0, 0, 0]);
             if (key == null)
                 partition.AddBare(ref place, name, empty, RecordForm.Packed);
             else

@@ -37,6 +37,10 @@ internal unsafe struct MemberWalk
             _page = Record.Members(key);
     }
 
+    /// <summary>The same for a page in a record.</summary>
+    public MemberWalk(in PageView page, int first, int count, int step) =>
+        (_page, _rank, _left, _step) = (page, first - step, count, step);
+
     [UnscopedRef]
     public readonly ref readonly PageView Page => ref _page;
 

@@ -1,33 +1,45 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using KvStore.Core.Storage.Pages;
 
 namespace KvStore.Core.Storage.Sets;
 
 /// <summary>
 /// Small collections, each of which is one page in its key's record. Hashes and sets are in the order of arrival, and
-/// the other types in their own order.
+/// the other types in their own order. The deadline entries of a hash are a second page, in no order.
 /// </summary>
 internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
 {
     // A command asks for the sums of its key several times.
-    private Record* _summed;
+    private PackedHeader* _summed;
     private long _summedAtChange;
     private MemberSums _sums;
 
     public MemberCodec Codec => codec;
 
-    /// <summary>Whether a record's page may take one more member of about this size.</summary>
-    public static bool HasRoom(Record* key, bool isNew, int bytes) =>
-        Record.Packed(key)->Count + (isNew ? 1 : 0) <= PageView.MaxMembers
-        && Record.Body(key).Length + bytes <= PageView.MaxBytes;
+    /// <summary>The type of the packed records that take members of a type.</summary>
+    public static KeyType RecordTypeFor(KeyType type) => type == KeyTypes.FieldDeadline ? KeyType.Hash : type;
 
-    public ref readonly MemberSums SumsOf(Record* key)
+    /// <summary>Whether the page of a place may take one more member of about this size.</summary>
+    public static bool HasRoom(ref EntryPlace place, int bytes)
     {
-        if (_summed == key && _summedAtChange == keys.Changes)
+        var length = place.Members.Length;
+        return sizeof(PackedHeader) + length + bytes <= PageView.MaxBytes
+            && (place.Exists || length == 0
+                || HeaderOf(place.Key, place.Type == KeyTypes.FieldDeadline)->Count < PageView.MaxMembers);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static PackedHeader* HeaderOf(Record* key, bool ofDeadlines) =>
+        ofDeadlines ? &Record.Deadlines(key)->Header : Record.Packed(key);
+
+    public ref readonly MemberSums SumsOf(Record* key, bool ofDeadlines = false)
+    {
+        if (_summed == HeaderOf(key, ofDeadlines) && _summedAtChange == keys.Changes)
             return ref _sums;
-        _summed = key;
+        _summed = HeaderOf(key, ofDeadlines);
         (_summedAtChange, _sums) = (keys.Changes, default);
-        var page = Record.Members(key);
+        var page = ofDeadlines ? Record.DeadlineEntries(key) : Record.Members(key);
         for (var at = page.Start; at < page.End;)
         {
             var member = MemberCodec.HeaderOf(page, at);
@@ -40,9 +52,9 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
     /// <summary>Finds a member of the record's type, or where it would be added.</summary>
     public void Find(ref EntryPlace place, ReadOnlySpan<byte> member)
     {
-        var page = Record.Members(place.Key);
+        var page = place.Members;
         byte* at;
-        if (page.Type <= KeyType.SortedSet)
+        if (page.Type is <= KeyType.SortedSet or KeyTypes.FieldDeadline)
         {
             at = PackedName.Find(page, page.Start, page.End, member);
             place.Exists = at < page.End;
@@ -68,6 +80,8 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
         var moves = place.Type == KeyType.SortedSet
             ? hasValue
             : place.Type < KeyType.SortedSet && (member.Sequence != 0 || (hasValue && !hadValue));
+        if (place.Type == KeyTypes.FieldDeadline)
+            AdmitDeadline(ref place, hasValue ? member.Entry.ExpiresAtMs : 0);
         if (moves && place.Exists)
             Splice(ref place, replaces: true, []);
         if (moves)
@@ -78,6 +92,14 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
     /// <summary>Removes a member. The next one gets its offset.</summary>
     public void Remove(ref EntryPlace place) => Splice(ref place, replaces: true, []);
 
+    /// <summary>Removes the header of a record's deadline entries if none is left.</summary>
+    public void TidyDeadlines(ref EntryPlace place)
+    {
+        var deadlines = Record.Deadlines(place.Key);
+        if (Record.HasPackedDeadlines(place.Key) && deadlines->Length == 0)
+            place.Key = keys.Splice(place.Key, place.Hash, (byte*)deadlines, sizeof(PackedDeadlines), []);
+    }
+
     private static void Count(PackedHeader* header, ReadOnlySpan<byte> member, int by)
     {
         if (member.IsEmpty)
@@ -86,6 +108,22 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
         header->Count += (byte)by;
         header->Live += (byte)((flags & PageView.DeadFlag) == 0 ? by : 0);
         header->Extended += (byte)((flags & PageView.ExtendedFlag) != 0 ? by : 0);
+    }
+
+    private void AdmitDeadline(ref EntryPlace place, long deadlineMs)
+    {
+        if (!Record.HasPackedDeadlines(place.Key))
+        {
+            ReadOnlySpan<PackedDeadlines> empty = [new() { Header = new() { Type = KeyTypes.FieldDeadline } }];
+            var at = (byte*)Record.Deadlines(place.Key);
+            place.Key = keys.Splice(place.Key, place.Hash, at, oldLength: 0, MemoryMarshal.AsBytes(empty));
+        }
+        var deadlines = Record.Deadlines(place.Key);
+        var others = deadlines->Header.Live - (place is { Exists: true, Header.Kind: EntryKind.Value } ? 1 : 0);
+        if (others == 0)
+            deadlines->EarliestMs = long.MaxValue;
+        if (deadlineMs != 0)
+            deadlines->EarliestMs = Math.Min(deadlines->EarliestMs, deadlineMs);
     }
 
     private int OffsetOf(in PageView page, in PageMember member)
@@ -98,10 +136,13 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
 
     private void Splice(ref EntryPlace place, bool replaces, ReadOnlySpan<byte> member)
     {
-        var page = Record.Members(place.Key);
+        var page = place.Members;
         var old = replaces ? page.MemberAt(place.Offset) : [];
-        Count(Record.Packed(place.Key), old, -1);
-        Count(Record.Packed(place.Key), member, +1);
+        var header = HeaderOf(place.Key, page.Type == KeyTypes.FieldDeadline);
+        Count(header, old, -1);
+        Count(header, member, +1);
+        if (page.Type == KeyTypes.FieldDeadline)
+            Record.Deadlines(place.Key)->Length = checked((ushort)(page.Length + member.Length - old.Length));
         place.Key = keys.Splice(place.Key, place.Hash, page.Start + place.Offset, old.Length, member);
     }
 }

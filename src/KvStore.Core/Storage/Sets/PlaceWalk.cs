@@ -16,6 +16,10 @@ internal unsafe struct PlaceWalk(EntryPlace key, LargeSet* set, bool isOfTombsto
 
     private bool _hasBegun;
 
+    /// <summary>Walks over any set of the key, which may be its packed deadline entries.</summary>
+    public PlaceWalk(EntryPlace key, in MemberSet set, bool isOfTombstones = false)
+        : this(key, set.Large, isOfTombstones) => Place = key.FirstIn(set);
+
     public bool MoveNext()
     {
         if (_hasBegun)

@@ -32,8 +32,10 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
     public int OnKey(Partition partition, Record* key)
     {
         var hasMembers = key->IsPacked && Record.Packed(key)->Live < Record.Packed(key)->Count;
+        var hasDeadlines = Record.HasPackedDeadlines(key)
+            && Record.Deadlines(key)->Header.Live < Record.Deadlines(key)->Header.Count;
         var hasOwn = !key->IsBare && key->Kind != EntryKind.Value;
-        if (!hasMembers && !hasOwn && !(key->HasHead && Record.Head(key)->IsSpent))
+        if (!hasMembers && !hasDeadlines && !hasOwn && !(key->HasHead && Record.Head(key)->IsSpent))
             return 0;
         var (place, cost) = (partition.PlaceOf(key), 0);
         // A corrupt key is left to anti-entropy.
@@ -43,6 +45,11 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
         {
             place = place.FirstOf(null);
             cost = CollectMembers(partition, ref place);
+        }
+        if (hasDeadlines)
+        {
+            place = place.FirstDeadline;
+            cost += CollectMembers(partition, ref place);
         }
         if ((place = place.Expiry).Exists && IsSpent(partition, place))
             Remove(partition, ref place);

@@ -30,7 +30,7 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
             var page = partition.Large.Pages.From(position);
             if (page != null && ((LargeSet*)page->Owner)->Key is var key && key != null
                 && page->Order != PageOrder.Score)
-                passed = VisitPage(key, page, ref visitor);
+                passed = VisitPage(new EntryPlace { Key = key }.FirstOf(page), ref visitor);
             return WalkCursor.Next(pass, page == null ? 0 : page->Id + 1);
         }
         ref var buckets = ref partition.Keys.Buckets;
@@ -72,17 +72,19 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
             return 0;
         if (liveAtMs == Keyspace.Everything && IsWanted(key))
             VisitExpiry(key, ref visitor);
-        return key->IsPacked ? VisitPage(key, null, ref visitor) : 1;
+        var place = new EntryPlace { Key = key };
+        var deadlines = Record.HasPackedDeadlines(key) ? VisitPage(place.FirstDeadline, ref visitor) : 0;
+        return key->IsPacked ? deadlines + VisitPage(place.FirstOf(null), ref visitor) : 1;
     }
 
-    private int VisitPage<TVisitor>(Record* key, Page* page, ref TVisitor visitor)
+    private int VisitPage<TVisitor>(EntryPlace member, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct
     {
+        var key = member.Key;
         if (!IsWanted(key))
             return 1;
-        var member = new EntryPlace { Key = key }.FirstOf(page);
         // An expired member and its expiry entry may both be collected, so the one must not be shown without the other.
-        if (page != null && nowMs != 0 && new MemberSet(key, member.Set, partition.Packed) is var set
+        if (member.Page != null && nowMs != 0 && new MemberSet(key, member.Set, partition.Packed) is var set
             && (set.IsRetired || set.Lapsed > 0 || partition.MembersOf(key).MayHaveExpired(set, nowMs)))
             VisitExpiry(key, ref visitor);
         // The same goes for a field and its deadline entry.

@@ -46,7 +46,7 @@ internal sealed unsafe class Expirer(Partition partition)
         var ownMs = place.Type == KeyTypes.FieldDeadline ? 0
             : place.IsMember ? place.Header.ExpiresAtMs : Record.ExpiresAtMs(place.Key);
         var ofKey = new ExpiryBound(rule.DeadlineOf(version, ownMs), Math.Max(version.Clock, rule.Version.Clock));
-        var ofField = place.Page == null ? default : partition.Fields.ExpiryOf(place);
+        var ofField = place.IsMember ? partition.Fields.ExpiryOf(place) : default;
         return ofField.TimeMs != 0 && (ofKey.TimeMs == 0 || ofField.TimeMs <= ofKey.TimeMs) ? ofField : ofKey;
     }
 
@@ -87,7 +87,7 @@ internal sealed unsafe class Expirer(Partition partition)
         {
             if (!set.HasValues || !set.Sums.MayHaveExpired(rule, nowMs) || TryRetire(set.Large, nowMs))
                 continue;
-            for (var members = new PlaceWalk(key, set.Large); members.MoveNext();)
+            for (var members = new PlaceWalk(key, set); members.MoveNext();)
             {
                 if (members.Place.Header.Kind != EntryKind.Value || !IsDue(members.Place, new(nowMs, ulong.MaxValue)))
                     continue;
@@ -117,7 +117,7 @@ internal sealed unsafe class Expirer(Partition partition)
         {
             if (set.Lapsed == 0 || (set.Missing == 0 && set.Sums.NewestValueClock < fromClock))
                 continue;
-            for (var members = new PlaceWalk(key, set.Large, isOfTombstones: true); members.MoveNext();)
+            for (var members = new PlaceWalk(key, set, isOfTombstones: true); members.MoveNext();)
             {
                 if (members.Place.Header is not { Kind: >= EntryKind.Expired } lapsed)
                     continue;
@@ -164,7 +164,7 @@ internal sealed unsafe class Expirer(Partition partition)
             }
             if (set.Lapsed == 0 || (key.Key->HasHead && Record.Head(key.Key)->LapsedAreFinal))
                 continue;
-            for (var members = new PlaceWalk(key, set.Large, isOfTombstones: true); members.MoveNext();)
+            for (var members = new PlaceWalk(key, set, isOfTombstones: true); members.MoveNext();)
             {
                 // A field that has expired by itself says nothing about older fields that are still in flight.
                 if (members.Place.Header.Kind >= EntryKind.Expired && !partition.Fields.HasPassed(members.Place, nowMs))
@@ -185,7 +185,7 @@ internal sealed unsafe class Expirer(Partition partition)
         {
             if (set.Lapsed == 0 || set.Sums.NewestValueClock < fromClock)
                 continue;
-            for (var walk = new PlaceWalk(place, set.Large, isOfTombstones: true); walk.MoveNext();)
+            for (var walk = new PlaceWalk(place, set, isOfTombstones: true); walk.MoveNext();)
             {
                 if (walk.Place.Header is { Kind: >= EntryKind.Expired } lapsed && lapsed.Clock >= fromClock
                     && !partition.Fields.HasPassed(walk.Place, nowMs))
@@ -232,7 +232,7 @@ internal sealed unsafe class Expirer(Partition partition)
             if (!set.IsRetired || set.Live == 0 || RuleOf(key) is not { Exists: true } rule
                 || rule.HasPassed(nowMs) || set.Sums.HasExpiredWhole(rule, nowMs))
                 continue;
-            for (var members = new PlaceWalk(key, set.Large); members.MoveNext();)
+            for (var members = new PlaceWalk(key, set); members.MoveNext();)
             {
                 if (members.Place.Header.Kind == EntryKind.Value)
                     Expire(ref members.Place, nowMs);

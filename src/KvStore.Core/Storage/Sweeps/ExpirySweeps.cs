@@ -31,11 +31,17 @@ internal unsafe struct ExpirySweep(ExpiryBound bound) : ISweep
         if (key->Form == RecordForm.Plain && !key->HasExpiry)
             return 0;
         var cost = 0;
-        if (key->IsPacked && MayBeDue(partition, partition.MembersOf(key).First))
+        if (key->IsPacked && MayBeDue(partition, new(key, null, partition.Packed)))
         {
             var member = partition.PlaceOf(key).FirstOf(null);
             cost = ExpireMembers(partition, ref member);
             key = member.Key;
+        }
+        if (Record.HasPackedDeadlines(key) && MayBeDue(partition, partition.MembersOf(key).First))
+        {
+            var entry = partition.PlaceOf(key).FirstDeadline;
+            cost += ExpireMembers(partition, ref entry);
+            key = entry.Key;
         }
         if (partition.MembersOf(key).Expiry != null)
         {
@@ -54,8 +60,9 @@ internal unsafe struct ExpirySweep(ExpiryBound bound) : ISweep
 
     private readonly bool MayBeDue(Partition partition, in MemberSet set) =>
         set.IsRetired || set.Missing > 0
-        || (set.Type == KeyTypes.FieldDeadline && FieldExpirer.IsAnyDue(set.Large, bound.TimeMs))
-        || (set.Live > 0 && partition.MembersOf(set.Key).MayHaveExpired(set, bound.TimeMs));
+        || (set.Type == KeyTypes.FieldDeadline && FieldExpirer.IsAnyDue(set.Key, bound.TimeMs))
+        || (set.Live > 0 && (set.Key->HasHead || !set.IsPackedDeadlines)
+            && partition.MembersOf(set.Key).MayHaveExpired(set, bound.TimeMs));
 
     private readonly bool IsDue(Partition partition, EntryPlace place) =>
         Expirer.KindOf(place) is EntryKind.Value or EntryKind.Missing && partition.Expirer.IsDue(place, bound);
@@ -101,7 +108,11 @@ internal readonly unsafe struct EarlySweep(long nowMs, IReadOnlyList<ExpiryBound
     public int OnKey(Partition partition, Record* key)
     {
         if (key->IsPacked && partition.MembersOf(key).HasLapsed)
-            return MarkMembers(partition, partition.PlaceOf(key).FirstOf(null));
+        {
+            // A mark changes no size, so the record stays where it is.
+            var place = partition.PlaceOf(key);
+            return MarkMembers(partition, place.FirstOf(null)) + MarkMembers(partition, place.FirstDeadline);
+        }
         if (key->IsLapsed && partition.PlaceOf(key) is var own)
             Mark(partition, ref own);
         return 0;

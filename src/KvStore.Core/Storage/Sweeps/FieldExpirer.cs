@@ -7,23 +7,40 @@ namespace KvStore.Core.Storage.Sweeps;
 /// <summary>
 /// Joins the fields of a partition's hashes with their deadline entries (<see cref="KeyTypes.FieldDeadline"/>). Such an
 /// entry governs its field if it is the newer of the two. It expires after that field, so the unexpired
-/// entries lead to every field that is due. Its set is never packed, so neither write moves the other's place.
+/// entries lead to every field that is due. In a packed hash, a write to either may move the record of both.
 /// </summary>
 internal sealed unsafe class FieldExpirer(Partition partition)
 {
-    /// <summary>The deadline entries of a key; null if it has none.</summary>
+    /// <summary>The deadline entries of a key; null if it has none, or they are packed.</summary>
     public static LargeSet* DeadlinesOf(Record* key) =>
         key != null && key->HasHead && Record.Head(key)->Sets is var set && set != null
         && set->Type == KeyTypes.FieldDeadline
             ? set
             : null;
 
-    /// <summary>Whether an unexpired entry of such a set is due.</summary>
-    public static bool IsAnyDue(LargeSet* set, long nowMs) =>
-        set->Sums.Tally.Live > 0 && set->Sums.Bounds.EarliestOwnMs <= nowMs
-        && TryFindDue(set, nowMs, out _);
+    /// <summary>Whether a key, which may be null, has deadline entries or their tombstones.</summary>
+    public static bool HasDeadlines(Record* key) =>
+        key != null && (Record.HasPackedDeadlines(key) || DeadlinesOf(key) != null);
 
-    /// <summary>Whether such a set, which may be null, has more due entries than one step should expire.</summary>
+    /// <summary>A lower bound of the deadlines of a key's unexpired entries; 0 if it has no entries.</summary>
+    public static long EarliestMs(Record* key) =>
+        !HasDeadlines(key) ? 0
+        : key->IsPacked ? Record.Deadlines(key)->EarliestMs
+        : DeadlinesOf(key)->Sums.Bounds.EarliestOwnMs;
+
+    /// <summary>Whether an unexpired entry of a key is due.</summary>
+    public static bool IsAnyDue(Record* key, long nowMs)
+    {
+        if (!HasDeadlines(key) || EarliestMs(key) > nowMs)
+            return false;
+        if (DeadlinesOf(key) is var set && set != null)
+            return set->Sums.Tally.Live > 0 && TryFindDue(set, nowMs, out _);
+        var packed = Record.Deadlines(key);
+        var walk = new MemberWalk(Record.DeadlineEntries(key), 0, packed->Header.Live, step: 1);
+        return MoveToDue(ref walk, nowMs, ref packed->EarliestMs);
+    }
+
+    /// <summary>Whether a large set, which may be null, has more due entries than one step should expire.</summary>
     public static bool AreManyDue(LargeSet* set, long nowMs) =>
         set != null && set->Scores.Live > LargeSets.MembersPerStep
         && IsDueAt(set, LargeSets.MembersPerStep, nowMs, out _);
@@ -32,7 +49,7 @@ internal sealed unsafe class FieldExpirer(Partition partition)
     public EntryPlace PartnerOf(EntryPlace place)
     {
         var isField = place.Type == KeyType.Hash;
-        if (!place.Exists || !(isField || place.Type == KeyTypes.FieldDeadline) || DeadlinesOf(place.Key) == null)
+        if (!place.Exists || !(isField || place.Type == KeyTypes.FieldDeadline) || !HasDeadlines(place.Key))
             return default;
         var (codec, mark) = (partition.Codec, partition.Codec.Scratch.Mark);
         var other = place.Own with { Type = isField ? KeyTypes.FieldDeadline : KeyType.Hash };
@@ -58,6 +75,8 @@ internal sealed unsafe class FieldExpirer(Partition partition)
     /// <summary>Expires up to so many due entries of a key, in O(log n) each, and returns how many.</summary>
     public int ExpireDue(EntryPlace key, long nowMs, int limit)
     {
+        if (key.Key->IsPacked)
+            return ExpirePacked(key.FirstDeadline, nowMs, limit);
         var set = DeadlinesOf(key.Key);
         var (expired, mark) = (0, partition.Codec.Scratch.Mark);
         while (expired < limit && TryFindDue(set, nowMs, out var first))
@@ -78,12 +97,16 @@ internal sealed unsafe class FieldExpirer(Partition partition)
     public void Expire(ref EntryPlace entry, long nowMs, ulong upToClock)
     {
         // No renewal of the key brings such a field back, so the next one need not walk the hash.
-        var areFinal = (Record.Head(entry.Key)->LapsedAreFinal || !partition.MembersOf(entry.Key).HasLapsed)
-            && HasPassed(entry, nowMs);
+        var areFinal = entry.Key->HasHead && HasPassed(entry, nowMs)
+            && (Record.Head(entry.Key)->LapsedAreFinal || !partition.MembersOf(entry.Key).HasLapsed);
         if (PartnerOf(entry) is { Exists: true, Header.Kind: EntryKind.Value } field)
+        {
             partition.Expirer.Expire(ref field, nowMs, upToClock);
+            entry.Key = field.Key;
+        }
         partition.Expirer.Lapse(ref entry);
-        Record.Head(entry.Key)->LapsedAreFinal = areFinal;
+        if (entry.Key->HasHead)
+            Record.Head(entry.Key)->LapsedAreFinal = areFinal;
     }
 
     /// <summary>Call after writing a field or a deadline entry, whose partner may have expired before.</summary>
@@ -93,12 +116,15 @@ internal sealed unsafe class FieldExpirer(Partition partition)
             return;
         if (other.Type == KeyType.Hash)
         {
-            Record.Head(other.Key)->LapsedAreFinal = false;
+            if (other.Key->HasHead)
+                Record.Head(other.Key)->LapsedAreFinal = false;
             partition.Expirer.ReviewLapsed(ref other, nowMs);
         }
         else if (written.Header.Kind == EntryKind.Value)
         {
-            partition.Write(ref other, partition.NameOf(other), Unexpired(other.Read(partition.Codec)));
+            // It shrinks, so even a full page can stay packed.
+            var entry = Unexpired(other.Read(partition.Codec));
+            partition.Write(ref other, partition.NameOf(other), entry, new(WasPacked: true));
         }
     }
 
@@ -110,15 +136,21 @@ internal sealed unsafe class FieldExpirer(Partition partition)
     {
         if (set->Scores.Live > 0)
             return IsDueAt(set, rank: 0, nowMs, out walk);
+        walk = new(null, &set->Names, 0, set->Names.Live, step: 1);
+        return MoveToDue(ref walk, nowMs, ref set->Sums.Bounds.EarliestOwnMs);
+    }
+
+    private static bool MoveToDue(ref MemberWalk walk, long nowMs, ref long boundMs)
+    {
         var earliestMs = long.MaxValue;
-        for (walk = new(null, &set->Names, 0, set->Names.Live, step: 1); walk.MoveNext();)
+        while (walk.MoveNext())
         {
             earliestMs = Math.Min(earliestMs, walk.Header.ExpiresAtMs);
             if (earliestMs <= nowMs)
                 return true;
         }
         // Renewals leave the bound behind, and each command would search again.
-        set->Sums.Bounds.EarliestOwnMs = earliestMs;
+        boundMs = earliestMs;
         return false;
     }
 
@@ -126,5 +158,18 @@ internal sealed unsafe class FieldExpirer(Partition partition)
     {
         walk = new(null, &set->Scores, rank, 1, step: 1);
         return walk.MoveNext() && (long)MemberCodec.ScoreOf(walk.Header) <= nowMs;
+    }
+
+    private int ExpirePacked(EntryPlace entry, long nowMs, int limit)
+    {
+        var expired = 0;
+        for (; expired < limit && entry.IsInPage; entry.Skip())
+        {
+            if (entry.Header is not { Kind: EntryKind.Value } header || header.ExpiresAtMs > nowMs)
+                continue;
+            Expire(ref entry, nowMs, ulong.MaxValue);
+            expired++;
+        }
+        return expired;
     }
 }

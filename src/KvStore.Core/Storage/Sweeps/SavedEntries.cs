@@ -23,7 +23,7 @@ internal sealed unsafe class SavedEntries
         refused += key.Exists ? Add(partition, key, ref judge) : 0;
         for (var set = partition.MembersOf(record).First; set.Exists; set = set.Next)
         {
-            for (var members = new PlaceWalk(key, set.Large); members.MoveNext();)
+            for (var members = new PlaceWalk(key, set); members.MoveNext();)
                 refused += Add(partition, members.Place, ref judge);
         }
         return refused;

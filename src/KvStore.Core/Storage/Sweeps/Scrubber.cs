@@ -47,6 +47,7 @@ internal sealed unsafe class Scrubber
                 DeriveDigests(partition, key);
             digests.Derive(Slot.Of(Record.Key(key)), DigestOf(partition, key));
             cost += (key->Size / BytesPerBucket) + (key->IsPacked ? Record.Packed(key)->Count / 2 : 0);
+            cost += Record.HasPackedDeadlines(key) ? Record.Deadlines(key)->Header.Count / 2 : 0;
         }
         return digests.PassBucket(buckets.MaskAt(digests.ScrubCursor));
     }
@@ -124,7 +125,7 @@ internal sealed unsafe class Scrubber
         if (place.Expiry is { Exists: true } expiry)
             sum += Record.Term(expiry.Whole, ContentHash.OfKey(partition.NameOf(expiry)), incarnations);
         for (var set = partition.MembersOf(key).First; set.Exists; set = set.Next)
-            sum += set.Large != null ? set.Large->Digest : partition.DigestOf(place.FirstOf(null));
+            sum += set.Large != null ? set.Large->Digest : partition.DigestOf(place.FirstIn(set));
         return sum;
     }
 
