@@ -30,8 +30,9 @@ internal sealed class Cliffs(Bench bench, List<Subject> subjects)
             throw new InvalidOperationException($"These commands have no case: {string.Join(", ", missing)}");
         await using var running = new RunningServers();
         var redis = running.Add(await Contender.StartRedisAsync(bench.Launcher, Peer.Redis, Peer.Redis.Name, []));
-        // A loop that spins would count its waits as CPU time.
-        var cluster = Contender.KvStore("KvStore", 3, "kv.gateway.spin=off", "kv.consistency.voters=3");
+        // Spinning and snapshots would add to the CPU time of whichever command runs then.
+        var cluster = Contender.KvStore(
+            "KvStore", 3, "kv.gateway.spin=off", "kv.log.snapshot-after=2000m", "kv.consistency.voters=3");
         List<Subject> subjects = [new(redis, Subject.DefaultLevel)];
         try
         {
@@ -73,12 +74,14 @@ internal sealed class Cliffs(Bench bench, List<Subject> subjects)
     private void Run(Fixture fixture, List<Case> cases, int size)
     {
         bench.Noise.Sample();
-        foreach (var subject in subjects.DistinctBy(static subject => subject.Server.Port))
+        var clock = Stopwatch.StartNew();
+        Parallel.ForEach(subjects.DistinctBy(static subject => subject.Server.Port), subject =>
         {
             // Redis may lack the type, which its cases then show.
             if (subject.Build(fixture, size) is { } error && subject != subjects[0])
                 throw new InvalidOperationException($"Could not build the {fixture.Name}: {error}");
-        }
+        });
+        var buildSeconds = clock.Elapsed.TotalSeconds;
         var (read, write) = (Measure(fixture, "GET trivial", size), Measure(fixture, "INCR trivial", size));
         foreach (var run in cases)
         {
@@ -86,6 +89,7 @@ internal sealed class Cliffs(Bench bench, List<Subject> subjects)
             var timings = Measure(fixture, run, size).Zip(trivial, static (timing, least) => timing.Above(least));
             Judge(RowOf(fixture, run), run, size, [.. timings]);
         }
+        Console.Error.WriteLine($"{fixture.Name} took {clock.Elapsed.TotalSeconds:0} s, {buildSeconds:0} s to build");
     }
 
     private Timing[] Measure(Fixture fixture, Case run, int size)

@@ -98,8 +98,21 @@ internal static partial class Cases
         new("GEOADD k 5 5 v", "ZREM k v"), Stores("GEOSEARCHSTORE d k FROMLONLAT 5 5 BYRADIUS 200 km"),
     ]);
 
-    private static Fixture Stream => new("stream", Entries, "",
+    // In group g a tenth of the entries is pending. Group h is created for each run.
+    private static Fixture Stream => new(
+        "stream",
+        Entries,
+        "XGROUP CREATE k g 0; XREADGROUP GROUP g c COUNT N/10 STREAMS k >; XREADGROUP GROUP g last COUNT 1 STREAMS k >",
     [
+        "XPENDING k g", "XPENDING k g - + N", "XPENDING k g - + 10 last", "XPENDING k g IDLE 9999000 - + 10",
+        "XINFO GROUPS k", "XINFO CONSUMERS k g", "XINFO STREAM k FULL",
+        "XREADGROUP GROUP g last STREAMS k 0", "XAUTOCLAIM k g c 9999000 0", "XAUTOCLAIM k g c 0 0 COUNT 10",
+        "XCLAIM k g c 0 1-1", new("XNACK k g FAIL IDS 1 1-1", "XCLAIM k g c 0 1-1"),
+        new("XACK k g 1-1", "XCLAIM k g c 0 1-1 FORCE"),
+        new("XGROUP CREATECONSUMER k g v", "XGROUP DELCONSUMER k g v"), "XTRIM k MAXLEN N/2 ACKED",
+        new("XDELEX k DELREF IDS 1 REPLY", Before: "XADD k * field v"),
+        new("XACKDEL k g IDS 1 REPLY", Before: "XADD k * field v"), "XGROUP SETID k g N/2",
+        "XCLAIM k g c 0 (#-1) JUSTID",
         "XLEN k", "XRANGE k N/2 + COUNT 10", "XRANGE k - +", "XREVRANGE k + - COUNT N/10",
         "XREAD COUNT N/10 STREAMS k N/2", "XINFO STREAM k", "DUMP k", new(Group, NoGroup),
         new("XREADGROUP GROUP h c COUNT 1 STREAMS k >", NoGroup, "XGROUP CREATE k h N/2"),
@@ -109,20 +122,6 @@ internal static partial class Cases
         new(NoGroup, Before: ReadGroup), Stores("COPY k d"), "XADD k MAXLEN N * field v",
         new("XSETID k REPLY", Before: "XADD k * field v"), new("XDEL k REPLY", Before: "XADD k * field v"),
         new("XTRIM k MAXLEN N", Before: "XADD k * field value:#"),
-    ]);
-
-    private static Fixture Pending => new(
-        "stream, a tenth pending", Entries, $"{ReadGroup}; XREADGROUP GROUP h last COUNT 1 STREAMS k >",
-    [
-        "XPENDING k h", "XPENDING k h - + N", "XPENDING k h - + 10 last", "XPENDING k h IDLE 9999000 - + 10",
-        "XINFO GROUPS k", "XINFO CONSUMERS k h", "XINFO STREAM k FULL", "DUMP k",
-        "XREADGROUP GROUP h last STREAMS k 0", "XAUTOCLAIM k h c 9999000 0", "XAUTOCLAIM k h c 0 0 COUNT 10",
-        "XCLAIM k h c 0 1-1", new("XNACK k h FAIL IDS 1 1-1", "XCLAIM k h c 0 1-1"),
-        new("XACK k h 1-1", "XCLAIM k h c 0 1-1 FORCE"),
-        new("XGROUP CREATECONSUMER k h v", "XGROUP DELCONSUMER k h v"), "XTRIM k MAXLEN N/2 ACKED",
-        new("XDELEX k DELREF IDS 1 REPLY", Before: "XADD k * field v"),
-        new("XACKDEL k h IDS 1 REPLY", Before: "XADD k * field v"), "XGROUP SETID k h N/2",
-        "XCLAIM k h c 0 (#-1) JUSTID",
     ]);
 
     private static Case Stores(string command) => new(command, After: "UNLINK d");

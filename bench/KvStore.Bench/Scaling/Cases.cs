@@ -9,8 +9,7 @@ internal static partial class Cases
 {
     public static IReadOnlyList<Fixture> All =>
     [
-        Hash, ExpiringHash, List, Set, Integers, SortedSet, Lexical, Geo, Stream, Pending, Text, Bitmap, Sketch, Json,
-        Keys,
+        Hash, ExpiringHash, List, Set, Integers, SortedSet, Lexical, Geo, Stream, Text, Bitmap, Sketch, Json, Keys,
     ];
 
     private static Fixture Text => new("string", "SET k BYTES", "SET few abcdefgh",

@@ -36,8 +36,16 @@ internal sealed class Subject : IDisposable
     public string Name => Level == DefaultLevel ? Server.Name : $"{Server.Name}, {Level}";
 
     /// <summary>Replaces all keys with those of a fixture, and returns the first error; null for none.</summary>
-    public string? Build(Fixture fixture, int size) =>
-        Prepare(FindLeader(), $"FLUSHALL; FILL; {fixture.Others}", fixture, size, size / 10);
+    public string? Build(Fixture fixture, int size)
+    {
+        var leader = FindLeader();
+        var error = leader.Setup.Call("FLUSHALL");
+        Settle();
+        // A snapshot deletes the log, which would otherwise grow by gigabytes. It does no harm if one is refused.
+        foreach (var node in _nodes)
+            node.Setup.Call("SAVE");
+        return error ?? Prepare(leader, $"FILL; {fixture.Others}", fixture, size, size / 10);
+    }
 
     public Timing Run(Fixture fixture, Case run, int size)
     {
