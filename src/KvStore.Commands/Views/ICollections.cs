@@ -43,7 +43,7 @@ public interface ICollections
     /// <summary>The deadline of an existing field of a hash, in Unix milliseconds; 0 for none.</summary>
     long DeadlineOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field);
 
-    /// <summary>Copies the names and deadlines of the fields that have one.</summary>
+    /// <summary>Copies the names and deadlines of the fields that have one, in the order of the members.</summary>
     IReadOnlyList<(byte[] Field, long DeadlineMs)> Deadlines(ReadOnlySpan<byte> key);
 
     /// <summary>
@@ -62,12 +62,4 @@ public interface ICollections
     /// <param name="members">At least one, each with its value.</param>
     /// <param name="expiresAtMs">When it expires, in Unix milliseconds; 0 for never.</param>
     void Replace(ReadOnlySpan<byte> key, IReadOnlyCollection<(byte[] Name, byte[] Value)> members, long expiresAtMs);
-}
-
-/// <summary>Copies the members that a walk visits, because nothing may be written during the walk.</summary>
-internal readonly struct MemberCopies() : IEntryVisitor
-{
-    public List<(byte[] Name, byte[] Value)> All { get; } = [];
-
-    public void Visit(ReadOnlySpan<byte> key, in EntryView entry) => All.Add((key.ToArray(), entry.Value.ToArray()));
 }

@@ -77,6 +77,14 @@ public readonly unsafe struct MemberList
     /// <summary>In a list or stream: how many members have a name below this one.</summary>
     public int LowerBound(scoped ReadOnlySpan<byte> name) => RankOf(SortKey.OfName(name));
 
+    /// <summary>As above, for a result that is known to be a rank or shortly after it. It searches linearly.</summary>
+    public int LowerBoundFrom(int rank, scoped ReadOnlySpan<byte> name)
+    {
+        for (var rest = Forward(rank, Count - rank); rest.MoveNext() && rest.Name.SequenceCompareTo(name) < 0;)
+            rank++;
+        return rank;
+    }
+
     /// <summary>In a sorted set: how many members sort below this value and name.</summary>
     public int LowerBound(scoped ReadOnlySpan<byte> value, scoped ReadOnlySpan<byte> name) =>
         RankOf(new(SortKey.ScoreOf(value), name));
@@ -150,6 +158,12 @@ public readonly unsafe struct MemberList
 
         /// <summary>The current member.</summary>
         public readonly Member Current => MemberOf(_codec, _walk.Page, _walk.Current);
+
+        /// <summary>The current member's name, without the cost of unpacking its value.</summary>
+        public readonly ReadOnlySpan<byte> Name => _codec.NameOf(_walk.Page, _walk.Current);
+
+        /// <summary>The current member's value, without the cost of unpacking its name.</summary>
+        public readonly ReadOnlySpan<byte> Value => _codec.ValueOf(_walk.Page, _walk.Header);
 
         internal readonly MemberHeader Header => _walk.Header;
 

@@ -39,38 +39,29 @@ internal static class HashDump
 
     public static void Write(ICollections hashes, ReadOnlySpan<byte> key, ReplyWriter reply)
     {
-        var size = default(DumpSize);
-        hashes.Visit(key, ref size);
-        reply.ThrowIfTooLong(size.MinBytes);
-        var fields = new MemberCopies();
-        hashes.Visit(key, ref fields);
-        var all = new List<(byte[], byte[], long)>(fields.All.Count);
-        foreach (var (field, value) in fields.All)
-            all.Add((field, value, hashes.DeadlineOf(key, field)));
-        reply.Bulk(PayloadOf(all));
+        var fields = hashes.Members(key);
+        var minBytes = 0L;
+        foreach (var field in fields)
+            minBytes += RdbText.MinSize(field.Name) + RdbText.MinSize(field.Value);
+        reply.ThrowIfTooLong(minBytes);
+        var deadlines = hashes.Deadlines(key);
+        var payload = new Payload(fields.Count, deadlines.Select(static field => field.DeadlineMs));
+        var next = 0;
+        foreach (var field in fields)
+        {
+            var expires = next < deadlines.Count && field.Name.SequenceEqual(deadlines[next].Field);
+            payload.Add(field.Name, field.Value, expires ? deadlines[next++].DeadlineMs : 0);
+        }
+        reply.Bulk(payload.Seal());
     }
 
     /// <summary>Encodes fields with their deadlines, or 0. Without any deadline, Redis 7.0 can read it.</summary>
     public static ReadOnlySpan<byte> PayloadOf(List<(byte[] Name, byte[] Value, long DeadlineMs)> fields)
     {
-        var minimumMs = fields.Select(static f => f.DeadlineMs).Where(static ms => ms != 0).DefaultIfEmpty().Min();
-        var output = DumpPayload.Begin(minimumMs == 0 ? Plain : ExpiringWithMinimum);
-        Span<byte> time = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(time, minimumMs);
-        output.Write(minimumMs == 0 ? [] : time);
-        RdbText.WriteLength(output, fields.Count);
+        var payload = new Payload(fields.Count, fields.Select(static field => field.DeadlineMs));
         foreach (var (field, value, deadlineMs) in fields)
-        {
-            if (minimumMs != 0)
-            {
-                BinaryPrimitives.WriteInt64BigEndian(time, deadlineMs == 0 ? 0 : deadlineMs - minimumMs + 1);
-                output.Write([LongLength]);
-                output.Write(time);
-            }
-            RdbText.Write(output, field);
-            RdbText.Write(output, value);
-        }
-        return minimumMs == 0 ? DumpPayload.Seal(output) : DumpPayload.Seal(output, ExpiringVersion);
+            payload.Add(field, value, deadlineMs);
+        return payload.Seal();
     }
 
     public static bool CanRead(DumpFormat format) => format.Type is Plain or Zipmap or Ziplist or Listpack or Expiring
@@ -145,11 +136,37 @@ internal static class HashDump
         }
     }
 
-    private struct DumpSize : IEntryVisitor
+    private sealed class Payload
     {
-        public long MinBytes { get; private set; }
+        private readonly ArrayBufferWriter<byte> _output;
+        private readonly long _minimumMs;
 
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
-            MinBytes += RdbText.MinSize(key) + RdbText.MinSize(entry.Value);
+        public Payload(int fields, IEnumerable<long> deadlinesMs)
+        {
+            _minimumMs = deadlinesMs.Where(static ms => ms != 0).DefaultIfEmpty().Min();
+            _output = DumpPayload.Begin(_minimumMs == 0 ? Plain : ExpiringWithMinimum);
+            if (_minimumMs != 0)
+            {
+                BinaryPrimitives.WriteInt64LittleEndian(_output.GetSpan(sizeof(long)), _minimumMs);
+                _output.Advance(sizeof(long));
+            }
+            RdbText.WriteLength(_output, fields);
+        }
+
+        public void Add(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long deadlineMs)
+        {
+            if (_minimumMs != 0)
+            {
+                var room = _output.GetSpan(1 + sizeof(long));
+                room[0] = LongLength;
+                BinaryPrimitives.WriteInt64BigEndian(room[1..], deadlineMs == 0 ? 0 : deadlineMs - _minimumMs + 1);
+                _output.Advance(1 + sizeof(long));
+            }
+            RdbText.Write(_output, field);
+            RdbText.Write(_output, value);
+        }
+
+        public ReadOnlySpan<byte> Seal() =>
+            _minimumMs == 0 ? DumpPayload.Seal(_output) : DumpPayload.Seal(_output, ExpiringVersion);
     }
 }

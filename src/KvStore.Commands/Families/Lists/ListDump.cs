@@ -28,12 +28,12 @@ internal static class ListDump
     public static void Write(in MemberList elements, ReplyWriter reply)
     {
         var minBytes = 0L;
-        foreach (var element in elements)
+        for (var element = elements.GetEnumerator(); element.MoveNext();)
             minBytes += RdbText.MinSize(element.Value);
         reply.ThrowIfTooLong(minBytes);
         var output = DumpPayload.Begin(Plain);
         RdbText.WriteLength(output, elements.Count);
-        foreach (var element in elements)
+        for (var element = elements.GetEnumerator(); element.MoveNext();)
             RdbText.Write(output, element.Value);
         reply.Bulk(DumpPayload.Seal(output));
     }

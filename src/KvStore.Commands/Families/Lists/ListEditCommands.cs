@@ -120,9 +120,9 @@ internal static class ListEditCommands
     {
         var rest = elements.Count - skipped;
         var candidates = end == ListEnd.Head ? elements.Forward(skipped, rest) : elements.Backward(rest - 1, rest);
-        foreach (var element in candidates)
+        while (candidates.MoveNext())
         {
-            if (element.Value.SequenceEqual(value))
+            if (candidates.Value.SequenceEqual(value))
                 return skipped;
             skipped++;
         }

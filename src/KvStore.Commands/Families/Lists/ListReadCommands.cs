@@ -41,10 +41,11 @@ internal static class ListReadCommands
         var compared = (int)Math.Min(maxLength == 0 ? long.MaxValue : maxLength, elements.Count);
         var mark = count < 0 ? 0 : context.Reply.BeginDeferred();
         var (distance, found) = (-1, 0);
-        foreach (var element in StoredList.From(end, elements, compared))
+        var wanted = context[2];
+        for (var element = StoredList.From(end, elements, compared); element.MoveNext();)
         {
             distance++;
-            if (!element.Value.SequenceEqual(context[2]) || (skip > 1 && skip-- > 1))
+            if (!element.Value.SequenceEqual(wanted) || (skip > 1 && skip-- > 1))
                 continue;
             context.Reply.Integer(end == ListEnd.Head ? distance : elements.Count - 1 - distance);
             if (++found == Math.Abs(count))
@@ -60,11 +61,11 @@ internal static class ListReadCommands
     public static void WriteElements(ReplyWriter reply, MemberList.Enumerator elements, int count)
     {
         var bytes = 0L;
-        foreach (var element in elements)
+        for (var element = elements; element.MoveNext();)
             bytes += ReplyMeter.SizeOf(reply, element.Value.Length);
         reply.ThrowIfTooLong(bytes);
         reply.Array(count);
-        foreach (var element in elements)
+        for (var element = elements; element.MoveNext();)
             reply.Bulk(element.Value);
     }
 

@@ -27,7 +27,8 @@ internal readonly record struct RankRange(int First, int Count, bool IsReverse)
     {
         if (Count == 0)
             return;
-        foreach (var member in IsReverse ? members.Backward(First + Count - 1, Count) : members.Forward(First, Count))
+        var member = IsReverse ? members.Backward(First + Count - 1, Count) : members.Forward(First, Count);
+        while (member.MoveNext())
             reply.Member(ref meter, member.Name, layout == MemberLayout.Names ? 0 : Score.Read(member.Value), layout);
     }
 

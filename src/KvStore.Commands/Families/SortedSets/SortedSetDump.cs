@@ -25,7 +25,7 @@ internal static class SortedSetDump
     public static void Write(MemberList members, ReplyWriter reply)
     {
         var minBytes = 0L;
-        foreach (var member in members)
+        for (var member = members.GetEnumerator(); member.MoveNext();)
             minBytes += RdbText.MinSize(member.Name) + sizeof(double);
         reply.ThrowIfTooLong(minBytes);
         var output = DumpPayload.Begin(BinaryScores);

@@ -42,7 +42,7 @@ internal static class SortOrder
     private static List<byte[]> Copy(MemberList.Enumerator members, KeyType type)
     {
         var elements = new List<byte[]>();
-        foreach (var member in members)
+        for (var member = members; member.MoveNext();)
             elements.Add((type == KeyType.List ? member.Value : member.Name).ToArray());
         return elements;
     }

@@ -187,19 +187,20 @@ internal static class ClaimCommands
 
         public void Try(StoredStream stream, ConsumerGroup group, ReadOnlySpan<byte> consumer, StreamId id)
         {
-            if (stream.Entries.WithId(id).Count == 0)
+            if (stream.EntriesWith(id).Count == 0)
             {
-                if (_isDryRun ? group.Pending(id, id).Count > 0 : group.Acknowledge(id))
+                if (_isDryRun ? group.Pending(id).Count > 0 : group.Acknowledge(id))
                     Deleted.Add(id);
                 return;
             }
-            var owners = group.Pending(id, id);
+            var owners = group.Pending(id);
             var count = owners.Count == 0 ? 1 : long.MinValue;
             for (var i = 0; i < owners.Count; i++)
             {
-                if (!owners[i].IsIdleFor(minIdleMs, _nowMs))
+                var owner = owners[i];
+                if (!owner.IsIdleFor(minIdleMs, _nowMs))
                     return;
-                count = Math.Max(count, owners[i].Delivery.Count);
+                count = Math.Max(count, owner.Delivery.Count);
             }
             if (owners.Count == 0 && !IsForced)
                 return;

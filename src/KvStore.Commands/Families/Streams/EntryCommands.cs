@@ -30,7 +30,7 @@ internal static class EntryCommands
         for (var i = 2; i < context.Count; i++)
         {
             var id = context.Id(i);
-            if (stream.Entries.WithId(id).Count == 0)
+            if (stream.EntriesWith(id).Count == 0)
                 continue;
             isAnyFound = true;
             if (id > state.MaxDeletedId)
@@ -43,7 +43,7 @@ internal static class EntryCommands
         for (var i = 2; i < context.Count && isAnyFound; i++)
         {
             var id = context.Id(i);
-            for (var left = stream.Entries.WithId(id).Count; left > 0; left--, deleted++)
+            for (var left = stream.EntriesWith(id).Count; left > 0; left--, deleted++)
                 stream.Delete(stream.Entries.From(id).NameAt(0));
         }
         context.Reply.Integer(deleted);

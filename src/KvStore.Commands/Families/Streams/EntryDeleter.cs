@@ -62,7 +62,7 @@ internal readonly ref struct EntryDeleter
     {
         var isNeeded = id > Delivered || _late.Contains(id);
         for (var i = 0; _rule == ReferenceRule.Acknowledged && !isNeeded && i < _groups.Count; i++)
-            isNeeded = ConsumerGroup.TryFind(_stream, _groups[i], out var group) && group.Pending(id, id).Count > 0;
+            isNeeded = ConsumerGroup.TryFind(_stream, _groups[i], out var group) && group.Pending(id).Count > 0;
         return isNeeded;
     }
 
@@ -78,7 +78,7 @@ internal readonly ref struct EntryDeleter
         }
 
         // The state comes first: it is derived from the last entry, and a key without members would lose its expiry.
-        var (count, state) = (_stream.Entries.WithId(id).Count, _stream.State);
+        var (count, state) = (_stream.EntriesWith(id).Count, _stream.State);
         if (count > 0 && !isTrim && id > state.MaxDeletedId)
             _stream.Save(state with { MaxDeletedId = id });
         else if (count > 0 && id == _stream.Entries.LastId)

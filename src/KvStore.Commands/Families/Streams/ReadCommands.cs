@@ -171,14 +171,18 @@ internal static class ReadCommands
         var marks = new DeliveryMarks(group, context.Replica);
         late.Deliver(ref marks, consumer, request.NeedsNoAck ? null : delivery);
         var progress = new ReadProgress(stream);
+        (ulong Writer, long Number) previous = default;
         for (var i = page.First; i < page.First + page.Count; i++)
         {
-            var entries = stream.Entries;
+            var entries = EntryList.Of(stream.Members, progress.Length);
+            if (i == page.First && i > 0 && entries[i - 1] is var before)
+                previous = (before.Writer, before.Number);
             var entry = entries[i];
             // Each side of a partition counts only its own entries, so the count restarts from the writer's.
-            position = i > 0 && entries[i - 1].Writer != entry.Writer && entries[i - 1].Number + 1 != entry.Number
+            position = i > 0 && previous.Writer != entry.Writer && previous.Number + 1 != entry.Number
                 ? position with { LastDelivered = entry.Id, EntriesRead = entry.Number }
                 : progress.Advance(position, entry.Id, following: entries.Count - i - 1);
+            previous = (entry.Writer, entry.Number);
             marks.Add(entry);
             if (!request.NeedsNoAck)
                 group.Assign(position.LastDelivered, consumer, delivery);
@@ -200,7 +204,7 @@ internal static class ReadCommands
         for (var i = 0; i < count; i++)
         {
             var entry = group.PendingOf(consumer, start, StreamId.Max)[i];
-            if (stream.Entries.WithId(entry.Id).Count > 0)
+            if (stream.EntriesWith(entry.Id).Count > 0)
                 group.Assign(entry.Id, consumer, new Delivery(nowMs, Delivery.CountAfter(entry.Delivery.Count)));
         }
     }

@@ -51,9 +51,10 @@ internal sealed class ReferenceTrim(ReferenceRule rule, int count, Action<ReplyW
         var deleter = new EntryDeleter(ref context, rule);
         var goal = Math.Min(count, Deleted + stream.Entries.UpTo(LastId).Count - MinLength);
         var steps = Math.Max(1, (maxWrites / deleter.WritesPerEntry) - 1);
+        var rest = _passed is { } passed ? stream.Entries.After(passed) : stream.Entries;
         while (Deleted + _chosen.Count < goal && _kept < MaxKept)
         {
-            var next = (_passed is { } passed ? stream.Entries.After(passed) : stream.Entries).Take(1);
+            var next = rest.Take(1);
             var (id, sharing) = (next.FirstId, next.Count);
             if (sharing == 0 || id <= _passed || id > LastId || id > deleter.Delivered)
                 break;
@@ -63,10 +64,12 @@ internal sealed class ReferenceTrim(ReferenceRule rule, int count, Action<ReplyW
             if (deleter.Keeps(id))
             {
                 _kept++;
+                rest = rest.Skip(sharing);
                 continue;
             }
             DeleteChosen(stream, deleter, clock);
             _chosen = (id, sharing);
+            rest = stream.Entries.After(id);
         }
         if (Deleted < goal)
             DeleteChosen(stream, deleter, clock);
@@ -78,7 +81,7 @@ internal sealed class ReferenceTrim(ReferenceRule rule, int count, Action<ReplyW
         if (_chosen.Count == 0)
             return;
         // The next leader does not wait for this trim. Its entries come after the command.
-        var entries = stream.Entries.WithId(_chosen.Id);
+        var entries = stream.EntriesWith(_chosen.Id);
         for (var i = 0; i < entries.Count; i++)
         {
             if (stream.VersionOf(entries.NameAt(i)).Clock > clock)

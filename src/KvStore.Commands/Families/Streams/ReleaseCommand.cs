@@ -18,8 +18,8 @@ internal static class ReleaseCommand
         for (var i = first; i < end; i++)
         {
             var id = context.Id(i);
-            var owners = group.Pending(id, id);
-            if (owners.Count == 0 && !(request.IsForced && group.Stream.Entries.WithId(id).Count > 0))
+            var owners = group.Pending(id);
+            if (owners.Count == 0 && !(request.IsForced && group.Stream.EntriesWith(id).Count > 0))
                 continue;
             var deliveries = 0L;
             for (var owner = 0; owner < owners.Count; owner++)

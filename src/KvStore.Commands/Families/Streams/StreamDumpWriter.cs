@@ -16,15 +16,13 @@ internal static class StreamDumpWriter
     public static void Write(StoredStream stream, ReplyWriter reply)
     {
         var entries = stream.Entries;
-        reply.ThrowIfTooLong(entries.Measure());
+        var nodes = CountNodes(entries, out var bytes);
+        reply.ThrowIfTooLong(bytes);
         var output = DumpPayload.Begin(StreamDumpReader.WithCounters);
-        var nodes = 0;
-        for (var rest = entries; rest.Count > 0; rest = rest.Skip(FirstNode(rest).Count))
-            nodes++;
-        RdbText.WriteLength(output, nodes);
+        RdbText.WriteLength(output, nodes.Count);
         var listpack = new ListpackWriter();
-        for (var rest = entries; rest.Count > 0; rest = rest.Skip(FirstNode(rest).Count))
-            WriteNode(output, listpack, FirstNode(rest));
+        for (int node = 0, first = 0; node < nodes.Count; first += nodes[node++])
+            WriteNode(output, listpack, entries.Skip(first).Take(nodes[node]));
         var state = stream.State;
         RdbText.WriteLength(output, entries.Count);
         WriteId(output, state.LastId);
@@ -38,13 +36,18 @@ internal static class StreamDumpWriter
         reply.Bulk(DumpPayload.Seal(output));
     }
 
-    // Entries that share an id stay in one node, because each node needs an id of its own.
-    private static EntryList FirstNode(EntryList entries)
+    // The number of entries in each node. Those that share an id stay in one, because each node needs an id of its own.
+    private static List<int> CountNodes(EntryList entries, out long bytes)
     {
-        var count = 0;
-        for (var bytes = 0L; count < Math.Min(entries.Count, NodeEntries) && bytes < NodeBytes; count++)
-            bytes += entries[count].StoredBytes;
-        return entries.Take(count);
+        var nodes = new List<int>();
+        for (bytes = 0; entries.Count > 0; entries = entries.Skip(nodes[^1]))
+        {
+            var (count, end) = (0, bytes + NodeBytes);
+            for (var entry = entries.GetEnumerator(); count < NodeEntries && bytes < end && entry.MoveNext(); count++)
+                bytes += entry.Value.Length;
+            nodes.Add(entries.Take(count).Count);
+        }
+        return nodes;
     }
 
     private static void WriteNode(ArrayBufferWriter<byte> output, ListpackWriter listpack, EntryList entries)
@@ -55,13 +58,13 @@ internal static class StreamDumpWriter
         // No entry is deleted, and none shares the node's fields.
         foreach (var number in (ReadOnlySpan<int>)[entries.Count, 0, 0, 0])
             listpack.Add(number);
-        for (var i = 0; i < entries.Count; i++)
+        foreach (var member in entries)
         {
-            var entry = entries[i];
-            var count = entry.PartCount;
+            var entry = new StreamEntry(member);
+            var (id, count) = (entry.Id, entry.PartCount);
             listpack.Add(0);
-            listpack.Add(unchecked((long)(entry.Id.Ms - first.Ms)));
-            listpack.Add(unchecked((long)(entry.Id.Sequence - first.Sequence)));
+            listpack.Add(unchecked((long)(id.Ms - first.Ms)));
+            listpack.Add(unchecked((long)(id.Sequence - first.Sequence)));
             listpack.Add(count / 2);
             var parts = entry.Parts;
             for (var left = count; left > 0 && parts.TryRead(out var part); left--)
@@ -86,8 +89,9 @@ internal static class StreamDumpWriter
             owned.Add([]);
             for (var i = 0; i < pending.Count; i++)
             {
-                if (deliveries.TryAdd(pending[i].Id, pending[i].Delivery))
-                    owned[^1].Add(pending[i].Id);
+                var entry = pending[i];
+                if (deliveries.TryAdd(entry.Id, entry.Delivery))
+                    owned[^1].Add(entry.Id);
             }
         }
         RdbText.WriteLength(output, deliveries.Count);

@@ -15,7 +15,10 @@ internal sealed class ListpackWriter
     {
         if (number is >= 0 and < 0x80)
         {
-            Append([(byte)number], []);
+            // Most elements of a stream are such: the number, and a back length of 1.
+            BinaryPrimitives.WriteInt16LittleEndian(_elements.GetSpan(sizeof(short)), (short)(0x100 | number));
+            _elements.Advance(sizeof(short));
+            _count++;
             return;
         }
         Span<byte> bytes = stackalloc byte[sizeof(long)];
@@ -50,13 +53,15 @@ internal sealed class ListpackWriter
 
     private void Append(ReadOnlySpan<byte> code, ReadOnlySpan<byte> content)
     {
-        _elements.Write(code);
-        _elements.Write(content);
         var length = code.Length + content.Length;
         // Redis 7.0 computes the size of the back length from these bounds when it skips an element.
         var size = length switch { <= 127 => 1, < 16_383 => 2, < 2_097_151 => 3, < 268_435_455 => 4, _ => 5 };
+        var room = _elements.GetSpan(length + size);
+        code.CopyTo(room);
+        content.CopyTo(room[code.Length..]);
         for (var i = size - 1; i >= 0; i--)
-            _elements.Write([(byte)(((length >> (7 * i)) & 0x7F) | (i < size - 1 ? 0x80 : 0))]);
+            room[length + size - 1 - i] = (byte)(((length >> (7 * i)) & 0x7F) | (i < size - 1 ? 0x80 : 0));
+        _elements.Advance(length + size);
         _count++;
     }
 }

@@ -143,6 +143,16 @@ internal unsafe struct Page
         isFound = order == 0;
         if (isFound || (order > 0 && Hint == 0))
             return Hint;
+        if (order < 0 && Order == PageOrder.Name)
+        {
+            // A command on many members of a stream tends to look them up in order.
+            LiveBeforeHint += (short)((*PageView.HeadOf(hinted, out hinted) >> 7) ^ 1);
+            Hint = (int)(hinted - Bytes);
+            order = hinted < view.End ? key.CompareMember(view, hinted, incarnations) : 1;
+            isFound = order == 0;
+            if (order >= 0)
+                return Hint;
+        }
         var at = order < 0
             ? key.LowerBound(view, hinted, view.End, incarnations, out isFound, out var live)
             : key.LowerBound(view, Bytes, hinted, incarnations, out isFound, out live);

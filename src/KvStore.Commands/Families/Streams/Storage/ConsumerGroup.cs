@@ -165,6 +165,16 @@ internal readonly ref struct ConsumerGroup
 
     public PendingList Pending() => Pending(StreamId.Zero, StreamId.Max);
 
+    /// <summary>The pending entries with one id: at most one, except after a partition.</summary>
+    public PendingList Pending(StreamId id)
+    {
+        var members = _stream.Members;
+        var prefix = StreamNames.Pending(_key, id);
+        var first = members.LowerBound(prefix);
+        var end = members.LowerBoundFrom(first, StoredStream.After(prefix));
+        return new(members, first, end, StreamNames.PartLength(_key));
+    }
+
     public PendingList Pending(StreamId start, StreamId end)
     {
         var members = _stream.Members;
@@ -185,9 +195,11 @@ internal readonly ref struct ConsumerGroup
     /// <summary>Makes an id pending for this consumer and for no other.</summary>
     public void Assign(StreamId id, scoped ReadOnlySpan<byte> consumer, Delivery delivery)
     {
-        for (var i = Pending(id, id).Count - 1; i >= 0; i--)
+        var owners = Pending(id);
+        for (var i = owners.Count - 1; i >= 0; i--)
         {
-            var owner = Pending(id, id)[i].Consumer;
+            // A release invalidates the list.
+            var owner = (i == owners.Count - 1 ? owners : Pending(id))[i].Consumer;
             if (!owner.SequenceEqual(consumer))
                 Release(id, owner);
         }
@@ -201,10 +213,10 @@ internal readonly ref struct ConsumerGroup
     /// <summary>Makes an id pending for no consumer. False if it was not pending.</summary>
     public bool Acknowledge(StreamId id)
     {
-        var owners = Pending(id, id).Count;
-        for (var i = 0; i < owners; i++)
-            Release(id, Pending(id, id)[0].Consumer);
-        return owners > 0;
+        var owners = Pending(id);
+        for (var i = 0; i < owners.Count; i++)
+            Release(id, (i == 0 ? owners : Pending(id))[0].Consumer);
+        return owners.Count > 0;
     }
 
     // Includes the parts of earlier generations, which a merge may have left.

@@ -51,7 +51,14 @@ internal readonly ref struct EntryList
 
     public EntryList Skip(int count) => new(_members, _first + count, End);
 
-    public EntryList WithId(StreamId id) => From(id).UpTo(id);
+    public EntryList WithId(StreamId id) => From(id).Through(0, id);
+
+    /// <summary>The entries of a stream with an id, without the search for its first entry.</summary>
+    public static EntryList WithId(MemberList members, StreamId id) =>
+        new EntryList(members, 0, members.Count).WithId(id);
+
+    /// <summary>All entries of a stream, without a search, if their number is known.</summary>
+    public static EntryList Of(MemberList members, int count) => new(members, members.Count - count, members.Count);
 
     /// <summary>The page at the start; all entries if <paramref name="count"/> is not positive.</summary>
     public EntryList Take(long count) => count <= 0 || count >= Count ? this : PageOf((int)count);
@@ -60,7 +67,7 @@ internal readonly ref struct EntryList
     public EntryList TakeLast(long count) => count <= 0 || count >= Count ? this : From(this[Count - (int)count].Id);
 
     /// <summary>The name of an entry's member.</summary>
-    public ReadOnlySpan<byte> NameAt(int index) => _members[_first + index].Name;
+    public ReadOnlySpan<byte> NameAt(int index) => _members.NameAt(_first + index);
 
     /// <summary>The index of another range's first entry in this range.</summary>
     public int IndexOf(EntryList range) => range._first - _first;
@@ -72,7 +79,7 @@ internal readonly ref struct EntryList
     public long Measure()
     {
         var bytes = 0L;
-        foreach (var member in _members.Forward(_first, Count))
+        for (var member = GetEnumerator(); member.MoveNext();)
             bytes += member.Value.Length;
         return bytes;
     }
@@ -93,8 +100,17 @@ internal readonly ref struct EntryList
     }
 
     // A malformed name has no usable id, so a page has at least its count whatever the search finds.
-    private EntryList PageOf(int count) =>
-        new(_members, _first, Math.Max(_first + count, UpTo(this[count - 1].Id).End));
+    private EntryList PageOf(int count) => Through(count, StreamId.Read(NameAt(count - 1).From(1)));
+
+    // So many entries, and the few after them that have at most this id.
+    private EntryList Through(int count, StreamId id)
+    {
+        if (id == StreamId.Max)
+            return this;
+        Span<byte> name = stackalloc byte[StreamNames.EntrySize];
+        StreamNames.WriteEntry(name, id.Next, stamp: 0);
+        return new(_members, _first, Math.Min(End, _members.LowerBoundFrom(_first + count, name)));
+    }
 
     private int RankOf(StreamId id)
     {

@@ -28,6 +28,8 @@ internal readonly ref struct StoredStream(ICollections streams, ReadOnlySpan<byt
 
     public StreamState State => StreamState.Of(Members);
 
+    public EntryList EntriesWith(StreamId id) => EntryList.WithId(Members, id);
+
     public bool TryGet(ReadOnlySpan<byte> name, out ReadOnlySpan<byte> value)
     {
         var exists = streams.TryGet(_key, name, out var entry);
@@ -59,12 +61,15 @@ internal readonly ref struct StoredStream(ICollections streams, ReadOnlySpan<byt
     }
 
     /// <summary>How many members sort before the end of those with a prefix. Overwrites the prefix.</summary>
-    public static int RankAfter(MemberList members, Span<byte> prefix)
+    public static int RankAfter(MemberList members, Span<byte> prefix) => members.LowerBound(After(prefix));
+
+    /// <summary>The least name after all those with a prefix. Overwrites the prefix.</summary>
+    public static Span<byte> After(Span<byte> prefix)
     {
         // No prefix begins with the entry tag, so there is a byte to increment.
         var last = prefix.LastIndexOfAnyExcept(byte.MaxValue);
         prefix[last]++;
-        return members.LowerBound(prefix[..(last + 1)]);
+        return prefix[..(last + 1)];
     }
 
     /// <summary>The ranks of the members with a prefix. Overwrites the prefix.</summary>
