@@ -29,6 +29,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             return Locks.DrawRound();
         if (own.Renews)
             return Renewals.DrawRound();
+        if (DrawsDocument())
+            return new(RoundKind.Pipeline, [DocumentCommands.Draw(_ingredients), DocumentCommands.Draw(_ingredients)]);
         if (plan.HasWeakClients && random.Next(own.IsWeak ? 2 : 8) == 0)
             return _ingredients.InOneSlot(Collections.DrawOnMixed);
         if (own.IsWeak)
@@ -58,6 +60,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             return FieldCommands.Draw(_ingredients);
         if (plan.UsesLeader)
             return plan.IsStrong && random.Next(2) == 0 ? ConditionalCommands.Draw(_ingredients) : Leader.Draw();
+        if (DrawsDocument())
+            return DocumentCommands.Draw(_ingredients);
         if (plan is { Compounds: true, OneNode: false } && random.Next(4) == 0)
             return InOneSlot(() => CompoundCommands.Draw(_ingredients));
         return random.Next(1_000) switch
@@ -74,6 +78,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             _ => ServerCommands.Draw(_ingredients),
         };
     }
+
+    private bool DrawsDocument() => plan is { Bulk: true, OneNode: false } && random.Next(6) == 0;
 
     private string[] DrawRead() => plan.HasMultiKeyHistories && random.Next(3) == 0 ? MultiKey.DrawRead()
         : plan.Collections ? Collections.DrawRead()

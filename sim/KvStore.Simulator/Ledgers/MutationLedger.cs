@@ -54,6 +54,7 @@ internal sealed class MutationLedger
 {
     private readonly Dictionary<IncarnationId, List<Written>> _byOrigin = [];
     private readonly HashSet<IncarnationId> _commitOrigins = [];
+    private readonly DocumentLedger _documents = new();
 
     // A replica merges before it serves, so those are its first mutations.
     private readonly Dictionary<IncarnationId, long> _lastMerged = [];
@@ -134,13 +135,13 @@ internal sealed class MutationLedger
         Add(written, entry);
     }
 
-    private static List<Written> Read(Mutations message)
+    private List<Written> Read(Mutations message)
     {
         var all = new List<Written>(message.Count);
         var records = message.Records.Span;
         for (var number = message.First; number <= message.Last; number++)
         {
-            var record = EntryRecord.Read(ref records, message.Origin);
+            var record = _documents.Whole(EntryRecord.Read(ref records, message.Origin));
             all.Add(
                 new Written(
                     message.Origin,

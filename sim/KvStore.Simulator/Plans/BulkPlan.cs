@@ -1,3 +1,5 @@
+using KvStore.Simulator.Clients.Generators;
+
 namespace KvStore.Simulator.Plans;
 
 /// <summary>Lowers the thresholds for large keys and values, so that small ones take the same paths.</summary>
@@ -6,5 +8,6 @@ internal static class BulkPlan
     public static RunPlan Of(RunPlan plan) => plan with
     {
         Workload = plan.Workload with { Bulk = true },
+        Replica = plan.Replica with { PatchedAboveBytes = DocumentCommands.PatchedAboveBytes },
     };
 }

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Documents;
 
 namespace KvStore.Commands.Views;
 
@@ -67,6 +68,17 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
             data.Writes.Delete(Name(key));
         foreach (var (member, value) in members)
             data.Writes.Set(Name(key, member), value, expiresAtMs);
+    }
+
+    /// <inheritdoc/>
+    public OpenDocument? ReadDocument(ReadOnlySpan<byte> key) =>
+        data.Writes.Documents.Open(Name(key, OpenDocument.Member));
+
+    /// <inheritdoc/>
+    public void PatchDocument(ReadOnlySpan<byte> key, Patch patch)
+    {
+        var expiresAtMs = Check(key);
+        data.Writes.Documents.Write(Name(key, OpenDocument.Member), patch, expiresAtMs);
     }
 
     /// <inheritdoc/>

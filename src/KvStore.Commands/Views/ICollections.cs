@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Documents;
 
 namespace KvStore.Commands.Views;
 
@@ -39,6 +40,12 @@ public interface ICollections
     /// members that other nodes have added meanwhile.
     /// </summary>
     bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member);
+
+    /// <summary>Opens an existing JSON document for reading in place; null unless it is large.</summary>
+    OpenDocument? ReadDocument(ReadOnlySpan<byte> key);
+
+    /// <summary>Changes a JSON document that this command has read.</summary>
+    void PatchDocument(ReadOnlySpan<byte> key, Patch patch);
 
     /// <summary>The deadline of an existing field of a hash, in Unix milliseconds; 0 for none.</summary>
     long DeadlineOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field);

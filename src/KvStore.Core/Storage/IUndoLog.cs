@@ -9,6 +9,9 @@ internal unsafe interface IUndoLog
     /// <summary>An entry is about to be written or removed, whether or not it exists.</summary>
     void OnWriting(Partition partition, ReadOnlySpan<byte> name, EntryPlace place, EntryKind kind);
 
+    /// <summary>A document is about to be patched. The image has the inverse patch as its value.</summary>
+    void OnPatching(ReadOnlySpan<byte> name, EntryPlace place, in EntryView image);
+
     /// <summary>The members and deadline entries in a key's record are about to be removed or unpacked.</summary>
     void OnUnpacking(Record* key, in PageView members);
 

@@ -34,11 +34,11 @@ public sealed unsafe partial class Keyspace
     public int LastMismatch { get; private set; } = -1;
 
     /// <summary>The digest of one of the 16384 slots.</summary>
-    public UInt128 SlotDigest(int slot) => PartitionOf(slot).Digests[slot];
+    public UInt128 SlotDigest(int slot) => DigestsOf(PartitionOf(slot))[slot];
 
     /// <summary>The sum of the digests of a partition's slots.</summary>
     /// <param name="partition">From 0 to 63.</param>
-    public UInt128 PartitionDigest(int partition) => _partitions[partition].Digests.Sum();
+    public UInt128 PartitionDigest(int partition) => DigestsOf(_partitions[partition]).Sum();
 
     /// <summary>
     /// The sum of all digests, and a term for the flush version: equal on two replicas exactly when their contents are.
@@ -47,7 +47,7 @@ public sealed unsafe partial class Keyspace
     {
         var sum = ContentHash.DigestTerm([], new EntryView(FlushVersion, EntryKind.Deleted, 0, []));
         foreach (var partition in _partitions)
-            sum += partition.Digests.Sum();
+            sum += DigestsOf(partition).Sum();
         return sum;
     }
 
@@ -129,12 +129,19 @@ public sealed unsafe partial class Keyspace
         where TJudge : IEntryJudge, allows ref struct
     {
         ArgumentNullException.ThrowIfNull(slots);
+        Documents.OnLosingAll();
         var saved = new SavedEntries();
         var removed = Scrubber.Sift(_partitions[partition], partition, slots, ref judge, saved);
         saved.WriteTo(this, _nowMs);
         if (removed > 0)
             Changes.Report(ChangeKind.Damaged);
         return removed;
+    }
+
+    private SlotDigests DigestsOf(Partition partition)
+    {
+        Documents.SettleAll();
+        return partition.Digests;
     }
 
     private bool CompleteScrub()

@@ -20,6 +20,7 @@ public sealed unsafe partial class Keyspace
     {
         if (flushVersion <= FlushVersion)
             return 0;
+        Documents.OnLosingAll();
         var before = FlushVersion;
         FlushVersion = flushVersion;
         Changes.Report(ChangeKind.Flushed, flushVersion);
@@ -42,6 +43,8 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     public void Clear()
     {
+        Documents.Watcher = null;
+        Documents.OnLosingAll();
         Changes.Report(ChangeKind.Discarded);
         DropAll();
         FlushVersion = VersionStamp.None;
@@ -51,6 +54,7 @@ public sealed unsafe partial class Keyspace
     /// <summary>Undoes a flush, and every write since.</summary>
     internal void PutBack(Flushed contents)
     {
+        Documents.OnLosingAll();
         _arena.Dispose();
         (_arena, FlushVersion) = (contents.Arena, contents.FlushVersion);
         contents.Partitions.CopyTo(_partitions, 0);

@@ -96,6 +96,17 @@ public sealed unsafe partial class Keyspace
             _newest = members.Newest;
     }
 
+    /// <summary>Completes the write of a document that was patched in place.</summary>
+    internal void NotePatched(ReadOnlySpan<byte> name, EntryPlace place)
+    {
+        var stored = place.Read(_codec);
+        if (_newest < stored.Version)
+            _newest = stored.Version;
+        Uses.Touch(place.Key, place.Hash);
+        if (Changes.HasListeners)
+            Changes.ReportWritten(name, stored, isVisible: true);
+    }
+
     // Whether an entry takes the place of one with the same version.
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool Replaces(ref EntryPlace place, in EntryView entry, out ApplyOutcome outcome)
@@ -105,6 +116,7 @@ public sealed unsafe partial class Keyspace
         var mine = ContentHash.OfEntry(
             isMissing ? new(local.Version, EntryKind.Expired, local.ExpiresAtMs, local.Value) : local);
         var theirs = ContentHash.OfEntry(entry);
+        isMissing |= IsReplaying && place.Type == KeyType.Json && local.IsLapsed;
         outcome = mine != theirs ? IsSuspect(place.Slot) ? ApplyOutcome.Restored : ApplyOutcome.Diverged
             : (isMissing || (IsRecovering && local.IsLapsed)) && entry.Kind == EntryKind.Value ? ApplyOutcome.Applied
             : ApplyOutcome.Same;

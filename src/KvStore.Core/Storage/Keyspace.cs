@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Documents;
 using KvStore.Core.Storage.Pages;
 using KvStore.Core.Versioning;
 
@@ -52,6 +53,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         _recent = new RecentKey(hashSeed);
         _random = hashSeed;
         Uses = new(hashSeed);
+        Documents = new(this);
         CreatePartitions();
     }
 
@@ -66,6 +68,9 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// </summary>
     internal bool IsRecovering { get; set; }
 
+    /// <summary>As <see cref="IsRecovering"/>, only for documents, which a later patch may need.</summary>
+    internal bool IsReplaying { get; set; }
+
     /// <summary>Set while writes may have to be undone. Each must then be newer than all that it covers.</summary>
     internal IUndoLog? UndoLog { get; set; }
 
@@ -73,6 +78,8 @@ public sealed unsafe partial class Keyspace : IDisposable
     internal VersionStamp Newest => _newest;
 
     internal KeptValues Kept { get; } = new();
+
+    internal DocumentStore Documents { get; }
 
     internal Arena Arena => _arena;
 
@@ -185,7 +192,7 @@ public sealed unsafe partial class Keyspace : IDisposable
     {
         for (var i = 0; i < Partitions; i++)
         {
-            _partitions[i] = new Partition(_arena, _codec, _seed);
+            _partitions[i] = new Partition(_arena, _codec, _seed) { Documents = Documents };
             _partitions[i].UsePins(Pins);
             _partitions[i].Expirer.Kept = Kept;
             _partitions[i].Expirer.Changes = Changes;

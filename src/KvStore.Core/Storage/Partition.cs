@@ -1,5 +1,6 @@
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage.Documents;
 using KvStore.Core.Storage.Pages;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Storage.Sweeps;
@@ -44,6 +45,8 @@ internal sealed unsafe partial class Partition
     public LargeSets Large { get; }
 
     public MemberStore Members { get; }
+
+    public required DocumentStore Documents { get; init; }
 
     public Expirer Expirer { get; }
 

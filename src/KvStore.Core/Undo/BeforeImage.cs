@@ -41,6 +41,9 @@ internal unsafe struct BeforeImage
     /// <summary>True if <see cref="Sequence"/> is a place in a packed page, which must then stay packed.</summary>
     public bool WasPacked;
 
+    /// <summary>True if the value is a patch that leads back to the entry.</summary>
+    public bool IsPatch;
+
     private EntryKind _kind;
     private long _expiresAtMs;
     private int _keyLength;

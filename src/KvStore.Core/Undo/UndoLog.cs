@@ -92,7 +92,8 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         // A packed member that gains a value moves, and the places of the others count from where it was.
         var moves = isPackedMember && place.Type < KeyType.SortedSet && kind == EntryKind.Value
             && place.Header.Kind != EntryKind.Value;
-        if (place.Version(partition.Codec) > _newestBefore && !moves)
+        if (place.Version(partition.Codec) > _newestBefore && !moves
+            && !keyspace.Documents.IsTentative(partition, place))
             return;
         Add(name, place.Exists ? place.Read(partition.Codec) : default);
         if (place.Exists && place.IsMember && place.Type < KeyType.SortedSet)
@@ -106,6 +107,13 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         // A retired set gets no write, and the member comes back into the other.
         if (place.Page != null && partition.MembersOf(place.Key).OfType(place.Type).Large is var set && set != null)
             (_last->NewestOfSet, _last->NewestValueClockOfSet) = (set->Sums.Newest, set->Sums.NewestValueClock);
+    }
+
+    void IUndoLog.OnPatching(ReadOnlySpan<byte> name, EntryPlace place, in EntryView image)
+    {
+        Add(name, image);
+        _last->IsPatch = true;
+        (_last->NewestOfSet, _last->NewestValueClockOfSet) = (place.Set->Sums.Newest, place.Set->Sums.NewestValueClock);
     }
 
     void IUndoLog.OnUnpacking(Record* key, in PageView members)
@@ -139,6 +147,8 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
     {
         var savepoint = _savepoints.Pop();
         keyspace.UndoLog = _savepoints.TryPeek(out var outer) && outer.Flushed is null ? this : null;
+        if (_savepoints.Count == 0)
+            keyspace.Documents.ForgetTentative();
         return savepoint;
     }
 
@@ -178,7 +188,9 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         var name = BeforeImage.Key(image);
         var place = keyspace.Find(name, out var partition);
         var options = new MemberOptions(Sequence: image->Sequence, WasPacked: image->WasPacked);
-        if (image->Version != VersionStamp.None)
+        if (image->IsPatch)
+            keyspace.Documents.Undo(partition, place, BeforeImage.Entry(image));
+        else if (image->Version != VersionStamp.None)
             partition.Write(ref place, name, BeforeImage.Entry(image), options);
         else if (place.Exists)
             partition.Remove(ref place);

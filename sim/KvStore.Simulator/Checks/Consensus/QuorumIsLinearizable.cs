@@ -53,7 +53,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
     // Transfers of unknown outcome would make the search too expensive. The model has no deadlines of hashes.
     private static bool IsModelled(string key) =>
         ElementCalls.IsFollowed(key) && !key.StartsWith(MultiKeyCommands.Account, StringComparison.Ordinal)
-        && !RenewalCommands.Uses(key);
+        && !RenewalCommands.Uses(key) && !DocumentCommands.Uses(key);
 
     private static bool IsOnHash(string[] command) =>
         command is [_, var key, ..] && key.StartsWith("hash:", StringComparison.Ordinal);

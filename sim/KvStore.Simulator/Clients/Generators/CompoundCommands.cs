@@ -6,7 +6,7 @@ namespace KvStore.Simulator.Clients.Generators;
 /// </summary>
 internal static class CompoundCommands
 {
-    private const string Prefix = "compound:";
+    public const string Prefix = "compound:";
 
     /// <summary>Enough that some are written on one side of a partition only.</summary>
     private const int KeysPerType = 12;

@@ -35,13 +35,12 @@ internal static class ArrayCommands
             ref context,
             array =>
             {
-                var elements = ElementsToMove(array);
-                if (elements.Count == 0)
+                if (array.Count == 0)
                     return null;
-                var at = Nearest(index, elements.Count);
-                var text = new JsonOutput(array.Text.Length).TextOf(elements[at]);
+                var at = Nearest(index, array.Count);
+                var text = new JsonOutput(array.Text.Length).TextOf(array.At(at));
                 budget.SpendBytes(text.Length);
-                elements.RemoveAt(at);
+                array.Splice(at, removed: 1);
                 return text;
             },
             (reply, text) => ExpandedReply.Write(reply, new(text, budget), expansion, output));
@@ -53,19 +52,12 @@ internal static class ArrayCommands
             return;
         new MatchEdit(ref context, budget, JsonKind.Array).Run(ref context, array =>
         {
-            var elements = ElementsToMove(array);
-            var count = elements.Count;
+            var count = array.Count;
             var end = Math.Min(Nearest(stop, count) + 1, count);
-            elements.RemoveRange(end, count - end);
-            elements.RemoveRange(0, Math.Min(PathSegment.Slice.Clamp(start, count), end));
-            return elements.Count;
+            array.Splice(end, count - end);
+            array.Splice(0, Math.Min(PathSegment.Slice.Clamp(start, count), end));
+            return array.Count;
         });
-    }
-
-    private static List<JsonItem> ElementsToMove(JsonItem array)
-    {
-        array.Budget.SpendBytes(array.Children.Count);
-        return array.Children;
     }
 
     private static void Add(ref CommandContext context, JsonBudget budget, long? index)
@@ -75,13 +67,12 @@ internal static class ArrayCommands
             values.Add(CompactJson.Parse(context[i], budget));
         new MatchEdit(ref context, budget, JsonKind.Array).Run(ref context, array =>
         {
-            var elements = ElementsToMove(array);
-            var at = (index < 0 ? index + elements.Count : index) ?? elements.Count;
-            if (at < 0 || at > elements.Count)
+            var at = (index < 0 ? index + array.Count : index) ?? array.Count;
+            if (at < 0 || at > array.Count)
                 throw new JsonRefusedException("ERR index out of bounds");
             budget.Spend(values.Count);
-            elements.InsertRange((int)at, values);
-            return elements.Count;
+            array.Splice((int)at, removed: 0, [.. values]);
+            return array.Count;
         });
     }
 }

@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values.Json;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Documents;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Json;
@@ -8,7 +9,7 @@ namespace KvStore.Commands.Families.Json;
 /// <summary>A JSON command. It may throw <see cref="JsonRefusedException"/> until it writes.</summary>
 internal delegate void JsonMethod(ref CommandContext context, JsonBudget budget);
 
-/// <summary>Loads and saves documents. A command edits a copy and saves it last, so an error changes nothing.</summary>
+/// <summary>Loads and saves documents. A command saves its edits last, so an error changes nothing.</summary>
 internal static class Documents
 {
     public const string NoKey = "ERR could not perform this operation on a key that doesn't exist";
@@ -46,27 +47,52 @@ internal static class Documents
             ? entry.Value
             : default;
 
-    public static JsonItem? Load(this ref CommandContext context, JsonBudget budget, int key = 1) =>
-        context.StoredText(key) is { IsEmpty: false } text ? Copy(text, budget) : null;
-
-    public static JsonItem Copy(ReadOnlySpan<byte> text, JsonBudget budget)
+    /// <summary>The root of a key's document, which is valid until that is written; null if there is none.</summary>
+    public static JsonItem? Load(this ref CommandContext context, JsonBudget budget, int key = 1)
     {
-        budget.SpendBytes(text.Length);
-        return new(text.ToArray(), budget);
+        var documents = context.Keyspace.Collections(KeyType.Json);
+        if (!documents.TryGet(context[key], JsonType.Member, out var entry))
+            return null;
+        var isLarge = entry.Value.Length > context.Replica.Data.Writes.Documents.PatchedAboveBytes;
+        var open = isLarge ? documents.ReadDocument(context[key]) : null;
+        budget.SpendBytes(entry.Value.Length);
+        var text = open?.Memory ?? entry.Value.ToArray();
+        if (!isLarge)
+            return new(text, budget);
+        var outline = open?.Index as JsonOutline ?? new();
+        open?.Index = outline;
+        return new(text, budget) { Source = new(text, entry.Version, outline) };
     }
 
-    /// <summary>The text to store. Its bounds ensure that a backup or a dump of it can be restored.</summary>
-    public static ReadOnlyMemory<byte> Print(this ref CommandContext context, JsonItem root)
+    /// <summary>The change to store. Its bounds ensure that a backup or a dump of it can be restored.</summary>
+    public static DocumentChange Print(this ref CommandContext context, JsonItem root)
     {
-        var text = new JsonOutput(context.Limits.MaxValueBytes - JsonDump.OverheadBytes).TextOf(root);
+        var maxBytes = context.Limits.MaxValueBytes - JsonDump.OverheadBytes;
+        if (root.Source is { } source && source.OffsetOf(root.Text.Span) == 0)
+            return new(source.Text, source.PatchOf(root, maxBytes));
+        var text = new JsonOutput(maxBytes).TextOf(root);
         if (root.IsOpen)
             CompactJson.CheckDepth(text.Span);
-        return text;
+        return new(text, Patch: null);
     }
 
     public static void Save(this ref CommandContext context, JsonItem root) =>
-        context.Save(context[1], context.Print(root).Span);
+        context.Save(context[1], context.Print(root));
 
-    public static void Save(this ref CommandContext context, ReadOnlySpan<byte> key, ReadOnlySpan<byte> text) =>
-        context.Keyspace.Collections(KeyType.Json).Set(key, JsonType.Member, text);
+    public static void Save(this ref CommandContext context, ReadOnlySpan<byte> key, DocumentChange change)
+    {
+        var documents = context.Keyspace.Collections(KeyType.Json);
+        if (change.Patch is { } patch)
+            documents.PatchDocument(key, patch);
+        else
+            documents.Set(key, JsonType.Member, change.Text.Span);
+    }
+}
+
+/// <summary>A new document, or a stored one with its patch.</summary>
+internal readonly record struct DocumentChange(ReadOnlyMemory<byte> Text, Patch? Patch)
+{
+    public int Length => Patch?.Length ?? Text.Length;
+
+    public ReadOnlyMemory<byte> ToWhole() => Patch is null ? Text : Patch.ApplyTo(Text.Span);
 }

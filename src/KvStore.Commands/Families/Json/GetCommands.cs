@@ -20,7 +20,7 @@ internal static class GetCommands
         }
         context.Counters.Hits++;
         if (context.Count > 3 || !TryReplyPlain(ref context, context.Count == 3 ? context[2] : "."u8, text, budget))
-            GetPaths(ref context, Documents.Copy(text, budget));
+            GetPaths(ref context, context.Load(budget)!);
     }
 
     public static void MultiGet(ref CommandContext context, JsonBudget budget)
@@ -33,7 +33,7 @@ internal static class GetCommands
             var text = context.Keyspace.TypeOf(context[key]) == KeyType.Json ? context.StoredText(key) : default;
             if (!text.IsEmpty && TryReplyPlain(ref context, context[last], text, budget))
                 continue;
-            if (!text.IsEmpty && Select(Documents.Copy(text, budget), path, path.IsLegacy) is { } found)
+            if (!text.IsEmpty && Select(context.Load(budget, key)!, path, path.IsLegacy) is { } found)
                 context.Reply.Bulk(OutputOf(ref context).TextOf(found).Span);
             else
                 context.Reply.Null();

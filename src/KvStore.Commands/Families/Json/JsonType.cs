@@ -4,6 +4,7 @@ using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Documents;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Json;
@@ -14,7 +15,7 @@ internal sealed class JsonType : CollectionType
     public const string TypeName = "ReJSON-RL";
 
     /// <summary>The name of the member. It is stored.</summary>
-    public static ReadOnlySpan<byte> Member => "$"u8;
+    public static ReadOnlySpan<byte> Member => OpenDocument.Member;
 
     public override KeyType Type => KeyType.Json;
 

@@ -26,25 +26,29 @@ internal static class PutCommands
     {
         if (context.Count % 3 != 1)
             throw new JsonRefusedException(Errors.WrongArity(context.Spec));
-        var texts = new OrderedDictionary<byte[], ReadOnlyMemory<byte>>(BytesComparer.Instance);
+        var edits = new OrderedDictionary<byte[], (JsonItem? Root, DocumentChange Change)>(BytesComparer.Instance);
         var (hasSetAll, bytes) = (true, 0L);
         for (var i = 1; i < context.Count; i += 3)
         {
             var key = context[i].ToArray();
-            var old = texts.TryGetValue(key, out var earlier) ? new(earlier, budget) : context.Load(budget, i);
+            var (old, earlier) = edits.TryGetValue(key, out var edit) ? edit : (context.Load(budget, i), default);
+            var path = context.PathAt(i + 1, budget);
+            // Filters compare texts, which do not show the earlier parts' changes.
+            if (earlier.Length > 0 && (earlier.Patch is null || path.HasFilter))
+                old = new(earlier.ToWhole(), budget);
             budget.SpendBytes(earlier.Length);
-            var root = Put(old, context.PathAt(i + 1, budget), CompactJson.Parse(context[i + 2], budget), Mode.Set);
+            var root = Put(old, path, CompactJson.Parse(context[i + 2], budget), Mode.Set);
             hasSetAll &= root is not null;
             if (root is null)
                 continue;
-            texts[key] = context.Print(root);
-            bytes += texts[key].Length - earlier.Length;
+            edits[key] = (root, context.Print(root));
+            bytes += edits[key].Change.Length - earlier.Length;
             // Short paths can rewrite large documents. This keeps the write within the size of an MSET.
             if (bytes > context.Limits.MaxRequestBytes)
                 throw JsonRefusedException.Limit("the documents together exceed kv.limits.request; set fewer keys");
         }
-        foreach (var (key, text) in texts)
-            context.Save(key, text.Span);
+        foreach (var (key, edit) in edits)
+            context.Save(key, edit.Change);
         Acknowledge(ref context, hasSetAll);
     }
 
@@ -58,7 +62,7 @@ internal static class PutCommands
         }
         path.Find(root).ForEach(static item => item.IsRemoved = true);
         var count = path.IsRoot ? 1 : root.Prune();
-        if (path.IsRoot || (count > 0 && root.Children.Count == 0))
+        if (path.IsRoot || (count > 0 && root.Count == 0))
             context.Keyspace.Delete(context[1]);
         else if (count > 0)
             context.Save(root);
@@ -152,7 +156,7 @@ internal static class PutCommands
             throw new JsonRefusedException("ERR array index out of range");
         if (path.Parent.Find(root) is not [{ Kind: JsonKind.Object } parent])
             return false;
-        parent.Children.Add(value.Named(last.All[0]));
+        parent.Splice(parent.Count, removed: 0, value.Named(last.All[0]));
         return true;
     }
 

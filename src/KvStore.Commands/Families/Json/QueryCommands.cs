@@ -28,7 +28,7 @@ internal static class QueryCommands
         ref context,
         budget,
         new(JsonKind.String, WrongKind("string"), NoKey, NoPath),
-        static (reply, item) => reply.Integer(item.Unquote().Length));
+        static (reply, item) => reply.Integer(item.StringLength));
 
     public static void ArrayLength(ref CommandContext context, JsonBudget budget) =>
         Describe(ref context, budget, new(JsonKind.Array, NoPath + " or not an array", NoKey, NoPath), WriteCount);
@@ -89,7 +89,7 @@ internal static class QueryCommands
         reply.Double(text.EndsWith(".0"u8) ? text[..^2] : text);
     }
 
-    private static void WriteCount(ReplyWriter reply, JsonItem item) => reply.Integer(item.Children.Count);
+    private static void WriteCount(ReplyWriter reply, JsonItem item) => reply.Integer(item.Count);
 
     private static void WriteResp(ReplyWriter reply, JsonItem item)
     {

@@ -49,8 +49,8 @@ internal static class ScalarCommands
         {
             if (tail.Kind != JsonKind.String)
                 throw new JsonRefusedException(Documents.WrongKind("string"));
-            item.Replace((byte[])[.. item.Text.Span[..^1], .. tail.Text.Span[1..]]);
-            return item.Unquote().Length;
+            item.Append(tail.Text);
+            return item.StringLength;
         });
     }
 

@@ -65,13 +65,13 @@ internal static class CompactJson
         }
     }
 
-    /// <summary>Refuses a document that an edit has made too deep.</summary>
-    public static void CheckDepth(ReadOnlySpan<byte> text)
+    /// <summary>Refuses a value that is too deep within so many brackets.</summary>
+    public static void CheckDepth(ReadOnlySpan<byte> text, int depth = 0)
     {
-        if (text.Count((byte)'[') + text.Count((byte)'{') <= MaxDepth)
+        if (text.Count((byte)'[') + text.Count((byte)'{') <= MaxDepth - depth)
             return;
         for (var reader = ReaderOf(text); reader.Read();)
-            CheckDepth(ref reader);
+            CheckDepth(ref reader, depth);
     }
 
     /// <summary>Makes a JSON string. Utf8JsonWriter cannot, because each of its encoders escapes emoji.</summary>
@@ -107,9 +107,10 @@ internal static class CompactJson
         return bytes.AsSpan(0, reader.CopyString(bytes));
     }
 
-    private static void CheckDepth(ref Utf8JsonReader reader)
+    private static void CheckDepth(ref Utf8JsonReader reader, int depth = 0)
     {
-        if (reader is { CurrentDepth: MaxDepth, TokenType: JsonTokenType.StartArray or JsonTokenType.StartObject })
+        if (reader.CurrentDepth + depth >= MaxDepth
+            && reader.TokenType is JsonTokenType.StartArray or JsonTokenType.StartObject)
             throw new JsonRefusedException("ERR recursion limit exceeded");
     }
 

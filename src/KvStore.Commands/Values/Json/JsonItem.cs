@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace KvStore.Commands.Values.Json;
 
 /// <summary>The types of JSON values.</summary>
@@ -17,7 +15,7 @@ internal enum JsonKind
 /// A value in <see cref="CompactJson"/>, while one command works on it. An array or object is opened only when its
 /// children are asked for, so the parts that a path does not enter are copied as text.
 /// </summary>
-internal sealed class JsonItem(ReadOnlyMemory<byte> text, JsonBudget budget)
+internal sealed partial class JsonItem(ReadOnlyMemory<byte> text, JsonBudget budget)
 {
     private static readonly byte[] EmptyObject = [.. "{}"u8];
 
@@ -54,7 +52,7 @@ internal sealed class JsonItem(ReadOnlyMemory<byte> text, JsonBudget budget)
     public JsonNumber Number => JsonNumber.Parse(Text.Span);
 
     /// <summary>The children of an array or object, which the caller may change.</summary>
-    public List<JsonItem> Children => _children ??= Open();
+    public List<JsonItem> Children => _hasRuns ? OpenRuns() : _children ??= AddChildren(Text[1..^1], []);
 
     public static JsonItem ArrayOf(List<JsonItem> items, JsonBudget budget) =>
         new("[]"u8.ToArray(), budget) { _children = items };
@@ -62,9 +60,10 @@ internal sealed class JsonItem(ReadOnlyMemory<byte> text, JsonBudget budget)
     public static JsonItem ObjectOf(List<JsonItem> items, JsonBudget budget) =>
         new(EmptyObject, budget) { _children = items };
 
-    public JsonItem Named(ReadOnlyMemory<byte> name) => new(Text, budget) { Name = name, _children = _children };
+    public JsonItem Named(ReadOnlyMemory<byte> name) =>
+        new(Text, budget) { Name = name, _children = IsOpen ? Children : null };
 
-    public void Replace(ReadOnlyMemory<byte> compact) => (Text, _children) = (compact, null);
+    public void Replace(ReadOnlyMemory<byte> compact) => (Text, _children, _hasRuns) = (compact, null, false);
 
     /// <summary>The bytes of a string.</summary>
     public ReadOnlySpan<byte> Unquote()
@@ -78,6 +77,8 @@ internal sealed class JsonItem(ReadOnlyMemory<byte> text, JsonBudget budget)
     {
         if (Kind != JsonKind.Object)
             return null;
+        if (MaySearch())
+            return Search(name);
         budget.SpendBytes((long)Children.Count * name.Length);
         foreach (var child in Children)
         {
@@ -123,16 +124,17 @@ internal sealed class JsonItem(ReadOnlyMemory<byte> text, JsonBudget budget)
         }
         if (Kind != JsonKind.Object)
             Replace(EmptyObject);
-        var byName = ChildrenByName();
+        var byName = MaySearch(patch.Children.Count) ? null : ChildrenByName();
         foreach (var change in patch.Children)
         {
             budget.SpendBytes(change.Name.Length);
-            if (!byName.TryGetValue(change.Name, out var child))
-                Children.Add(child = new(EmptyObject, budget) { Name = change.Name });
+            var child = byName is null ? Search(change.Name.Span) : byName.GetValueOrDefault(change.Name);
+            if (child is null)
+                _children!.Add(child = new(EmptyObject, budget) { Name = change.Name });
             child.IsRemoved = change.Kind == JsonKind.Null;
             child.Merge(change);
         }
-        Children.RemoveAll(static child => child.IsRemoved);
+        _children!.RemoveAll(static child => child.IsRemoved);
     }
 
     /// <summary>Removes the marked descendants, and counts those that are not inside another.</summary>
@@ -145,26 +147,5 @@ internal sealed class JsonItem(ReadOnlyMemory<byte> text, JsonBudget budget)
         var hash = new HashCode();
         hash.AddBytes(name.Span);
         return hash.ToHashCode();
-    }
-
-    private List<JsonItem> Open()
-    {
-        budget.SpendBytes(Text.Length);
-        List<JsonItem> children = [];
-        var reader = CompactJson.ReaderOf(Text.Span);
-        reader.Read();
-        for (ReadOnlyMemory<byte> name = default; reader.Read() && reader.CurrentDepth > 0;)
-        {
-            var start = (int)reader.TokenStartIndex;
-            if (reader.TokenType == JsonTokenType.PropertyName)
-            {
-                name = Text.Slice(start, reader.ValueSpan.Length + 2);
-                continue;
-            }
-            budget.Spend();
-            reader.Skip();
-            children.Add(new(Text[start..(int)reader.BytesConsumed], budget) { Name = name });
-        }
-        return children;
     }
 }

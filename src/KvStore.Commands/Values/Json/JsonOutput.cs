@@ -17,6 +17,9 @@ internal sealed class JsonOutput(int maxBytes, string setting = "kv.limits.value
 
     private bool IsCompact => Indent.Length + Newline.Length + Space.Length == 0;
 
+    public static JsonRefusedException TooLong(int maxBytes, string setting = "kv.limits.value") =>
+        JsonRefusedException.Limit($"the JSON text would be longer than {maxBytes} bytes ({setting})");
+
     /// <summary>The text, which is valid until the next call.</summary>
     public ReadOnlyMemory<byte> TextOf(JsonItem item)
     {
@@ -65,7 +68,7 @@ internal sealed class JsonOutput(int maxBytes, string setting = "kv.limits.value
     private void Write(ReadOnlySpan<byte> text)
     {
         if (text.Length > maxBytes - _bytes.WrittenCount)
-            throw JsonRefusedException.Limit($"the JSON text would be longer than {maxBytes} bytes ({setting})");
+            throw TooLong(maxBytes, setting);
         if (!text.IsEmpty)
             _bytes.Write(text);
     }

@@ -11,6 +11,8 @@ internal sealed record JsonPath(List<PathSegment> Segments, bool IsLegacy = fals
     public bool IsStatic =>
         Segments.TrueForAll(static s => s is PathSegment.Names { All: [_] } or PathSegment.Indexes { All: [_] });
 
+    public bool HasFilter => Segments.Exists(static s => s is PathSegment.Children { Filter: not null });
+
     public JsonPath Parent => new(Segments[..^1]);
 
     /// <summary>The matches, in order. A value may be matched more than once.</summary>
@@ -60,9 +62,9 @@ internal abstract record PathSegment
             item.Budget.Spend(All.Count);
             foreach (var index in All)
             {
-                var at = index < 0 ? index + item.Children.Count : index;
-                if (at >= 0 && at < item.Children.Count)
-                    found.Add(item.Children[(int)at]);
+                var at = index < 0 ? index + item.Count : index;
+                if (at >= 0 && at < item.Count)
+                    found.Add(item.At((int)at));
             }
         }
     }
@@ -74,9 +76,9 @@ internal abstract record PathSegment
 
         public override void Select(JsonItem item, JsonItem root, List<JsonItem> found)
         {
-            var count = item.Kind == JsonKind.Array ? item.Children.Count : 0;
+            var count = item.Kind == JsonKind.Array ? item.Count : 0;
             for (var at = Clamp(Start, count); at < Clamp(End, count); at += (int)Math.Min(Step, count))
-                found.Add(item.Children[at]);
+                found.Add(item.At(at));
         }
     }
 

@@ -2,7 +2,8 @@ namespace KvStore.Core.Replication.Consensus;
 
 /// <summary>
 /// Fetches values that expired here before their renewal arrived. A fetch ends with whatever its peer has, so a value
-/// that no replica stores blocks nothing. docs/internals/consensus.md has the safety argument.
+/// that no replica stores blocks nothing. docs/internals/consensus.md has the safety argument. It also fetches the
+/// <see cref="PatchBases"/>.
 /// </summary>
 internal sealed class RenewedValues(ReplicaContext context, Peers peers, Contents contents, Tail tail)
 {
@@ -24,13 +25,13 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
             return true;
         if (_fetches.GetValueOrDefault(holder) is not { } fetch || !IsSame(fetch.Entry, entry))
             _fetches[holder] = fetch = new(entry, contents.Renewals.KeepAndListDropped(entry)) { Id = ++_lastRequest };
-        if (fetch.Answered == fetch.Names.Count)
+        if (fetch.Answered == fetch.Names.Count && HasBases(fetch))
             return true;
         // The leader may use the protocol before this replica does, but not before every node has offered it.
         var peer = peers.Find(holder);
         if (context.Protocol().Required < ProtocolVersion.LastingFaults
             || peer?.Protocol.Offered < ProtocolVersion.LastingFaults)
-            return true;
+            return contents.Renewals.Bases.Keep(entry).Count == 0;
         if (peer is not null && context.ElapsedMs >= fetch.RepeatAtMs
             && (fetch.RepeatAtMs == 0 || context.Markers.MayRepeat(holder, ref fetch.Marker)))
             Ask(holder, fetch);
@@ -69,6 +70,15 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
 
     private static bool IsSame(Mutations one, Mutations other) =>
         one.First == other.First && one.Records.Span.SequenceEqual(other.Records.Span);
+
+    // A patch cannot be applied without its base, so that is requested until it comes.
+    private bool HasBases(Fetch fetch)
+    {
+        fetch.Names.Clear();
+        fetch.Names.AddRange(contents.Renewals.Bases.Keep(fetch.Entry));
+        fetch.Answered = 0;
+        return fetch.Names.Count == 0;
+    }
 
     private void Ask(IncarnationId holder, Fetch fetch)
     {

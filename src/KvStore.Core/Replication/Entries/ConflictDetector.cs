@@ -48,7 +48,7 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
         var kept = keyspace.TryGet(record.Key, out var entry) && entry.Version == winner
             ? ConflictValue.Of(entry)
             : default;
-        var lost = ConflictValue.Of(record.Entry);
+        var lost = record.Kind == RecordKind.Patch ? default : ConflictValue.Of(record.Entry);
         Journal.Add(record.Key, winner, record.Version, context.NowMs, isPossible: false, (kept, lost));
     }
 

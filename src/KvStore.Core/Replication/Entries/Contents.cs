@@ -34,6 +34,7 @@ internal sealed class Contents : IDisposable
         Live = Expiry.Live;
         Renewals = new(context.Outbox, Keyspace, record => Apply(record, out _));
         Conflicts = new(context, Keyspace, Displaced);
+        Patches = new(context.Outbox, this);
         TombstoneBudget = new(context, this);
     }
 
@@ -44,6 +45,8 @@ internal sealed class Contents : IDisposable
     public KeyExpiry Expiry { get; }
 
     public UndecidedRenewals Renewals { get; }
+
+    public Patches Patches { get; }
 
     public LiveKeys Live { get; }
 
@@ -80,7 +83,7 @@ internal sealed class Contents : IDisposable
     /// </summary>
     public bool IsCollected(in EntryRecord record) =>
         record.WrittenClock <= _context.Watermark.Clock
-            && record.Kind < RecordKind.Flush
+            && record.Kind is < RecordKind.Flush or RecordKind.Patch
             // A backdated tombstone may have arrived after a newer one was collected.
             && (!Keyspace.TryGet(record.Key, out var entry) || entry.WrittenClock > entry.Version.Clock);
 
@@ -111,6 +114,8 @@ internal sealed class Contents : IDisposable
             RaiseFlushVersion(record.Version);
             return raised;
         }
+        if (record.Kind == RecordKind.Patch)
+            return Patches.Apply(record, out previous);
         Displaced.Known = record.Replaced;
         var outcome = Keyspace.Apply(record.Key, record.Entry, out previous, out _, Displaced);
         if (outcome == ApplyOutcome.Diverged)
@@ -168,6 +173,7 @@ internal sealed class Contents : IDisposable
         Keyspace.Clear();
         Expiry.Clear();
         Renewals.Clear();
+        Renewals.Bases.Clear();
         IsSnapshotVoid = true;
     }
 

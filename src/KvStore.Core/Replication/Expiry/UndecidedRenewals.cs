@@ -14,6 +14,9 @@ internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<En
     private readonly List<(byte[] Name, ulong FromClock)> _renewed = [];
     private Mutations? _entry;
 
+    /// <summary>The documents that it patches.</summary>
+    public PatchBases Bases { get; } = new(log, keyspace);
+
     /// <summary>The number of the entry; 0 for none.</summary>
     public long Number => _entry?.First ?? 0;
 
@@ -59,7 +62,7 @@ internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<En
     public bool TryGet(ReadOnlySpan<byte> name, out EntryView entry)
     {
         if (!keyspace.TryGet(name, out entry))
-            return false;
+            return Bases.TryGet(name, out entry);
         entry = keyspace.Kept.Unexpired(name, entry);
         return entry.Kind == EntryKind.Value;
     }
@@ -71,6 +74,7 @@ internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<En
         while (!records.IsEmpty)
         {
             var record = EntryRecord.Read(ref records, IncarnationId.None);
+            Bases.Add(record);
             if (record.Kind != RecordKind.Value
                 || !keyspace.TryGet(record.Key, out var own) || !own.IsLapsed || own.Version != record.Version)
                 continue;
@@ -86,6 +90,7 @@ internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<En
     /// <summary>Once the entry's number is applied, puts the renewed values back and drops the others.</summary>
     public void OnApplied(IncarnationId origin, long number)
     {
+        Bases.OnDecided(origin, number);
         if (_entry is not { } entry || entry.Origin != origin || number < entry.First)
             return;
         foreach (var name in keyspace.Kept.Names.ToArray())

@@ -20,7 +20,15 @@ public sealed record MutationsItem(Mutations Message) : LogItem;
 /// <summary>Entries outside the numbered stream: of a transfer, a repair, or a snapshot's chunk.</summary>
 /// <param name="Count">How many.</param>
 /// <param name="Records">As many <see cref="EntryRecord"/>s with their incarnation ids (written for origin 0).</param>
-public sealed record EntriesItem(int Count, ReadOnlyMemory<byte> Records) : LogItem;
+public sealed record EntriesItem(int Count, ReadOnlyMemory<byte> Records) : LogItem
+{
+    internal static EntriesItem Of(in EntryRecord record)
+    {
+        var records = new RecordBuffer();
+        records.Add(record, IncarnationId.None);
+        return new(Count: 1, records.Take());
+    }
+}
 
 /// <summary>The flush version is at least this.</summary>
 public sealed record FlushVersionItem(VersionStamp Version) : LogItem;

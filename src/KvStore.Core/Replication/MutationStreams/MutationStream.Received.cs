@@ -44,9 +44,8 @@ internal sealed partial class MutationStream
             return;
         }
         var before = progress.Applied;
-        if (progress.CanAdd(message.First, message.Last))
+        if (progress.CanAdd(message.First, message.Last) && TryApply(message, progress, out var clock))
         {
-            var clock = Apply(message, progress);
             progress.Add(message.First, message.Last, clock);
             _backlog.Add(message);
             context.Outbox.Persist(new MutationsItem(message));
@@ -103,6 +102,8 @@ internal sealed partial class MutationStream
         var records = RecordsOf(message);
         ulong clock = 0;
         var isWhole = true;
+        var failures = contents.Patches.Failures;
+        ReleaseBases(message, progress);
         for (var i = 0; i < message.Count; i++)
         {
             var record = records.Read();
@@ -121,7 +122,7 @@ internal sealed partial class MutationStream
                 contents.Apply(record, out _);
         }
         // What lies beyond too many gaps is in the keyspace, and asked for again.
-        if (!progress.CanAdd(message.First, message.Last))
+        if (!progress.CanAdd(message.First, message.Last) || contents.Patches.Failures > failures)
         {
             progress.Saw(clock);
             progress.Announce(message.Last);
@@ -237,6 +238,34 @@ internal sealed partial class MutationStream
     {
         var records = message.Records.Span;
         return EntryRecord.Read(ref records, message.Origin).WrittenClock;
+    }
+
+    // False if a patch lacks its base. The message then leaves a gap, which a backfill or a sync session fills.
+    private bool TryApply(Mutations message, OriginProgress progress, out ulong clock)
+    {
+        (clock, var failures) = (0, contents.Patches.Failures);
+        if (PatchChain.AllOf(message) is { Length: > 0 } chains)
+        {
+            // A replay must find the documents as they are here.
+            PublishPending();
+            if (!contents.Patches.TryPrepare(message, chains))
+                return false;
+            ReleaseBases(message, progress);
+        }
+        clock = Apply(message, progress);
+        if (contents.Patches.Failures == failures)
+            return true;
+        // An earlier record of the message has made a base expire.
+        context.Outbox.Persist(new MutationsItem(message));
+        progress.Saw(clock);
+        return false;
+    }
+
+    // Otherwise an entry's own patches would have their bases copied.
+    private void ReleaseBases(Mutations message, OriginProgress progress)
+    {
+        if (message.First == progress.Applied + 1)
+            contents.Renewals.Bases.OnDecided(message.Origin, message.First);
     }
 
     // Returns the clock of the last one.

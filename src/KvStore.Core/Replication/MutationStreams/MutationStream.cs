@@ -71,7 +71,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
         Origins.Pending.Add(record);
         // A large record is not copied again if it ends its message.
         if (Origins.Pending.Length >= context.Settings.MessageBytes
-            || record.Value.Length >= RecordBuffer.LargeRecordBytes)
+            || record.Value.Length >= RecordBuffer.LargeRecordBytes || Origins.Pending.HasDocument)
             PublishPending();
     }
 
@@ -156,6 +156,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
 
     public void PublishPending()
     {
+        Origins.Pending.HasDocument = false;
         while (Origins.Pending.Take() is { } message)
             Publish(message);
     }

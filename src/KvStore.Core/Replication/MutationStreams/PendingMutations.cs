@@ -30,6 +30,12 @@ internal sealed class PendingMutations(IncarnationId origin)
     /// <summary>Whether a message was closed with <see cref="Close"/> and not yet taken.</summary>
     public bool HasFull => _full.Count > 0;
 
+    /// <summary>
+    /// Whether a large document or a patch waits. Either ends its message, so that a base is in an earlier message than
+    /// its patch, and the patch is logged before whatever a peer's write does to that base.
+    /// </summary>
+    public bool HasDocument { get; set; }
+
     /// <summary>The end of what waits now.</summary>
     public Savepoint End => new(Last, Count, Length);
 

@@ -19,7 +19,9 @@ internal sealed class ReplicaRecovery(
         switch (item)
         {
             case MutationsItem mutations:
+                contents.Keyspace.IsReplaying = true;
                 stream.Restore(mutations.Message);
+                contents.Keyspace.IsReplaying = false;
                 break;
             case EntriesItem entries:
                 contents.Keyspace.IsRecovering = true;
@@ -155,7 +157,7 @@ internal sealed class ReplicaRecovery(
         for (var i = 0; i < entries.Count; i++)
         {
             var record = records.Read();
-            if (!contents.IsPossible(record.WrittenClock))
+            if (!contents.IsPossible(record.WrittenClock) || contents.Renewals.Bases.TryRestore(record))
                 continue;
             if (FirstFormat.IsUnconverted(record.Key))
                 record = FirstFormat.Convert(record);

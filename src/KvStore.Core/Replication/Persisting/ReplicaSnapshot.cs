@@ -1,5 +1,6 @@
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Documents;
 
 namespace KvStore.Core.Replication.Persisting;
 
@@ -27,6 +28,7 @@ internal sealed class ReplicaSnapshot(
     private const int MaxStepsPerChunk = 200;
 
     private byte[] _chunk = [];
+    private long _number;
 
     private KeptValues Kept => contents.Keyspace.Kept;
 
@@ -37,6 +39,8 @@ internal sealed class ReplicaSnapshot(
         // its tombstone a deleted value in that log would return.
         context.Watermark.SnapshotClock = context.Watermark.Clock;
         contents.IsSnapshotVoid = false;
+        contents.Patches.TrackSnapshot(isRunning: true);
+        _number++;
         var claims = new List<LogItem>
         {
             new FlushVersionItem(contents.Keyspace.FlushVersion),
@@ -76,6 +80,9 @@ internal sealed class ReplicaSnapshot(
     public EntriesItem Next(ref ulong cursor, int maxBytes)
     {
         var writer = new ChunkWriter(this);
+        // The log that has them may not be synced when the snapshot is.
+        foreach (var copy in contents.Renewals.Bases.TakeUnsaved(_number))
+            writer.Add(copy);
         var steps = 0;
         do
             cursor = contents.Keyspace.ScanSlots(cursor, LastPartition, SlotSet.All, EntriesPerStep, ref writer);
@@ -86,7 +93,20 @@ internal sealed class ReplicaSnapshot(
     }
 
     /// <inheritdoc cref="Persistence.EndSnapshot"/>
-    public void End() => context.Watermark.SnapshotClock = OriginMark.ClosedClock;
+    public void End()
+    {
+        context.Watermark.SnapshotClock = OriginMark.ClosedClock;
+        contents.Patches.TrackSnapshot(isRunning: false);
+    }
+
+    // A key's own entry is read after its document. It may cover that version, but not a later patch of it.
+    private void RepeatIfPatched(ReadOnlySpan<byte> key, ref ChunkWriter writer)
+    {
+        if (contents.Patches.SinceSnapshot is { Count: > 0 } patched
+            && patched.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(key)
+            && DocumentStore.NameOf(key) is var name && contents.Keyspace.TryGet(name, out var document))
+            writer.Visit(name, document);
+    }
 
     private struct ChunkWriter(ReplicaSnapshot snapshot) : IEntryVisitor
     {
@@ -102,6 +122,13 @@ internal sealed class ReplicaSnapshot(
             Length += record.Write(
                 snapshot.Room(Length, EntryRecord.MaxSize(key.Length, record.Value.Length)), IncarnationId.None);
             Count++;
+            snapshot.RepeatIfPatched(key, ref this);
+        }
+
+        public void Add(EntriesItem item)
+        {
+            item.Records.Span.CopyTo(snapshot.Room(Length, item.Records.Length));
+            (Length, Count) = (Length + item.Records.Length, Count + item.Count);
         }
     }
 

@@ -51,6 +51,9 @@ public sealed record ReplicaSettings
     /// </summary>
     public int ChunkedAboveBytes { get; init; } = 2 * 1024;
 
+    /// <summary>An update of a JSON document above this length is logged and sent as a patch.</summary>
+    public int PatchedAboveBytes { get; init; } = 4 * 1024;
+
     /// <summary>Mutations kept for backfills, in bytes over all origins; <c>kv.replication.backlog</c>.</summary>
     public long BacklogBytes { get; init; } = 16L * 1024 * 1024;
 
@@ -59,7 +62,7 @@ public sealed record ReplicaSettings
 
     /// <summary>
     /// Whether a replica without peers or a log publishes its mutations, which only an actor in its own process could
-    /// receive. False saves encoding them.
+    /// receive. False saves encoding them, and allows patches of documents, which such an actor could not read.
     /// </summary>
     public bool PublishesAlone { get; init; } = true;
 

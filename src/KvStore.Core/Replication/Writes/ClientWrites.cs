@@ -1,5 +1,6 @@
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Documents;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Writes;
@@ -34,7 +35,11 @@ public sealed partial class ClientWrites
     {
         (_context, _peers, _contents, _stream) = (context, peers, contents, stream);
         Scope = new(context, contents, stream);
+        Documents = new(context, contents, stream, this);
     }
+
+    /// <summary>Changes parts of JSON documents.</summary>
+    public DocumentWrites Documents { get; }
 
     /// <summary>Groups the writes into transactions and drafts.</summary>
     public WriteScope Scope { get; }
@@ -274,6 +279,9 @@ public sealed partial class ClientWrites
     private void Queue(in EntryRecord record)
     {
         WrittenBytes += record.Key.Length + record.Value.Length + RecordOverheadBytes;
+        if (record.Kind == RecordKind.Patch
+            || (record.Value.Length > Documents.PatchedAboveBytes && DocumentStore.IsDocument(record.Key)))
+            _stream.Origins.Pending.HasDocument = true;
         if (Scope.IsOpen)
             Scope.Add(record);
         else

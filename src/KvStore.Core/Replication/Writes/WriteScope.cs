@@ -101,7 +101,7 @@ public sealed class WriteScope
             return;
         IsOpen = false;
         _changes.Stage = WriteStage.Committed;
-        if (Pending.Length >= _context.Settings.MessageBytes || Pending.HasFull)
+        if (Pending.Length >= _context.Settings.MessageBytes || Pending.HasFull || Pending.HasDocument)
             _stream.PublishPending();
     }
 
@@ -188,6 +188,12 @@ public sealed class WriteScope
             for (var records = block.Span; !records.IsEmpty;)
             {
                 var record = EntryRecord.Read(ref records, _context.Identity.Incarnation);
+                if (record.Kind == RecordKind.Patch)
+                {
+                    if (!_contents.Keyspace.TryGet(record.Key, out var whole) || whole.Version != record.Version)
+                        continue;
+                    record = EntryRecord.Of(record.Key, whole);
+                }
                 var kind = record.Kind == RecordKind.Flush ? ChangeKind.Flushed : ChangeKind.Written;
                 _changes.ReportCommitted(new(kind, record.Key, record.Entry));
                 // The transaction may have found its own value expired.

@@ -39,6 +39,8 @@ internal static unsafe class MemberDrops
     /// <summary>Removes a large set of a key, or its packed members for null. A large one is freed later.</summary>
     public static void DropWhole(this Partition partition, ref EntryPlace key, LargeSet* set, IUndoLog? undoLog)
     {
+        if ((set == null ? Record.Packed(key.Key)->Type : set->Type) == KeyType.Json)
+            partition.Documents.OnLosing(partition, key.FirstOf(set == null ? null : set->Names.First));
         partition.TallyKey(key.Key, -1);
         if (set == null)
         {

@@ -54,6 +54,8 @@ internal sealed unsafe class MemberStore(Partition partition)
     [MethodImpl(MethodImplOptions.NoInlining)]
     public void Write(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, in MemberOptions options)
     {
+        if (place.Type == KeyType.Json)
+            partition.Documents.OnLosing(partition, place);
         var own = place.MemberAt != 0 ? name[place.MemberAt..] : StorageKey.Parse(name).Member;
         var member = new PageMember(own, entry, options.Sequence);
         if (NeedsOtherSet(ref place, member, options.WasPacked))
@@ -94,6 +96,8 @@ internal sealed unsafe class MemberStore(Partition partition)
     /// </summary>
     public void Take(ref EntryPlace place)
     {
+        if (place.Type == KeyType.Json)
+            partition.Documents.OnLosing(partition, place);
         var name = partition.NameOf(place);
         var old = place.Header;
         var isTallied = old.Kind == EntryKind.Value;

@@ -203,6 +203,7 @@ internal sealed unsafe class Expirer(Partition partition)
         BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
         if (Kept is { IsWatching: true })
             Kept.Offer(partition.NameOf(place), entry);
+        partition.Documents.OnExpiring(partition, place);
         partition.Codec.Scratch.Release(mark);
         Rewrite(ref place, new(entry.Version, EntryKind.Expired, entry.ExpiresAtMs, valueHash));
     }

@@ -97,6 +97,8 @@ internal sealed unsafe class Scrubber
     private static void Check(Partition partition, Page* page)
     {
         var set = (LargeSet*)page->Owner;
+        if (set->Key != null)
+            partition.Documents.Settle(partition, new EntryPlace { Key = set->Key }.FirstOf(page));
         if (set->Key == null || page->DeriveChecksum() == page->Checksum)
             return;
         page->Checksum = page->DeriveChecksum();

@@ -21,6 +21,9 @@ public enum RecordKind : byte
 
     /// <summary>Ends a committed entry, and changes no key. Its value says which requests the entry has run.</summary>
     Receipt = 4,
+
+    /// <summary>Sets a JSON document. Its value is a <see cref="Storage.Documents.Patch"/>.</summary>
+    Patch = 6,
 }
 
 /// <summary>
@@ -144,7 +147,7 @@ public readonly ref struct EntryRecord
         var head = source[0];
         source = source[1..];
         if ((head & ~(KindMask | StartFlag | ReplacedFlag | ExpiryFlag)) != 0
-            || (head & KindMask) > (byte)RecordKind.Receipt)
+            || (RecordKind)(head & KindMask) is > RecordKind.Receipt and not RecordKind.Patch)
             throw Malformed("unknown flags");
         var kind = (RecordKind)(head & KindMask);
         var clock = ReadUInt64(ref source);
