@@ -42,10 +42,13 @@ internal unsafe struct EntryPlace
     public readonly LargeSet* Set => Page == null ? null : (LargeSet*)Page->Owner;
 
     /// <summary>The page of a member.</summary>
-    public readonly PageView Members =>
-        Page != null ? Page->View
-        : Type == KeyTypes.FieldDeadline ? Record.DeadlineEntries(Key)
-        : Record.Members(Key);
+    public readonly PageView Members
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => Page != null ? Page->View
+            : Type == KeyTypes.FieldDeadline ? Record.DeadlineEntries(Key)
+            : Record.Members(Key);
+    }
 
     /// <summary>Whether the offset is before the end of the page.</summary>
     public readonly bool IsInPage => Offset < Members.Length;

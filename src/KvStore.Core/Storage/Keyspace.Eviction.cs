@@ -116,7 +116,8 @@ public sealed unsafe partial class Keyspace
         hasMembers = place.Type == KeyType.None && members.WithValues.Exists;
         entry = default;
         // The member of a key's only set, without an expiry entry, is as it was written.
-        if (place.IsMember && members.Expiry == null && !members.First.Next.Exists && !members.First.IsRetired)
+        if (place.IsMember && members.Expiry == null
+            && (place.Page == null || members.First is { Next.Exists: false, IsRetired: false }))
             entry = place.Read(_codec);
         else if (hasMembers || !place.Exists || members.Hides(place, _nowMs))
             return false;

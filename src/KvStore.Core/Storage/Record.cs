@@ -133,6 +133,7 @@ internal unsafe struct Record
         record->IsPacked && Deadlines(record)->Header.Type == KeyTypes.FieldDeadline;
 
     /// <summary>Where the header of a packed record's deadline entries is, or would be added.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static PackedDeadlines* Deadlines(Record* record) => (PackedDeadlines*)BodyOf(record);
 
     /// <summary>The members of a record that is packed.</summary>
@@ -144,6 +145,7 @@ internal unsafe struct Record
     }
 
     /// <summary>The packed deadline entries of a record; an empty page if it has none.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static PageView DeadlineEntries(Record* record)
     {
         var start = (byte*)(Deadlines(record) + 1);

@@ -96,6 +96,8 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     /// <summary>The set that clients see, if any member has a value that has not expired.</summary>
     public MemberSet VisibleAt(long nowMs)
     {
+        if (key != null && !key->HasHead && key->IsPacked && *Record.Packed(key) is { Live: > 0, Extended: 0 })
+            return new(key, null, packed);
         var set = First;
         while (set.Exists && !HasLiveMember(set, nowMs))
             set = set.Next;
