@@ -254,6 +254,11 @@ internal sealed unsafe partial class Partition
             return;
         }
         // These members are newer than the entry, and their base is about to change.
+        if (place.Key->IsPacked && PackedSets.MayShareRecord(entry))
+        {
+            Packed.Rebase(ref place, entry);
+            return;
+        }
         if (place.Key->IsPacked)
             Members.Unpack(ref place, undoLog: null);
         place.Key = Keys.Rewrite(place.Key, place.Hash, entry, place.Key->Form & ~RecordForm.Bare);

@@ -229,6 +229,9 @@ public sealed class PackingPropertyTests
         {
             if (_random.Next(_size * 20) == 0)
                 return new(KeyType.None, [], version, EntryKind.Deleted, 0, []);
+            // An eviction's tombstone, which may be older than the members.
+            if (_hasDeadlines && version.Clock < _clock && _random.Next(10) == 0)
+                return new(KeyType.None, [], version, EntryKind.Deleted, (long)version.Clock, []);
             var type = _random.Next(_size * 40) == 0 ? Types[_random.Next(Types.Length)] : _type;
             var (owner, name) = known.Count > 0 && (isDeletion || _random.Next(_hasDeadlines ? 2 : 4) == 0)
                 && known[_random.Next(known.Count)] is var old

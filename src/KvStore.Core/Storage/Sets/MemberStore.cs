@@ -244,13 +244,14 @@ internal sealed unsafe class MemberStore(Partition partition)
         var key = place.Key;
         if (mayPack && SizeOf(member) <= PageView.MaxBytes
             && (key == null || (!partition.MembersOf(key).First.Exists
-                && (key->IsBare || (key->Kind == EntryKind.Deleted && !key->HasExpiry && Record.Body(key).IsEmpty)))))
+                && (key->IsBare || PackedSets.MayShareRecord(place.Own.Read(Codec))))))
         {
             // A list's first position has the stamp before its version.
             var first = member.Entry.Version with { Clock = Math.Max(member.Entry.Version.Clock, 1) - 1 };
             var start = place.Own.Exists ? place.OwnVersion(Codec) : first;
             var type = PackedSets.RecordTypeFor(place.Type);
-            var empty = new EntryView(start, EntryKind.Deleted, 0, [(byte)type, 0, 0, 0]);
+            var ownMs = place.Own.Exists ? Record.ExpiresAtMs(key) : 0;
+            var empty = new EntryView(start, EntryKind.Deleted, ownMs, [(byte)type, 0, 0, 0]);
             if (key == null)
                 partition.AddBare(ref place, name, empty, RecordForm.Packed);
             else

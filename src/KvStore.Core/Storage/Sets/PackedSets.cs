@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Storage.Pages;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage.Sets;
 
@@ -19,6 +20,9 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
 
     /// <summary>The type of the packed records that take members of a type.</summary>
     public static KeyType RecordTypeFor(KeyType type) => type == KeyTypes.FieldDeadline ? KeyType.Hash : type;
+
+    /// <summary>Whether a key's own entry leaves the place of its value to members.</summary>
+    public static bool MayShareRecord(in EntryView own) => own is { Kind: EntryKind.Deleted, Value.IsEmpty: true };
 
     /// <summary>Whether the page of a place may take one more member of about this size.</summary>
     public static bool HasRoom(ref EntryPlace place, int bytes)
@@ -92,6 +96,26 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
     /// <summary>Removes a member. The next one gets its offset.</summary>
     public void Remove(ref EntryPlace place) => Splice(ref place, replaces: true, []);
 
+    /// <summary>
+    /// Writes a deletion that is older than the key's members, and encodes them against its version. Snapshots and sync
+    /// sessions bring it after them.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public void Rebase(ref EntryPlace place, in EntryView deletion)
+    {
+        var body = new List<byte>(Record.Body(place.Key).Length);
+        if (Record.HasPackedDeadlines(place.Key))
+        {
+            Encode(Record.DeadlineEntries(place.Key), deletion.Version, body);
+            var header = (*Record.Deadlines(place.Key)) with { Length = checked((ushort)body.Count) };
+            body.InsertRange(0, new ReadOnlySpan<byte>(&header, sizeof(PackedDeadlines)));
+        }
+        body.AddRange(new ReadOnlySpan<byte>(Record.Packed(place.Key), sizeof(PackedHeader)));
+        Encode(Record.Members(place.Key), deletion.Version, body);
+        var own = new EntryView(deletion.Version, deletion.Kind, deletion.ExpiresAtMs, CollectionsMarshal.AsSpan(body));
+        place.Key = keys.Rewrite(place.Key, place.Hash, own, place.Key->Form & ~RecordForm.Bare);
+    }
+
     /// <summary>Removes the header of a record's deadline entries if none is left.</summary>
     public void TidyDeadlines(ref EntryPlace place)
     {
@@ -108,6 +132,17 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
         header->Count += (byte)by;
         header->Live += (byte)((flags & PageView.DeadFlag) == 0 ? by : 0);
         header->Extended += (byte)((flags & PageView.ExtendedFlag) != 0 ? by : 0);
+    }
+
+    private void Encode(in PageView page, VersionStamp newBase, List<byte> into)
+    {
+        var to = page with { BaseClock = newBase.Clock, BaseIndex = codec.Incarnations.IndexOf(newBase.Incarnation) };
+        var mark = codec.Scratch.Mark;
+        for (var at = page.Start; at < page.End; at = PageView.Next(at), codec.Scratch.Release(mark))
+        {
+            var entry = codec.EntryOf(page, MemberCodec.HeaderOf(page, at));
+            into.AddRange(codec.Encode(to, codec.NameOf(page, at), entry, sequence: 0));
+        }
     }
 
     private void AdmitDeadline(ref EntryPlace place, long deadlineMs)
