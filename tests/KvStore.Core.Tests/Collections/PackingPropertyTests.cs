@@ -24,6 +24,7 @@ public sealed class PackingPropertyTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [InlineData(1299)] // During a walk the key is deleted, written again, and its tombstone collected.
     public void Fields_and_their_deadlines_equal_plain_ones_under_any_order_of_mutations(int seed) => Check(seed, true);
 
     private static void Check(int seed, bool hasDeadlines)
@@ -87,6 +88,9 @@ public sealed class PackingPropertyTests
                     // A deadline entry waits for its field, which may be in a later page.
                     if (_hasDeadlines)
                         _keyspace.CollectAll(upToClock);
+                    // A collected deletion of the key cannot be shown for the members that it covered.
+                    if (_plain.Entries.TryGetValue(Convert.ToHexString("k"u8), out var own))
+                        _owed.RemoveAll(e => e.Version <= own.Version && own.Version.Clock <= upToClock);
                     _plain.Collect(upToClock);
                     _owed.RemoveAll(e => !_plain.Entries.ContainsKey(e.Id));
                     break;
@@ -240,8 +244,9 @@ public sealed class PackingPropertyTests
             var ownMs = _random.Next(30) == 0 ? NowMs + _random.Next(200) : 0;
             if (_hasDeadlines && owner is KeyType.Hash or KeyTypes.FieldDeadline)
                 owner = _random.Next(2) == 0 ? KeyType.Hash : KeyTypes.FieldDeadline;
+            // No client writes a deadline that has passed.
             if (owner == KeyTypes.FieldDeadline && !isDeletion)
-                return new(owner, name, version, EntryKind.Value, NowMs + _random.Next(30), []);
+                return new(owner, name, version, EntryKind.Value, NowMs + 1 + _random.Next(30), []);
             return isDeletion
                 ? new(owner, name, version, EntryKind.Deleted, 0, [])
                 : new(owner, name, version, EntryKind.Value, ownMs, _samples.Value(owner));
@@ -267,7 +272,7 @@ public sealed class PackingPropertyTests
             var covering = _shown.Contains(own) ? _plain.Entries.GetValueOrDefault(own)?.Version : null;
             _owed.RemoveAll(e => _shown.Contains(e.Id) || e.Version <= covering);
             if (_cursor == 0)
-                _owed.ShouldBeEmpty();
+                _owed.Select(static e => e.Id).ShouldBeEmpty();
         }
     }
 
