@@ -13,6 +13,9 @@ namespace KvStore.Scripting;
 /// </summary>
 public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
 {
+    /// <summary>Only a client that generates scripts loads more. Their names fit into a peer's queue.</summary>
+    private const int MaxKept = 65_536;
+
     /// <summary>Redis's limit on the code that registers a library's functions.</summary>
     private static readonly TimeSpan LoadLimit = TimeSpan.FromMilliseconds(500);
 
@@ -24,12 +27,15 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
     private readonly Dictionary<byte[], CompiledScript>.AlternateLookup<ReadOnlySpan<byte>> _byText =
         new Dictionary<byte[], CompiledScript>(BytesComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
 
+    // The scripts of EVAL and of SCRIPT LOAD, least recently run first.
+    private readonly LinkedList<CompiledScript> _evaluated = [];
+    private readonly LinkedList<CompiledScript> _kept = [];
+
     private readonly ScriptSettings _settings;
     private readonly TimeProvider _time;
     private readonly ulong _seed;
     private readonly Action<int, string> _log;
     private LuaSandbox? _sandbox;
-    private long _runs;
     private long _sizeBytes;
 
     // Functions have an interpreter of their own, which outlives SCRIPT FLUSH.
@@ -107,17 +113,18 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
         {
             if (_sandbox.IsOutOfMemory && _scripts.Count > 0)
             {
-                ForgetOldest(_sizeBytes / 2);
+                Shrink(_evaluated.Count > 0 ? _evaluated : _kept, int.MaxValue, _sizeBytes / 2);
                 continue;
             }
             error = "ERR Error compiling script (new function): " + error;
             return null;
         }
         size += text.Length;
-        if (_scripts.Count >= _settings.MaxScripts || _sizeBytes + size > MaxSizeBytes)
-            ForgetOldest((MaxSizeBytes - size) / 8 * 7);
+        Shrink(_evaluated, _settings.MaxScripts - 1, MaxSizeBytes - size);
+        Shrink(_kept, Math.Max(MaxKept, _settings.MaxScripts), MaxSizeBytes - size);
         var source = text.ToArray();
-        var script = new CompiledScript(digest, flags, function, source, size) { LastRun = ++_runs };
+        var script = new CompiledScript(digest, flags, function, source, size);
+        _evaluated.AddLast(script.Place);
         _scripts.Add(digest, script);
         _byText.Dictionary.Add(source, script);
         TextBytes += text.Length;
@@ -126,10 +133,18 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
     }
 
     /// <inheritdoc/>
+    public void Keep(IScript script)
+    {
+        var compiled = (CompiledScript)script;
+        compiled.IsKept = true;
+        Touch(compiled);
+    }
+
+    /// <inheritdoc/>
     public void Run(IScript script, in ScriptCall call, ReplyWriter reply)
     {
         var compiled = (CompiledScript)script;
-        compiled.LastRun = ++_runs;
+        Touch(compiled);
         _sandbox!.Run(compiled, in call, reply);
     }
 
@@ -137,6 +152,8 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
     public void Flush()
     {
         _scripts.Clear();
+        _evaluated.Clear();
+        _kept.Clear();
         _byText.Dictionary.Clear();
         (TextBytes, _sizeBytes) = (0, 0);
         _sandbox?.Dispose();
@@ -188,14 +205,18 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
         }
     }
 
-    // An eighth at once, so that clients that never send the same script twice cost no search each time.
-    private void ForgetOldest(long sizeBytes)
+    private void Touch(CompiledScript script)
     {
-        var count = _settings.MaxScripts - 1 - (_settings.MaxScripts / 8);
-        foreach (var script in _scripts.Values.OrderBy(static script => script.LastRun).ToList())
+        script.Place.List!.Remove(script.Place);
+        (script.IsKept ? _kept : _evaluated).AddLast(script.Place);
+    }
+
+    // Evicts from a list until it has at most that many scripts, and the whole cache at most that size.
+    private void Shrink(LinkedList<CompiledScript> scripts, int count, long sizeBytes)
+    {
+        while ((scripts.Count > count || _sizeBytes > sizeBytes) && scripts.First?.Value is { } script)
         {
-            if (_scripts.Count <= count && _sizeBytes <= sizeBytes)
-                break;
+            scripts.RemoveFirst();
             _scripts.Remove(script.Digest);
             _byText.Remove(script.Text.Span);
             _sandbox!.Release(script.Function);

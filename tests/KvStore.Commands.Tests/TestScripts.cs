@@ -52,6 +52,8 @@ internal sealed class TestScripts : IScripts
         reply.Simple(Encoding.Latin1.GetBytes(answer.Replace("\r\n", "  ", StringComparison.Ordinal)));
     }
 
+    public void Keep(IScript script) => ((Script)script).IsKept = true;
+
     public void Flush() => _scripts.Clear();
 
     private sealed record Script(string Source) : IScript
@@ -59,6 +61,8 @@ internal sealed class TestScripts : IScripts
         public string Digest { get; } = Source.Length.ToString("d40", null);
 
         public ReadOnlyMemory<byte> Text => Encoding.Latin1.GetBytes(Source);
+
+        public bool IsKept { get; set; }
 
         public long Stamp { get; set; }
 

@@ -31,6 +31,9 @@ public sealed class SharedScripts : IScripts, ISharedState
         links.Add(this);
     }
 
+    /// <summary>Whether all peers know <see cref="SharedKind.KeptScript"/>.</summary>
+    public Func<bool> SharesKept { get; init; } = static () => true;
+
     /// <inheritdoc/>
     public int Count => _cache.Count;
 
@@ -47,7 +50,8 @@ public sealed class SharedScripts : IScripts, ISharedState
     public IFunctionEngine? Functions => _cache.Functions;
 
     /// <inheritdoc/>
-    public IReadOnlyList<SharedKind> Kinds { get; } = [SharedKind.ScriptFlush, SharedKind.Script];
+    public IReadOnlyList<SharedKind> Kinds { get; } =
+        [SharedKind.ScriptFlush, SharedKind.Script, SharedKind.KeptScript];
 
     /// <inheritdoc/>
     public IScript? Find(ReadOnlySpan<byte> digest) => _cache.Find(digest);
@@ -60,6 +64,9 @@ public sealed class SharedScripts : IScripts, ISharedState
             Share(script);
         return script;
     }
+
+    /// <inheritdoc/>
+    public void Keep(IScript script) => _cache.Keep(script);
 
     /// <inheritdoc/>
     public void Share(IScript script)
@@ -92,15 +99,21 @@ public sealed class SharedScripts : IScripts, ISharedState
     }
 
     /// <inheritdoc/>
-    public IEnumerable<byte[]> Names(SharedKind kind) =>
-        kind == SharedKind.Script ? _cache.All.Select(NameOf) : _flushStamp > 0 ? [[]] : [];
+    public IEnumerable<byte[]> Names(SharedKind kind) => kind switch
+    {
+        SharedKind.Script => _cache.All.Select(NameOf),
+        SharedKind.ScriptFlush when _flushStamp > 0 => [[]],
+        _ => [],
+    };
 
     /// <inheritdoc/>
     public SharedItem? Read(SharedKind kind, byte[] name)
     {
         if (kind == SharedKind.ScriptFlush)
             return new(kind, name, _flushStamp);
-        return _cache.Find(name) is { } script ? new(kind, name, script.Stamp, script.Text) : null;
+        return _cache.Find(name) is { } script
+            ? new(script.IsKept && SharesKept() ? SharedKind.KeptScript : kind, name, script.Stamp, script.Text)
+            : null;
     }
 
     /// <inheritdoc/>
@@ -109,16 +122,16 @@ public sealed class SharedScripts : IScripts, ISharedState
         _clock = Math.Max(_clock, item.Number);
         if (item.Number <= _flushStamp)
             return;
-        if (item.Kind == SharedKind.Script)
+        if (item.Kind != SharedKind.ScriptFlush)
         {
-            Store(item.Text.Span, item.Number);
+            Store(item.Text.Span, item.Number, item.Kind == SharedKind.KeptScript);
             return;
         }
         _flushStamp = item.Number;
         var later = _cache.All.Where(script => script.Stamp > _flushStamp).ToList();
         _cache.Flush();
         foreach (var script in later)
-            Store(script.Text.Span, script.Stamp);
+            Store(script.Text.Span, script.Stamp, script.IsKept);
     }
 
     /// <summary>The peer may have reached only some nodes with its last changes, so this node passes them on.</summary>
@@ -136,9 +149,12 @@ public sealed class SharedScripts : IScripts, ISharedState
     private long NextStamp() => _clock = Math.Max(_clock + 1, _nowMs());
 
     // A script that does not compile here, for lack of memory or of the Lua library, is left out.
-    private void Store(ReadOnlySpan<byte> text, long stamp)
+    private void Store(ReadOnlySpan<byte> text, long stamp, bool isKept)
     {
-        if (_cache.Load(text, out _) is { } script)
-            script.Stamp = Math.Max(script.Stamp, stamp);
+        if (_cache.Load(text, out _) is not { } script)
+            return;
+        script.Stamp = Math.Max(script.Stamp, stamp);
+        if (isKept)
+            _cache.Keep(script);
     }
 }

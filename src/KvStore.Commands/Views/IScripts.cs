@@ -43,6 +43,9 @@ public interface IScript
 
     /// <summary>Orders its loading among the flushes of the cluster; 0 until it is shared.</summary>
     long Stamp { get; set; }
+
+    /// <summary>True after <see cref="IScripts.Keep"/>.</summary>
+    bool IsKept { get; }
 }
 
 /// <summary>The store as a running script sees it.</summary>
@@ -109,6 +112,9 @@ public interface IScripts
     /// why.
     /// </summary>
     IScript? Load(ReadOnlySpan<byte> text, out string error);
+
+    /// <summary>Marks a script as one of SCRIPT LOAD, which those of EVAL do not push out.</summary>
+    void Keep(IScript script);
 
     /// <summary>Sends a script to the other nodes again, which may have evicted it.</summary>
     void Share(IScript script)

@@ -153,7 +153,10 @@ internal sealed class NodeServices : IDisposable
             Cluster = _cluster.Administration,
             Data = new DataAdministration(settings, endpoints, _replica, shard.Peers),
             Snapshots = new StoreSnapshots(_info, shard.Log),
-            Scripts = new SharedScripts(_scripts, Links, () => _replica.NowMs),
+            Scripts = new SharedScripts(_scripts, Links, () => _replica.NowMs)
+            {
+                SharesKept = () => _replica.Upgrades.Active >= ProtocolVersion.LastingFaults,
+            },
             Users = accounts,
             Subscriptions = Messages.Subscriptions,
         };

@@ -22,12 +22,6 @@ internal static unsafe partial class LuaApi
     /// <summary>The status of a call that ran out of memory.</summary>
     public const int OutOfMemory = 4;
 
-    /// <summary>Has <see cref="Collect"/> stop the collector.</summary>
-    public const int StopCollector = 0;
-
-    /// <summary>Has <see cref="Collect"/> start it again.</summary>
-    public const int StartCollector = 1;
-
     /// <summary>Has <see cref="Collect"/> collect all garbage at once.</summary>
     public const int CollectAll = 2;
 

@@ -64,6 +64,9 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <summary>Bytes in use.</summary>
     public long MemoryBytes => _memory->Used;
 
+    /// <inheritdoc cref="LuaMemory.Allocated"/>
+    public long AllocatedBytes => _memory->Allocated;
+
     /// <summary>True when the last call was ended by <see cref="Stop"/>.</summary>
     public bool IsStopped { get; private set; }
 

@@ -18,6 +18,9 @@ internal unsafe struct LuaMemory
     /// <summary>Bytes in use.</summary>
     public long Used { get; private set; }
 
+    /// <summary>Like <see cref="Used"/>, but freeing a block does not lower it.</summary>
+    public long Allocated { get; private set; }
+
     /// <summary>
     /// What may be in use. Only while a script runs: a refusal elsewhere finds no protected call to end, and Lua would
     /// end the process.
@@ -61,7 +64,7 @@ internal unsafe struct LuaMemory
             memory->Interval.End();
         var resized = block is null ? memory->Blocks.Allocate(newSize) : BlockCache.Resize(block, newSize);
         if (resized is not null)
-            memory->Used += growth;
+            (memory->Used, memory->Allocated) = (memory->Used + growth, memory->Allocated + growth);
         return resized;
     }
 }

@@ -29,6 +29,9 @@ internal sealed class CompiledScript(string digest, ScriptFlags flags, int funct
     /// <summary>Its memory, in the interpreter and as source, roughly.</summary>
     public long SizeBytes { get; } = sizeBytes;
 
-    /// <summary>Counts the runs of all scripts: those with the lowest were not run for longest.</summary>
-    public long LastRun { get; set; }
+    /// <inheritdoc/>
+    public bool IsKept { get; set; }
+
+    /// <summary>Its place in the order of eviction.</summary>
+    public LinkedListNode<CompiledScript> Place => field ??= new(this);
 }

@@ -86,10 +86,10 @@ internal sealed partial class LuaSandbox : IDisposable
     {
         Stack.Cut(0);
         (function, error) = (0, "");
-        var before = MemoryBytes;
+        // The collector keeps running: restarting it would begin a collection for each new script.
+        var before = _machine.AllocatedBytes;
         var isCompiled = false;
         _machine.Clock.Start(_settings.TimeLimit);
-        LuaApi.Collect(Stack.State, LuaApi.StopCollector);
         try
         {
             isCompiled = _machine.Compile(Stack, SourceTranslator.Translate(text), chunk);
@@ -102,8 +102,7 @@ internal sealed partial class LuaSandbox : IDisposable
         {
             error = $"stopped after {_settings.TimeLimit.TotalMilliseconds:0} ms (kv.scripts.time-limit)";
         }
-        LuaApi.Collect(Stack.State, LuaApi.StartCollector);
-        size = Math.Max(MemoryBytes - before, text.Length);
+        size = Math.Max(_machine.AllocatedBytes - before, text.Length);
         return isCompiled;
     }
 

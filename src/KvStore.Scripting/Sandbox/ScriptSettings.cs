@@ -15,7 +15,7 @@ public sealed record ScriptSettings
     public long MemoryBytes { get; init; } = 128 * 1024 * 1024;
 
     /// <summary>
-    /// <c>kv.scripts.keep</c>: how many compiled scripts are kept; beyond it the one goes that was not run for longest.
+    /// <c>kv.scripts.keep</c>: how many scripts of EVAL are cached. The least recently run is evicted.
     /// </summary>
     public int MaxScripts { get; init; } = 4096;
 }

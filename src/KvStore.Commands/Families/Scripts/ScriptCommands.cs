@@ -12,6 +12,7 @@ internal static class ScriptCommands
             context.Reply.Error(error);
             return;
         }
+        context.Scripts.Keep(script);
         // Even a known script: the client may be here because the leader has answered NOSCRIPT.
         context.Scripts.Share(script);
         context.Session.Announcement = context.Scripts.AwaitPeers();

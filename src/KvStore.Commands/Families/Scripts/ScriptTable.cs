@@ -57,7 +57,7 @@ internal static class ScriptTable
     [
         new(Group, "script|load", 3, NoScript | Stale, NoKey, ScriptCommands.Load)
         {
-            Difference = "Loads the script on all nodes, as EVAL does. Each node evicts by `kv.scripts`.",
+            Difference = "Loads the script on all nodes, as EVAL does. Scripts of EVAL are evicted first.",
             Syntax = "script",
             Summary = "Load a script into the scripts cache without executing it",
             Since = "2.6.0",
