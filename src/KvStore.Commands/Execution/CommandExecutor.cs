@@ -30,6 +30,9 @@ public sealed partial class CommandExecutor
     /// <summary>The events that the running command has named; null while notifications are off.</summary>
     internal List<(KeyEvent Event, byte[] Key)>? NamedEvents { get; set; }
 
+    /// <summary>Shows a call to this node's monitors, with a time in microseconds; null while it has none.</summary>
+    internal Action<TracedCall, long>? ShowCall { get; set; }
+
     /// <summary>The number of this node's last mutation when the current run of a batch began.</summary>
     internal long NumberBeforeRun { get; set; }
 
@@ -84,6 +87,7 @@ public sealed partial class CommandExecutor
     internal void CallInTransaction(
         CommandSpec spec, RequestArguments arguments, ReplyWriter reply, ClientSession session)
     {
+        session.Remote?.Trace?.NextStep();
         // An operator's command may send the replica's state to peers, or discard it.
         if (spec.Has(CommandFlags.Admin) && spec.Has(CommandFlags.Extension) && !spec.Writes)
             _running.KeepWrites();

@@ -61,6 +61,8 @@ internal sealed class ScriptCaller : IScriptCaller
         }
         _scope.HasWritten |= spec!.MayWrite;
         _executor.CallNested(spec, taken, _reply, _scope.Session);
+        if (_scope.Session.Remote?.Trace is { } trace && !spec.Has(CommandFlags.Admin))
+            trace.Add(_scope.Session.Database, taken);
         return _output.Written;
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Commands.Messaging;
@@ -26,6 +27,7 @@ public sealed class MonitorFeed : ICommandObserver
         subscriptions.MonitorsChanged = () =>
         {
             _executor.RemoveObserver(this);
+            _executor.ShowCall = _subscriptions.HasMonitors ? Tell : null;
             if (_subscriptions.HasMonitors)
                 _executor.AddObserver(this);
         };
@@ -48,7 +50,6 @@ public sealed class MonitorFeed : ICommandObserver
             Tell(in context);
     }
 
-    // The commands that a forwarded script calls appear on the leader only.
     void ICommandObserver.OnRelayed(ref readonly CommandContext context)
     {
         if (!context.Spec.Has(CommandFlags.Admin))
@@ -62,18 +63,33 @@ public sealed class MonitorFeed : ICommandObserver
         // This node's own part of a split command, which is shown as a whole.
         if (context.Session.Remote is { IsLocal: true, IsInRounds: false })
             return;
-        var now = context.Server.NowMicroseconds;
         var client = _scripts > 0 ? "lua" : context.Session.Address;
-        var line = new ArrayBufferWriter<byte>();
-        line.Write(Encoding.ASCII.GetBytes(
-            $"{now / 1_000_000}.{now % 1_000_000:D6} [{context.Session.Database} {client}]"));
+        var line = BeginLine(context.Server.NowMicroseconds, context.Session.Database, client);
         for (var i = 0; i < context.Count; i++)
-        {
-            line.Write(" "u8);
-            var argument = SlowCommand.IsSecret(in context, i) ? SlowCommand.Redacted : context[i];
-            var room = line.GetSpan(TextQuoting.MaxLength(argument.Length));
-            line.Advance(TextQuoting.Write(room, argument, isAscii: true));
-        }
+            Append(line, SlowCommand.IsSecret(in context, i) ? SlowCommand.Redacted : context[i]);
         _subscriptions.TellMonitors(line.WrittenSpan);
+    }
+
+    // Scripts cannot call the commands that have secrets.
+    private void Tell(TracedCall call, long nowMicroseconds)
+    {
+        var line = BeginLine(nowMicroseconds, call.Database, "lua");
+        for (var i = 0; i < call.Arguments.Count; i++)
+            Append(line, call.Arguments[i]);
+        _subscriptions.TellMonitors(line.WrittenSpan);
+    }
+
+    private static ArrayBufferWriter<byte> BeginLine(long now, int database, string client)
+    {
+        var line = new ArrayBufferWriter<byte>();
+        line.Write(Encoding.ASCII.GetBytes($"{now / 1_000_000}.{now % 1_000_000:D6} [{database} {client}]"));
+        return line;
+    }
+
+    private static void Append(ArrayBufferWriter<byte> line, ReadOnlySpan<byte> argument)
+    {
+        line.Write(" "u8);
+        var room = line.GetSpan(TextQuoting.MaxLength(argument.Length));
+        line.Advance(TextQuoting.Write(room, argument, isAscii: true));
     }
 }

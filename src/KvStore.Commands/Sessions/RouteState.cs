@@ -62,6 +62,9 @@ internal interface IRemoteSession
     /// <summary>Set if its blocking command has waited at a leader which was lost.</summary>
     Doubt? Doubt { get; set; }
 
+    /// <summary>Set during a request whose caller has monitors.</summary>
+    ScriptTrace? Trace { get; set; }
+
     /// <summary>Hands the current command and the rest of the request back to the caller.</summary>
     void Stop(bool needsLeader);
 

@@ -26,7 +26,8 @@ internal static class DiagnosticsTable
         new(Group, "monitor", 1, ForOperators, NoKey, MonitorCommand.Monitor)
         {
             Summary = "Listen for all requests received by the server in real time",
-            Difference = "Shows this node's clients, and on the leader all forwarded commands; a slow monitor is disconnected.",
+            Difference = "Shows this node's clients and their scripts' commands (up to 16 MiB for a forwarded "
+                + "request), and on the leader all forwarded commands; a slow monitor is disconnected.",
         },
         new(Group, "kvnode", -2, Extension, NoKey, ContainerCommands.Container)
         {

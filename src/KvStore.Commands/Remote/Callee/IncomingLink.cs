@@ -134,6 +134,12 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     {
         if (!IsOpen(session))
             return;
+        if (outcome < RunOutcome.InDoubt && session.Session.Remote!.Trace is { Calls: [_, ..] calls })
+        {
+            RequestFormat.WriteCalls(transport.BeginFrame(FrameKind.ScriptCalls, session.Id), calls);
+            transport.EndFrame(link);
+        }
+
         var to = transport.BeginFrame(FrameKind.Reply, session.Id);
         to.Byte((byte)outcome);
         to.Int64(replica.Groups.Map.Epoch);

@@ -82,6 +82,8 @@ public sealed class RemoteSession : IRemoteSession
 
     Doubt? IRemoteSession.Doubt { get; set; }
 
+    ScriptTrace? IRemoteSession.Trace { get; set; }
+
     /// <summary>Takes the batch back from the store, once its replies may leave.</summary>
     public void OnExecuted(BatchStatus status)
     {
@@ -184,6 +186,7 @@ public sealed class RemoteSession : IRemoteSession
             _watchNumber = request.Number;
         _link.Reply(this, outcome, _replies);
 
+        Session.Remote!.Trace = null;
         Commands.Output.Clear();
         Commands.Reset();
         _replies.Clear();

@@ -57,7 +57,8 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
         var round = flags.HasFlag(RequestFlags.Round) ? ReadRound(ref from, caller) : default;
         var database = from.Byte();
         session.IgnoresUses = database >= RequestFormat.IgnoresUses;
-        if ((session.Database = database % RequestFormat.IgnoresUses) >= StorageKey.Databases)
+        session.Remote!.Trace = (database & RequestFormat.IsMonitored) == 0 ? null : new(remote.Commands);
+        if ((session.Database = database % RequestFormat.IsMonitored) >= StorageKey.Databases)
             throw from.Malformed("an unknown database");
         session.RespVersion = flags.HasFlag(RequestFlags.Resp3) ? 3 : 2;
         session.Chosen = new ChosenLevels(ReadLevel(ref from), ReadLevel(ref from), ReadLevel(ref from));

@@ -23,7 +23,7 @@ internal sealed class ClientRoutes(
     private const int RetainedReplies = 256;
 
     // By the command's place in the batch.
-    private (ReadOnlyMemory<byte> Bytes, bool RanHere)[] _replies = [];
+    private RemoteReply[] _replies = [];
     private Dictionary<string, ForwardedWrites>? _writes;
     private int _stored;
     private int _inFlight;
@@ -80,22 +80,21 @@ internal sealed class ClientRoutes(
     /// <summary>Keeps a reply until its turn.</summary>
     /// <param name="command">The command's place in the batch.</param>
     /// <param name="reply">The reply.</param>
-    /// <param name="ranHere">True if a round of this node ran it, which has also counted and observed it.</param>
-    public void Store(int command, ReadOnlyMemory<byte> reply, bool ranHere = false)
+    public void Store(int command, RemoteReply reply)
     {
         if (HasAnswered(command))
             throw new CorruptStateException("A command was answered twice by other nodes.");
         if (command >= _replies.Length)
             Array.Resize(ref _replies, Math.Max(2 * _replies.Length, command + 1));
-        (_replies[command], _stored, StoredBytes) = ((reply, ranHere), _stored + 1, StoredBytes + reply.Length);
+        (_replies[command], _stored, StoredBytes) = (reply, _stored + 1, StoredBytes + reply.Bytes.Length);
     }
 
-    public bool TryTake(int command, out ReadOnlyMemory<byte> reply, out bool ranHere)
+    public bool TryTake(int command, out RemoteReply reply)
     {
-        (reply, ranHere) = command < _replies.Length ? _replies[command] : default;
-        if (reply.IsEmpty)
+        reply = command < _replies.Length ? _replies[command] : default;
+        if (reply.Bytes.IsEmpty)
             return false;
-        (_replies[command], StoredBytes) = (default, StoredBytes - reply.Length);
+        (_replies[command], StoredBytes) = (default, StoredBytes - reply.Bytes.Length);
         if (--_stored == 0 && _replies.Length > RetainedReplies)
             _replies = [];
         return true;
@@ -156,7 +155,11 @@ internal sealed class ClientRoutes(
     public void ClearAsked()
     {
         foreach (var handle in Asked)
+        {
             handle.Replies.Clear();
+            handle.Calls = null;
+        }
+
         Asked.Clear();
     }
 

@@ -109,6 +109,9 @@ internal sealed class OutgoingLink(
                 IsLeaving = true;
                 nodes.AvoidLeaving(Node);
                 break;
+            case FrameKind.ScriptCalls when handle is { Outcome: null }:
+                handle.Calls = RequestFormat.ReadCalls(ref from);
+                break;
             case FrameKind.Reply when handle is { Outcome: null }:
                 OnReply(handle, ref from);
                 break;

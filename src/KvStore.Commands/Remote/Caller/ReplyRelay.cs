@@ -68,8 +68,8 @@ internal sealed class ReplyRelay(
         foreach (var handle in client.Asked)
             StoreReplies(batch, handle);
         client.ClearAsked();
-        if (client.TryTake(batch.Next - 1, out var reply, out var ranHere))
-            return Relay(reply, ranHere, client, ref context);
+        if (client.TryTake(batch.Next - 1, out var reply))
+            return Relay(reply, client, ref context);
         return first is null or { IsBarrier: true, Outcome: RunOutcome.Ran }
             || HasFailedOptional(first)
             || (session.Waiting is BlockedClient waiter && blocked.EndOf(waiter) != WaitEnd.None)
@@ -99,12 +99,13 @@ internal sealed class ReplyRelay(
         for (var i = 0; i < items.Count; i++)
         {
             var at = items[i];
+            var calls = i < replies.Count ? handle.Calls?[i].ToLookup(static call => call.Step) : null;
             if (i < replies.Count || handle.Outcome == RunOutcome.Failed)
-                client.Store(at, replies[Math.Min(i, replies.Count - 1)], ranHere);
+                client.Store(at, new(replies[Math.Min(i, replies.Count - 1)], ranHere, calls));
             else if (handle.Outcome == RunOutcome.Lost && i < handle.Unrepeatable)
-                client.Store(at, UnknownOutcome(handle));
+                client.Store(at, new(UnknownOutcome(handle)));
             else if (handle.Outcome == RunOutcome.Overdue && at >= batch.Next && NeedsLeader(batch, at, handle))
-                client.Store(at, handle.Target == Target.Round ? NoRound : NoLeader);
+                client.Store(at, new(handle.Target == Target.Round ? NoRound : NoLeader));
         }
     }
 
@@ -127,16 +128,16 @@ internal sealed class ReplyRelay(
             statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, Math.Max(handle.Replies.Count, 1));
     }
 
-    private Verdict Relay(ReadOnlyMemory<byte> reply, bool ranHere, ClientRoutes client, ref CommandContext context)
+    private Verdict Relay(RemoteReply answer, ClientRoutes client, ref CommandContext context)
     {
-        var (spec, session) = (context.Spec, context.Session);
+        var (spec, session, reply, ranHere) = (context.Spec, context.Session, answer.Bytes, answer.RanHere);
         session.Bounces = default;
 
         // Only this node knows whether the command is part of a pipeline.
         if (IsSlotMoving(reply))
             return Verdict.Refuse(Errors.SlotMoving, spec.Role);
         if (spec.Role == TransactionRole.Executes)
-            RelayTransaction(reply, ranHere, ref context);
+            RelayTransaction(answer, ref context);
         else
             context.Reply.Relay(reply.Span);
         if (spec.Has(CommandFlags.Watches) && !RespValues.IsError(reply))
@@ -156,15 +157,17 @@ internal sealed class ReplyRelay(
             context.Reply.ForgetError();
         else if (!spec.Has(CommandFlags.Blocking))
             executor.NoteRelayed(spec, context.Arguments, session, context.Reply);
+        ShowCalls(answer, step: 0, in context);
         if (context.Reply.HasError)
             statistics.CountError(context.Reply);
         return Verdict.Answered;
     }
 
     // Also runs the commands that concern this node.
-    private void RelayTransaction(ReadOnlyMemory<byte> replies, bool ranHere, ref CommandContext context)
+    private void RelayTransaction(RemoteReply answer, ref CommandContext context)
     {
         var (session, reply, transaction) = (context.Session, context.Reply, context.Session.Transaction!);
+        var (replies, ranHere, step) = (answer.Bytes, answer.RanHere, 0);
         context.Connections.Discard(session);
         if (RespValues.IsError(replies) || RespValues.IsNull(replies))
         {
@@ -180,6 +183,7 @@ internal sealed class ReplyRelay(
             var (spec, arguments) = ((CommandSpec)command.Command, transaction.ArgumentsOf(command));
             reply.SwitchTo(session.Format);
             var remote = RequestFormat.RunsRemotely(spec) ? RespValues.Take(ref replies) : default;
+            step += remote.IsEmpty ? 0 : 1;
             hasTrackingChanged |= spec.Name is "client|tracking" or "client|caching";
             if (hasTrackingChanged)
                 reads.Invalidate(session, spec, arguments);
@@ -194,10 +198,19 @@ internal sealed class ReplyRelay(
             executor.RelayNested(remote.Span, ref context);
             if (!ranHere)
                 executor.NoteRelayed(spec, arguments, session, reply);
+            ShowCalls(answer, step, in context);
         }
 
         context.Select(session.Database);
         session.UpdateLevels();
+    }
+
+    private void ShowCalls(RemoteReply answer, int step, ref readonly CommandContext context)
+    {
+        if (answer is not { RanHere: false, Calls: { } calls })
+            return;
+        foreach (var call in calls[step])
+            executor.ShowCall?.Invoke(call, context.Server.NowMicroseconds);
     }
 
     private static byte[] Line(string error) => Encoding.ASCII.GetBytes($"-{error}\r\n");

@@ -45,7 +45,10 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         to.Byte((byte)flags);
         if (handle.Target == Target.Round)
             WriteRound(to, handle);
-        to.Byte((byte)(session.Database + (session.IgnoresUses ? RequestFormat.IgnoresUses : 0)));
+        var isMonitored = context.Executor.ShowCall is not null && !handle.IsInOwnRound
+            && context.Replica.Upgrades.Active >= ProtocolVersion.LastingFaults;
+        to.Byte((byte)(session.Database + (session.IgnoresUses ? RequestFormat.IgnoresUses : 0)
+            + (isMonitored ? RequestFormat.IsMonitored : 0)));
         WriteLevels(to, session.Levels, isScanning: handle.Target == Target.Cursor);
         to.Int64(++handle.Client.Requests);
         to.Int64(session.Watch?.RemoteNumber ?? 0);

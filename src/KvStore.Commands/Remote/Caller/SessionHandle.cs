@@ -1,4 +1,5 @@
 using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Slots;
 
@@ -113,6 +114,9 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
 
     /// <summary>The replies, one for each command that ran.</summary>
     public List<ReadOnlyMemory<byte>> Replies { get; } = [];
+
+    /// <summary>The calls of the request's scripts, by the place of their reply; null without monitors.</summary>
+    public ILookup<int, TracedCall>? Calls { get; set; }
 
     /// <summary>True if its requests run in this node's own rounds.</summary>
     public bool IsInOwnRound => Target == Target.Round && Link.Link.IsLocal;

@@ -43,6 +43,9 @@ internal enum FrameKind : byte
 
     /// <summary>To the caller, from protocol 16 on: acknowledge this segment now, and not with the next tick.</summary>
     Probe,
+
+    /// <summary>To the caller, before the reply to a monitored request: the calls of its scripts.</summary>
+    ScriptCalls,
 }
 
 /// <summary>How a request ended. Unless it was <see cref="Lost"/>, the commands without a reply have not run.</summary>

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Binary;
 using KvStore.Protocol.Resp;
 
@@ -44,6 +45,7 @@ internal enum RequestFlags : byte
 /// client   address, user block, rules block; a frame of its own
 /// doubt    group, leader 8, number 8
 /// command  count, argument blocks
+/// calls    { place in the request 4, step 4, database 1, command }; a frame of the callee
 /// </code>
 /// The watch is the number of the connection's last WATCH on any node, or 0 if it watches nothing. The user's rules
 /// travel along, because a user in a node's configuration may differ between nodes; they are empty for a user who may
@@ -58,6 +60,9 @@ internal static class RequestFormat
     /// <summary>Added to the database under CLIENT NO-TOUCH.</summary>
     public const int IgnoresUses = 0x80;
 
+    /// <summary>Added to the database while the caller has monitors, from protocol 16 on.</summary>
+    public const int IsMonitored = 0x40;
+
     /// <summary>Whether a command in a transaction runs on the callee. The rest concern the client's node.</summary>
     public static bool RunsRemotely(CommandSpec spec) =>
         spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
@@ -69,6 +74,26 @@ internal static class RequestFormat
         to.Int32(arguments.Count);
         for (var i = 0; i < arguments.Count; i++)
             to.Block(arguments[i]);
+    }
+
+    public static void WriteCalls(ByteWriter to, List<TracedCall> calls)
+    {
+        foreach (var call in calls)
+        {
+            to.Int32(call.Command);
+            to.Int32(call.Step);
+            to.Byte((byte)call.Database);
+            WriteCommand(to, call.Arguments);
+        }
+    }
+
+    /// <summary>Reads the calls of scripts, by the place of their command in the request.</summary>
+    public static ILookup<int, TracedCall> ReadCalls(ref ByteReader from)
+    {
+        var (calls, arguments) = (new List<TracedCall>(), new ArgumentList());
+        while (!from.IsEmpty)
+            calls.Add(new(from.Int32(), from.Int32(), from.Byte(), ReadCommand(ref from, arguments)));
+        return calls.ToLookup(static call => call.Command);
     }
 
     /// <summary>Appends the next command's arguments to a list, and returns them.</summary>

@@ -1,0 +1,10 @@
+using KvStore.Commands.Sessions;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>The reply of a remote session to one command.</summary>
+/// <param name="Bytes">The reply in RESP.</param>
+/// <param name="RanHere">True if a round of this node ran it, which has also counted and observed it.</param>
+/// <param name="Calls">The calls of its scripts, by <see cref="TracedCall.Step"/>; null without monitors.</param>
+internal readonly record struct RemoteReply(
+    ReadOnlyMemory<byte> Bytes, bool RanHere = false, ILookup<int, TracedCall>? Calls = null);
