@@ -24,7 +24,11 @@ internal sealed class BusySignal(
 
     // Written on the store's turn, and read by the timer.
     private long _turnStartedAt = NoTurn;
+    private long _tickedAt = NoTurn;
     private ulong _incarnation;
+
+    // Set by the timer, and cleared on the store's turn.
+    private bool _wasBusy;
 
     /// <summary>Still true when the store stops if it failed during a turn.</summary>
     public bool IsInTurn => _turnStartedAt != NoTurn;
@@ -44,6 +48,13 @@ internal sealed class BusySignal(
 
     public void EndTurn() => Volatile.Write(ref _turnStartedAt, NoTurn);
 
+    /// <summary>Notes a tick of the store, and returns true if it has been busy since the last one.</summary>
+    public bool Tick()
+    {
+        Volatile.Write(ref _tickedAt, _turnStartedAt);
+        return Interlocked.Exchange(ref _wasBusy, value: false);
+    }
+
     public void Dispose() => _timer?.Dispose();
 
     private void Check()
@@ -56,9 +67,15 @@ internal sealed class BusySignal(
             return;
         }
         var startedAt = Volatile.Read(ref _turnStartedAt);
-        if (startedAt != NoTurn && time.GetElapsedTime(startedAt) is var busy && busy >= Interval / 2 && busy <= limit)
-            peers.Announce(new StillBusy(self));
+        // Many shorter turns in the mailbox keep the tick, and so the status, waiting too.
+        if (startedAt == NoTurn || !(IsLong(startedAt, Interval / 2) || IsLong(Volatile.Read(ref _tickedAt), Interval)))
+            return;
+        Volatile.Write(ref _wasBusy, value: true);
+        peers.Announce(new StillBusy(self));
     }
+
+    private bool IsLong(long since, TimeSpan least) =>
+        since != NoTurn && time.GetElapsedTime(since) is var busy && busy >= least && busy <= limit;
 
     // The store replaces this status with its next report.
     private void Report(DiskReport report)

@@ -104,6 +104,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         switch (message)
         {
             case Tick:
+                if (_busy.Tick())
+                    _shard.Replica.Leadership.Busy.Note(_shard.Replica.Incarnation);
                 _services.AnnounceGateway();
                 _batches.Tick();
                 _shard.Peers.CheckSuspects();

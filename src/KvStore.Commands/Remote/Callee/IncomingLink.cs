@@ -28,7 +28,9 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     private const long MaxBacklogBytes = 512L * 1024 * 1024;
 
     private readonly Dictionary<long, RemoteSession> _sessions = [];
-    private readonly PositionQueue<(RemoteSession Session, long Number)> _forLeader = new(replica, isStrict: isPeer);
+    private readonly PositionQueue<(RemoteSession Session, long Number)> _forLeader =
+        new(replica, isStrict: isPeer) { IsForRound = static request => request.Session.IsInRounds };
+
     private readonly PositionQueue<(RemoteSession Session, long Number)> _forReplica = new(replica, isStrict: false);
     private int _blocked;
     private long _lastProbe;

@@ -131,19 +131,24 @@ internal sealed class Rounds
     public void Tick()
     {
         var dueMs = NowMs - _replica.Administration.Settings.QuorumTimeoutMs - _replica.Disks.PatienceMs;
-        foreach (var (session, _) in Take(_waiting, w => w.SinceMs <= dueMs))
+        foreach (var (session, _) in Take(_waiting, w => IsDue(w.Session, w.SinceMs)))
             Fail(session, mayHaveRun: session.Request!.Value.IsRepeat);
         DropClosed();
-        foreach (var held in Take(_awaitingAll, held => held.SinceMs <= dueMs))
+        foreach (var held in Take(_awaitingAll, held => IsDue(held.Session, held.SinceMs)))
             Fail(held.Session, mayHaveRun: true);
         if (_open is { } open && open.SinceMs <= dueMs)
         {
-            foreach (var (session, _) in Take(open.Ran, static _ => true))
+            foreach (var (session, _) in Take(open.Ran, ran => IsDue(ran.Session, open.SinceMs)))
                 Fail(session, mayHaveRun: open.Round.Entry is not null || session.Request?.IsRepeat == true);
         }
 
         // A voter that has missed a round acknowledges it with a later one.
         _asksAll = _awaitingAll.Count > 0;
+
+        // Voters that are alive and busy will still answer.
+        bool IsDue(RemoteSession session, long sinceMs) => sinceMs <= dueMs
+            && (sinceMs <= dueMs - _replica.Leadership.Busy.QuorumPatienceMs
+                || !_sequencer.HearsVoters(session.Request?.Level ?? ConsistencyLevel.Quorum));
     }
 
     // In a round such a request would get a receipt without replies, and its repeat could no longer run.

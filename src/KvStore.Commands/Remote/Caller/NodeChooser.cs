@@ -67,6 +67,8 @@ internal sealed class NodeChooser(Replica replica)
         return NowMs - _missingSinceMs[(group, target)];
     }
 
+    public void NoteFound(string group, Target target) => _missingSinceMs.Remove((group, target));
+
     public void AvoidClosed(IncarnationId node) => Avoid(node, ClosedMs, mayLead: false);
 
     public void AvoidUnanswered(IncarnationId node) => Avoid(node, ClosedMs, mayLead: true);

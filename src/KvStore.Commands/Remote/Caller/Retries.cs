@@ -62,6 +62,9 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
             && client.DeadlineMs > replica.ElapsedMs;
         var settings = replica.Administration.Settings;
         var limitMs = target == Target.Round ? settings.QuorumTimeoutMs : settings.ForwardTimeoutMs;
+        // After a long command, a leader waits for its followers to confirm it.
+        if (group == _groups.Name && replica.Leadership.IsClaiming)
+            limitMs += replica.Leadership.Busy.PatienceMs;
         var cause = group == _groups.Name ? replica.Leadership.LeaderOutOfReach : null;
         return missingMs >= limitMs && !isPatient
             ? Refuse(cause is null ? NoLeader(target) : $"{NoLeader(target)} ({cause})", ref context)
@@ -107,8 +110,12 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     /// <summary>Wakes the commands if the leader has changed. Call it after every input.</summary>
     public void Settle()
     {
-        if (_leaderChanges != replica.Leadership.Changes)
-            WakeAll();
+        if (_leaderChanges == replica.Leadership.Changes)
+            return;
+        // Between long commands, no tick finds this node leading.
+        if (replica.Leadership.IsLeading)
+            nodes.NoteFound(_groups.Name, Target.Leader);
+        WakeAll();
     }
 
     public void WakeAll()

@@ -1,5 +1,6 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Leader;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Remote.Links;
@@ -43,10 +44,14 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     private long _unrepeatedMs;
     private long _repeatAfterMs = FirstRepeatMs;
     private long _unacknowledgedMs;
+    private long _stalledAfterMs = MaxStalledMs;
     private MarkerWait _marker;
 
     /// <summary>Tells whether overdue segments are lost; null to assume so.</summary>
     public Markers? Markers { get; init; }
+
+    /// <summary>Tells whether the other end is in a long command; null to assume not.</summary>
+    public BusyNodes? Busy { get; init; }
 
     public LinkAddress Address => address;
 
@@ -59,7 +64,7 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     public long SilentMs { get; private set; }
 
     /// <summary>True if the other end has long been silent, or acknowledged nothing. It is ignored then.</summary>
-    public bool IsStalled => Math.Max(SilentMs, _unacknowledgedMs) >= MaxStalledMs;
+    public bool IsStalled => Math.Max(SilentMs, _unacknowledgedMs) >= _stalledAfterMs;
 
     /// <summary>Set by a caller that gives the link up. The other end is ignored, so that its lease runs out.</summary>
     public bool IsAbandoned { get; set; }
@@ -149,7 +154,7 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
         }
         catch (FormatException)
         {
-            _unacknowledgedMs = MaxStalledMs;
+            _unacknowledgedMs = _stalledAfterMs;
         }
     }
 
@@ -158,6 +163,8 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     /// <param name="isUrgent">True while a request is open. It may be waiting for a lease that was lost.</param>
     public void Tick(long passedMs, bool isUrgent = false)
     {
+        if (!IsStalled)
+            _stalledAfterMs = MaxStalledMs + (Busy?.PatienceMsWith(address.To) ?? 0);
         SilentMs += passedMs;
         _idleMs += passedMs;
         if (_inFlight.Count > 0)

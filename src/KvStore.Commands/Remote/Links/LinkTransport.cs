@@ -43,6 +43,7 @@ internal sealed class LinkTransport(Replica replica)
         () => replica.ElapsedMs, Send)
     {
         Markers = replica.Markers,
+        Busy = replica.Leadership.Busy,
     };
 
     /// <summary>Begins a frame, which <see cref="EndFrame"/> must end before the next.</summary>

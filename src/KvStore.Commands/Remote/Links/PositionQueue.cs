@@ -65,6 +65,9 @@ internal sealed class PositionQueue<T>(Replica replica, bool isStrict)
         _waiting.Select(static w => (w.Item, (Position?)w.Position))
             .Concat(_added.Select(static item => (item, (Position?)null)));
 
+    /// <summary>Tells the requests that the timeout of rounds applies to; null for none.</summary>
+    public Func<T, bool>? IsForRound { get; init; }
+
     /// <summary>Adds an item, whose position follows.</summary>
     public void Add(T item) => _added.Add(item);
 
@@ -87,7 +90,7 @@ internal sealed class PositionQueue<T>(Replica replica, bool isStrict)
             return false;
         if (isOpen && HasReached(first.Position))
             reached = first.Position;
-        else if (!isRefused && WaitedMs(first.Position) < replica.Administration.Settings.ForwardTimeoutMs)
+        else if (!isRefused && WaitedMs(first.Position) < TimeoutMs(first.Item))
             return false;
         item = _waiting.Dequeue().Item;
         return true;
@@ -111,6 +114,10 @@ internal sealed class PositionQueue<T>(Replica replica, bool isStrict)
         if (_waiting.TryPeek(out var first) && WaitedMs(first.Position) > replica.Administration.Settings.OverdueMs)
             replica.Leadership.Causality.Fetch(first.Position.Awaited, sender);
     }
+
+    private long TimeoutMs(T item) => replica.Administration.Settings.ForwardTimeoutMs
+        + (IsForRound?.Invoke(item) == true ? replica.Leadership.Busy.QuorumPatienceMs
+            : replica.Leadership.Busy.PatienceMs);
 
     private long WaitedMs(Position position) => replica.Groups.RunningMs - position.AtMs;
 }

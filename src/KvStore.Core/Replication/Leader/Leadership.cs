@@ -21,10 +21,14 @@ public sealed class Leadership
         Connectivity = new(context, peers);
         Disks = new(context, peers, this);
         _election = new(context, peers, peers.Guard, Causality, repairs.Scheduler, Connectivity);
+        Busy = new(context, peers, _election);
         _recent = new(context, _origins, stream);
     }
 
     internal Disks Disks { get; }
+
+    /// <summary>Extends timeouts while nodes run long commands.</summary>
+    public BusyNodes Busy { get; }
 
     /// <summary>Orders messages after the writes that their sender had applied.</summary>
     public Causality Causality { get; }
@@ -160,6 +164,7 @@ public sealed class Leadership
     internal void Tick()
     {
         _election.Tick();
+        Busy.Tick();
         _recent.Forget();
     }
 
@@ -176,6 +181,7 @@ public sealed class Leadership
                 break;
             case StillBusy busy:
                 _election.OnStillBusy(busy.Replica);
+                Busy.Note(busy.Replica);
                 break;
             case NodeHeartbeat node when node.Group != _context.Settings.Group.Name && node.Is(NodeTraits.Serving):
                 Connectivity.OnServing(node.Replica, node.Protocol, isPeer: false);
