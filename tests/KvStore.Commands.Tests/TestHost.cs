@@ -80,7 +80,7 @@ internal sealed class TestHost
         else if (session.Waiting is { IsWoken: true, IsOver: false })
             _held.Add((() => Woken.Contains(session), Resume));
         else
-            _held.Add((() => session.Closing || session.Waiting is SlicedReply or { IsOver: true }, Resume));
+            _held.Add((() => session.Closing || session.Waiting is SliceWait or { IsOver: true }, Resume));
 
         void Return() => executed(status);
         void Resume() => Execute(batch, session, executed);

@@ -29,6 +29,7 @@ internal sealed class Admission(
 {
     private readonly Groups _groups = views.Replica.Groups;
     private readonly Sequencer _sequencer = views.Replica.Quorum.Sequencer;
+    private readonly EvictionWaits _eviction = new(views.Replica.Data.Writes);
 
     /// <summary>Reads the node's state for a run of a batch.</summary>
     /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
@@ -62,6 +63,8 @@ internal sealed class Admission(
         }
         if (isRouted)
             return new Verdict(VerdictKind.ToGroups);
+        if ((_eviction.IsActive || session.Waiting is not null) && _eviction.Decide(spec, ref context) is { } held)
+            return held;
         if (spec.MayUseSeveralKeys && !_groups.IsRouting)
             placement.Crossings.OnCommand(spec, context.Arguments, session);
         var level = LevelOf(spec, context.Arguments, session);
@@ -162,7 +165,7 @@ internal sealed class Admission(
             return state.Closed;
         if (state.WriteRefusal is not null && spec.Writes)
             return state.WriteRefusal;
-        if (!spec.NeedsRoom || views.Databases[0].MakeRoom())
+        if (!spec.NeedsRoom || _eviction.IsActive || views.Databases[0].MakeRoom())
             return null;
         counters.Rejected++;
         return Errors.OutOfMemory;

@@ -169,7 +169,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     public VersionStamp NextStamp() => data.Writes.NextStamp();
 
     /// <inheritdoc/>
-    public bool MakeRoom() => data.Writes.MakeRoom();
+    public bool MakeRoom() => data.Writes.MakeRoom() || data.Writes.IsMakingRoom;
 
     /// <summary>The storage key of a key, valid until the next name is made.</summary>
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) =>

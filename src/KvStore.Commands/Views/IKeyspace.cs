@@ -125,6 +125,6 @@ public interface IKeyspace
     /// <summary>A version that no node will use again, above every version that this node has seen.</summary>
     VersionStamp NextStamp();
 
-    /// <summary>Brings memory below its limit, by evicting where that is allowed; false when it stays above.</summary>
+    /// <summary>Evicts a slice of keys if memory is above its limit; false if eviction cannot make room.</summary>
     bool MakeRoom();
 }

@@ -164,10 +164,7 @@ public sealed unsafe partial class Keyspace
         // Running totals, by which each key has the same chance.
         Span<long> totals = stackalloc long[Partitions];
         for (var (range, sum) = (0, 0L); range < Partitions; range++)
-        {
-            var (counts, pins) = (_partitions[range].Counts, region.PinsIn(range));
-            totals[range] = sum += Math.Min(counts.KeysOf(pins), isVolatile ? counts.ExpiringKeys : int.MaxValue);
-        }
+            totals[range] = sum += CountEvictable(range, region, isVolatile);
 
         Record* chosen = null;
         var (least, left) = (long.MaxValue, order == EvictionOrder.Random ? 1 : Samples);
@@ -201,5 +198,15 @@ public sealed unsafe partial class Keyspace
     {
         _random += 0x9e3779b97f4a7c15;
         return ByteHash.Mix(_random, _random ^ 0xe7037ed1a0b428db);
+    }
+
+    /// <summary>False if no later <see cref="SampleForEviction"/> can find one of the present keys.</summary>
+    internal bool MayHaveEvictable(KeyRegion? only, bool isVolatile) =>
+        Enumerable.Range(0, Partitions).Any(range => CountEvictable(range, only ?? Pins.Everything, isVolatile) > 0);
+
+    private long CountEvictable(int range, KeyRegion region, bool isVolatile)
+    {
+        var counts = _partitions[range].Counts;
+        return Math.Min(counts.KeysOf(region.PinsIn(range)), isVolatile ? counts.ExpiringKeys : int.MaxValue);
     }
 }

@@ -197,7 +197,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         shard.Drain();
         isReadOnly |= shard.Replica.Disks.Own.Condition != DiskCondition.Quick && ShowsNoData(batch);
         _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
-        if (_removals.HasWork || (status == BatchStatus.Suspended && batch.Session.Waiting is SlicedReply))
+        if (_removals.HasWork || (status == BatchStatus.Suspended && batch.Session.Waiting is SliceWait))
             QueueSlice();
     }
 

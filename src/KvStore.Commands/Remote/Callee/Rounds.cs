@@ -91,17 +91,20 @@ internal sealed class Rounds
         var hasAnswered = _hasAnswered;
         _hasAnswered = false;
         DropClosed();
+        if (_replica.Data.Writes.IsEvictionPaused)
+            RenewWaitsForRoom();
         if (hasAnswered || _open is not null || !HasWork || !MayBegin())
             return;
         var hearsAll = _sequencer.HearsVoters(ConsistencyLevel.All);
         _running.ClearRound();
         _draft.Begin(MayWrite());
+        RenewWaitsForRoom();
         var (kept, culprit) = (0, RunServed());
         var count = _waiting.Count;
         for (var i = 0; i < count; i++)
         {
             var session = _waiting[i].Session;
-            if (culprit is not null || _draft.IsFull || !MayRun(_waiting[i], hearsAll))
+            if (culprit is not null || _draft.IsFull || AwaitsRoom(session) || !MayRun(_waiting[i], hearsAll))
             {
                 _waiting[kept++] = _waiting[i];
                 continue;
@@ -174,10 +177,24 @@ internal sealed class Rounds
     {
         var (remote, timeoutMs) = (request.Session, _replica.Administration.Settings.QuorumTimeoutMs);
         return (hearsAll || !NeedsAll(remote))
+            && !(_replica.Data.Writes.IsEvictionPaused && AwaitsRoom(remote))
             && (remote.Session.Waiting is not null
                 || NowMs - request.SinceMs > Math.Min(Offer.PatienceMs, timeoutMs / 2)
                 || !_waiters.WouldBeOvertakenBy(remote.Commands, remote.Session.Database));
     }
+
+    // Each draft begins with a slice of evictions. That is no wait for the voters, so the timeout starts again.
+    private void RenewWaitsForRoom()
+    {
+        for (var i = 0; _replica.Data.Writes.IsMakingRoom && i < _waiting.Count; i++)
+        {
+            if (AwaitsRoom(_waiting[i].Session))
+                _waiting[i] = (_waiting[i].Session, NowMs);
+        }
+    }
+
+    private bool AwaitsRoom(RemoteSession remote) =>
+        _replica.Data.Writes.IsMakingRoom && remote.Request is { MayWrite: true } && remote.Session.Waiting is null;
 
     // Returns the last one if the draft is too large now.
     private RemoteSession? RunServed()

@@ -2,7 +2,7 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Entries;
 
-/// <summary>The memory that tombstones may take, beside the limit, while they wait for an absent replica.</summary>
+/// <summary>The memory that tombstones may take, beside the limit, while they wait to be collected.</summary>
 internal sealed class TombstoneBudget(ReplicaContext context, Contents contents) : IEntryVisitor
 {
     /// <summary>Even with a small limit, this lasts until the voters may forget the replica.</summary>
@@ -19,6 +19,12 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
 
     /// <summary>About two milliseconds, twice a second while a replica is away.</summary>
     private const int EntriesPerStep = 20_000;
+
+    /// <summary>
+    /// Each eviction leaves a tombstone. They count up to this part of the limit, or a cache of small values would be
+    /// deleted to the last key before the first is collected.
+    /// </summary>
+    private const int CountedPart = 8;
 
     private long _exemptUntilMs;
 
@@ -37,12 +43,26 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     public bool HasAny => contents.Tombstones > 0;
 
     /// <summary>The bytes above the limit for which nothing is evicted.</summary>
-    public long LeastExemptBytes => IsExempt ? Math.Min(contents.Keyspace.TombstoneBytes, AllowanceBytes) : 0;
+    public long LeastExemptBytes => IsExempt ? Math.Min(contents.Keyspace.TombstoneBytes, AllowanceBytes)
+        : IsCache ? Math.Clamp(UncountedBytes, 0, context.Settings.MemoryLimitBytes)
+        : 0;
+
+    /// <summary>True while a cache has more tombstones than count towards its limit.</summary>
+    public bool IsPressing => IsCache && UncountedBytes > 0;
+
+    /// <summary>True if there is no room for the tombstones of further evictions.</summary>
+    public bool IsFull => UncountedBytes > (IsExempt ? AllowanceBytes : context.Settings.MemoryLimitBytes);
 
     /// <summary>The bytes above the limit for which no write is refused.</summary>
     public long MostExemptBytes => IsExempt ? Math.Min(MostBytes, AllowanceBytes) : 0;
 
     private bool IsExempt => context.ElapsedMs < _exemptUntilMs;
+
+    private bool IsCache => context.Settings is { MemoryLimitBytes: > 0, Eviction: not EvictionPolicy.NoEviction };
+
+    // A limit below the size of an empty keyspace must still leave room for some tombstones.
+    private long UncountedBytes => contents.Keyspace.TombstoneBytes
+        - (Math.Max(context.Settings.MemoryLimitBytes, Keyspace.DigestBytes) / CountedPart);
 
     private long AllowanceBytes => Math.Max(MinAllowanceBytes, context.Settings.MemoryLimitBytes);
 

@@ -28,6 +28,9 @@ internal sealed class TombstoneCollector(
     /// </summary>
     private const int BucketsPerTick = 10_000;
 
+    /// <summary>A full cache accepts writes only as fast as the tombstones of its evictions are collected.</summary>
+    private const int PressingBucketsPerTick = 100_000;
+
     /// <summary>About 0.1 ms of work. Further slices follow between other turns while more are due.</summary>
     private const int MembersPerSlice = 1_000;
 
@@ -73,8 +76,9 @@ internal sealed class TombstoneCollector(
         {
             Collectable = contents.Expiry.Final.Collectable;
             var (timeMs, clock) = Collectable.Within(limit);
+            var buckets = contents.TombstoneBudget.IsPressing ? PressingBucketsPerTick : BucketsPerTick;
             _walkCursor = contents.Keyspace.Collect(
-                _walkCursor, BucketsPerTick, _walkClock, timeMs, ref collected, clock);
+                _walkCursor, buckets, _walkClock, timeMs, ref collected, clock);
         }
         context.Counters.Collected += collected;
     }

@@ -5,21 +5,28 @@ namespace KvStore.Core.Replication.Writes;
 /// <content>Deletes keys to stay within the memory limit.</content>
 public sealed partial class ClientWrites
 {
-    /// <summary>
-    /// Keys and members that one command may evict: about two milliseconds of the owner's turn. A command that this
-    /// does not make room for is refused, and the next goes on.
-    /// </summary>
-    private const int MaxEvictionsPerCommand = 1_000;
+    /// <summary>Keys and members that one call may evict: about two milliseconds of the owner's turn.</summary>
+    private const int EvictionsPerSlice = 1_000;
 
-    /// <summary>
-    /// An eviction leaves a tombstone until all replicas have it. While these take less than this part of the limit,
-    /// keys are evicted that free no more than will be collected; beyond it, only ones that free memory at once.
-    /// Otherwise a database of small values would be deleted to the last while collection waits for a replica that is
-    /// down.
-    /// </summary>
-    private const int TombstonePart = 8;
+    /// <summary>Writes wait this long for tombstones to be collected: three syncs under the laziest policy.</summary>
+    private const long CollectionPatienceMs = 30_000;
+
+    /// <summary>Writes wait this long for a key that samples miss, or that needs the peers' next statuses.</summary>
+    private const long SamplePatienceMs = 2_000;
+
+    /// <summary>Half a tick, so that each tick brings another attempt.</summary>
+    private const long RetryMs = 50;
 
     private byte[] _evicted = [];
+    private long? _fullSinceMs;
+    private long? _missedSinceMs;
+    private long _retryAtMs;
+
+    /// <summary>True if the last <see cref="MakeRoom"/> failed and a later one may succeed, so writes wait.</summary>
+    public bool IsMakingRoom { get; private set; }
+
+    /// <summary>True while that later call is not worth making yet.</summary>
+    public bool IsEvictionPaused => IsMakingRoom && _context.ElapsedMs < _retryAtMs;
 
     private bool MayBeEvictedByPeer => _context.Settings.Eviction.IsVolatile() && _stream.HasPeers;
 
@@ -46,10 +53,13 @@ public sealed partial class ClientWrites
     private bool EvictToLimit()
     {
         var limit = _context.Settings.MemoryLimitBytes;
-        return limit == 0
-            || _contents.Keyspace.MemoryBytes <= limit
-            || IsWithin(limit)
-            || (_context.Settings.Eviction.Order() is { } order && Evict(limit, order))
+        IsMakingRoom = false;
+        if (limit == 0 || _contents.Keyspace.MemoryBytes <= limit || IsWithin(limit))
+        {
+            _missedSinceMs = null;
+            return true;
+        }
+        return (_context.Settings.Eviction.Order() is { } order && Evict(limit, order))
             || _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.MostExemptBytes;
     }
 
@@ -60,16 +70,19 @@ public sealed partial class ClientWrites
     {
         var isVolatile = _context.Settings.Eviction.IsVolatile();
         var heardClock = isVolatile ? _stream.Origins.HeardClock() : ulong.MaxValue;
-        for (var evicted = 0L; evicted < MaxEvictionsPerCommand;)
+        for (var evicted = 0L; evicted < EvictionsPerSlice;)
         {
             var before = _contents.Keyspace.Count;
-            // A limit below the size of an empty keyspace must still leave room for some tombstones.
-            var mustFree = _contents.Keyspace.TombstoneBytes - _contents.TombstoneBudget.LeastExemptBytes
-                > Math.Max(limit, Keyspace.DigestBytes) / TombstonePart;
+            var mustFree = _contents.TombstoneBudget.IsFull;
+            if (!mustFree)
+                _fullSinceMs = null;
+            else if (TryPause(ref _fullSinceMs, CollectionPatienceMs))
+                return false;
             // Of a collection that is still being imported, only the rest would arrive.
             if (!_contents.Keyspace.SampleForEviction(
                 _context.NowMs, mustFree, out var key, _contents.Owned, order, isVolatile, heardClock))
-                return false;
+                return !mustFree && HasRoomWithoutEviction(limit, isVolatile);
+            _missedSinceMs = null;
             // Counted first, so that a listener can tell an eviction from a client's deletion.
             _context.Counters.Evicted++;
             if (isVolatile)
@@ -81,7 +94,30 @@ public sealed partial class ClientWrites
             if (IsWithin(limit))
                 return true;
         }
+        IsMakingRoom = true;
         return false;
+    }
+
+    // Tombstones alone are no reason to refuse a write, since they will be collected.
+    private bool HasRoomWithoutEviction(long limit, bool isVolatile)
+    {
+        var keyspace = _contents.Keyspace;
+        if (keyspace.MemoryBytes
+            <= limit + Math.Max(keyspace.TombstoneBytes, _contents.TombstoneBudget.MostExemptBytes))
+            return true;
+        if (keyspace.MayHaveEvictable(_contents.Owned, isVolatile))
+            TryPause(ref _missedSinceMs, SamplePatienceMs);
+        return false;
+    }
+
+    private bool TryPause(ref long? sinceMs, long patienceMs)
+    {
+        sinceMs ??= _context.ElapsedMs;
+        _retryAtMs = _context.ElapsedMs + RetryMs;
+        // No wait helps if even an empty keyspace exceeds the limit.
+        IsMakingRoom =
+            _context.ElapsedMs - sinceMs < patienceMs && _context.Settings.MemoryLimitBytes > Keyspace.DigestBytes;
+        return IsMakingRoom;
     }
 
     /// <summary>
