@@ -146,12 +146,40 @@ public sealed class LimitTests : IDisposable
         var store = Store(NoTimeLimit, out var scripts);
         for (var i = 0; i < 8; i++)
             store.Resp("EVAL", $"return {i}", "0");
-        var first = store.Resp("SCRIPT", "LOAD", "return 0")[5..45];
-        store.Resp("EVALSHA", first, "0").ShouldBe(":0\r\n");
-        store.Resp("EVAL", "return 'one more'", "0");
-        scripts.Count.ShouldBe(7);
-        store.Resp("EVALSHA", first, "0").ShouldBe(":0\r\n");
-        scripts.TextBytes.ShouldBe((6 * "return 0".Length) + "return 'one more'".Length);
+        store.Resp("EVAL", "return 0", "0");
+        store.Resp("EVAL", "return 8", "0");
+        scripts.All.Select(static script => (char)script.Text.Span[^1]).Order().ShouldBe("02345678");
+        scripts.TextBytes.ShouldBe(8 * "return 0".Length);
+    }
+
+    [Fact]
+    public void Loaded_scripts_stay_until_they_alone_fill_the_memory()
+    {
+        var store = Store(NoTimeLimit, out var scripts);
+        var loaded = Enumerable.Range(0, 20).Select(i => store.Resp("SCRIPT", "LOAD", $"return {i}")[5..45]).ToList();
+        var padding = new string('x', 1 << 20);
+        for (var i = 0; i < 30; i++)
+            store.Resp("EVAL", $"return {i} --{(i < 20 ? "" : padding)}", "0");
+        store.Resp(["SCRIPT", "EXISTS", .. loaded]).ShouldNotContain(":0");
+
+        for (var i = 0; i < 10; i++)
+            store.Resp("SCRIPT", "LOAD", $"return {i} --{padding}").ShouldStartWith("$40");
+        scripts.TextBytes.ShouldBeLessThan(8 << 20);
+    }
+
+    [Fact]
+    public void A_new_script_does_not_begin_a_collection()
+    {
+        var store = Store(NoTimeLimit, out var scripts, maxScripts: 4096);
+        var collections = 0;
+        for (var i = 0; i < 200; i++)
+        {
+            store.Resp("EVAL", "return #string.rep('x', 5000)", "0");
+            var before = scripts.InterpreterBytes;
+            store.Resp("EVAL", $"return {i}", "0");
+            collections += scripts.InterpreterBytes < before ? 1 : 0;
+        }
+        collections.ShouldBeLessThan(20);
     }
 
     [Fact]

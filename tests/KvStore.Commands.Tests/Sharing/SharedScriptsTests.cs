@@ -19,6 +19,21 @@ public sealed class SharedScriptsTests
     }
 
     [Fact]
+    public void A_loaded_script_is_kept_by_the_peers_and_by_a_node_that_joins()
+    {
+        _nodes[0].Load("PING");
+        _nodes[0].Scripts.Keep(_nodes[0].Scripts.All.Single());
+        _nodes[0].Load("DBSIZE");
+        _nodes.Settle();
+        _nodes.Stop(_nodes[0]);
+
+        var joined = _nodes.Start();
+        _nodes.Settle();
+
+        joined.Scripts.All.Where(static s => s.IsKept).ShouldHaveSingleItem().Text.Length.ShouldBe(4);
+    }
+
+    [Fact]
     public void A_known_script_is_not_announced_again()
     {
         _nodes[0].Load("PING");

@@ -88,9 +88,29 @@ public sealed class MemoryLimitTests
         for (var i = 0; i < 15_000; i++)
             replica.Writes.Set(Key(i), "1"u8);
         for (var i = 0; i < 20; i++)
-            replica.Writes.MakeRoom().ShouldBeFalse();
-        // An eighth of the limit in tombstones of 48 bytes, and one more.
-        replica.Status.Counters.Evicted.ShouldBe((Limit / 8 / 48) + 1);
+            replica.Writes.MakeRoom();
+        replica.Writes.MakeRoom().ShouldBeTrue();
+        // Beside the digests, the tables and an eighth of the limit in tombstones.
+        replica.Data.Count.ShouldBeGreaterThan(7_000);
+    }
+
+    [Fact]
+    public void Writes_wait_a_bounded_time_for_tombstones_that_are_never_collected()
+    {
+        using var cluster = Cluster(1, EvictionPolicy.AllKeysLru);
+        var replica = cluster.Replicas[0];
+        for (var i = 0; i < 100_000 && !replica.Writes.IsEvictionPaused; i++)
+        {
+            if (replica.Writes.MakeRoom())
+                replica.Writes.Set(Key(i), "1"u8);
+        }
+        replica.Writes.IsEvictionPaused.ShouldBeTrue();
+        replica.Data.MemoryBytes.ShouldBeLessThan(Limit * 21 / 10);
+
+        replica.Advance(replica.NowMs + 30_000);
+
+        replica.Writes.MakeRoom().ShouldBeFalse();
+        replica.Writes.IsMakingRoom.ShouldBeFalse();
     }
 
     [Fact]
