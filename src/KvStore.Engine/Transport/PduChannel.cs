@@ -19,12 +19,16 @@ internal static class PduChannel
     /// <summary>
     /// Whether a message of the store is a sign of life: a status, a heartbeat, or a busy, disk or reach report.
     /// </summary>
-    public static bool IsStatus(ReadOnlySpan<byte> pdu)
+    public static bool IsStatus(ReadOnlySpan<byte> pdu) => Manifest(pdu) is [var letter] && "Scbdh"u8.Contains(letter);
+
+    /// <summary>Whether it is the sign of life that another thread sends during a long turn of the store.</summary>
+    public static bool IsBusySignal(ReadOnlySpan<byte> pdu) => Manifest(pdu) is [(byte)'b'];
+
+    private static ReadOnlySpan<byte> Manifest(ReadOnlySpan<byte> pdu)
     {
         var payload = Field(Field(Field(pdu, 1), 2), 2);
         // Only an actor selection has no manifest of one letter.
-        var manifest = Field(payload, 3) is [_] direct ? direct : Field(Field(Field(payload, 1), 1), 3);
-        return manifest is [var letter] && "Scbdh"u8.Contains(letter);
+        return Field(payload, 3) is [_] direct ? direct : Field(Field(Field(payload, 1), 1), 3);
     }
 
     // Empty where the message has no such field.

@@ -32,8 +32,7 @@ internal sealed class PeerAssociation(
     /// <summary>Never asks Akka to retry, since its writer would buffer without a bound meanwhile.</summary>
     public override bool Write(ByteString payload)
     {
-        if (_data is { } data && PduChannel.Of(payload.Span) == Channel.Data
-            && !(PduChannel.IsStatus(payload.Span) && data.IsBusy))
+        if (_data is { } data && PduChannel.Of(payload.Span) == Channel.Data && !data.IsOvertakenBy(payload.Span))
             data.Sender.Send(payload.Memory, LoopTurns.Current);
         else
             control.Sender.Send(payload.Memory);

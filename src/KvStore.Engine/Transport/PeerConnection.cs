@@ -15,10 +15,20 @@ internal sealed class PeerConnection(
     // The bytes by which the reader's buffer has grown, and which it has claimed from the shared budget.
     private int _claimedBytes;
 
-    /// <summary>True while a message would wait behind much data that is making progress.</summary>
-    public bool IsBusy => _progress.IsMovingBacklog(SendProgress.WithKernel(socket, Sender.Bytes));
-
     public FrameSender Sender { get; } = new(stream, new Cork(socket), context.MaxQueuedBytes, counters);
+
+    /// <summary>
+    /// Whether a message is a sign of life that would wait although the network works: behind much data that is making
+    /// progress, or behind a write that only the store's busy loop can start or continue.
+    /// </summary>
+    public bool IsOvertakenBy(ReadOnlySpan<byte> pdu)
+    {
+        if (!PduChannel.IsStatus(pdu))
+            return false;
+        var own = Sender.Bytes;
+        var all = SendProgress.WithKernel(socket, own);
+        return _progress.IsMovingBacklog(all) || (PduChannel.IsBusySignal(pdu) && SendProgress.IsHeldHere(own, all));
+    }
 
     /// <summary>Passes each message to <paramref name="onMessage"/> until the connection ends.</summary>
     /// <param name="peer">For the log.</param>

@@ -42,6 +42,10 @@ internal sealed class SendProgress(TimeProvider time)
         return (BitConverter.ToInt64(info[AcknowledgedAt..]), bytes.Waiting + BitConverter.ToInt32(info[UnsentAt..]));
     }
 
+    /// <summary>Whether bytes wait in this process although the kernel has sent all that it was given.</summary>
+    public static bool IsHeldHere((long Sent, long Waiting) own, (long Sent, long Waiting) withKernel) =>
+        OperatingSystem.IsLinux() && own.Waiting > 0 && withKernel.Waiting == own.Waiting;
+
     /// <summary>Takes the connection's current counts.</summary>
     public bool IsMovingBacklog((long Sent, long Waiting) bytes)
     {

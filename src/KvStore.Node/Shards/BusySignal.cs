@@ -20,7 +20,11 @@ internal sealed class BusySignal(
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>A store that spends this much of an interval on its peers' messages is what delays them.</summary>
+    private static readonly TimeSpan BacklogWork = TimeSpan.FromMilliseconds(100);
+
     private IDisposable? _timer;
+    private (long Since, TimeSpan Work) _intake;
 
     // Written on the store's turn, and read by the timer.
     private long _turnStartedAt = NoTurn;
@@ -53,6 +57,24 @@ internal sealed class BusySignal(
     {
         Volatile.Write(ref _tickedAt, _turnStartedAt);
         return Interlocked.Exchange(ref _wasBusy, value: false);
+    }
+
+    /// <summary>
+    /// Call it after taking in a peer's message. While this store works off a backlog, the sender's statuses wait in
+    /// it, so its data counts as a sign of life, and the peers are told why this node answers late.
+    /// </summary>
+    /// <returns>That sign of life, a few times a second; otherwise null.</returns>
+    public StillBusy? AfterIntake(IActorRef sender)
+    {
+        if (_timer is null)
+            return null;
+        if (time.GetElapsedTime(_intake.Since, _turnStartedAt) > Interval)
+            _intake = (_turnStartedAt, TimeSpan.Zero);
+        if ((_intake.Work += time.GetElapsedTime(_turnStartedAt)) < BacklogWork)
+            return null;
+        _intake = default;
+        peers.Announce(new StillBusy(new(_incarnation)));
+        return peers.PeerAt(sender) is { } peer ? new StillBusy(peer) : null;
     }
 
     public void Dispose() => _timer?.Dispose();

@@ -90,6 +90,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         else
         {
             Route(message);
+            if (message is PeerMessage && _busy.AfterIntake(Sender) is { } alive)
+                Route(alive);
             if (_shard.Replica.NeedsTick)
                 Route(Tick.Instance);
             _services.AfterMessage(message);

@@ -34,6 +34,17 @@ public sealed class StatusLaneTests
         progress.IsMovingBacklog((4 * stepBytes, waitingBytes)).ShouldBe(overtakes);
     }
 
+    [LinuxFact]
+    public void A_busy_signal_overtakes_a_write_that_waits_for_the_store_and_not_for_the_network()
+    {
+        var signal = AkkaPdus.Selection(TestNode.InboxPath, AkkaPdus.Payload(6100, "b", [1]));
+
+        PduChannel.IsBusySignal(AkkaPdus.Envelope("to", TestNode.InboxPath, signal)).ShouldBeTrue();
+        SendProgress.IsHeldHere((0, 100), (0, 100)).ShouldBeTrue();
+        SendProgress.IsHeldHere((0, 100), (0, 5_000)).ShouldBeFalse();
+        SendProgress.IsHeldHere((0, 0), (0, 0)).ShouldBeFalse();
+    }
+
     private static bool IsStatus(byte[] payload) =>
         PduChannel.IsStatus(AkkaPdus.Envelope("to", TestNode.InboxPath, payload));
 
