@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace KvStore.Core.Memory;
@@ -30,12 +31,11 @@ internal sealed class IncarnationIds
 
     /// <summary>The index of <paramref name="id"/>, a new one if it was never seen.</summary>
     /// <exception cref="InvalidOperationException">More process starts than a record can tell apart.</exception>
-    public int IndexOf(IncarnationId id)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public int IndexOf(IncarnationId id) => id == _lastId ? _lastIndex : id == IncarnationId.None ? 0 : LookUp(id);
+
+    private int LookUp(IncarnationId id)
     {
-        if (id == _lastId)
-            return _lastIndex;
-        if (id == IncarnationId.None)
-            return 0;
         if (!_indexes.TryGetValue(id, out var index))
         {
             index = _ids.Count;

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
@@ -43,20 +45,31 @@ public static class ContentHash
     internal static UInt128 Term(KeyHash key, in EntryView entry) => TermOfContent(key, entry, OfEntry(entry));
 
     /// <summary>The same for a value whose <see cref="OfValue"/> is known.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static UInt128 Term(KeyHash key, in EntryView entry, ulong valueHash) =>
         TermOfContent(key, entry, OfEntry(entry, valueHash));
+
+    /// <summary>The change of a digest when a value is deleted at a version.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static UInt128 OfDeleting(ReadOnlySpan<byte> key, in EntryView value, VersionStamp version)
+    {
+        var hash = OfKey(key);
+        return Term(hash, new(version, EntryKind.Deleted, 0, []), 0) - Term(hash, value, OfValue(value.Value));
+    }
 
     /// <summary>Copies a long value to memory that it does not overlap, and returns its hash.</summary>
     internal static ulong CopyValue(ReadOnlySpan<byte> value, Span<byte> to) => ByteHash.Copy(value, to, ValueSeed);
 
     internal static KeyHash OfKey(ReadOnlySpan<byte> key) => new(ByteHash.Of(key, LowSeed), ByteHash.Of(key, HighSeed));
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong OfEntry(in EntryView entry, ulong valueHash)
     {
         var deleted = entry.Kind == EntryKind.Deleted ? 1UL : 0UL;
         return ByteHash.Mix(valueHash ^ LowSeed, (ulong)entry.ExpiresAtMs ^ deleted ^ HighSeed);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static UInt128 TermOfContent(KeyHash key, in EntryView entry, ulong content)
     {
         var version = ByteHash.Mix(entry.Version.Clock ^ LowSeed, entry.Version.Incarnation.Value ^ HighSeed);

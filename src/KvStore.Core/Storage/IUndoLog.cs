@@ -15,6 +15,9 @@ internal unsafe interface IUndoLog
     /// <summary>The members and deadline entries in a key's record are about to be removed or unpacked.</summary>
     void OnUnpacking(Record* key, in PageView members);
 
+    /// <summary>A run is about to be merged into a key's only set; null if the key has no members.</summary>
+    void OnMerging(Partition partition, ReadOnlySpan<byte> key, LargeSet* set);
+
     /// <summary>A large set was taken from its key. True if the log will reclaim it or give it back.</summary>
     bool TryKeep(Record* key, LargeSet* set);
 

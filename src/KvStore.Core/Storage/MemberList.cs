@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Core.Memory;
 using KvStore.Core.Storage.Pages;
 using KvStore.Core.Storage.Sets;
 
@@ -164,6 +165,8 @@ public readonly unsafe struct MemberList
 
         /// <summary>The current member's value, without the cost of unpacking its name.</summary>
         public readonly ReadOnlySpan<byte> Value => _codec.ValueOf(_walk.Page, _walk.Header);
+
+        internal readonly Scratch Scratch => _codec.Scratch;
 
         internal readonly MemberHeader Header => _walk.Header;
 

@@ -202,6 +202,7 @@ internal sealed unsafe partial class Partition
     {
         // Merging a bucket, which is empty as a rule, costs a fraction of freeing a member.
         const int bucketsPerMember = 8;
+        Large.Drafted.Tick();
         var freed = Large.FreeDropped(budget);
         var merged = Keys.Buckets.Shrink((int)Math.Min((long)(budget - freed) * bucketsPerMember, int.MaxValue));
         // A merged bucket may have records on both sides of a scrub's cursor.

@@ -44,6 +44,12 @@ internal unsafe struct BeforeImage
     /// <summary>True if the value is a patch that leads back to the entry.</summary>
     public bool IsPatch;
 
+    /// <summary>
+    /// True if the key had no members but those of <see cref="Dropped"/>, which is a copy. The value has the ids of the
+    /// original's pages.
+    /// </summary>
+    public bool IsWhole;
+
     private EntryKind _kind;
     private long _expiresAtMs;
     private int _keyLength;

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Pages;
@@ -13,7 +14,7 @@ namespace KvStore.Core.Undo;
 /// <remarks>
 /// An entry is copied when it is first overwritten after a <see cref="Begin"/>, so each savepoint's images are bounded
 /// by what the keyspace had and by the names that were added. A deleted large set and a flushed keyspace are not
-/// copied: they are freed once no rollback needs them.
+/// copied: they are freed once no rollback needs them. A set is copied whole before its first run.
 /// </remarks>
 internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
 {
@@ -69,7 +70,9 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         for (; (nint)_last != start; RemoveLast())
         {
             var name = BeforeImage.Key(_last);
-            if (_last->Dropped != null)
+            if (_last->IsWhole)
+                RestoreWhole(_last);
+            else if (_last->Dropped != null)
                 PartitionOf(name).Reattach(keyspace.Find(name, out _), name, _last->Dropped);
             else if (_last->Packed != KeyType.None)
                 Repack(_last);
@@ -125,6 +128,18 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         if (deadlines.Length > 0)
             AddPacked(key, deadlines);
         AddPacked(key, members);
+    }
+
+    void IUndoLog.OnMerging(Partition partition, ReadOnlySpan<byte> key, LargeSet* set)
+    {
+        if (set != null && set->LastRunClock > _newestBefore.Clock)
+            return;
+        var ids = new List<ulong>();
+        for (var page = set == null ? null : set->Names.First; page != null; page = PageTree.Neighbour(page))
+            ids.Add(page->Id);
+        Add(key, new(VersionStamp.None, EntryKind.Value, 0, MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(ids))));
+        _last->Dropped = set == null ? null : partition.Large.Copy(set);
+        _last->IsWhole = true;
     }
 
     bool IUndoLog.TryKeep(Record* key, LargeSet* set)
@@ -197,6 +212,24 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         if (image->NewestOfSet != VersionStamp.None
             && partition.MembersOf(place.Key).OfType(place.Type).Large is var set && set != null)
             (set->Sums.Newest, set->Sums.NewestValueClock) = (image->NewestOfSet, image->NewestValueClockOfSet);
+    }
+
+    private void RestoreWhole(BeforeImage* image)
+    {
+        var name = BeforeImage.Key(image);
+        var key = keyspace.Find(name, out var partition);
+        // With their own, higher ids, repeated rollbacks would keep a walk from ever passing these pages.
+        var copy = image->Dropped == null ? null : image->Dropped->Names.First;
+        foreach (var id in MemoryMarshal.Cast<byte, ulong>(BeforeImage.Entry(image).Value))
+        {
+            if (partition.Large.Pages.From(id) is var original && original != null && original->Id == id)
+                partition.Large.Pages.Swap(original, copy);
+            copy = PageTree.Neighbour(copy);
+        }
+        while (partition.MembersOf(key.Key).First is { Exists: true } written)
+            partition.DropWhole(ref key, written.Large, undoLog: null);
+        if (image->Dropped != null)
+            partition.Reattach(key, name, image->Dropped);
     }
 
     private void Repack(BeforeImage* image)

@@ -27,10 +27,15 @@ public sealed class PackingPropertyTests
     [InlineData(1299)] // During a walk the key is deleted, written again, and its tombstone collected.
     public void Fields_and_their_deadlines_equal_plain_ones_under_any_order_of_mutations(int seed) => Check(seed, true);
 
-    private static void Check(int seed, bool hasDeadlines)
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Runs_give_the_contents_and_digests_of_their_single_mutations_in_any_order(int seed) =>
+        Check(seed, hasDeadlines: seed % 7 == 0, hasRuns: true);
+
+    private static void Check(int seed, bool hasDeadlines, bool hasRuns = false)
     {
-        using var run = new Run(seed, hasDeadlines);
-        for (var round = 0; round < 60; round++)
+        using var run = new Run(seed, hasDeadlines) { HasRuns = hasRuns };
+        for (var round = 0; round < (hasRuns ? 30 : 60); round++)
         {
             run.Change();
             run.Compare();
@@ -74,6 +79,8 @@ public sealed class PackingPropertyTests
             // Most of these runs should be near the size at which a hash is unpacked.
             _size = hasDeadlines ? 3 + (_size / 5) : _size;
         }
+
+        public bool HasRuns { get; init; }
 
         private long NowMs => (long)(_clock >> HybridClock.CounterBits);
 
@@ -214,6 +221,10 @@ public sealed class PackingPropertyTests
 
         private void WriteSome(bool mayBeLate)
         {
+            for (var runs = HasRuns ? _random.Next(3) : 0; runs > 0; runs--)
+                WriteRun(mayBeLate);
+            if (HasRuns && _random.Next(2) == 0)
+                return;
             var deletions = _random.Next(3) * 4;
             var known = _plain.Entries.Values.Where(static e => e.Type != KeyType.None).ToList();
             for (var left = _random.Next(_size); left >= 0; left--)
@@ -227,6 +238,22 @@ public sealed class PackingPropertyTests
                 (stored.Version != version || stored.Value.SequenceEqual(entry.Value)).ShouldBeTrue();
                 _plain.Apply(entry);
             }
+        }
+
+        private void WriteRun(bool mayBeLate)
+        {
+            _clock += 2 * (ulong)_random.Next(1, 1 << 18);
+            var lateness = mayBeLate && _random.Next(3) == 0 ? (ulong)_random.Next(1 << 20) : 0;
+            var version = new VersionStamp(_clock - lateness, new(3));
+            if (_random.Next(8) == 0)
+            {
+                var own = new PlainKey.Entry(KeyType.None, [], new(version.Clock, new(2)), EntryKind.Deleted, 0, []);
+                _keyspace.Apply(own.Name, own.View, out _, out _);
+                _plain.Apply(own);
+            }
+            var entries = new RunSamples(_random, _samples).Draw(_plain, _type, version, _size);
+            var known = _random.Next(4) == 0 ? version with { Clock = _clock - (ulong)_random.Next(1 << 21) } : version;
+            RunSamples.Apply(_keyspace, entries, known).ForEach(_plain.Apply);
         }
 
         private PlainKey.Entry Draw(VersionStamp version, bool isDeletion, List<PlainKey.Entry> known)

@@ -86,12 +86,14 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
     }
 
     /// <summary>The number by which a sorted set's member sorts.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong ScoreOf(in MemberHeader header)
     {
         var bytes = new ReadOnlySpan<byte>(header.Value, header.ValueLength);
         return (header.Flags & ValueMask) == ScoreValue ? SortKey.PrefixOf(bytes) : SortKey.ScoreOf(bytes);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public VersionStamp VersionOf(in MemberHeader header) => new(header.Clock, incarnations[header.Stamp.Index]);
 
     public EntryView EntryOf(scoped in PageView page, scoped in MemberHeader header) =>
@@ -142,6 +144,21 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
         }
     }
 
+    /// <summary>Writes the tombstone of a member in a page without sequence numbers, and returns its end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static byte* WriteDeletion(in PageView page, byte* member, PackedStamp version, byte* to)
+    {
+        var head = PageView.HeadOf(member, out _);
+        to[1] = (byte)((*head & PackedName.FormMask) | PageView.DeadFlag);
+        var end = PackedName.Copy(page, head, to + 2);
+        version.Write(page, ref end);
+        var size = (uint)(end - to - 1);
+        if (size > sbyte.MaxValue)
+            NativeMemory.Copy(to + 1, to + Varint.SizeOf(size), size);
+        Varint.Write(ref to, size);
+        return to + size;
+    }
+
     /// <summary>Ends a turn: no span of an earlier one is in use.</summary>
     public void Reset()
     {
@@ -150,13 +167,18 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
             _encoded = [];
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int WriteValue(in PageView page, ref byte* at, ReadOnlySpan<byte> value)
     {
-        var form = 0;
         if (page.Type == KeyType.SortedSet)
         {
-            form = value.Length == sizeof(ulong) ? ScoreValue : 0;
-            value = form == 0 ? value : value[..(value.LastIndexOfAnyExcept((byte)0) + 1)];
+            if (value.Length == sizeof(ulong))
+            {
+                var score = BinaryPrimitives.ReadUInt64BigEndian(value);
+                BinaryPrimitives.WriteUInt64BigEndian(new(at, sizeof(ulong)), score);
+                at += sizeof(ulong) - (int)(ulong.TrailingZeroCount(score) / 8);
+                return ScoreValue;
+            }
         }
         else if (PackedInteger.TryParse(value, out var number))
         {
@@ -164,13 +186,15 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
                 *at++ = (byte)number;
             return IntegerValue;
         }
-        else if (page.Template != null && PackedFields.TryWrite(Blob.Bytes(page.Template), ref at, value))
+        // With a copy of the address, which can then stay in a register for the other forms.
+        else if (page.Template != null && at is var end
+            && PackedFields.TryWrite(Blob.Bytes(page.Template), ref end, value))
         {
+            at = end;
             return FieldsValue;
         }
-        value.CopyTo(new Span<byte>(at, value.Length));
-        at += value.Length;
-        return form;
+        at = ShortCopy.Copy(value, at);
+        return 0;
     }
 
     private Span<byte> Unpack(scoped in PageView page, scoped in MemberHeader header)

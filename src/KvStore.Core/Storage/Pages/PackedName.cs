@@ -37,6 +37,7 @@ internal static unsafe class PackedName
     public static bool IsEncoded(byte* head) => (*head & FormMask) > Long;
 
     /// <summary>Writes a name and its member's version, and returns the name's form.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int Write(
         in PageView page, ref byte* at, ReadOnlySpan<byte> name, PackedStamp version, IncarnationIds incarnations)
     {
@@ -46,8 +47,7 @@ internal static unsafe class PackedName
         if (form == 0 || !incarnations.TryIndexOf(new(BinaryPrimitives.ReadUInt64BigEndian(name[^8..])), out var index))
         {
             form = WritePrefix(page.Type, ref at, ref name);
-            name.CopyTo(new Span<byte>(at, name.Length));
-            at += name.Length;
+            at = ShortCopy.Copy(name, at);
             version.Write(page, ref at);
             return form;
         }
@@ -66,27 +66,19 @@ internal static unsafe class PackedName
 
     /// <summary>Moves from a member's head past its name and version, and returns the version.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static PackedStamp ReadVersion(in PageView page, ref byte* at)
+    public static PackedStamp ReadVersion(in PageView page, ref byte* at) =>
+        Skip(page, ref at, out var stamp) ? stamp.Next : PackedStamp.Read(page, ref at, out _);
+
+    /// <summary>Copies a member's packed name, which a version must follow, and returns the end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static byte* Copy(in PageView page, byte* head, byte* to)
     {
-        var form = *at++ & FormMask;
-        if (form < Long)
-        {
-            at += form + 1;
-        }
-        else if (form <= Integer)
-        {
-            var number = Varint.Read(ref at);
-            at += form == Long ? number : 0;
-        }
-        else
-        {
-            var stamp = PackedStamp.Read(page, ref at, out var isVersionNext);
-            for (var parts = form == Entry ? 2 : 0; parts > 0; parts--)
-                Varint.Read(ref at);
-            if (isVersionNext)
-                return stamp.Next;
-        }
-        return PackedStamp.Read(page, ref at, out _);
+        var end = head;
+        Skip(page, ref end, out _);
+        end = ShortCopy.Copy(new(head + 1, (int)(end - head - 1)), to);
+        if ((*head & FormMask) > Integer)
+            PackedStamp.ClearVersionIsNext(to);
+        return end;
     }
 
     /// <summary>The name of a member, in the page or in a buffer of <see cref="MaxDecodedBytes"/>.</summary>
@@ -140,6 +132,29 @@ internal static unsafe class PackedName
                 return from;
         }
         return end;
+    }
+
+    // Moves from a member's head past its name. True if its version is the tick after the name's stamp.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool Skip(in PageView page, ref byte* at, out PackedStamp stamp)
+    {
+        var form = *at++ & FormMask;
+        stamp = default;
+        if (form < Long)
+        {
+            at += form + 1;
+            return false;
+        }
+        if (form <= Integer)
+        {
+            var number = Varint.Read(ref at);
+            at += form == Long ? number : 0;
+            return false;
+        }
+        stamp = PackedStamp.Read(page, ref at, out var isVersionNext);
+        for (var parts = form == Entry ? 2 : 0; parts > 0; parts--)
+            Varint.Read(ref at);
+        return isVersionNext;
     }
 
     // Leaves in the name the bytes that must follow.

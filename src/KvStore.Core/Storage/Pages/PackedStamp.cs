@@ -18,6 +18,8 @@ namespace KvStore.Core.Storage.Pages;
 [StructLayout(LayoutKind.Auto)]
 internal readonly unsafe record struct PackedStamp(ulong Clock, int Index)
 {
+    public const int MaxBytes = 3 * Varint.MaxBytes;
+
     private const int FlagBits = 3;
     private const ulong Far = 1;
     private const ulong OtherIncarnation = 2;
@@ -45,6 +47,10 @@ internal readonly unsafe record struct PackedStamp(ulong Clock, int Index)
         return new(clock, (first & OtherIncarnation) == 0 ? page.BaseIndex : (int)Varint.Read(ref at));
     }
 
+    /// <summary>Marks the encoded stamp of a name as followed by its member's version.</summary>
+    public static void ClearVersionIsNext(byte* stamp) => *stamp &= unchecked((byte)~VersionIsNext);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void Write(in PageView page, ref byte* at, bool isVersionNext = false)
     {
         var flags = (isVersionNext ? VersionIsNext : 0) | (Index == page.BaseIndex ? 0 : OtherIncarnation);

@@ -46,8 +46,7 @@ internal sealed unsafe class PageStore(Arena arena)
         tree->Remove(page, arena);
         tree->Bytes -= page->Size;
         Table.Remove(page);
-        if (page->Bytes != null)
-            arena.Free(page->Bytes, page->Capacity);
+        Free(page->Bytes, page->Capacity);
         Blob.Free(page->Template, arena);
         Blob.Free(page->BoundName, arena);
         arena.FreeFixed(page, sizeof(Page));
@@ -72,6 +71,39 @@ internal sealed unsafe class PageStore(Arena arena)
         page->Length = length;
         if (length > 0 && length < page->Capacity - Math.Max(2 * GrowthBytes, page->Capacity / 4))
             Trim(tree, page);
+    }
+
+    /// <summary>Gives a page other members. The caller frees its old bytes, and keeps its checksum.</summary>
+    public void Fill(PageTree* tree, Page* page, ReadOnlySpan<byte> members, int count, int live)
+    {
+        var capacity = members.IsEmpty ? 0 : Arena.Capacity(members.Length);
+        tree->Recent = null;
+        tree->Bytes += capacity - page->Capacity;
+        tree->AddLive(page, live - page->Live);
+        page->Bytes = members.IsEmpty ? null : arena.Allocate(capacity);
+        members.CopyTo(new Span<byte>(page->Bytes, members.Length));
+        (page->Length, page->Capacity, page->Count) = (members.Length, capacity, (short)count);
+        (page->Hint, page->LiveBeforeHint) = (0, 0);
+    }
+
+    public void Free(byte* bytes, int capacity)
+    {
+        if (bytes != null)
+            arena.Free(bytes, capacity);
+    }
+
+    /// <summary>Copies all pages into an empty tree of another owner.</summary>
+    public void Copy(PageTree* from, PageTree* into, void* owner)
+    {
+        for (Page* page = from->First, copy = null; page != null; page = PageTree.Neighbour(page))
+        {
+            copy = Add(into, copy, *page, isFresh: false);
+            copy->Owner = owner;
+            (copy->Checksum, copy->BoundNumber) = (page->Checksum, page->BoundNumber);
+            Assign(into, ref copy->BoundName, Blob.Bytes(page->BoundName));
+            PageTree.OnBoundChanged(copy);
+            Fill(into, copy, new(page->Bytes, page->Length), page->Count, page->Live);
+        }
     }
 
     /// <summary>Moves the members from an offset on into an empty page with the same base and template.</summary>

@@ -6,8 +6,12 @@ namespace KvStore.Core.Storage.Pages;
 /// <summary>Finds and writes the members of page trees, and splits and merges pages to keep their size.</summary>
 internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulong seed)
 {
+    public MemberCodec Codec => codec;
+
     /// <summary>The hash by which a name is ordered. It has 32 bits, so that it fits in the cursor of a scan.</summary>
     public static ulong HashOf(ReadOnlySpan<byte> name, ulong seed) => ByteHash.Of(name, seed) >> 32;
+
+    public ulong HashOf(ReadOnlySpan<byte> name) => HashOf(name, seed);
 
     /// <summary>Finds the page and offset of a name, or where it would go. Not in the order of scores.</summary>
     public Page* Find(PageTree* tree, KeyType type, ReadOnlySpan<byte> name, out int offset, out bool isFound)
@@ -75,6 +79,25 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     public void Remove(PageTree* tree, Page* page, int offset) =>
         store.Replace(tree, page, offset, page->View.MemberAt(offset).Length, []);
 
+    /// <summary>Removes a range of ranks from a tree without tombstones.</summary>
+    public void RemoveRange(PageTree* tree, int first, int count)
+    {
+        for (var live = tree->Live - count; tree->Live > live;)
+        {
+            var rank = first;
+            var page = tree->AtRank(ref rank);
+            var taken = Math.Min(page->Live - rank, tree->Live - live);
+            if (taken == page->Live)
+            {
+                store.Remove(tree, page);
+                continue;
+            }
+            for (var offset = page->View.OffsetOf(rank); taken > 0; taken--)
+                Remove(tree, page, offset);
+            Tidy(tree, page, mayMerge: tree->Live == live);
+        }
+    }
+
     /// <summary>Frees a page that is empty, or merges one that is small with a neighbour.</summary>
     public void Tidy(PageTree* tree, Page* page, bool mayMerge)
     {
@@ -89,7 +112,8 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
         }
     }
 
-    private ReadOnlySpan<byte> Encode(PageTree* tree, Page* page, scoped in PageMember member)
+    /// <summary>Packs a member that is about to enter a page. The result is valid until the next call.</summary>
+    public ReadOnlySpan<byte> Encode(PageTree* tree, Page* page, scoped in PageMember member)
     {
         if (member.Entry.Kind == EntryKind.Deleted)
             page->OldestDeletion = Math.Min(page->OldestDeletion, member.Entry.Version.Clock);

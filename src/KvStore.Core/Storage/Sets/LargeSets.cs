@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage.Pages;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage.Sets;
 
@@ -33,6 +34,9 @@ internal unsafe struct LargeSet
 
     /// <summary>No member that has expired since there were none has had an earlier clock.</summary>
     public ulong FirstLapsedClock;
+
+    /// <summary>The clock of the last run that was merged by the page.</summary>
+    public ulong LastRunClock;
 
     /// <summary>The sequence number of the last member that gained its value. It may wrap around.</summary>
     public uint Sequence;
@@ -74,6 +78,8 @@ internal sealed unsafe class LargeSets
 
     public PageTable Pages => _store.Table;
 
+    public DraftedSet Drafted => field ??= new(this);
+
     /// <summary>Allocates an empty set, which no key has yet.</summary>
     public LargeSet* Add(KeyType type)
     {
@@ -81,6 +87,35 @@ internal sealed unsafe class LargeSets
         *set = new LargeSet { Type = type, FirstClock = ulong.MaxValue };
         return set;
     }
+
+    /// <summary>Copies a set. No key has the copy.</summary>
+    public LargeSet* Copy(LargeSet* set)
+    {
+        var copy = Add(set->Type);
+        *copy = *set with { Key = null, Next = null, Names = default, Scores = default };
+        _store.Copy(&set->Names, &copy->Names, copy);
+        _store.Copy(&set->Scores, &copy->Scores, copy);
+        return copy;
+    }
+
+    /// <summary>Begins to write many members of one version into one of a set's trees.</summary>
+    public PageMerger BeginMerge(LargeSet* set, PageOrder order, VersionStamp version) => new(
+        _store,
+        _writer,
+        order == PageOrder.Score ? &set->Scores : &set->Names,
+        new PageMember([], new(version, EntryKind.Value, 0, []), sequence: 0).PageFor(set, set->Type, order, _codec));
+
+    /// <summary>Gives the members of a page other entries. The caller keeps the set's sums and scores.</summary>
+    public void Rewrite(Page* page, ReadOnlySpan<byte> members, int live)
+    {
+        var old = *page;
+        _store.Fill(&((LargeSet*)page->Owner)->Names, page, members, page->Count, live);
+        page->Checksum += page->DeriveChecksum() - old.DeriveChecksum();
+        _store.Free(old.Bytes, old.Capacity);
+    }
+
+    /// <summary>Removes a range of ranks from the order of scores.</summary>
+    public void RemoveScores(LargeSet* set, int first, int count) => _writer.RemoveRange(&set->Scores, first, count);
 
     /// <summary>Finds a member, or where it would be added. The set must have a member.</summary>
     public void Find(LargeSet* set, ReadOnlySpan<byte> member, ref EntryPlace place) =>
@@ -147,6 +182,8 @@ internal sealed unsafe class LargeSets
     public void Drop(LargeSet* set)
     {
         set->Key = null;
+        if (Drafted.TryKeep(set))
+            return;
         if (set->Sums.Tally.Count <= MembersPerStep)
         {
             Free(set, int.MaxValue);
@@ -179,6 +216,7 @@ internal sealed unsafe class LargeSets
     {
         _store.Table.Clear();
         _dropped.Clear();
+        Drafted.Forget();
         AddPending(-_pendingBytes);
     }
 
@@ -267,7 +305,8 @@ internal sealed unsafe class LargeSets
         return freed;
     }
 
-    private void AddPending(long bytes)
+    /// <summary>Counts bytes that belong to no key.</summary>
+    public void AddPending(long bytes)
     {
         _pendingBytes += bytes;
         _arena.PendingBytes += bytes;

@@ -85,7 +85,8 @@ internal static unsafe class MemberDrops
         return sum;
     }
 
-    private static void TallyWhole(Partition partition, EntryPlace key, LargeSet* set, int by)
+    /// <summary>Adds a large set to the counts and digests, or takes it out.</summary>
+    public static void TallyWhole(this Partition partition, EntryPlace key, LargeSet* set, int by)
     {
         partition.Counts.AddMembers(set->Sums.Tally, arePaged: true, by);
         partition.Digests.Add(key.Slot, key.Hash, (UInt128)by * set->Digest);
