@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
+using KvStore.Core.Storage.Runs;
 
 namespace KvStore.Commands.Views;
 
@@ -49,6 +50,27 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     }
 
     /// <inheritdoc/>
+    public void DeleteRange(ReadOnlySpan<byte> key, int first, int count, bool isDescending = false)
+    {
+        if (!data.Writes.WritesRuns(count))
+        {
+            while (count-- > 0)
+                Delete(key, Members(key)[isDescending ? first + count : first].Name);
+            return;
+        }
+        using var names = NewBatch(EntryKind.Deleted);
+        names.AddRange(Members(key).Forward(first, count));
+        Write(key, names);
+    }
+
+    /// <inheritdoc/>
+    public MemberBatch NewBatch(EntryKind kind = EntryKind.Value) => data.Writes.NewBatch(type, kind);
+
+    /// <inheritdoc/>
+    public void Write(ReadOnlySpan<byte> key, MemberBatch members) =>
+        data.Writes.Write(new(database, key), members, Check(key));
+
+    /// <inheritdoc/>
     public void Visit<TVisitor>(ReadOnlySpan<byte> key, ref TVisitor visitor)
         where TVisitor : IEntryVisitor, allows ref struct
     {
@@ -57,8 +79,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     }
 
     /// <inheritdoc/>
-    public void Replace(
-        ReadOnlySpan<byte> key, IReadOnlyCollection<(byte[] Name, byte[] Value)> members, long expiresAtMs)
+    public void Replace(ReadOnlySpan<byte> key, MemberBatch members, long expiresAtMs)
     {
         WriteLimit.Check(key.Length, members.Count);
         // A string replaces an earlier one that has not arrived yet, where collections would merge.
@@ -66,8 +87,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
             data.Writes.Erase(Name(key));
         else
             data.Writes.Delete(Name(key));
-        foreach (var (member, value) in members)
-            data.Writes.Set(Name(key, member), value, expiresAtMs);
+        data.Writes.Write(new(database, key), members, expiresAtMs);
     }
 
     /// <inheritdoc/>

@@ -127,10 +127,8 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
         if (type == KeyType.None)
             return false;
         var expiresAtMs = data.Live.ExpiryOfCollection(Name(source));
-        var members = new List<(byte[] Name, byte[] Value)>();
-        foreach (var member in Collections(type).Members(source))
-            members.Add((member.Name.ToArray(), member.Value.ToArray()));
-        target.Store(destination, type, members, expiresAtMs, Collections(type).Deadlines(source));
+        var deadlines = Collections(type).Deadlines(source);
+        target.Store(destination, Collections(type).Members(source), expiresAtMs, deadlines);
         return true;
     }
 

@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
+using KvStore.Core.Storage.Runs;
 
 namespace KvStore.Commands.Views;
 
@@ -47,6 +48,15 @@ public interface ICollections
     /// <summary>Changes a JSON document that this command has read.</summary>
     void PatchDocument(ReadOnlySpan<byte> key, Patch patch);
 
+    /// <summary>Deletes the members in a range of ranks of a set, sorted set, list or stream.</summary>
+    void DeleteRange(ReadOnlySpan<byte> key, int first, int count, bool isDescending = false);
+
+    /// <summary>Begins a batch of values or deletions, which the caller must dispose.</summary>
+    MemberBatch NewBatch(EntryKind kind = EntryKind.Value);
+
+    /// <summary>Writes a batch. Members to delete must exist, and cannot be fields of a hash.</summary>
+    void Write(ReadOnlySpan<byte> key, MemberBatch members);
+
     /// <summary>The deadline of an existing field of a hash, in Unix milliseconds; 0 for none.</summary>
     long DeadlineOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> field);
 
@@ -68,5 +78,5 @@ public interface ICollections
     /// <param name="key">The key.</param>
     /// <param name="members">At least one, each with its value.</param>
     /// <param name="expiresAtMs">When it expires, in Unix milliseconds; 0 for never.</param>
-    void Replace(ReadOnlySpan<byte> key, IReadOnlyCollection<(byte[] Name, byte[] Value)> members, long expiresAtMs);
+    void Replace(ReadOnlySpan<byte> key, MemberBatch members, long expiresAtMs);
 }

@@ -43,10 +43,12 @@ public sealed class ListStorageTests
     {
         using var store = new TestStore();
         byte[] highest = [.. Enumerable.Repeat<byte>(0xFF, 30)];
-        store.Parts.Views.Databases[0].Collections(KeyType.List).Replace(
-            "l"u8,
-            [([0], "a"u8.ToArray()), ([0, 0], "b"u8.ToArray()), (highest, "c"u8.ToArray())],
-            TestStore.StartMs + 100_000);
+        var lists = store.Parts.Views.Databases[0].Collections(KeyType.List);
+        using var elements = lists.NewBatch();
+        elements.Add([0], "a"u8);
+        elements.Add([0, 0], "b"u8);
+        elements.Add(highest, "c"u8);
+        lists.Replace("l"u8, elements, TestStore.StartMs + 100_000);
 
         store.Send(command + "\n");
 

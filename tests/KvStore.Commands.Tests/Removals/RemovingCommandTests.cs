@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Slices;
+using KvStore.Core.Replication.Writes;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Removals;
@@ -9,16 +9,11 @@ namespace KvStore.Commands.Tests.Removals;
 public sealed class RemovingCommandTests
 {
     private const int Length = 5_000;
+    private const int Slice = ClientWrites.SinglesPerSlice;
 
     [Theory]
     [InlineData("LTRIM k 100 199")]
     [InlineData("LTRIM k 9999 -1")]
-    [InlineData("LREM k 0 x")]
-    [InlineData("LREM k 4100 x")]
-    [InlineData("LREM k -4100 x")]
-    [InlineData("ZREMRANGEBYRANK k 0 -1")]
-    [InlineData("ZREMRANGEBYSCORE k (10 +inf")]
-    [InlineData("ZREMRANGEBYLEX k [m0100 (m4900")]
     [InlineData("XTRIM k MAXLEN 0")]
     [InlineData("XTRIM k MINID 4500")]
     [InlineData("XADD k MAXLEN 10 9999-0 f v")]
@@ -26,8 +21,6 @@ public sealed class RemovingCommandTests
     [InlineData("XTRIM k MINID 2400 ACKED")]
     [InlineData("XADD k DELREF MAXLEN 3000 9999-0 f v")]
     [InlineData("XADD k ACKED MINID 900 9999-0 f v")]
-    [InlineData("XGROUP DESTROY k g")]
-    [InlineData("XGROUP DELCONSUMER k g c")]
     public void Slices_are_bounded_and_have_the_result_and_events_of_one_step(string command)
     {
         using TestStore whole = Filled(command), sliced = Filled(command);
@@ -38,19 +31,17 @@ public sealed class RemovingCommandTests
         var (batch, session) = (new CommandBatch(sliced.Limits), TestStore.Connect(9));
         var request = Encoding.Latin1.GetBytes(TestStore.Encode(command.Split(' ')));
         new RequestParser(sliced.Limits, StoreCommands.Table).Parse(request, batch);
-        var written = sliced.Replica.Status.LastNumber;
+        var live = sliced.Replica.Data.CountMembers("k"u8).Live;
         sliced.Dispatcher.Run(batch, session).ShouldBe(BatchStatus.Suspended);
-        while (sliced.Removals.HasWork)
+        for (var hasWork = true; hasWork; sliced.Removals.RunSlice())
         {
-            (sliced.Replica.Status.LastNumber - written).ShouldBeLessThanOrEqualTo(MemberRemoval.SliceMembers);
-            written = sliced.Replica.Status.LastNumber;
-            sliced.Removals.RunSlice();
+            (live - (live = sliced.Replica.Data.CountMembers("k"u8).Live)).ShouldBeLessThanOrEqualTo(Slice);
+            hasWork = sliced.Removals.HasWork;
         }
-        (sliced.Replica.Status.LastNumber - written).ShouldBeLessThanOrEqualTo(MemberRemoval.SliceMembers + 1);
         sliced.Dispatcher.Run(batch, session).ShouldBe(BatchStatus.Done);
 
         ("*1\r\n" + Encoding.Latin1.GetString(batch.Output.Written)).ShouldBe(expected);
-        sliced.Replica.Status.LastNumber.ShouldBe(whole.Replica.Status.LastNumber);
+        sliced.Replica.Data.CountMembers("k"u8).ShouldBe(whole.Replica.Data.CountMembers("k"u8));
         sliced.Resp("DUMP", "k").ShouldBe(whole.Resp("DUMP", "k"));
         var events = whole.SendAs(wholeEvents, "PING\n");
         events.ShouldContain("__keyspace@0__:k");
@@ -67,15 +58,11 @@ public sealed class RemovingCommandTests
 
     private static TestStore Filled(string command)
     {
-        var store = new TestStore();
-        var lines = Enumerable.Range(1, Length).Select(i => command[0] switch
-        {
-            'L' => $"RPUSH k {(i % 10 == 0 ? i : "x")}\n",
-            'Z' => $"ZADD k {(command.Contains("LEX", StringComparison.Ordinal) ? 0 : i / 3)} m{i:D4}\n",
-            _ => $"XADD k {i}-0 f v\n",
-        });
+        var store = new TestStore(settings: new() { TrimSliceMembers = Slice });
+        var lines = Enumerable.Range(1, Length)
+            .Select(i => command[0] == 'L' ? $"RPUSH k {i}\n" : $"XADD k {i} f v\n");
         store.Send(string.Concat(lines));
-        if (command.Split(' ').Any(static word => word is "XGROUP" or "ACKED" or "DELREF"))
+        if (command.Split(' ').Any(static word => word is "ACKED" or "DELREF"))
         {
             store.Send("XGROUP CREATE k g 0\nXREADGROUP GROUP g a COUNT 5 STREAMS k >\n");
             store.Send("XREADGROUP GROUP g c COUNT 2500 STREAMS k >\nXREADGROUP GROUP g d COUNT 5 STREAMS k >\n");

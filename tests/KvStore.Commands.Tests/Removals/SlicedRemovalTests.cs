@@ -1,18 +1,18 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Tests.Blocking;
+using KvStore.Core.Replication.Writes;
 
 namespace KvStore.Commands.Tests.Removals;
 
 /// <summary>Large removals among other clients. Node 0 is the leader, and time stands still.</summary>
 public sealed class SlicedRemovalTests : IDisposable
 {
-    private const int Slice = MemberRemoval.SliceMembers;
+    private const int Slice = ClientWrites.SinglesPerSlice;
     private const int Length = 3 * Slice;
 
     private static readonly string KeepLastTen = $"LTRIM k {Length - 10} -1";
 
-    private readonly BlockingCluster _cluster = new();
+    private readonly BlockingCluster _cluster = new(new() { TrimSliceMembers = Slice });
 
     public SlicedRemovalTests() =>
         _cluster.Ask(0, "RPUSH k " + string.Join(' ', Enumerable.Range(0, Length))).ShouldBe($"{Length}");

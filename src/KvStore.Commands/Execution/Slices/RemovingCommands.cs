@@ -8,7 +8,7 @@ internal static class RemovingCommands
 {
     /// <summary>Whether so many members of the command's key must be left to a <see cref="Removal"/>.</summary>
     public static bool RemovesInSlices(this ref CommandContext context, long members) =>
-        members > MemberRemoval.SliceMembers
+        members > context.Replica.Writes.MembersPerSlice
         && context.MayBeginRemoval()
         && context.Removals.Find(context[context.Spec.Keys.First]) is null;
 

@@ -42,7 +42,7 @@ internal static class ListEditCommands
         var list = context.List(1);
         var elements = list.Elements;
         var length = elements.Count;
-        var pivot = Find(elements, context[3], ListEnd.Head, skipped: 0);
+        var pivot = Find(elements, context[3]);
         if (pivot >= 0)
             list.Insert(isAfter ? pivot + 1 : pivot, context[4]);
         context.Reply.Integer(length == 0 ? 0 : pivot < 0 ? -1 : length + 1);
@@ -52,25 +52,26 @@ internal static class ListEditCommands
     {
         if (!context.TryInteger(2, out var count))
             return;
-        var list = context.List(1);
-        var end = count < 0 ? ListEnd.Tail : ListEnd.Head;
-        var (removed, skipped) = (0, 0);
-        do
+        var lists = context.Keyspace.Collections(KeyType.List);
+        var elements = lists.Members(context[1]);
+        var value = context[3];
+        // Runs are fastest in ascending order, so a search from the tail only finds where to begin.
+        var first = count < 0 ? elements.Count : 0;
+        var (matches, rank) = (0L, elements.Count - 1);
+        for (var walk = elements.Backward(rank, first); -matches > count && walk.MoveNext(); rank--)
         {
-            var elements = list.Elements;
-            skipped = Find(elements, context[3], end, skipped);
-            if (skipped < 0)
-                break;
-            if (context.RemovesInSlices(removed + 1))
-            {
-                context.Begin(RemovalOfRest(elements, skipped, context[3].ToArray(), count, removed));
-                return;
-            }
-            list.Remove(elements[end == ListEnd.Head ? skipped : elements.Count - 1 - skipped].Name);
-            removed++;
+            if (walk.Value.SequenceEqual(value))
+                (first, matches) = (rank, matches + 1);
         }
-        while (removed != count && -removed != count);
-        context.Reply.Integer(removed);
+        var limit = count < 0 ? matches : count == 0 ? long.MaxValue : count;
+        using var found = lists.NewBatch(EntryKind.Deleted);
+        for (var walk = elements.Forward(first, elements.Count - first); found.Count < limit && walk.MoveNext();)
+        {
+            if (walk.Value.SequenceEqual(value))
+                found.Add(walk.Name);
+        }
+        lists.Write(context[1], found);
+        context.Reply.Integer(found.Count);
     }
 
     public static void Trim(ref CommandContext context)
@@ -92,7 +93,7 @@ internal static class ListEditCommands
             {
                 var head = new MemberRange(list.Elements, 0, first);
                 var tail = new MemberRange(list.Elements, first + count, length - first - count, isDescending: true);
-                context.Begin(new MemberRemoval(KeyType.List, static (reply, _) => reply.Ok(), head, tail)
+                context.Begin(new SlicedTrim(KeyType.List, static (reply, _) => reply.Ok(), head, tail)
                 {
                     Events = [ListType.Trimmed],
                 });
@@ -106,25 +107,13 @@ internal static class ListEditCommands
         context.Reply.Ok();
     }
 
-    private static MemberRemoval RemovalOfRest(
-        in MemberList elements, int skipped, byte[] value, long count, int removed)
+    // Returns the index of the first match; -1 if there is none.
+    private static int Find(in MemberList elements, ReadOnlySpan<byte> value)
     {
-        var limit = count is 0 or long.MinValue ? long.MaxValue : Math.Abs(count) - removed;
-        var rest = new MemberRange(
-            elements, count < 0 ? 0 : skipped, elements.Count - skipped, isDescending: count < 0, value, limit);
-        return new(KeyType.List, (reply, more) => reply.Integer(removed + more), rest);
-    }
-
-    // Returns the distance from the end to the first match after the skipped elements; -1 if there is none.
-    private static int Find(in MemberList elements, ReadOnlySpan<byte> value, ListEnd end, int skipped)
-    {
-        var rest = elements.Count - skipped;
-        var candidates = end == ListEnd.Head ? elements.Forward(skipped, rest) : elements.Backward(rest - 1, rest);
-        while (candidates.MoveNext())
+        for (var (walk, index) = (elements.GetEnumerator(), 0); walk.MoveNext(); index++)
         {
-            if (candidates.Value.SequenceEqual(value))
-                return skipped;
-            skipped++;
+            if (walk.Value.SequenceEqual(value))
+                return index;
         }
         return -1;
     }

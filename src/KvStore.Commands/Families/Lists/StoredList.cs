@@ -74,11 +74,8 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
     /// <summary>Removes elements from one end; no more than the list has.</summary>
     public void Remove(ListEnd end, int count)
     {
-        for (var i = 0; i < count; i++)
-        {
-            var elements = Elements;
-            Remove(elements[IndexOf(end, elements)].Name);
-        }
+        if (count > 0)
+            _lists.DeleteRange(_key, end == ListEnd.Head ? 0 : Elements.Count - count, count, end == ListEnd.Tail);
     }
 
     // Returns how many of the elements a new list has taken. Stamps grow, so each position is beyond the last.

@@ -1,5 +1,7 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Sets;
@@ -125,7 +127,7 @@ internal static class SetAlgebra
         if (members.Count == 0)
             context.Keyspace.Delete(context[1]);
         else
-            context.Keyspace.Sets.Replace(context[1], [.. members.Select(SetType.MemberOf)], expiresAtMs: 0);
+            context.Keyspace.Store(context[1], KeyType.Set, [.. members.Select(SetType.MemberOf)], expiresAtMs: 0);
         context.Reply.Integer(members.Count);
     }
 }

@@ -141,7 +141,8 @@ internal static class SetCommands
             popped.Add(members[rank].Name.ToArray());
         // The reply comes first: if it is too long, no member may be lost.
         SetReplies.Write(context.Reply, popped);
-        foreach (var member in popped)
-            sets.Delete(context[1], member);
+        using var names = sets.NewBatch(EntryKind.Deleted);
+        popped.ForEach(member => names.Add(member));
+        sets.Write(context[1], names);
     }
 }

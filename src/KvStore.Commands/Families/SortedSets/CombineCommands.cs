@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Storage.Runs;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.SortedSets;
@@ -44,6 +45,14 @@ internal static class CombineCommands
 
     /// <summary>Replaces the key at an argument with these members, and replies with their number.</summary>
     public static void Store(ref CommandContext context, List<(byte[] Name, byte[] Value)> members, int key = 1)
+    {
+        using var batch = context.Keyspace.SortedSets.NewBatch();
+        members.ForEach(member => batch.Add(member.Name, member.Value));
+        Store(ref context, batch, key);
+    }
+
+    /// <summary>The same for a batch.</summary>
+    public static void Store(ref CommandContext context, MemberBatch members, int key = 1)
     {
         if (members.Count == 0)
             context.Keyspace.Delete(context[key]);

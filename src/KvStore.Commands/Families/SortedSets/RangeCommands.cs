@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Slices;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -19,9 +18,8 @@ internal static class RangeCommands
         var query = new Query(kind: null, isReverse: false, isStore: true);
         if (!query.TryRun(ref context, out var members, out var range))
             return;
-        var copies = new List<(byte[] Name, byte[] Value)>(range.Count);
-        foreach (var member in members.Forward(range.First, range.Count))
-            copies.Add((member.Name.ToArray(), member.Value.ToArray()));
+        using var copies = context.Keyspace.SortedSets.NewBatch();
+        copies.AddRange(members.Forward(range.First, range.Count));
         CombineCommands.Store(ref context, copies);
     }
 
@@ -37,13 +35,6 @@ internal static class RangeCommands
             return;
         var sets = context.Keyspace.SortedSets;
         var range = bounds.Resolve(sets.Members(context[1]));
-        if (context.RemovesInSlices(range.Count))
-        {
-            // From the outside in, so that each slice leaves a smaller trim.
-            var members = new MemberRange(sets.Members(context[1]), range.First, range.Count, range.First > 0);
-            context.Begin(new MemberRemoval(KeyType.SortedSet, static (reply, count) => reply.Integer(count), members));
-            return;
-        }
         range.Delete(sets, context[1]);
         context.Reply.Integer(range.Count);
     };

@@ -33,10 +33,6 @@ internal readonly record struct RankRange(int First, int Count, bool IsReverse)
     }
 
     /// <summary>Deletes the members.</summary>
-    public void Delete(ICollections sets, ReadOnlySpan<byte> key)
-    {
-        // Each deletion invalidates the list.
-        for (var rank = First + Count - 1; rank >= First; rank--)
-            sets.Delete(key, sets.Members(key)[rank].Name);
-    }
+    public void Delete(ICollections sets, ReadOnlySpan<byte> key) =>
+        sets.DeleteRange(key, First, Count, isDescending: true);
 }

@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Streams.Storage;
 
 namespace KvStore.Commands.Families.Streams;
@@ -61,11 +60,6 @@ internal static class GroupCommands
         if (!CheckExists(ref context, stream))
             return;
         var exists = ConsumerGroup.TryFind(stream, context[3], out var group);
-        if (exists && context.RemovesInSlices(group.CountParts()))
-        {
-            context.Begin(group.DestroyInSlices());
-            return;
-        }
         if (exists)
             group.Destroy();
         context.Reply.Integer(exists ? 1 : 0);
@@ -83,15 +77,7 @@ internal static class GroupCommands
     {
         if (!TryFind(ref context, out var group))
             return;
-        var exists = group.HasConsumer(context[4]);
-        // Each pending entry is two members.
-        if (context.RemovesInSlices(2L * group.PendingOf(context[4]).Count))
-        {
-            context.Begin(
-                group.DeleteConsumerInSlices(context[4].ToArray(), exists ? [StreamType.ConsumerDeleted] : []));
-            return;
-        }
-        if (exists)
+        if (group.HasConsumer(context[4]))
             context.Notify(StreamType.ConsumerDeleted, context[2]);
         context.Reply.Integer(group.DeleteConsumer(context[4]));
     }

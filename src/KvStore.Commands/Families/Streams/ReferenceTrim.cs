@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Core.Replication.Writes;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Streams;
@@ -31,12 +32,12 @@ internal sealed class ReferenceTrim(ReferenceRule rule, int count, Action<ReplyW
     /// <summary>Runs the first slice, or all of the trim if it must be one step. True if it is complete.</summary>
     public bool Start(ref CommandContext context) => Run(
         ref context,
-        context.RemovesInSlices(long.MaxValue) ? MemberRemoval.SliceMembers : long.MaxValue,
+        context.RemovesInSlices(long.MaxValue) ? ClientWrites.SinglesPerSlice : long.MaxValue,
         clock: ulong.MaxValue);
 
     public override bool RemoveSlice(ref CommandContext context)
     {
-        if (!Run(ref context, MemberRemoval.SliceMembers, Command.Clock))
+        if (!Run(ref context, ClientWrites.SinglesPerSlice, Command.Clock))
             return false;
         if (Deleted > 0)
             context.Notify(StreamType.Trimmed, context[1]);

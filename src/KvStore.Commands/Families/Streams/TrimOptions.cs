@@ -117,7 +117,7 @@ internal struct TrimOptions
             stream.Delete(first, count);
             return count;
         }
-        inSlices = new MemberRemoval(KeyType.Stream, ReplyOf(added), new MemberRange(stream.Members, first, count))
+        inSlices = new SlicedTrim(KeyType.Stream, ReplyOf(added), new MemberRange(stream.Members, first, count))
         {
             Events = added is null ? [] : [StreamType.Trimmed],
         };

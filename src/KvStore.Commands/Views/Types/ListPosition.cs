@@ -63,9 +63,12 @@ internal static class ListPosition
     }
 
     /// <summary>The position of a push to the tail of a list that has only positions from older stamps.</summary>
-    public static byte[] Next(VersionStamp stamp)
+    public static byte[] Next(VersionStamp stamp) => Next(stamp, reused: null);
+
+    /// <summary>The same, in the array of an earlier result.</summary>
+    public static byte[] Next(VersionStamp stamp, byte[]? reused)
     {
-        var position = new byte[StampBytes];
+        var position = reused ?? new byte[StampBytes];
         WriteStamp(position, ListEnd.Tail, stamp);
         return position;
     }

@@ -25,6 +25,12 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
     public void NoteApplied(in EntryRecord record, VersionStamp previous)
     {
         context.Counters.Applied++;
+        CheckWinner(record, previous);
+    }
+
+    /// <summary>As <see cref="NoteApplied"/>, for a member of a run, which is not counted as a mutation.</summary>
+    public void CheckWinner(in EntryRecord record, VersionStamp previous)
+    {
         NoteTypeConflict(record, isPossible: false);
         if (previous <= record.Replaced || IsDeadline(record.Key))
             return;
@@ -36,6 +42,12 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
     public void NoteSuperseded(in EntryRecord record, VersionStamp winner)
     {
         context.Counters.Superseded++;
+        CheckLoser(record, winner);
+    }
+
+    /// <summary>As <see cref="NoteSuperseded"/>, for a member of a run.</summary>
+    public void CheckLoser(in EntryRecord record, VersionStamp winner)
+    {
         // A loser that the own write's predecessor had replaced already is only late.
         if (winner.Incarnation != context.Identity.Incarnation
             || winner <= record.Version

@@ -1,5 +1,6 @@
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Runs;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Entries;
@@ -116,6 +117,11 @@ internal sealed class Contents : IDisposable
         }
         if (record.Kind == RecordKind.Patch)
             return Patches.Apply(record, out previous);
+        if (record.IsRun)
+        {
+            ApplyRun(record, conflicts: null);
+            return true;
+        }
         Displaced.Known = record.Replaced;
         var outcome = Keyspace.Apply(record.Key, record.Entry, out previous, out _, Displaced);
         if (outcome == ApplyOutcome.Diverged)
@@ -123,6 +129,41 @@ internal sealed class Contents : IDisposable
         if (outcome == ApplyOutcome.Restored)
             _context.Counters.RottenEntries++;
         return outcome == ApplyOutcome.Applied;
+    }
+
+    /// <summary>Takes in the members of a run, with the result of applying each.</summary>
+    public void ApplyRun(in EntryRecord record, ConflictDetector? conflicts)
+    {
+        _context.Clock.Observe(record.Version.Clock);
+        var mayBeCollected = record.Version.Clock <= _context.Watermark.Clock;
+        var skipped = mayBeCollected ? null : Keyspace.ApplyByPage(record.Run, record.Replaced, out _);
+        if (skipped?.HasAnySet() == false)
+            return;
+        for (var member = record.Run.Read(); member.MoveNext();)
+        {
+            var single = SingleRecords.Of(member, record);
+            if (skipped?[member.Index] == false || IsCollected(single))
+                continue;
+            if (Apply(single, out var previous))
+                conflicts?.CheckWinner(single, previous);
+            else
+                conflicts?.CheckLoser(single, previous);
+        }
+    }
+
+    /// <summary>Takes in a client's run, and returns the newest version that it has replaced.</summary>
+    public VersionStamp Write(in MemberRun run)
+    {
+        var skipped = Keyspace.ApplyByPage(run, known: run.Shared.Version, out var newest);
+        var hasSkipped = skipped.HasAnySet();
+        for (var member = run.Read(); hasSkipped && member.MoveNext();)
+        {
+            if (skipped[member.Index]
+                && Write(member.Key, member.Entry, out var replaced, out _) == ApplyOutcome.Applied
+                && replaced > newest)
+                newest = replaced;
+        }
+        return newest > Absent ? newest : Absent;
     }
 
     /// <summary>Takes in what a client writes.</summary>

@@ -51,8 +51,8 @@ internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<En
             return dropped;
 
         var written = new HashSet<byte[]>(BytesComparer.Instance);
-        for (var records = entry.Records.Span; !records.IsEmpty;)
-            written.Add(EntryRecord.Read(ref records, entry.Origin).Key.ToArray());
+        foreach (var record in new SingleRecords(entry.Records.Span, entry.Origin))
+            written.Add(record.Key.ToArray());
         dropped.RemoveAll(name =>
             TryGet(name, out _) || written.Contains(name) || written.Contains(StorageKey.Parse(name).Owner.ToArray()));
         return dropped;

@@ -286,6 +286,8 @@ internal sealed partial class MutationStream
                 context.Clock.Observe(clock);
             else if (progress.Holds(number))
                 context.Counters.Superseded++;
+            else if (record.IsRun)
+                ApplyRun(record);
             else if (contents.IsCollected(record))
                 NoteBelowCollected();
             else if (contents.Apply(record, out var previous))
@@ -294,6 +296,12 @@ internal sealed partial class MutationStream
                 contents.Conflicts.NoteSuperseded(record, previous);
         }
         return clock;
+    }
+
+    private void ApplyRun(in EntryRecord record)
+    {
+        context.Counters.Applied++;
+        contents.ApplyRun(record, contents.Conflicts);
     }
 
     private RecordsAhead RecordsOf(Mutations message) =>

@@ -86,6 +86,9 @@ internal sealed class PendingMutations(IncarnationId origin)
         for (var rest = Records.Span[from.Length..]; !rest.IsEmpty;)
         {
             var record = EntryRecord.Read(ref rest, origin);
+            if (record.IsRun && keyspace.TryGet(StorageKey.Parse(record.Key).Owner.ToArray(), out var own)
+                && own.Version > record.Version)
+                continue;
             if (record.Kind == RecordKind.Value
                 && !(keyspace.TryGet(record.Key, out var entry) && entry.Version == record.Version))
             {

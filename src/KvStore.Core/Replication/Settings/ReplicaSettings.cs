@@ -34,6 +34,14 @@ public sealed record ReplicaSettings
     public int MessageBytes { get; init; } = 256 * 1024;
 
     /// <summary>
+    /// A command that copies or removes this many members writes them as runs. Fewer may fit in their key's record.
+    /// </summary>
+    public int LeastRunMembers { get; init; } = 129;
+
+    /// <summary>A larger trim of a list or stream is written in slices, of a few tens of milliseconds each.</summary>
+    public int TrimSliceMembers { get; init; } = 100_000;
+
+    /// <summary>
     /// What a frame between nodes holds beside its head. A transaction that writes more is sent in parts.
     /// </summary>
     public int LongestMessageBytes { get; init; } = (16 * 1024 * 1024) - (64 * 1024);

@@ -64,16 +64,8 @@ public sealed partial class ClientWrites
     /// <param name="key">The storage key.</param>
     /// <param name="value">The value; it may point into the key's current entry.</param>
     /// <param name="expiresAtMs">When it expires, in Unix milliseconds; 0 for never.</param>
-    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0)
-    {
-        // The clock right after a key's last write is reserved for its eviction.
-        if (expiresAtMs == 0 && MayBeEvictedByPeer)
-            _context.Reservation.Stamp();
-        if (StorageKey.NamesMember(key) && _contents.Keyspace.RuleOf(key) is { IsOfCollection: true } rule)
-            SetMember(key, value, expiresAtMs, rule);
-        else
-            Write(key, new EntryView(NextStamp(), EntryKind.Value, expiresAtMs, value));
-    }
+    public void Set(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs = 0) =>
+        Write(key, StampValue(key, value, expiresAtMs));
 
     /// <summary>Deletes a key. False if it is absent; then it writes a tombstone only over an expired key.</summary>
     public bool Delete(ReadOnlySpan<byte> key)
@@ -228,13 +220,18 @@ public sealed partial class ClientWrites
             ? _created
             : null;
 
-    private void SetMember(ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, long expiresAtMs, in ExpiryRule rule)
+    private EntryView StampValue(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
     {
-        var isReset = ResetIfEmpty(member, rule);
+        // The clock right after a key's last write is reserved for its eviction.
+        if (expiresAtMs == 0 && MayBeEvictedByPeer)
+            _context.Reservation.Stamp();
+        if (!StorageKey.NamesMember(key) || _contents.Keyspace.RuleOf(key) is not { IsOfCollection: true } rule)
+            return new(NextStamp(), EntryKind.Value, expiresAtMs, value);
+        var isReset = ResetIfEmpty(key, rule);
         var version = NextStamp();
         // A deadline of its own would outlast a concurrent PERSIST.
         var ownMs = !isReset && rule.Governs(version) ? 0 : expiresAtMs;
-        Write(member, new EntryView(version, EntryKind.Value, ownMs, value));
+        return new(version, EntryKind.Value, ownMs, value);
     }
 
     private bool ResetIfEmpty(ReadOnlySpan<byte> member, in ExpiryRule rule)

@@ -185,9 +185,9 @@ public sealed class WriteScope
     {
         foreach (var block in Pending.RecordsAfter(savepoint))
         {
-            for (var records = block.Span; !records.IsEmpty;)
+            foreach (var single in new SingleRecords(block.Span, _context.Identity.Incarnation))
             {
-                var record = EntryRecord.Read(ref records, _context.Identity.Incarnation);
+                var record = single;
                 if (record.Kind == RecordKind.Patch)
                 {
                     if (!_contents.Keyspace.TryGet(record.Key, out var whole) || whole.Version != record.Version)

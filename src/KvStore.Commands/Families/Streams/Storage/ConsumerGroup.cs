@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
@@ -75,18 +74,6 @@ internal readonly ref struct ConsumerGroup
         DeleteParts(_stream, Name);
     }
 
-    /// <summary>How many members <see cref="Destroy"/> deletes besides the definition.</summary>
-    public int CountParts() => StoredStream.RanksOf(_stream.Members, StreamNames.AllParts(Name)).Count;
-
-    /// <summary>As <see cref="Destroy"/>. The group is gone at once, and its parts are left to the removal.</summary>
-    public MemberRemoval DestroyInSlices()
-    {
-        _stream.Delete(StreamNames.Group(Name));
-        var (first, count) = StoredStream.RanksOf(_stream.Members, StreamNames.AllParts(Name));
-        var parts = new MemberRange(_stream.Members, first, count);
-        return new(KeyType.Stream, static (reply, _) => reply.Integer(1), parts);
-    }
-
     public void MoveTo(GroupPosition position)
     {
         Span<byte> value = stackalloc byte[GroupPosition.Size + StreamId.Size];
@@ -141,26 +128,15 @@ internal readonly ref struct ConsumerGroup
     /// <summary>Deletes a consumer with its pending entries, and returns how many those were.</summary>
     public int DeleteConsumer(scoped ReadOnlySpan<byte> consumer)
     {
+        var first = _stream.Members.LowerBound(StreamNames.PendingByConsumer(_key, consumer, StreamId.Zero));
         var count = PendingOf(consumer).Count;
-        for (var i = 0; i < count; i++)
-            Release(PendingOf(consumer)[0].Id, consumer);
+        using var byId = _stream.NewDeletions();
+        foreach (var pending in _stream.Members.Forward(first, count))
+            byId.Add(StreamNames.Pending(_key, StreamId.Read(pending.Name[^StreamId.Size..]), consumer));
+        _stream.Delete(first, count);
+        _stream.Delete(byId);
         _stream.Delete(StreamNames.Consumer(_key, consumer));
         return count;
-    }
-
-    /// <summary>A removal that does what <see cref="DeleteConsumer"/> does, with these events.</summary>
-    public MemberRemoval DeleteConsumerInSlices(byte[] consumer, KeyEvent[] events)
-    {
-        var (members, group, generation) = (_stream.Members, Name.ToArray(), _key.Generation);
-        var first = members.LowerBound(StreamNames.PendingByConsumer(_key, consumer, StreamId.Zero));
-        var pending = new MemberRange(members, first, PendingOf(consumer).Count);
-        return new(KeyType.Stream, static (reply, removed) => reply.Integer(removed), pending)
-        {
-            TwinOf = name => StreamNames
-                .Pending(new(group, generation), StreamId.Read(name.AsSpan(^StreamId.Size)), consumer).ToArray(),
-            LastMember = StreamNames.Consumer(_key, consumer).ToArray(),
-            Events = events,
-        };
     }
 
     public PendingList Pending() => Pending(StreamId.Zero, StreamId.Max);

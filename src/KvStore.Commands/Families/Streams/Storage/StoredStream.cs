@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Runs;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Families.Streams.Storage;
@@ -46,11 +47,11 @@ internal readonly ref struct StoredStream(ICollections streams, ReadOnlySpan<byt
     public bool Delete(scoped ReadOnlySpan<byte> name) => streams.Delete(_key, name);
 
     /// <summary>Deletes members by rank.</summary>
-    public void Delete(int first, int count)
-    {
-        for (var i = 0; i < count; i++)
-            Delete(Members[first].Name);
-    }
+    public void Delete(int first, int count) => streams.DeleteRange(_key, first, count);
+
+    public MemberBatch NewDeletions() => streams.NewBatch(EntryKind.Deleted);
+
+    public void Delete(MemberBatch names) => streams.Write(_key, names);
 
     /// <summary>Stores the state. This member also keeps a stream without entries in existence.</summary>
     public void Save(StreamState state)

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Runs;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Messages;
@@ -22,8 +23,14 @@ public enum RecordKind : byte
     /// <summary>Ends a committed entry, and changes no key. Its value says which requests the entry has run.</summary>
     Receipt = 4,
 
+    /// <summary>Sets members of a collection. Its key and value are those of a <see cref="MemberRun"/>.</summary>
+    ValueRun = 5,
+
     /// <summary>Sets a JSON document. Its value is a <see cref="Storage.Documents.Patch"/>.</summary>
     Patch = 6,
+
+    /// <summary>Deletes the members of a <see cref="MemberRun"/>.</summary>
+    DeletedRun = 7,
 }
 
 /// <summary>
@@ -88,6 +95,22 @@ public readonly ref struct EntryRecord
     /// <inheritdoc cref="EntryView.WrittenClock"/>
     public ulong WrittenClock => Entry.WrittenClock;
 
+    /// <summary>Whether it stands for the entries of a <see cref="Run"/>.</summary>
+    public bool IsRun => Kind is RecordKind.ValueRun or RecordKind.DeletedRun;
+
+    /// <summary>The members, if it <see cref="IsRun"/>.</summary>
+    public MemberRun Run =>
+        new(Key, new(Version, Kind == RecordKind.ValueRun ? EntryKind.Value : EntryKind.Deleted, ExpiresAtMs, Value));
+
+    /// <summary>The mutation of a run, with the newest version that any member has replaced.</summary>
+    public static EntryRecord Of(scoped in MemberRun run, VersionStamp replaced) => new(
+        run.Shared.Kind == EntryKind.Value ? RecordKind.ValueRun : RecordKind.DeletedRun,
+        run.Shared.Version,
+        replaced,
+        run.Shared.ExpiresAtMs,
+        run.Prefix,
+        run.Shared.Value);
+
     /// <summary>The record that transfers or stores an entry of a keyspace.</summary>
     public static EntryRecord Of(ReadOnlySpan<byte> key, scoped in EntryView entry) => new(
         entry.IsLapsed ? RecordKind.Expired : (RecordKind)entry.Kind,
@@ -146,8 +169,7 @@ public readonly ref struct EntryRecord
             throw Malformed("no record");
         var head = source[0];
         source = source[1..];
-        if ((head & ~(KindMask | StartFlag | ReplacedFlag | ExpiryFlag)) != 0
-            || (RecordKind)(head & KindMask) is > RecordKind.Receipt and not RecordKind.Patch)
+        if ((head & ~(KindMask | StartFlag | ReplacedFlag | ExpiryFlag)) != 0)
             throw Malformed("unknown flags");
         var kind = (RecordKind)(head & KindMask);
         var clock = ReadUInt64(ref source);
@@ -175,9 +197,10 @@ public readonly ref struct EntryRecord
     {
         for (var i = 0; i < count; i++)
         {
-            if (Read(ref source, IncarnationId.None).WrittenClock is var clock
-                && clock >= clockLimit
-                && clockLimit != ulong.MaxValue)
+            var record = Read(ref source, IncarnationId.None);
+            if (record.IsRun && !record.Run.IsWellFormed())
+                throw Malformed("an invalid run of members");
+            if (record.WrittenClock >= clockLimit && clockLimit != ulong.MaxValue)
                 throw Malformed("a version at a time more than a century ahead of this node's clock");
         }
         if (!source.IsEmpty)

@@ -1,0 +1,62 @@
+using KvStore.Core.Storage;
+using KvStore.Core.Storage.Runs;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Writes;
+
+/// <content>Writes many members of one collection, with one mutation for each <see cref="MemberRun"/>.</content>
+public sealed partial class ClientWrites
+{
+    /// <summary>So many single deletions take a few milliseconds.</summary>
+    public const int SinglesPerSlice = 2_000;
+
+    /// <summary>The most members that a trim should delete before other clients are served.</summary>
+    public int MembersPerSlice =>
+        WritesRuns(_context.Settings.TrimSliceMembers) ? _context.Settings.TrimSliceMembers : SinglesPerSlice;
+
+    /// <summary>Whether a batch of so many members would be written in runs.</summary>
+    public bool WritesRuns(int members) =>
+        members >= _context.Settings.LeastRunMembers && _context.ActiveProtocol >= ProtocolVersion.LastingFaults;
+
+    /// <summary>Begins a batch of values or of deletions, which the caller must dispose.</summary>
+    public MemberBatch NewBatch(KeyType type, EntryKind kind) =>
+        new(type, kind, _context.Settings.LongestMessageBytes);
+
+    /// <summary>Sets or deletes the members of a batch. Those to delete must exist, and cannot be fields.</summary>
+    /// <param name="key">The key of the collection.</param>
+    /// <param name="batch">The members.</param>
+    /// <param name="expiresAtMs">When the values expire, in Unix milliseconds; 0 for never.</param>
+    public void Write(StorageKey key, MemberBatch batch, long expiresAtMs = 0)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        var prefix = key.As(batch.Type).ToArray();
+        for (var i = 0; i < batch.Runs; i++)
+        {
+            if (!WritesRuns(batch.Count) || !MemberRun.Supports(batch.Type))
+                WriteEach(new(prefix, new(VersionStamp.None, batch.Kind, expiresAtMs, batch.RunAt(i))));
+            else if (batch.Kind == EntryKind.Value)
+                WriteRun(new(prefix, StampValue(prefix, batch.RunAt(i), expiresAtMs)));
+            else
+                DeleteRun(prefix, batch.RunAt(i));
+        }
+    }
+
+    private void WriteEach(in MemberRun run)
+    {
+        for (var member = run.Read(); member.MoveNext();)
+        {
+            if (run.Shared.Kind == EntryKind.Value)
+                Set(member.Key, member.Entry.Value, run.Shared.ExpiresAtMs);
+            else
+                Delete(member.Key);
+        }
+    }
+
+    private void DeleteRun(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> members)
+    {
+        WriteRun(new(prefix, new(NextStamp(), EntryKind.Deleted, 0, members)));
+        ResetIfEmpty(prefix, _contents.Keyspace.RuleOf(prefix));
+    }
+
+    private void WriteRun(in MemberRun run) => Queue(EntryRecord.Of(run, _contents.Write(run)));
+}
