@@ -33,6 +33,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             return new(RoundKind.Pipeline, [DocumentCommands.Draw(_ingredients), DocumentCommands.Draw(_ingredients)]);
         if (plan.HasWeakClients && random.Next(own.IsWeak ? 2 : 8) == 0)
             return _ingredients.InOneSlot(Collections.DrawOnMixed);
+        if (DrawsBulk())
+            return InOneSlot(() => new Round((RoundKind)random.Next(3), [DrawBulk(), DrawBulk(), DrawBulk()]));
         if (own.IsWeak)
             return new(RoundKind.Pipeline, [DrawRead()]);
         if (plan.HasMultiKeyHistories && random.Next(4) == 0)
@@ -64,6 +66,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             return DocumentCommands.Draw(_ingredients);
         if (plan is { Compounds: true, OneNode: false } && random.Next(4) == 0)
             return InOneSlot(() => CompoundCommands.Draw(_ingredients));
+        if (DrawsBulk())
+            return InOneSlot(DrawBulk);
         return random.Next(1_000) switch
         {
             < 300 => ["GET", _ingredients.Key()],
@@ -84,4 +88,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
     private string[] DrawRead() => plan.HasMultiKeyHistories && random.Next(3) == 0 ? MultiKey.DrawRead()
         : plan.Collections ? Collections.DrawRead()
         : ["GET", _ingredients.AnyKey()];
+
+    private bool DrawsBulk() => plan is { Bulk: true, OneNode: false } && random.Next(3) == 0;
+
+    private string[] DrawBulk() => BulkCommands.Draw(_ingredients);
 }

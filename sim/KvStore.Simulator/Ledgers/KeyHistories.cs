@@ -11,8 +11,9 @@ internal sealed class KeyHistories
     private readonly Dictionary<string, KeyHistory> _byText = new(StringComparer.Ordinal);
     private readonly Dictionary<VersionStamp, Written> _byVersion = [];
 
-    // A backdated tombstone borrows its clock, so its version is unique only within its key.
-    private readonly Dictionary<(VersionStamp Version, string Key), Written> _backdated = [];
+    // A backdated tombstone borrows its clock, and the further members of a run have the version of the first. So these
+    // versions are unique only within a key.
+    private readonly Dictionary<(VersionStamp Version, string Key), Written> _borrowed = [];
     private readonly Dictionary<string, List<ExpiryRule>> _rules = new(StringComparer.Ordinal);
 
     /// <summary>All keys that were ever written, in the order of their first writes.</summary>
@@ -21,8 +22,8 @@ internal sealed class KeyHistories
     /// <summary>Takes in what was accepted. What has a version that is known already adds nothing.</summary>
     public void Add(Written written)
     {
-        var isNew = written.WrittenClock > written.Version.Clock
-            ? _backdated.TryAdd((written.Version, written.Key), written)
+        var isNew = written.Index > 0 || written.WrittenClock > written.Version.Clock
+            ? _borrowed.TryAdd((written.Version, written.Key), written)
             : _byVersion.TryAdd(written.Version, written);
         if (!isNew || written.Kind == RecordKind.Flush)
             return;
@@ -35,7 +36,7 @@ internal sealed class KeyHistories
 
     /// <summary>What carries a version; null when it was never seen to be accepted.</summary>
     public Written? Find(VersionStamp version, string key) =>
-        _backdated.GetValueOrDefault((version, key)) ?? _byVersion.GetValueOrDefault(version);
+        _borrowed.GetValueOrDefault((version, key)) ?? _byVersion.GetValueOrDefault(version);
 
     /// <summary>The history of a key; null when nothing was ever written to it.</summary>
     public KeyHistory? Find(string key) => _byText.GetValueOrDefault(key);

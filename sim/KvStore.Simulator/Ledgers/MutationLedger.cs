@@ -43,6 +43,9 @@ internal sealed record Written(
     /// <summary>True if a returning replica wrote it, as the copy of an earlier one.</summary>
     public bool IsMerged { get; init; }
 
+    /// <summary>Its place in a run, whose members share a number and a version; otherwise 0.</summary>
+    public int Index { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"{Origin.Value:x}#{Number} {Kind} {Key} {Version}{(ExpiresAtMs == 0 ? "" : $" until {ExpiresAtMs}")} "
@@ -62,6 +65,9 @@ internal sealed class MutationLedger
     // The commit origins that have used a number twice, with the versions from there on.
     private readonly Dictionary<IncarnationId, HashSet<VersionStamp>> _forked = [];
 
+    // The further members of each run, by its first.
+    private readonly Dictionary<Written, List<Written>> _runs = new(ReferenceEqualityComparer.Instance);
+
     /// <summary>Called for each new one.</summary>
     public Action<Written>? Accepted { get; set; }
 
@@ -70,6 +76,11 @@ internal sealed class MutationLedger
 
     /// <summary>The mutations of an origin from 1 on; for a commit origin, up to a number that it used twice.</summary>
     public IReadOnlyList<Written> Of(IncarnationId origin) => _byOrigin.GetValueOrDefault(origin) ?? [];
+
+    /// <summary>A range of <see cref="Of"/> with all members of each run, and not only the first.</summary>
+    public IEnumerable<Written> Between(IncarnationId origin, long after, long last) =>
+        after >= last ? [] : Of(origin).Take((int)Math.Min(last, int.MaxValue)).Skip((int)after)
+            .SelectMany(first => _runs.TryGetValue(first, out var others) ? others.Prepend(first) : [first]);
 
     /// <summary>All origins that have accepted anything.</summary>
     public IEnumerable<IncarnationId> Origins => _byOrigin.Keys;
@@ -84,10 +95,18 @@ internal sealed class MutationLedger
             _byOrigin.Add(message.Origin, written = []);
         if (isCommitted)
             _commitOrigins.Add(message.Origin);
-        foreach (var entry in Read(message))
+        Written? added = null;
+        foreach (var read in Read(message))
         {
-            var isMerged = entry.Number <= _lastMerged.GetValueOrDefault(entry.Origin);
-            Add(written, entry with { IsCommitted = _commitOrigins.Contains(message.Origin), IsMerged = isMerged });
+            var isMerged = read.Number <= _lastMerged.GetValueOrDefault(read.Origin);
+            var entry = read with { IsCommitted = _commitOrigins.Contains(message.Origin), IsMerged = isMerged };
+            if (entry.Index == 0)
+                added = TryAdd(written, entry) ? entry : null;
+            if (added is null)
+                continue;
+            if (entry.Index > 0 && !_runs.TryAdd(added, [entry]))
+                _runs[added].Add(entry);
+            Accepted?.Invoke(entry);
         }
     }
 
@@ -105,43 +124,40 @@ internal sealed class MutationLedger
             Add(new Mutations(replica.Incarnation, replica.Status.LastNumber - count + 1, count, records));
     }
 
-    private void Add(List<Written> written, Written entry)
+    private bool TryAdd(List<Written> written, Written entry)
     {
         if (entry.Number > written.Count && _forked.TryGetValue(entry.Origin, out var versions))
-        {
-            if (versions.Add(entry.Version))
-                Accepted?.Invoke(entry);
-        }
-        else if (entry.Number > written.Count)
+            return versions.Add(entry.Version);
+        if (entry.Number > written.Count)
         {
             written.Add(entry);
-            Accepted?.Invoke(entry);
+            return true;
         }
-        else if (written[(int)entry.Number - 1] is var known && known != entry)
-        {
-            Contradicted?.Invoke(known, entry);
-            if (entry.IsCommitted)
-                Fork(written, entry);
-        }
+        var known = written[(int)entry.Number - 1];
+        if (known == entry)
+            return false;
+        Contradicted?.Invoke(known, entry);
+        return entry.IsCommitted && Fork(written, entry);
     }
 
     // After a majority has lost its data, the run goes on with both entries.
-    private void Fork(List<Written> written, Written entry)
+    private bool Fork(List<Written> written, Written entry)
     {
         var agreed = (int)entry.Number - 1;
         _forked.TryAdd(entry.Origin, []);
         _forked[entry.Origin].UnionWith(written.Skip(agreed).Select(static other => other.Version));
         written.RemoveRange(agreed, written.Count - agreed);
-        Add(written, entry);
+        return TryAdd(written, entry);
     }
 
     private List<Written> Read(Mutations message)
     {
         var all = new List<Written>(message.Count);
-        var records = message.Records.Span;
-        for (var number = message.First; number <= message.Last; number++)
+        var number = message.First - 1;
+        for (var records = new SingleRecords(message.Records.Span, message.Origin); records.MoveNext();)
         {
-            var record = _documents.Whole(EntryRecord.Read(ref records, message.Origin));
+            number += records.Index == 0 ? 1 : 0;
+            var record = _documents.Whole(records.Current);
             all.Add(
                 new Written(
                     message.Origin,
@@ -152,6 +168,7 @@ internal sealed class MutationLedger
                     record.ExpiresAtMs,
                     Encoding.UTF8.GetString(record.Value))
             {
+                Index = records.Index,
                 ValueHash = record.Kind == RecordKind.Value ? ContentHash.OfValue(record.Value) : 0,
                 Rule = StorageKey.NamesExpiry(record.Key)
                     ? ExpiryRule.Read(record.Version, record.ExpiresAtMs, record.Value)

@@ -8,6 +8,10 @@ internal static class BulkPlan
     public static RunPlan Of(RunPlan plan) => plan with
     {
         Workload = plan.Workload with { Bulk = true },
-        Replica = plan.Replica with { PatchedAboveBytes = DocumentCommands.PatchedAboveBytes },
+        Replica = plan.Replica with
+        {
+            LeastRunMembers = 2,
+            PatchedAboveBytes = DocumentCommands.PatchedAboveBytes,
+        },
     };
 }

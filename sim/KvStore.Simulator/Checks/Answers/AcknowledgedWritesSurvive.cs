@@ -166,9 +166,8 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
 
     private long AddAll(Promises promises, IncarnationId origin, long from, long to)
     {
-        var all = View.Ledger.Of(origin);
-        for (var number = from; number < Math.Min(to, all.Count); number++)
-            promises.Add(all[(int)number]);
+        foreach (var written in View.Ledger.Between(origin, from, to))
+            promises.Add(written);
         return to;
     }
 

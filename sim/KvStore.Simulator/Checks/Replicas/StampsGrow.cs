@@ -24,6 +24,8 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
 
     public override void OnAccepted(Written written)
     {
+        if (written.Index > 0)
+            return;
         if (written is { IsCommitted: true, Number: > 1 }
             && View.Ledger.Of(written.Origin).ElementAtOrDefault((int)written.Number - 2) is { } last
             && written.Version.Clock <= last.Version.Clock)

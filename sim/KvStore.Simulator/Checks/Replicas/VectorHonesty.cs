@@ -56,13 +56,12 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
         _newest.Clear();
         foreach (var (origin, mark) in replica.Status.Vector())
         {
-            var written = View.Ledger.Of(origin);
-            for (var number = 0; number < Math.Min(mark.Number, written.Count); number++)
+            foreach (var written in View.Ledger.Between(origin, 0, mark.Number))
             {
-                if (written[number] is { Kind: RecordKind.Flush } flushVersion)
-                    Require(who, replica, flushVersion);
-                else if (written[number].Kind != RecordKind.Receipt)
-                    NoteNewest(written[number]);
+                if (written.Kind == RecordKind.Flush)
+                    Require(who, replica, written);
+                else if (written.Kind != RecordKind.Receipt)
+                    NoteNewest(written);
             }
         }
         foreach (var covered in _newest.Values)
@@ -82,8 +81,8 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
         var replica = machine.Process!.Replica!;
         // What waits to be flushed is not in the ledger yet.
         to = Math.Min(to, written.Count);
-        for (var number = from; number < to; number++)
-            Require(machine.ToString(), replica, written[(int)number]);
+        foreach (var covered in View.Ledger.Between(origin, from, to))
+            Require(machine.ToString(), replica, covered);
         return Math.Max(from, to);
     }
 

@@ -7,7 +7,7 @@ using KvStore.Simulator.Ledgers;
 namespace KvStore.Simulator.Checks.Replicas;
 
 /// <summary>
-/// One version is one key, one value and one expiry, for ever: over restarts, clocks that step and machines that are
+/// One version of a key is one value and one expiry, for ever: over restarts, clocks that step and machines that are
 /// copies of each other. Replicas that hold the same version are taken to hold the same entry, and never compare more.
 /// So no two mutations have one version, and every entry of every keyspace is what was accepted under its version.
 /// </summary>
@@ -25,7 +25,8 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
     public override void OnAccepted(Written written)
     {
         Checked();
-        if (View.Keys.Find(written.Version, written.Key) is { } known && known != written)
+        if (View.Keys.Find(written.Version, written.Key) is { } known && known != written
+            && !(written.Index > 0 && known.Number == written.Number && known.Key != written.Key))
             Fail($"{written} has the version of {known}");
     }
 
