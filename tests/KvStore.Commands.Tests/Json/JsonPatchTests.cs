@@ -1,5 +1,4 @@
 using KvStore.Core.Binary;
-using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
