@@ -49,6 +49,8 @@ internal sealed class NodeActor(
             MaxClients = settings.Gateway?.MaxClients ?? 0,
             IdleTimeout = settings.Gateway?.IdleTimeout ?? TimeSpan.Zero,
             MaxInputBytes = settings.Gateway?.InputBytes ?? long.MaxValue,
+            Limits = settings.FramedLimits(),
+            Large = new(LargeRequests.ShareOf(settings.Gateway?.InputBytes ?? 0, MachineMemory.Bytes)),
         };
         var node = new NodeEnvironment(runtime, settings, identity, time, disk, clients, endpoints)
         {

@@ -13,6 +13,15 @@ public sealed class NodeSettingsTests
     }
 
     [Theory]
+    [InlineData("value = 512m", 514, 1024)]
+    [InlineData("value = 512m, request = 1m, reply = 2m", 1, 2)]
+    public void Requests_and_replies_have_room_for_a_value_unless_they_are_lowered(string set, int request, int reply)
+    {
+        var limits = NodeSettings.From(NodeFixture.Configuration($"kv.limits {{ {set} }}")).Limits;
+        (limits.MaxRequestBytes >> 20, limits.MaxReplyBytes >> 20).ShouldBe((request, reply));
+    }
+
+    [Theory]
     [InlineData("kv.gateway.port = 70000", "kv.gateway.port")]
     [InlineData("kv.gateway.max-clients = 0", "kv.gateway.max-clients")]
     [InlineData("kv.limits.key = 2m", "kv.limits.key")]
@@ -20,7 +29,8 @@ public sealed class NodeSettingsTests
     [InlineData("kv.limits.memory = 100k", "kv.limits.memory")]
     [InlineData("kv.gateway.redis-version = 7", "kv.gateway.redis-version")]
     [InlineData("kv.limits.eviction = volatile-newest", "kv.limits.eviction")]
-    [InlineData("kv.limits.value = 16m", "maximum-frame-size")]
+    [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1m", "maximum-frame-size")]
+    [InlineData("kv.limits.value = 513m", "kv.limits.value")]
     [InlineData("kv.limits.subscriber = 1k", "kv.limits.subscriber")]
     [InlineData("kv.consistency.write = two", "kv.consistency.write is 'two'; it may be one, leader, quorum, all")]
     [InlineData("kv.consistency.level = safe", "kv.consistency.level is 'safe'; it may be one, leader, quorum, all")]

@@ -1,4 +1,6 @@
 using KvStore.Actors.Remoting;
+using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Peer;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Network;
@@ -17,6 +19,9 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
     private const int StoreSerializerId = 6100;
 
     /// <summary>Of a message to a path: a store tells all others so, and nothing else sends any.</summary>
+    /// <summary>The kind under which the parts of a message are counted, except its first.</summary>
+    public const string LaterParts = "/+";
+
     private const string SelectionManifest = "SEL";
 
     private readonly Dictionary<string, long> _storeMessages = new(StringComparer.Ordinal);
@@ -101,7 +106,10 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
         Sending?.Invoke(source, frame.Payload.Length, isOfStore);
         if (isOfStore)
         {
-            _storeMessages[frame.Manifest] = _storeMessages.GetValueOrDefault(frame.Manifest) + 1;
+            var kind = frame.Manifest == "/" && PeerCodec.Decode(frame.Payload, "/") is MessagePart { Offset: > 0 }
+                ? LaterParts
+                : frame.Manifest;
+            _storeMessages[kind] = _storeMessages.GetValueOrDefault(kind) + 1;
             StoreMessageSent?.Invoke(source, target, frame.Manifest);
         }
         if (random.NextDouble() < Faults.Loss + LossAt.GetValueOrDefault(source) + LossAt.GetValueOrDefault(target))

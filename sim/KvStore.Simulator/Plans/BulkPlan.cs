@@ -11,6 +11,7 @@ internal static class BulkPlan
         Replica = plan.Replica with
         {
             LeastRunMembers = 2,
+            PartsWindowBytes = 1024,
             PatchedAboveBytes = DocumentCommands.PatchedAboveBytes,
         },
     };

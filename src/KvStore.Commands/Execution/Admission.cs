@@ -18,7 +18,7 @@ namespace KvStore.Commands.Execution;
 /// </summary>
 internal sealed class Admission(
     CommandViews views,
-    RequestLimits limits,
+    Func<RequestLimits> limits,
     ClientPause pause,
     RemovalQueue removals,
     WaitQueues waiters,
@@ -253,7 +253,7 @@ internal sealed class Admission(
         var refusal = spec.Has(CommandFlags.NoMulti) ? Errors.NotInTransaction
             : (isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } closed ? closed
             : transaction.Count >= RequestLimits.MaxCommandsPerTransaction ? RequestError.TooManyCommands.Message
-            : bytes > limits.MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits).Message
+            : bytes > limits().MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits()).Message
             : null;
         return refusal is null ? new Verdict(VerdictKind.Queue) : Verdict.Refuse(refusal);
     }
@@ -321,7 +321,7 @@ internal sealed class Admission(
     {
         for (var i = 1; i < arguments.Count; i++)
         {
-            if (RequestError.OfArgument(spec, i, arguments.Count, arguments[i].Length, limits) is { } error)
+            if (RequestError.OfArgument(spec, i, arguments.Count, arguments[i].Length, limits()) is { } error)
                 return error.Message;
         }
         return null;

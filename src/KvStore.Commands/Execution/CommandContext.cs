@@ -114,6 +114,8 @@ public ref struct CommandContext
 
     internal readonly EncodingLimits Encodings => _parts.Encodings;
 
+    internal readonly RequestLimits InitialLimits => _parts.InitialLimits;
+
     internal readonly Admission Admission => _parts.Admission;
 
     internal readonly Placement Placement => _parts.Placement;

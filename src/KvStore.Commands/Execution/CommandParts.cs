@@ -25,7 +25,7 @@ public sealed class CommandParts
         ArgumentNullException.ThrowIfNull(table);
         ArgumentNullException.ThrowIfNull(views);
         ArgumentNullException.ThrowIfNull(limits);
-        (Table, Views, Limits) = (table, views, limits);
+        (Table, Views, Limits, InitialLimits) = (table, views, limits, limits);
         Statistics = new(table, views.Time);
         CheckedStreams = new(views.Replica.Changes);
         Running = new(views.Replica.Scope, CheckedStreams.Clear);
@@ -37,7 +37,8 @@ public sealed class CommandParts
         Pause = new(views.Time);
         Placement = new(table, views.Replica, views.Server);
         Budget = new(views.Replica);
-        Admission = new(views, limits, Pause, Removals, Waiters, Placement, Statistics.Counters, Running, Budget);
+        Admission = new(
+            views, () => Limits, Pause, Removals, Waiters, Placement, Statistics.Counters, Running, Budget);
         Sentinel = new(views.Replica);
         LongScripts = new(views.Replica);
         Settings = new(
@@ -89,7 +90,11 @@ public sealed class CommandParts
 
     internal CommandViews Views { get; }
 
-    internal RequestLimits Limits { get; }
+    /// <summary>The bounds on requests, which rise with the protocol. Those on keys and replies never change.</summary>
+    public RequestLimits Limits { get; set; }
+
+    /// <summary>The bounds before that, which remain for memory that clients do not take turns for.</summary>
+    internal RequestLimits InitialLimits { get; }
 
     internal SettingTable Settings { get; }
 

@@ -120,7 +120,8 @@ public sealed class SharedKeyEvents : ISharedState
             Restart();
     }
 
-    private bool Fits(long sizeBytes) => sizeBytes <= _replica.Administration.Settings.LongestMessageBytes;
+    private bool Fits(long sizeBytes) => sizeBytes <= _replica.Administration.Settings.LongestMessageBytes
+        || _replica.Upgrades.Active >= ProtocolVersion.LastingFaults;
 
     // A command's events are not in the order of its mutations, so the whole queue is searched.
     private List<NamedEvent> Take(long lastNumber)

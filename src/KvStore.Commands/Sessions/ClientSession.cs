@@ -176,6 +176,9 @@ public sealed class ClientSession
     /// <summary>How its messages are written.</summary>
     internal ReplyFormat PushFormat => TakesText ? ReplyFormat.Text : Format;
 
+    /// <summary>The bytes that its open transaction is charged.</summary>
+    public long QueuedBytes => Transaction?.Bytes ?? 0;
+
     /// <summary>What it has sent since MULTI; null outside of a transaction.</summary>
     internal Transaction? Transaction { get; set; }
 

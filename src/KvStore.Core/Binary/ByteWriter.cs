@@ -28,6 +28,12 @@ sealed class ByteWriter(int capacity = ByteWriter.InitialBytes)
     /// <summary>How many bytes there are.</summary>
     public int Length { get; private set; }
 
+    /// <summary>Memory that <see cref="Rest"/> leaves out, because the caller inserts it without a copy.</summary>
+    public ReadOnlyMemory<byte> Omitted { get; init; }
+
+    /// <summary>Where it was left out; null if it was not written.</summary>
+    public int? OmittedAt { get; private set; }
+
     /// <summary>The bytes; valid until the next call.</summary>
     public Span<byte> Bytes => _bytes.AsSpan(0, Length);
 
@@ -46,8 +52,7 @@ sealed class ByteWriter(int capacity = ByteWriter.InitialBytes)
     public Span<byte> Append(int count)
     {
         if (_bytes.Length - Length < count)
-            Array.Resize(
-                ref _bytes, (int)Math.Min(Math.Max(_bytes.Length * 2L, (long)Length + count), Array.MaxLength));
+            Grow(count);
         var span = _bytes.AsSpan(Length, count);
         Length += count;
         return span;
@@ -110,7 +115,13 @@ sealed class ByteWriter(int capacity = ByteWriter.InitialBytes)
     }
 
     /// <summary>The bytes as they are.</summary>
-    public void Rest(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Append(bytes.Length));
+    public void Rest(ReadOnlySpan<byte> bytes)
+    {
+        if (!Omitted.IsEmpty && bytes == Omitted.Span)
+            OmittedAt = Length;
+        else
+            bytes.CopyTo(Append(bytes.Length));
+    }
 
     /// <summary>A length of 4 bytes, and the bytes.</summary>
     public void Block(ReadOnlySpan<byte> bytes)
@@ -123,4 +134,11 @@ sealed class ByteWriter(int capacity = ByteWriter.InitialBytes)
     /// All of it, without a copy where exactly as much was written as was expected; the writer is not used again.
     /// </summary>
     public byte[] ToArray() => Length == _bytes.Length ? _bytes : Bytes.ToArray();
+
+    private void Grow(int count)
+    {
+        // The few bytes after a large value must not double the array.
+        var needed = (long)Length + count + (count > KeptBytes ? InitialBytes : 0);
+        Array.Resize(ref _bytes, (int)Math.Min(Math.Max(_bytes.Length * 2L, needed), Array.MaxLength));
+    }
 }

@@ -26,7 +26,7 @@ public static class LogFormat
     /// The largest record: what a buffer may hold (<see cref="LogSettings.BufferBytes"/>) and, on top, what the longest
     /// turn of the owner adds, with much to spare. A greater length in a file is damage, and is not believed.
     /// </summary>
-    public const int MaxRecordBytes = 512 * 1024 * 1024;
+    public const int MaxRecordBytes = 1024 * 1024 * 1024;
 
     /// <summary>Suffix of a file that is not complete.</summary>
     public const string Unfinished = ".tmp";

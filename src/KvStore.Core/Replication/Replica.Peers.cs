@@ -80,7 +80,7 @@ public sealed partial class Replica
                 break;
             case ValuesRequest or ValuesReply or ReachReport:
             case QuorumMessage or LeaderMove or StillBusy or GroupMessage or LinkMessage:
-            case DefinitionsQuestion or DefinitionsStored:
+            case DefinitionsQuestion or DefinitionsStored or PartMessage:
                 break;
             default:
                 if (_repairs.Receive(message) is { } completed)

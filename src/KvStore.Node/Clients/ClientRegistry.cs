@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Node.Clients;
 
@@ -42,6 +43,16 @@ public sealed class ClientRegistry
 
     /// <summary>Where batches go during a long script.</summary>
     internal BusyInbox Busy { get; } = new();
+
+    /// <summary>The memory for which large requests take turns.</summary>
+    internal LargeRequests Large { get; init; } = new(long.MaxValue);
+
+    /// <summary>The limits that the active protocol allows. The store writes them, and connections read them.</summary>
+    internal RequestLimits Limits
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = RequestLimits.Default;
 
     /// <summary>How many there may be.</summary>
     public int MaxClients

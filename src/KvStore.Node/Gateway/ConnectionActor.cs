@@ -18,8 +18,15 @@ internal sealed class ConnectionActor : ActorBase
     /// <summary>A draining connection ends after this much silence. A request sent just then would be lost.</summary>
     public static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>How long others wait for the memory of a client that has stalled.</summary>
+    private const int MaxStalledSeconds = 5;
+
+    /// <summary>How long they wait for that of a command that does not end, such as WAIT.</summary>
+    private const int MaxRunningSeconds = 60;
+
     private readonly GatewayEnvironment _gateway;
     private readonly IClientTransport _transport;
+    private readonly InputClaim _claim;
     private readonly ConnectionInput _input;
     private readonly ConnectionPushes _pushes;
     private readonly ConnectionBatch _batch;
@@ -38,7 +45,8 @@ internal sealed class ConnectionActor : ActorBase
     {
         (_gateway, _transport) = (gateway, client.Transport);
         (_idle, _executing, _sending) = (Idle, Executing, Sending);
-        _input = new ConnectionInput(_transport, gateway);
+        _claim = new InputClaim(Self, _transport, gateway);
+        _input = new ConnectionInput(_transport, _claim, gateway);
         _pushes = new ConnectionPushes(Self, gateway);
         var nowMs = gateway.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var session = new ClientSession(client.Id, $"{client.Remote}", $"{client.Local}", nowMs)
@@ -68,7 +76,9 @@ internal sealed class ConnectionActor : ActorBase
 
     private CommandBatch Commands => _batch.Commands;
 
-    private TimeSpan Waited => _gateway.Time.GetElapsedTime(_waitingSince);
+    private TimeSpan Waited => _claim.IsWaiting && !_transport.IsStalled
+        ? TimeSpan.Zero
+        : _gateway.Time.GetElapsedTime(_waitingSince);
 
     protected override void PreStart()
     {
@@ -102,6 +112,10 @@ internal sealed class ConnectionActor : ActorBase
             case CheckTimeouts when _gateway.Clients.IdleTimeout is { Ticks: > 0 } timeout && Waited > timeout:
                 _gateway.Clients.CountEnded(EndReason.Idle);
                 Close();
+                return true;
+            case CheckProgress when _claim.CountStall() > MaxStalledSeconds:
+                _input.Abandon();
+                Refuse(ConnectionInput.Stalled);
                 return true;
             case Drain:
                 BeginDraining();
@@ -137,6 +151,7 @@ internal sealed class ConnectionActor : ActorBase
                 OnExecuted(executed.Status);
                 return true;
             case CommandBlocked:
+                _claim.Release();
                 Become(Blocked);
                 if (Session.IsGone)
                     ReportLeaving();
@@ -188,11 +203,14 @@ internal sealed class ConnectionActor : ActorBase
             case Drain:
                 BeginDraining();
                 return true;
+            case CheckProgress when _claim.CountStall() > MaxRunningSeconds:
+                _claim.Release();
+                return true;
             case Status.Failure failure:
                 ExceptionDispatchInfo.Throw(failure.Cause);
                 return true;
             default:
-                return message is CheckTimeouts;
+                return message is CheckTimeouts or CheckProgress;
         }
     }
 
@@ -207,6 +225,9 @@ internal sealed class ConnectionActor : ActorBase
             case InputEnded:
                 _input.HasEnded = Session.IsGone = true;
                 return true;
+            case RoomGranted:
+                _claim.OnGranted();
+                return true;
             case PushesQueued:
                 _pushes.AreQueued = true;
                 return true;
@@ -218,7 +239,7 @@ internal sealed class ConnectionActor : ActorBase
     private void OnExecuted(BatchStatus status)
     {
         if (status != BatchStatus.OutputFull)
-            _input.Reset(Commands);
+            _input.OnExecuted(Commands, Session);
         var next = status switch
         {
             BatchStatus.OutputFull => Next.RestOfBatch,
@@ -245,7 +266,7 @@ internal sealed class ConnectionActor : ActorBase
 
     private void ServeInput()
     {
-        if (_input.TryParse(Commands))
+        if (_input.TryParse(Commands, Session))
         {
             Execute();
         }
@@ -254,14 +275,13 @@ internal sealed class ConnectionActor : ActorBase
             Context.Parent.Tell(new SpokeHttp(Session.Address), Self);
             Close();
         }
-        else if (_input.HasEnded)
+        else if (_input.HasEnded && !_claim.IsWaiting)
         {
             Close();
         }
         else if (_input.CheckLimits(Session) is { } error)
         {
-            _gateway.Clients.CountEnded(EndReason.Input);
-            Send(error, Next.Close);
+            Refuse(error);
         }
         else if (_pushes.TryTakePortion(Commands))
         {
@@ -271,6 +291,12 @@ internal sealed class ConnectionActor : ActorBase
         {
             AwaitInput();
         }
+    }
+
+    private void Refuse(byte[] error)
+    {
+        _gateway.Clients.CountEnded(EndReason.Input);
+        Send(error, Next.Close);
     }
 
     private void AwaitInput()

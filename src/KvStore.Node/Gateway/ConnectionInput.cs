@@ -9,7 +9,7 @@ namespace KvStore.Node.Gateway;
 /// The bytes that a connection has received and not yet executed, and their parser. Commands point into the bytes, so
 /// these are kept until the batch is reset. The transport bounds them.
 /// </summary>
-internal sealed class ConnectionInput(IClientTransport transport, GatewayEnvironment gateway)
+internal sealed class ConnectionInput(IClientTransport transport, InputClaim claim, GatewayEnvironment gateway)
 {
     // What Redis takes of a client that has yet to log in: ten arguments of 16 KiB. Few of them could else hold all
     // that kv.limits.input allows.
@@ -20,6 +20,10 @@ internal sealed class ConnectionInput(IClientTransport transport, GatewayEnviron
     private static readonly byte[] TooMuchInput =
         "-ERR too much memory is used by incomplete requests on this node; see kv.limits.input\r\n"u8.ToArray();
 
+    /// <summary>The error for a client that keeps others waiting.</summary>
+    public static readonly byte[] Stalled =
+        "-ERR a large request stalled while other clients waited for its memory; see kv.limits.input\r\n"u8.ToArray();
+
     private readonly RequestParser _parser = new(gateway.Limits, StoreCommands.Table);
     private readonly List<Received> _chunks = [];
 
@@ -29,6 +33,9 @@ internal sealed class ConnectionInput(IClientTransport transport, GatewayEnviron
 
     // What the registry counts for this connection.
     private long _countedBytes;
+
+    // The size of the open transaction after the last batch.
+    private long _queuedBytes;
 
     /// <summary>True once the client has ended its input in order.</summary>
     public bool HasEnded { get; set; }
@@ -43,9 +50,10 @@ internal sealed class ConnectionInput(IClientTransport transport, GatewayEnviron
     }
 
     /// <summary>Fills an empty batch with the complete commands; false if there are none.</summary>
-    public bool TryParse(CommandBatch batch)
+    public bool TryParse(CommandBatch batch, ClientSession session)
     {
-        for (; _parsedChunks < _chunks.Count; _parsedChunks++, _parsedBytes = 0)
+        _parser.Use(gateway.Clients.Limits);
+        for (; _parsedChunks < _chunks.Count && MayParse(batch, session); _parsedChunks++, _parsedBytes = 0)
         {
             var (bytes, length) = _chunks[_parsedChunks];
             _parsedBytes += _parser.Parse(bytes.AsMemory(_parsedBytes, length - _parsedBytes), batch);
@@ -55,14 +63,23 @@ internal sealed class ConnectionInput(IClientTransport transport, GatewayEnviron
         if (batch.Count == 0)
         {
             Reset(batch);
-            if (HasEnded)
+            if (HasEnded && !claim.IsWaiting)
                 _parser.Finish(batch);
         }
         return batch.Count > 0 && !IsHttp;
     }
 
+    /// <summary>Releases what a batch has used. Only a large transaction that is still open keeps its claim.</summary>
+    public void OnExecuted(CommandBatch batch, ClientSession session)
+    {
+        Reset(batch);
+        if (session.QueuedBytes < Math.Max(_queuedBytes, RequestLimits.LargeRequestBytes))
+            claim.Release();
+        _queuedBytes = session.QueuedBytes;
+    }
+
     /// <summary>Empties the batch, and releases the bytes of its commands.</summary>
-    public void Reset(CommandBatch batch)
+    private void Reset(CommandBatch batch)
     {
         var requests = batch.Count;
         batch.Reset();
@@ -79,11 +96,12 @@ internal sealed class ConnectionInput(IClientTransport transport, GatewayEnviron
     public byte[]? CheckLimits(ClientSession session)
     {
         var more = _parser.HeldBytes - _countedBytes;
-        if (more == 0)
+        var isLarge = _parser.AnnouncedBytes > RequestLimits.LargeRequestBytes;
+        if (more == 0 && !isLarge)
             return null;
         _countedBytes += more;
-        var error = !gateway.Clients.TryHold(more, session.IsSpared) ? TooMuchInput
-            : _countedBytes > MaxBytesBeforeLogin && HasToLogIn(session) ? NotLoggedIn
+        var error = !gateway.Clients.TryHold(more, session.IsSpared) && claim.Bytes == 0 ? TooMuchInput
+            : (isLarge || _countedBytes > MaxBytesBeforeLogin) && HasToLogIn(session) ? NotLoggedIn
             : null;
         // The error may wait for its client, and meanwhile others would be refused for what this one holds.
         if (error is not null)
@@ -95,8 +113,23 @@ internal sealed class ConnectionInput(IClientTransport transport, GatewayEnviron
     public void Abandon()
     {
         _parser.Abandon();
+        claim.Release();
         gateway.Clients.TryHold(-_countedBytes);
         _countedBytes = 0;
+    }
+
+    private bool MayParse(CommandBatch batch, ClientSession session)
+    {
+        var bytes = _parser.AnnouncedBytes + _queuedBytes;
+        _parser.ReservedBytes = 0;
+        if (bytes <= RequestLimits.LargeRequestBytes || session.IsSpared)
+            return true;
+        // Earlier commands, such as AUTH, run first.
+        if (batch.Count > 0 || (_queuedBytes == 0 && HasToLogIn(session)) || !claim.TryCover(bytes))
+            return false;
+        claim.NoteSize(_parser.ArrivedBytes + _queuedBytes);
+        _parser.ReservedBytes = _parser.AnnouncedBytes;
+        return true;
     }
 
     private bool HasToLogIn(ClientSession session) =>

@@ -52,6 +52,12 @@ internal sealed record CheckTimeouts : INoSerializationVerificationNeeded
     public static readonly CheckTimeouts Instance = new();
 }
 
+/// <summary>Once a second, from the gateway: other clients wait for the memory that this one has claimed.</summary>
+internal sealed record CheckProgress : INoSerializationVerificationNeeded
+{
+    public static readonly CheckProgress Instance = new();
+}
+
 /// <summary>The node stops, and the connection ends once its client is quiet. The gateway repeats this.</summary>
 internal sealed record Drain : INoSerializationVerificationNeeded
 {

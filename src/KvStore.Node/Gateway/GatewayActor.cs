@@ -134,6 +134,8 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
             if (limitsIdling || transport.IsStalled)
                 connection.Tell(CheckTimeouts.Instance);
         }
+        foreach (var holder in _environment.Clients.Large.Awaited())
+            holder.Tell(CheckProgress.Instance);
         // Gives the system back what a burst of large requests has taken.
         if (_burst.HasEnded(_environment.Clients.TakePeakInputBytes(), GC.GetTotalMemory(forceFullCollection: false))
             && _environment.Settings.CollectsAfterBursts)

@@ -17,6 +17,9 @@ internal interface IClientTransport
     /// <param name="requests">How many requests have ended in them.</param>
     void Release(ReadOnlySpan<Received> chunks, int requests);
 
+    /// <summary>Stops reading ahead, or goes on. The two alternate.</summary>
+    void Pause(bool isPaused);
+
     /// <summary>Sends bytes, which must not change until <see cref="Sent"/>. One send at a time.</summary>
     void Send(ReadOnlyMemory<byte> bytes);
 

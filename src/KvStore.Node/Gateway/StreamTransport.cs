@@ -62,9 +62,11 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
                 ArrayPool<byte>.Shared.Return(chunk.Bytes);
         }
         _readSize.Observe(bytes, requests);
-        if (Interlocked.Add(ref _heldBytes, -held) < MaxReadAheadBytes && Volatile.Read(ref _room) is not null)
-            Interlocked.Exchange(ref _room, null)?.SetResult();
+        Hold(-held);
     }
+
+    /// <inheritdoc/>
+    public void Pause(bool isPaused) => Hold(isPaused ? MaxReadAheadBytes : -MaxReadAheadBytes);
 
     /// <inheritdoc/>
     public void Send(ReadOnlyMemory<byte> bytes)
@@ -95,6 +97,12 @@ internal sealed class StreamTransport(Stream input, Stream output, NetworkStream
 
     /// <summary>Sends what was put off to the loop.</summary>
     public void Execute() => _ = WriteAsync();
+
+    private void Hold(int moreBytes)
+    {
+        if (Interlocked.Add(ref _heldBytes, moreBytes) < MaxReadAheadBytes && Volatile.Read(ref _room) is not null)
+            Interlocked.Exchange(ref _room, null)?.SetResult();
+    }
 
     private async Task ReadAsync()
     {

@@ -58,6 +58,9 @@ internal sealed class Snapshotter(
     /// <summary>The longest pause that a chunk of the current or last snapshot caused.</summary>
     public TimeSpan LongestChunk { get; private set; }
 
+    /// <summary>Times the calls of the disk. The owner has begun one around <see cref="Step"/>.</summary>
+    public DiskCalls? Calls { get; init; }
+
     /// <summary>Is told how long each chunk takes.</summary>
     public LatencyMonitor? Latency { get; init; }
 
@@ -125,7 +128,9 @@ internal sealed class Snapshotter(
         var cursor = running.Cursor;
         if (replica.Upgrades.Item is { } protocol)
             file.Append(protocol);
-        file.Append(replica.Persistence.SnapshotChunk(ref cursor, ChunkBytes));
+        Calls?.End();
+        Append(replica.Persistence.SnapshotChunk(ref cursor, ChunkBytes, Append));
+        Calls?.Begin();
         running.Cursor = cursor;
         running.Chunks++;
         var took = time.GetElapsedTime(began);
@@ -134,6 +139,14 @@ internal sealed class Snapshotter(
             LongestChunk = took;
         if (running.HasAllChunks)
             file.Complete(running.Claims);
+    }
+
+    // The disk is not slow for the time that a large value takes to be copied and written.
+    private void Append(EntriesItem entries)
+    {
+        Calls?.Begin(entries.Records.Length);
+        file.Append(entries);
+        Calls?.End();
     }
 
     private void EndIfDone()

@@ -206,6 +206,7 @@ internal sealed class StoreDisk : IStoreLog
         _snapshots = new(new(_disk, writer, tail), schedule, writer, _replica, _operatorLog, _time, _timers!)
         {
             Latency = Log.Latency,
+            Calls = Log.Calls,
         };
         // A snapshot removes the skipped damage from the folder before anything builds on what is left.
         if (report.AcceptedDamage)

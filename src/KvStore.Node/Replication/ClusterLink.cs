@@ -51,6 +51,10 @@ internal sealed class ClusterLink
         Mediator.Tell(new Publish(topic, message), Self);
     }
 
+    /// <summary>Publishes only to the subscribers in this process, through the mediator's actor for a topic.</summary>
+    public void PublishLocally(string topic, object message) =>
+        System.ActorSelection($"{Mediator.Path.ToStringWithoutAddress()}/{topic}").Tell(message, Self);
+
     /// <summary>Sends to the store of one member.</summary>
     public void Send(ICanTell store, object message, int sizeBytes)
     {

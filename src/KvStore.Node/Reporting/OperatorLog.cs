@@ -85,6 +85,8 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         address,
         bytes);
 
+    public void Unreadable(Address sender, string why) => log.Warning("dropped a message from {0}: {1}", sender, why);
+
     /// <summary>Says who was not let in: the last one of each second, and how many there were.</summary>
     public void LoginFailed(string address, string user)
     {

@@ -49,7 +49,7 @@ internal sealed class NodeServices : IDisposable
         _replica.Quorum.PublishEntriesWhile(() => keyEvents.IsWanted || settings.Replica.PublishesAlone);
         _scripts = new LuaScripts(settings.Scripts, node.Time, node.Identity.ScriptSeed, log.Script);
         var views = CreateViews(shard, log);
-        Commands = new CommandParts(StoreCommands.Table, views, settings.Limits);
+        Commands = new CommandParts(StoreCommands.Table, views, settings.FramedLimits());
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
         Commands.RedisVersion = settings.RedisVersion;
         (shard.Log as StoreDisk)?.Log.Latency = Commands.Statistics.Latency;
@@ -94,6 +94,9 @@ internal sealed class NodeServices : IDisposable
     public void AfterMessage(object message)
     {
         Messages.Release();
+        var isUpgraded = _replica.Upgrades.Active >= ProtocolVersion.LastingFaults;
+        if (isUpgraded != ReferenceEquals(Commands.Limits, _node.Settings.Limits))
+            _node.Clients.Limits = Commands.Limits = isUpgraded ? _node.Settings.Limits : _node.Settings.FramedLimits();
         // Without waiting for a tick, so that a node that joins has the scripts by the time it serves.
         if (message is ReplicaStatus or MapUpdate or ClusterEvent.IClusterDomainEvent
             or ClusterEvent.CurrentClusterState)

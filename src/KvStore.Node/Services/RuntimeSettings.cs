@@ -77,7 +77,7 @@ internal static class RuntimeSettings
             seconds => clients.IdleTimeout = TimeSpan.FromSeconds(seconds))
             .In("kv.gateway.idle-timeout", static seconds => seconds + "s"),
         Setting.Fixed("tcp-keepalive", ((long)(settings.Gateway?.TcpKeepAlive.TotalSeconds ?? 0)).ToString()),
-        Setting.Fixed("proto-max-bulk-len", settings.Limits.MaxValueBytes.ToString()),
+        new("proto-max-bulk-len", () => clients.Limits.MaxValueBytes.ToString()),
         Setting.Fixed("client-query-buffer-limit", settings.Limits.MaxRequestBytes.ToString()),
         Setting.Fixed("client-output-buffer-limit", OutputLimits(settings.Gateway ?? new GatewaySettings())),
     ];

@@ -44,7 +44,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         info.Field("kv.limits.memory", settings.MemoryLimitBytes);
         info.Field("kv.limits.eviction", Eviction);
         info.Field("kv.limits.key", node.Settings.Limits.MaxKeyBytes);
-        info.Field("kv.limits.value", node.Settings.Limits.MaxValueBytes);
+        info.Field("kv.limits.value", node.Clients.Limits.MaxValueBytes);
         info.Field("kv.consistency.voters", settings.LeastVoters);
         info.Field("kv.replication-factor", settings.Group.ReplicationFactor);
         ConcernFields.Write(info, Concerns.OfReadiness(status).Concat(Concerns.All(status)));

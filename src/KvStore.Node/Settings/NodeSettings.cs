@@ -4,6 +4,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Sandbox;
@@ -28,7 +29,7 @@ public sealed record NodeSettings
     internal FileValue<DateTimeOffset[]>? PeerCertificateEnds { get; init; }
 
     /// <summary>What one request may cost; <c>kv.limits</c>.</summary>
-    public RequestLimits Limits { get; init; } = new();
+    public RequestLimits Limits { get; init; } = RequestLimits.Default.WithValueBytes(WriteLimits.DefaultValueBytes);
 
     /// <summary>What scripts may cost; <c>kv.scripts</c>.</summary>
     public ScriptSettings Scripts { get; init; } = new();
@@ -84,6 +85,20 @@ public sealed record NodeSettings
     {
         ArgumentNullException.ThrowIfNull(config);
         return NodeSettingsReader.Read(config);
+    }
+
+    /// <summary>The limits before protocol 16, when a value or a transaction had to fit into a frame.</summary>
+    internal RequestLimits FramedLimits()
+    {
+        var replica = Replica with { LongestBytes = (Limits.MaxKeyBytes, Limits.MaxValueBytes) };
+        return Limits with
+        {
+            MaxValueBytes = replica.FramedValueBytes(),
+            // What was written before may take half of a usual message.
+            MaxTransactionBytes =
+                Math.Min(Limits.MaxTransactionBytes, replica.LongestMessageBytes - (replica.MessageBytes / 2)),
+            AwaitsUpgrade = replica.FramedValueBytes() < Limits.MaxValueBytes,
+        };
     }
 
     private static string ReadReference()

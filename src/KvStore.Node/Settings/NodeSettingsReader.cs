@@ -54,7 +54,7 @@ internal static class NodeSettingsReader
             KeyspaceEvents = KeyspaceEvents.TryParse(config.GetString("kv.notify-keyspace-events"), out var events)
                 ? events
                 : throw new NodeSettingsException("kv.notify-keyspace-events: " + KeyspaceEvents.Refusal),
-            Limits = limits,
+            Limits = limits.WithValueBytes(limits.MaxValueBytes),
             TrackedKeys = Number(config, "kv.limits.tracked-keys", 0, int.MaxValue),
             RedisVersion = ReadRedisVersion(config),
             Scripts = ReadScripts(config),
@@ -156,7 +156,9 @@ internal static class NodeSettingsReader
 
     private static void CheckFrame(int frame, RequestLimits limits)
     {
-        var needed = (long)limits.MaxKeyBytes + limits.MaxValueBytes + PeerCodec.OverheadBytes;
+        // Until all nodes have agreed on protocol 16, values up to the earlier default travel whole.
+        var valueBytes = Math.Min(limits.MaxValueBytes, WriteLimits.EarlierValueBytes);
+        var needed = (long)limits.MaxKeyBytes + valueBytes + PeerCodec.OverheadBytes;
         if (frame < needed)
         {
             throw new NodeSettingsException(

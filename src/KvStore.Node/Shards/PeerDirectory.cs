@@ -22,8 +22,11 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     private UniqueAddress _self = self;
 
     // Replaced on the store's turn, and read by any thread.
-    private volatile ActorSelection[] _others = [];
-    private volatile ActorSelection[] _inGroup = [];
+    private volatile (Address, ICanTell)[] _others = [];
+    private volatile (Address, ICanTell)[] _inGroup = [];
+
+    /// <summary>Carries the messages that are sent from here.</summary>
+    public LargeMessages Large { get; } = new(link, replica);
 
     /// <summary>Every member that is known, this node included, ordered by address.</summary>
     public IReadOnlyCollection<Member> Members =>
@@ -54,7 +57,10 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     {
         // A membership that ends in order has already reported all members as removed.
         foreach (var member in Members)
+        {
             replica.MemberRemoved(Key(member.UniqueAddress));
+            Large.Forget(member.Address);
+        }
         _members.Clear();
         _stores.Clear();
         _lost.Clear();
@@ -137,6 +143,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     /// <summary>Tells the replica that the port at an address refuses connections.</summary>
     public void OnStopped(Address address)
     {
+        Large.Forget(address);
         foreach (var member in _members.Keys.Where(member => member.Address.Equals(address)))
             replica.MemberStopped(Key(member));
     }
@@ -159,17 +166,30 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     public void Send(IncarnationId peer, PeerMessage message)
     {
         if (_stores.TryGetValue(peer, out var store))
-            link.Send(store, message, PeerCodec.SizeOf(message));
+            Large.Send(message, (store.Path.Address, store));
+    }
+
+    /// <summary>Publishes to this group. The mediator cannot pace a message for each receiver.</summary>
+    public void Publish(string topic, PeerMessage message)
+    {
+        var sizeBytes = PeerCodec.SizeOf(message);
+        if (!Large.MustQueue(message, sizeBytes))
+        {
+            link.Publish(topic, message, sizeBytes);
+            return;
+        }
+        Broadcast(message);
+        link.PublishLocally(topic, message);
     }
 
     /// <summary>
     /// Sends to the store at the address of every other member of this group, known or not: once, even if a killed
-    /// process is still a member beside the one that listens there now. May be called from any thread.
+    /// process is still a member beside the one that listens there now. Any thread may send a sign of life.
     /// </summary>
-    public void Broadcast(PeerMessage message) => SendToEach(_inGroup, message);
+    public void Broadcast(PeerMessage message) => Large.Send(message, _inGroup);
 
     /// <summary>As <see cref="Broadcast"/>, to the members of all groups.</summary>
-    public void Announce(PeerMessage message) => SendToEach(_others, message);
+    public void Announce(PeerMessage message) => Large.Send(message, _others);
 
     /// <summary>The name of a member's node; empty until its store has reported it.</summary>
     public string NameOf(Member member) =>
@@ -190,6 +210,7 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
     private void Remove(Member member)
     {
         _members.Remove(member.UniqueAddress);
+        Large.Forget(member.Address);
         _lost.Remove(member.UniqueAddress);
         ListOthers();
         replica.MemberRemoved(Key(member.UniqueAddress));
@@ -213,23 +234,17 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             replica.Groups.MemberUp(Key(member.UniqueAddress), GroupRoles.GroupOf(member.Roles));
     }
 
-    private void SendToEach(ActorSelection[] stores, PeerMessage message)
-    {
-        foreach (var store in stores)
-            link.Send(store, message, PeerCodec.SizeOf(message));
-    }
-
     private void ListOthers()
     {
         _others = StoresOf(_members.Values);
         _inGroup = StoresOf(_members.Values.Where(e => IsInGroup(e.Member)));
     }
 
-    private ActorSelection[] StoresOf(IEnumerable<Entry> members) =>
+    private (Address, ICanTell)[] StoresOf(IEnumerable<Entry> members) =>
     [
         .. members.DistinctBy(static e => e.Member.Address)
             .Where(e => !e.Member.Address.Equals(_self.Address))
-            .Select(static e => e.Store),
+            .Select(static e => (e.Member.Address, e.Store)),
     ];
 
     private void SetReachable(Member member, bool isReachable)
@@ -238,5 +253,5 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             _members[member.UniqueAddress] = entry with { IsReachable = isReachable };
     }
 
-    private sealed record Entry(Member Member, ActorSelection Store, bool IsReachable);
+    private sealed record Entry(Member Member, ICanTell Store, bool IsReachable);
 }

@@ -8,7 +8,6 @@ using KvStore.Node.Log;
 using KvStore.Node.Polling;
 using KvStore.Node.Replication;
 using KvStore.Node.Reporting;
-using KvStore.Protocol.Peer;
 
 namespace KvStore.Node.Shards;
 
@@ -85,6 +84,31 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         }
     }
 
+    /// <summary>Takes in a part or a probe. Returns the message that it completes; null for none.</summary>
+    public PeerMessage? Join(PartMessage part, IActorRef sender)
+    {
+        // A probe alone shows no progress.
+        if (part is not WindowProbe { IsEcho: false })
+        {
+            replica.Markers.NoteTransfer(part.Replica);
+            replica.Leadership.Busy.Note(part.Replica);
+        }
+        try
+        {
+            // The sender waits for a log that is behind, but not for a full disk.
+            var whole = Peers.Large.Receive(part, sender, hasRoom: log.MayReceive(part) || log.IsBlocked);
+            // The log must name the protocol before it stores a value that older builds could not send.
+            if (whole is not null)
+                replica.Receive(part);
+            return whole;
+        }
+        catch (FormatException error)
+        {
+            operatorLog.Unreadable(sender.Path.Address, error.Message);
+            return null;
+        }
+    }
+
     /// <summary>Does the periodic work.</summary>
     /// <param name="isStopping">True once the node has been told to stop.</param>
     public void Tick(bool isStopping)
@@ -93,6 +117,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         replica.Tick();
         replica.Flush();
         log.Tick();
+        Peers.Large.Tick();
         Departure.Observe();
         operatorLog.Observe();
         operatorLog.Blocked(log.Refusal);
@@ -177,7 +202,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
                 var message = effect.Message is Mutations mutations ? AttachEvents(mutations) : effect.Message;
                 // Whoever waits for these sends another message after them, which does not wait.
                 ActorEngine.LetSendsWait((effect.Message as Mutations)?.Origin == replica.Incarnation);
-                link.Publish(GroupTopic, message, PeerCodec.SizeOf(message));
+                Peers.Publish(GroupTopic, message);
                 ActorEngine.LetSendsWait(mayWait: false);
                 break;
             case EffectKind.Send:

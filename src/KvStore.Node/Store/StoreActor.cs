@@ -89,6 +89,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         }
         else
         {
+            if (message is PartMessage part)
+                message = _shard.Join(part, Sender) ?? part;
             Route(message);
             if (message is PeerMessage && _busy.AfterIntake(Sender) is { } alive)
                 Route(alive);
@@ -146,7 +148,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case LinkMessage:
                 _batches.Receive(message);
                 break;
-            case SubscribeAck:
+            case SubscribeAck or PartMessage:
                 break;
             default:
                 if (!_shard.Receive(message, Sender)

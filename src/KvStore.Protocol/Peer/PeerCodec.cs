@@ -19,7 +19,7 @@ public static class PeerCodec
         new([
             .. MutationFormats.All, .. StatusFormats.All, .. SyncSessionFormats.All, .. QuorumFormats.All,
             .. LeaderFormats.All, .. ServiceFormats.All, .. GroupFormats.All, .. LinkFormats.All,
-            .. RenewalFormats.All,
+            .. RenewalFormats.All, .. PartFormats.All,
             .. DefinitionFormats.All,
         ]);
 
@@ -32,13 +32,16 @@ public static class PeerCodec
 
     /// <summary>Encodes a message.</summary>
     /// <exception cref="ArgumentException">No peer message.</exception>
-    public static byte[] Encode(object message)
+    public static byte[] Encode(object message) => Write(message, omitted: default).ToArray();
+
+    /// <summary>Encodes a message, except for some memory that it refers to.</summary>
+    internal static ByteWriter Write(object message, ReadOnlyMemory<byte> omitted)
     {
-        var format = Formats.Of(message);
-        var to = new ByteWriter(sizeof(byte) + format.SizeOf((PeerMessage)message));
-        to.Byte(((PeerMessage)message).SinceProtocol);
-        format.Write(to, (PeerMessage)message);
-        return to.ToArray();
+        var (format, typed) = (Formats.Of(message), (PeerMessage)message);
+        var to = new ByteWriter(sizeof(byte) + format.SizeOf(typed) - omitted.Length) { Omitted = omitted };
+        to.Byte(typed.SinceProtocol);
+        format.Write(to, typed);
+        return to;
     }
 
     /// <summary>About how many bytes a message has when it is encoded.</summary>

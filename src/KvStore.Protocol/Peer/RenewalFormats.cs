@@ -12,10 +12,12 @@ namespace KvStore.Protocol.Peer;
 /// </summary>
 internal static class RenewalFormats
 {
+    private const int HeadBytes = 28;
+
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
         new ByteFormat<PeerMessage, ValuesRequest>((byte)'[', Write, ReadRequest),
-        new ByteFormat<PeerMessage, ValuesReply>((byte)']', Write, ReadReply),
+        new ByteFormat<PeerMessage, ValuesReply>((byte)']', Write, ReadReply, static m => HeadBytes + m.Records.Length),
     ];
 
     private static void Write(ByteWriter to, ValuesRequest message)

@@ -61,8 +61,10 @@ public sealed class ArgumentList
     private void Reserve(long bytes, int arguments)
     {
         var needed = checked((int)(_length + bytes));
+        // The options after a large value must not double the array.
+        var spare = bytes > RequestLimits.LargeRequestBytes ? 1024 : 0;
         if (_bytes.Length < needed)
-            Array.Resize(ref _bytes, Math.Max((int)Math.Min(_bytes.Length * 2L, Array.MaxLength), needed));
+            Array.Resize(ref _bytes, Math.Max((int)Math.Min(_bytes.Length * 2L, Array.MaxLength), needed + spare));
         if (_ranges.Length - Count < arguments)
             Array.Resize(ref _ranges, Math.Max(Math.Max(4, _ranges.Length * 2), Count + arguments));
     }

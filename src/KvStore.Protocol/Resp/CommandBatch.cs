@@ -116,14 +116,17 @@ public sealed class CommandBatch
     public int Next { get; set; }
 
     /// <summary>True when no further request is taken before the batch was executed and reset.</summary>
-    public bool IsFull =>
-        Count >= RequestLimits.MaxCommandsPerBatch || ArgumentTotal >= RequestLimits.MaxCommandsPerBatch * 16;
+    public bool IsFull => HasLargeRequest
+        || Count >= RequestLimits.MaxCommandsPerBatch || ArgumentTotal >= RequestLimits.MaxCommandsPerBatch * 16;
 
     /// <summary>True if the parser has seen the start of a request that follows these.</summary>
     public bool HasMoreInput { get; internal set; }
 
     /// <summary>True if the previous batch had <see cref="HasMoreInput"/>, so that both are one pipeline.</summary>
     public bool IsContinuation { get; private set; }
+
+    /// <summary>Such a request ends the batch, so that no later command that blocks keeps its memory.</summary>
+    internal bool HasLargeRequest { get; set; }
 
     internal int ArgumentTotal { get; private set; }
 
@@ -174,6 +177,7 @@ public sealed class CommandBatch
         Array.Clear(_commands, 0, Count);
         Count = 0;
         Next = 0;
+        HasLargeRequest = false;
         ArgumentTotal = 0;
         if (_arguments.Length > RetainedArguments)
             _arguments = new ArgumentRange[64];

@@ -34,6 +34,9 @@ public sealed class ReplyBuffer
 {
     // What a connection keeps between batches; larger replies give their array back.
     private const int RetainedBytes = 64 * 1024;
+
+    // The pool would round a larger array up to a power of two, and keep it.
+    private const int MaxPooledBytes = 16 * 1024 * 1024;
     private const int InitialBytes = 4 * 1024;
 
     // What a reply within another may have in any case: every status, and every error that the store gives by itself.
@@ -168,7 +171,7 @@ public sealed class ReplyBuffer
     {
         // Earlier replies of the batch stand before this one: at most the output bound and one more reply.
         var size = (int)Math.Min(Math.Max(_bytes.Length * 2L, needed), Array.MaxLength);
-        var isRented = size > RetainedBytes;
+        var isRented = size is > RetainedBytes and <= MaxPooledBytes;
         var grown = isRented ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
         Written.CopyTo(grown);
         Replace(grown, isRented);

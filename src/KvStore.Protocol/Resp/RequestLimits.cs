@@ -28,7 +28,10 @@ public sealed record RequestLimits
     /// </summary>
     public const int LongestKeyBytes = 1 << 20;
 
-    /// <summary>The defaults.</summary>
+    /// <summary>Longer requests and transactions take turns for memory.</summary>
+    public const int LargeRequestBytes = 1 << 20;
+
+    /// <summary>The defaults before protocol 16, which any node accepts.</summary>
     public static RequestLimits Default { get; } = new();
 
     /// <summary><c>kv.limits.key</c>: the longest key.</summary>
@@ -39,7 +42,7 @@ public sealed record RequestLimits
 
     /// <summary>
     /// The longest string that writes in place may make. No message carries it whole, so only a
-    /// <see cref="MaxValueBytes"/> that was set below its default bounds it.
+    /// <see cref="MaxValueBytes"/> that was set below 8 MiB bounds it.
     /// </summary>
     public int MaxStringBytes => MaxValueBytes < Default.MaxValueBytes ? MaxValueBytes : (int)MaxBulkBytes;
 
@@ -49,10 +52,7 @@ public sealed record RequestLimits
     /// <summary>Arguments in one request; each costs 8 bytes of bookkeeping, even when it is empty.</summary>
     public int MaxArguments { get; init; } = 1024 * 1024;
 
-    /// <summary>
-    /// What a transaction may queue, as it is charged: what it writes has to fit into one message between the nodes,
-    /// and so follows from the size of a frame.
-    /// </summary>
+    /// <summary>What a transaction may queue, as it is charged.</summary>
     public int MaxTransactionBytes { get; init; } = (16 * 1024 * 1024) - (192 * 1024);
 
     /// <summary><c>kv.limits.line</c>: the longest text line, without its newline.</summary>
@@ -63,4 +63,28 @@ public sealed record RequestLimits
 
     /// <summary>Where a batch pauses so that its output can be flushed; one reply may go beyond it.</summary>
     public int MaxOutputBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>True for lower limits than the configured ones, which apply until all nodes are upgraded.</summary>
+    public bool AwaitsUpgrade { get; init; }
+
+    /// <summary>
+    /// Sets the longest value. Requests and replies get room for it, unless their limits are below the defaults, and a
+    /// transaction may be as long as a request.
+    /// </summary>
+    public RequestLimits WithValueBytes(int valueBytes)
+    {
+        var requestBytes = MaxRequestBytes < Default.MaxRequestBytes
+            ? MaxRequestBytes
+            : Math.Max(MaxRequestBytes, valueBytes + (2 * LongestKeyBytes));
+        return this with
+        {
+            MaxValueBytes = valueBytes,
+            MaxRequestBytes = requestBytes,
+            MaxTransactionBytes = Math.Max(MaxTransactionBytes, requestBytes),
+            // A page of a backup may have several values.
+            MaxReplyBytes = MaxReplyBytes < Default.MaxReplyBytes
+                ? MaxReplyBytes
+                : Math.Max(MaxReplyBytes, (int)Math.Min(4L * valueBytes, 2 * MaxBulkBytes)),
+        };
+    }
 }

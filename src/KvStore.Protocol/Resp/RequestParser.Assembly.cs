@@ -214,6 +214,7 @@ public sealed partial class RequestParser
         foreach (var range in _partial.AsSpan(0, _partialCount))
             batch.AddArgument(_scratchUsed + range.Offset, range.Length);
         batch.AddCommand(_command, _scratch ?? [], first, isText: false);
+        batch.HasLargeRequest = _partialBytes > RequestLimits.LargeRequestBytes;
         _scratchUsed += _partialBytes;
         _partialBytes = 0;
         _partialCount = 0;

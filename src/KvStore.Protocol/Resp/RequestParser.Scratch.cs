@@ -65,6 +65,9 @@ public sealed partial class RequestParser
         var arrived = (long)_partialBytes + needed;
         var doubled = Math.Max(Math.Max(2L * _partialBytes, minimum), arrived);
         var end = _partialBytes + Math.Max(expected, needed);
+        // Options may follow a long value.
+        if (end <= ReservedBytes && expected > _partialBytes)
+            return (int)end + minimum;
         var reach = Math.Max(doubled + (doubled / 4) + 1, Math.Min(8 * arrived, MaxPooledBytes));
         return (int)(expected >= Math.Max(_partialBytes / 4, minimum) && end <= reach ? end : doubled);
     }

@@ -21,11 +21,11 @@ namespace KvStore.Protocol.Resp;
 /// </summary>
 public sealed partial class RequestParser
 {
-    private readonly RequestLimits _limits;
+    private RequestLimits _limits;
     private readonly ICommandLookup _commands;
 
     // An argument above this cannot be taken on the fast path without asking which limit applies to it.
-    private readonly int _uncheckedArgumentBytes;
+    private int _uncheckedArgumentBytes;
 
     /// <summary>Creates a parser for one connection.</summary>
     /// <param name="limits">What one request may cost.</param>
@@ -48,8 +48,21 @@ public sealed partial class RequestParser
     /// </summary>
     public bool IsHttp { get; private set; }
 
+    /// <summary>The length that the incomplete request has announced so far; 0 if none is being kept.</summary>
+    public long AnnouncedBytes => _state == State.Start || _skip is not null ? 0 : _requestBytes;
+
+    /// <summary>The bytes of its arguments that have arrived.</summary>
+    public int ArrivedBytes => _partialBytes;
+
+    /// <summary>The memory that the owner has set aside for the request, which may be allocated at once.</summary>
+    public long ReservedBytes { get; set; }
+
     /// <summary>Bytes held for a request that is not complete yet.</summary>
     public int HeldBytes => (_scratch?.Length ?? 0) + (_partial.Length * Unsafe.SizeOf<ArgumentRange>());
+
+    /// <summary>Applies other limits from the next argument on.</summary>
+    public void Use(RequestLimits limits) =>
+        (_limits, _uncheckedArgumentBytes) = (limits, Math.Min(limits.MaxKeyBytes, limits.MaxValueBytes));
 
     /// <summary>
     /// Takes requests from <paramref name="input"/> into <paramref name="batch"/> until either ends, and returns where

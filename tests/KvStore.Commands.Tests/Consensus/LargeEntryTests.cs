@@ -15,20 +15,20 @@ public sealed class LargeEntryTests : RoundSpec
     }
 
     [Fact]
-    public void A_large_entry_is_committed_in_messages_that_fit()
+    public void A_large_entry_leaves_the_replica_whole_and_once_for_each_voter()
     {
-        var longest = 0;
+        var counts = new List<int>();
         Nodes.Net.Loses = (_, _, message) =>
         {
-            var entry = message as Mutations ?? (message as Accept)?.Entry ?? (message as TailPart)?.Part.Part;
-            longest = Math.Max(longest, entry?.Records.Length ?? 0);
+            if ((message as Mutations ?? (message as Accept)?.Entry ?? (message as TailPart)?.Part.Part) is { } entry)
+                counts.Add(entry.Records.Length / 10_000);
             return message is BackfillRequest;
         };
 
         Client.Lines(FourCopies).ShouldEndWith("1 1 1 1");
         Nodes.Run(100);
 
-        longest.ShouldBeInRange(10_000, 15_000);
+        counts.ShouldBe([4, 4]);
         OnEachNode("EXISTS b c d e").ShouldBe(["4", "4", "4"]);
     }
 
@@ -36,7 +36,8 @@ public sealed class LargeEntryTests : RoundSpec
     public void A_lost_part_is_requested_again()
     {
         var parts = 0;
-        Nodes.Net.Loses = (_, _, message) => message is TailPart && ++parts is 3 or 4;
+        Nodes.Net.Loses = (_, _, message) =>
+            message is Accept { Entry: not null } || (message is TailPart && ++parts is 3 or 4);
 
         Client.Lines(FourCopies).ShouldEndWith("1 1 1 1");
         parts.ShouldBeGreaterThan(4);

@@ -131,7 +131,7 @@ public sealed class TransactionTests
             "QUEUED\nERR EXECABORT Transaction discarded because of previous errors.\n");
         store.Send($"MULTI\nSET a {new string('v', 9_990)}\n").ShouldBe(
             "OK\nERR transaction of 10058 bytes exceeds the limit of 10000 bytes, "
-                + "which follows from maximum-frame-size\n");
+                + "which follows from kv.limits.request\n");
     }
 
     [Fact]

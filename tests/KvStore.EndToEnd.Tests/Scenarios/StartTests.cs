@@ -26,7 +26,7 @@ public sealed class StartTests
 
     [Theory]
     [InlineData("kv.limit.key=1k", "did you mean kv.limits")]
-    [InlineData("kv.limits.value=64m", "maximum-frame-size")]
+    [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size=1m", "maximum-frame-size")]
     [InlineData("kv.gateway.port=70000", "kv.gateway.port is 70000")]
     [InlineData("akka.cluster.split-brain-resolver.active-strategy=keep-all", "'keep-all' is not one of")]
     [InlineData("akka.remote.dot-netty.tcp.hostname=0.0.0.0", "kv.protected-mode = off")]

@@ -12,9 +12,11 @@ namespace KvStore.Node.Tests.Gateway;
 /// </summary>
 public sealed class ConnectionActorTests : NodeSpec
 {
+    private const string LargeHeader = "*2\r\n$4\r\nECHO\r\n$2000000\r\n";
+
     private static readonly GatewaySettings Settings = new() { SubscriberSoftBytes = 10 };
 
-    private readonly ClientRegistry _clients = new() { MaxClients = 1, MaxInputBytes = 10_000 };
+    private readonly ClientRegistry _clients = new() { MaxClients = 1, MaxInputBytes = 10_000, Large = new(0) };
     private readonly StoppedClock _time = new();
     private readonly ProbeTransport _transport;
     private readonly IActorRef _connection;
@@ -172,6 +174,49 @@ public sealed class ConnectionActorTests : NodeSpec
         await ExpectMsgAsync("closed");
     }
 
+    [Fact]
+    public async Task A_large_request_waits_for_memory_even_after_its_input_has_ended_and_keeps_it_until_it_has_run()
+    {
+        _clients.Large.TryClaim(TestActor, 1).ShouldBeTrue();
+        Type(LargeHeader);
+        Type(new string('v', 2_000_000) + "\r\n");
+        _connection.Tell(InputEnded.Instance);
+        await ExpectMsgAsync("paused");
+        await AwaitIdleAsync();
+
+        _clients.Large.Release(TestActor);
+        await ExpectMsgAsync("resumed");
+        var batch = await ExpectMsgAsync<ClientBatch>();
+        _clients.Large.TryClaim(TestActor, 1).ShouldBeFalse();
+        Answer(batch, BatchStatus.Done);
+        await ExpectMsgAsync<RoomGranted>();
+    }
+
+    [Fact]
+    public async Task A_large_request_that_stalls_loses_its_memory_to_a_client_that_waits()
+    {
+        Type(LargeHeader);
+        for (var second = 0; second < 6; second++)
+        {
+            Type("v");
+            await AwaitIdleAsync();
+            _clients.Large.TryClaim(TestActor, 1).ShouldBeFalse();
+            _time.Advance(TimeSpan.FromSeconds(1));
+            _clients.Large.Awaited().ShouldHaveSingleItem().Tell(CheckProgress.Instance);
+        }
+
+        await ExpectMsgAsync<RoomGranted>();
+        (await ExpectMsgAsync<string>()).ShouldContain("kv.limits.input");
+    }
+
+    [Fact]
+    public async Task A_client_that_has_to_log_in_is_refused_when_it_announces_a_large_request()
+    {
+        _clients.NeedsLogin = static () => true;
+        Type(LargeHeader);
+        (await ExpectMsgAsync<string>()).ShouldStartWith("-NOAUTH");
+    }
+
     private static void Push(ClientBatch batch, string text) =>
         batch.Session.Pushes!.TryAdd(Encoding.ASCII.GetBytes(text)).ShouldBeTrue();
 
@@ -251,6 +296,8 @@ public sealed class ConnectionActorTests : NodeSpec
         }
 
         public void Send(ReadOnlyMemory<byte> bytes) => probe.Tell(Encoding.ASCII.GetString(bytes.Span));
+
+        public void Pause(bool isPaused) => probe.Tell(isPaused ? "paused" : "resumed");
 
         public bool IsClosedByClient() => false;
 

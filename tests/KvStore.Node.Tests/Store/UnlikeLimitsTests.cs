@@ -5,7 +5,7 @@ public sealed class UnlikeLimitsTests : NodeSpec
 {
     [Theory]
     [InlineData("key", "1k", "kv.limits.key is 1024 on this node but 65536 on 'first'")]
-    [InlineData("value", "1m", "kv.limits.value is 1048576 on this node but 8388608 on 'first'")]
+    [InlineData("value", "1m", "kv.limits.value is 1048576 on this node but 67108864 on 'first'")]
     public async Task The_node_that_came_later_refuses_writes_in_a_line_and_the_first_goes_on(
         string limit, string value, string why)
     {

@@ -125,6 +125,8 @@ public sealed class PeerCodecTests
         new LongScript(new(1), 2, HasEnded: true, 3, [[4], [5, 6]]),
         new ReachReport(new(1), new(2), 3, 4, 5, new(LinkState.Steady, true, new(6, 7, 8, 9), 10, new(11)), [new(12)]),
         new Marker(new(1), 2, IsEcho: true),
+        new MessagePart(new(1), 2, (byte)'M', TotalBytes: 9, Offset: 3, new byte[] { 4, 5 }),
+        new WindowProbe(new(1), 2, IsEcho: true),
         new Decided(new(1), Registry: 2, new(3, new(4)), Number: 5, VersionVector.Empty),
         new KillScript(new(1), 2),
         new ForkNotice(new(1), new(2), Number: 3),

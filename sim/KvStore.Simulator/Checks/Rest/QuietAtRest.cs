@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Messages;
+using KvStore.Simulator.Network;
 
 namespace KvStore.Simulator.Checks.Rest;
 
@@ -48,7 +49,8 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
 
     private void Judge(int nodes, RestTraffic traffic)
     {
-        var total = traffic.Sent.Values.Sum();
+        // A message in parts counts once. Each further part brings a probe and its echo.
+        var total = traffic.Sent.Values.Sum() - (3 * traffic.Sent.GetValueOrDefault(SimulatedNetwork.LaterParts));
         var settings = View.Plan.Replica;
         var durationMs = (long)traffic.Duration.TotalMilliseconds;
         var bound = Bound(nodes, durationMs, settings.StatusIntervalMs, settings.AntiEntropyIntervalMs);

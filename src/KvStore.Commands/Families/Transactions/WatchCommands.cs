@@ -21,10 +21,10 @@ internal static class WatchCommands
             var exists = context.Keyspace.TypeOf(context[i]) != KeyType.None;
             context.Watched.Add(watch, context.Session, context[i], exists);
         }
-        if (watch.Bytes > context.Limits.MaxTransactionBytes)
+        if (watch.Bytes > context.InitialLimits.MaxTransactionBytes)
         {
             context.Connections.Unwatch(context.Session);
-            context.Reply.Error(RequestError.WatchTooLong(watch.Bytes, context.Limits).Message);
+            context.Reply.Error(RequestError.WatchTooLong(watch.Bytes, context.InitialLimits).Message);
             return;
         }
         context.Reply.Ok();

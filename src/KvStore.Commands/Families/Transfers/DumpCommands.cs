@@ -49,7 +49,8 @@ internal static class DumpCommands
             context.Reply.Error("ERR DUMP payload version or checksum are wrong"u8);
             return;
         }
-        var budget = new DumpBudget(context[3].Length, context.Limits.MaxValueBytes);
+        var budget =
+            new DumpBudget(context[3].Length, context.Limits.MaxValueBytes, context.InitialLimits.MaxValueBytes);
         var value = new DumpedValue(context[3], context.Table.Types, budget);
         if (value.Unsupported is { } reason)
         {

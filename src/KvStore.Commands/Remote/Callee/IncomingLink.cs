@@ -25,7 +25,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     private const int MaxSessions = 256 * 1024;
 
     /// <summary>A link that is this far behind is ended rather than given another invalidation.</summary>
-    private const long MaxBacklogBytes = 512L * 1024 * 1024;
+    private const long MaxBacklogBytes = 1024L * 1024 * 1024;
 
     private readonly Dictionary<long, RemoteSession> _sessions = [];
     private readonly PositionQueue<(RemoteSession Session, long Number)> _forLeader =

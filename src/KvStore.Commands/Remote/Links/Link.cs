@@ -34,7 +34,7 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     private readonly ByteWriter _open = new(InitialBytes);
     private readonly Queue<byte[]> _unsent = new();
     private readonly Queue<byte[]> _inFlight = new();
-    private ByteWriter? _partial;
+    private readonly List<ReadOnlyMemory<byte>> _pieces = [];
     private long _acknowledged;
     private long _received;
     private long _bytesInFlight;
@@ -191,14 +191,20 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
         for (var from = new ByteReader(bytes, "segment of a link"); !from.IsEmpty;)
         {
             var (isLast, frame) = (from.Flag(), from.Block());
-            if (!isLast || _partial is not null)
-                (_partial ??= new ByteWriter(InitialBytes)).Rest(frame.Span);
-            if (!isLast)
-                continue;
-            if (_partial is not null)
-                (frame, _partial) = (_partial.ToArray(), null);
-            deliver(frame);
+            if (!isLast || _pieces.Count > 0)
+                _pieces.Add(frame);
+            if (isLast)
+                deliver(_pieces.Count > 0 ? JoinPieces() : frame);
         }
+    }
+
+    private byte[] JoinPieces()
+    {
+        var frame = new ByteWriter(_pieces.Sum(static piece => piece.Length));
+        foreach (var piece in _pieces)
+            frame.Rest(piece.Span);
+        _pieces.Clear();
+        return frame.ToArray();
     }
 
     private void Seal()

@@ -20,10 +20,12 @@ internal sealed class DumpBudget
     /// <summary>Creates the budget of one payload.</summary>
     /// <param name="payloadBytes">The size of the payload.</param>
     /// <param name="maxLength">How long a decompressed string may be, and a member together with its value.</param>
-    public DumpBudget(int payloadBytes, int maxLength)
+    /// <param name="packedBytes">The longest packed list to leave room for, if that is less.</param>
+    public DumpBudget(int payloadBytes, int maxLength, int packedBytes = int.MaxValue)
     {
         MaxLength = maxLength;
-        MaxBytes = Math.Max((long)BytesPerPayloadByte * payloadBytes, (long)BytesPerValueByte * maxLength);
+        MaxBytes = Math.Max(
+            (long)BytesPerPayloadByte * payloadBytes, (long)BytesPerValueByte * Math.Min(maxLength, packedBytes));
     }
 
     /// <summary>Creates a budget without a total, for a reader that does not keep what it has read.</summary>

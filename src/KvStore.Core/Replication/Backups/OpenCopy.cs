@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Backups;
 /// </summary>
 internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
 {
-    /// <summary>A copy whose reader is this far behind the writes is given up.</summary>
+    /// <summary>A copy whose reader is this far behind the writes, beside the longest one, is given up.</summary>
     private const long MaxQueuedBytes = 64 << 20;
 
     /// <summary>Keeps most blocks off the large object heap.</summary>
@@ -24,6 +24,7 @@ internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
     private RecordBuffer _entries = new();
     private VersionStamp _flushVersion = keyspace.FlushVersion;
     private long _queuedBytes;
+    private int _longestBlockBytes;
     private int _range;
     private ulong _cursor;
 
@@ -42,7 +43,7 @@ internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
 
     public bool HasChanges => _blocks.Count > 0 || _changes.Count > 0;
 
-    public bool HasOverflowed => _queuedBytes > MaxQueuedBytes;
+    public bool HasOverflowed => _queuedBytes - _longestBlockBytes > MaxQueuedBytes;
 
     /// <summary>Queues a committed change, unless the walk has yet to reach its range.</summary>
     public void Add(ReadOnlySpan<byte> name, in EntryView entry)
@@ -91,6 +92,7 @@ internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
     private void Seal()
     {
         _queuedBytes += _changes.Length;
+        _longestBlockBytes = Math.Max(_longestBlockBytes, _changes.Length);
         if (_changes.Count > 0)
             _blocks.Enqueue(_changes.Take());
     }

@@ -1,3 +1,5 @@
+using KvStore.Core.Log;
+
 namespace KvStore.Core.Replication.Consensus;
 
 /// <summary>
@@ -32,16 +34,10 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
             _ => message,
         });
 
-    /// <summary>Tells a voter that a proposal is committed, after the parts that it has not fetched yet.</summary>
+    /// <summary>Tells a voter that a proposal is committed.</summary>
     public void SendDecided(Peer voter, Proposal proposal)
     {
         var (term, entry) = proposal;
-        if (!Fits(entry))
-        {
-            var offer = OfferOf(proposal);
-            foreach (var part in offer.Parts.Where(p => p.Part.First > offer.Sent.GetValueOrDefault(voter.Replica)))
-                context.Outbox.SendAtOnce(voter.Replica, new TailPart(Self, Registry: 0, term, part));
-        }
         var decided = new Decided(Self, Registry: 0, term, entry.First, context.Dependencies());
         context.Outbox.SendAtOnce(voter.Replica, decided);
     }
@@ -79,7 +75,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
         }
     }
 
-    private bool Fits(Mutations entry) => entry.Records.Length <= context.Settings.LongestMessageBytes;
+    private bool Fits(Mutations entry) => context.FitsMessage(entry.Records.Length);
 
     private bool IsLarge(Mutations entry) =>
         !Fits(entry) || entry.Records.Length > context.Settings.MessageBytes / RepeatedDivisor;
@@ -124,8 +120,6 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
         var offer = OfferOf(own);
         if (offer.Parts.Find(part => part.Part.First == request.From) is not { } found)
             return null;
-        if (peers.Find(request.Replica) is not null)
-            offer.Sent[request.Replica] = request.From;
         context.Outbox.SendAtOnce(request.Replica, new TailPart(Self, request.Registry, own.Term, found));
         return null;
     }
@@ -136,7 +130,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
         if (_fetches.GetValueOrDefault(message.Replica) is not { Whole: null } fetch
             || fetch.Name != name
             || part.First != name.Number + fetch.Records.Count
-            || part.Records.Length > context.Settings.LongestAtomicBytes - fetch.Records.Length)
+            || part.Records.Length > LogFormat.MaxRecordBytes - fetch.Records.Length)
             return null;
         fetch.Records.Add(part.Records.Span, part.Count);
         fetch.UsedAtMs = context.ElapsedMs;
@@ -161,11 +155,7 @@ internal sealed class LargeEntries(ReplicaContext context, Peers peers, Tail tai
         ? accept with { Entry = entry, Omitted = null }
         : (Promise)message with { Tail = new Proposal(message.Omitted!.Value.Term, entry), Omitted = null };
 
-    private sealed record Offer(Proposal Whole, List<MutationsPart> Parts)
-    {
-        /// <summary>The first number of the last part that each peer was sent.</summary>
-        public Dictionary<IncarnationId, long> Sent { get; } = [];
-    }
+    private sealed record Offer(Proposal Whole, List<MutationsPart> Parts);
 
     private sealed class Fetch(EntryName name, QuorumMessage waiting)
     {

@@ -60,7 +60,7 @@ public sealed class Sequencer
     public bool IsFull => _scope.DraftBytes >= _context.Settings.MessageBytes / 2;
 
     /// <summary>The most bytes of an entry.</summary>
-    public int MaxEntryBytes => _context.Settings.LongestAtomicBytes;
+    public int MaxEntryBytes => _context.LongestAtomicBytes;
 
     /// <summary>The room for receipts, which must fit into one message; negative if the draft is too large.</summary>
     public int RoomBytes => Math.Min(_context.Settings.LongestMessageBytes, MaxEntryBytes - _scope.DraftBytes)

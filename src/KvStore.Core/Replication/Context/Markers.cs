@@ -11,10 +11,16 @@ public sealed class Markers
 
     // One for each node that was asked recently.
     private readonly Dictionary<IncarnationId, (long Sent, long SentMs, long Echoed)> _nodes = [];
+
+    // When a large message last made progress, for each node with a recent one.
+    private readonly Dictionary<IncarnationId, long> _transfers = [];
     private readonly ReplicaContext _context;
     private long _last;
 
     internal Markers(ReplicaContext context) => _context = context;
+
+    /// <summary>Notes that a large message to or from a node is on its way. A marker may wait long behind it.</summary>
+    public void NoteTransfer(IncarnationId node) => _transfers[node] = _context.ElapsedMs;
 
     /// <summary>
     /// Whether something overdue may be sent or requested again. If not yet, this sends the marker that will tell.
@@ -27,7 +33,8 @@ public sealed class Markers
         if (wait.Node != node)
             wait = new(node, _last + 1, nowMs);
         var known = _nodes.GetValueOrDefault(node);
-        if (known.Echoed >= wait.Number || nowMs - wait.SinceMs >= _context.Settings.SilenceMs
+        if (known.Echoed >= wait.Number
+            || (nowMs - wait.SinceMs >= _context.Settings.SilenceMs && !_transfers.ContainsKey(node))
             || _context.ActiveProtocol < ProtocolVersion.LastingFaults)
         {
             wait = default;
@@ -52,6 +59,11 @@ public sealed class Markers
 
     internal void Tick()
     {
+        foreach (var (node, atMs) in _transfers)
+        {
+            if (_context.ElapsedMs - atMs > _context.Settings.SilenceMs)
+                _transfers.Remove(node);
+        }
         foreach (var (node, known) in _nodes)
         {
             if (_context.ElapsedMs - known.SentMs > _context.Settings.SilenceMs)

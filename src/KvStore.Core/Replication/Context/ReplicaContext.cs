@@ -101,6 +101,16 @@ internal sealed class ReplicaContext
     /// </summary>
     public byte ActiveProtocol => Protocol().Active;
 
+    /// <summary>The most bytes that are logged and applied as one, with room for the longest value.</summary>
+    public int LongestAtomicBytes =>
+        Settings.LongestBytes.Value > WriteLimits.DefaultValueBytes && ActiveProtocol >= ProtocolVersion.LastingFaults
+            ? Math.Max(Settings.LongestAtomicBytes, Settings.LongestBytes.Value + WriteLimits.DefaultValueBytes)
+            : Settings.LongestAtomicBytes;
+
+    /// <summary>Whether records may be one message. From protocol 16 on, the owner carries any size.</summary>
+    public bool FitsMessage(int recordBytes) =>
+        recordBytes <= Settings.LongestMessageBytes || ActiveProtocol >= ProtocolVersion.LastingFaults;
+
     public void Advance(long wallMs, long monotonicMs)
     {
         var wasStepped = Time.StepMs != 0;

@@ -85,16 +85,17 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
         // While a change of the cluster's settings spreads, the limits differ for a moment.
         var serving = peers.All
             .Where(p => p.Ready && peers.IsWitness(p) && p.DefinitionsHash == context.DefinitionsHash).ToList();
-        if (serving.TrueForAll(p => p.Limits == mine))
+        if (serving.TrueForAll(p => p.Limits.Compared == mine.Compared))
             return null;
         var prevailing = serving
             .Select(static p => (p.Limits, p.StartedMs, p.Replica, p.Name))
             .Append((Limits: mine, context.StartedMs, Replica: context.Identity.Incarnation, context.Identity.Name))
             .OrderBy(static n => n.StartedMs)
             .ThenBy(static n => n.Replica)
-            .GroupBy(static n => n.Limits)
+            .GroupBy(static n => n.Limits.Compared)
             .MaxBy(static g => g.Count())!;
-        if (mine.FirstDifference(prevailing.Key) is not var (setting, here, there))
+        if (prevailing.Key == mine.Compared
+            || mine.FirstDifference(prevailing.First().Limits) is not var (setting, here, there))
             return null;
         var more = prevailing.Count() > 1 ? $" and {prevailing.Count() - 1} more" : "";
         return $"{setting} is {here} on this node but {there} on '{prevailing.First().Name}'{more}. "

@@ -19,7 +19,13 @@ public sealed class Backlog(long maxBytes)
     /// <summary><see cref="Trim"/> keeps this fraction of the ring, for commands that a new leader repeats.</summary>
     private const int KeptDivisor = 32;
 
+    /// <summary>Oversized messages may take this many times the ring. The newest is kept at any size.</summary>
+    private const int OversizedFactor = 4;
+
     private readonly int _capacity = (int)Math.Min(maxBytes, Array.MaxLength);
+
+    // Messages that are longer than the ring, oldest first. The ring has a header without records for each.
+    private readonly List<Mutations> _oversized = [];
     private byte[] _ring = [];
     private int _oldest;
     private int _length;
@@ -31,7 +37,7 @@ public sealed class Backlog(long maxBytes)
     public long Added { get; private set; }
 
     /// <summary>False while there is too little to be worth a <see cref="Trim"/>.</summary>
-    public bool IsLarge => _length > SmallBytes;
+    public bool IsLarge => _length > SmallBytes || _oversized.Count > 0;
 
     private int SmallBytes => 2 * (_capacity / KeptDivisor);
 
@@ -52,9 +58,25 @@ public sealed class Backlog(long maxBytes)
         Append(MemoryMarshal.AsBytes(new ReadOnlySpan<int>(in size)));
     }
 
+    /// <summary>
+    /// Keeps a message whose memory never changes, even if it is longer than the ring. A peer that has missed a large
+    /// transaction then still gets it whole.
+    /// </summary>
+    public void AddAnySize(Mutations message)
+    {
+        var isOversized = SizeOf(message.Records.Length) > _capacity;
+        Add(isOversized ? message with { Records = default } : message);
+        if (!isOversized)
+            return;
+        _oversized.Add(message);
+        while (_oversized.Count > 1 && _oversized.Sum(static m => (long)m.Records.Length) / OversizedFactor > _capacity)
+            _oversized.RemoveAt(0);
+    }
+
     /// <summary>Removes the oldest messages that a vector covers, and frees the ring if few are left.</summary>
     public void Trim(VersionVector covered)
     {
+        _oversized.RemoveAll(message => message.Last <= covered[message.Origin].Number);
         while (_length > _capacity / KeptDivisor
             && HeaderAt(0) is var oldest
             && oldest.First + oldest.Count - 1 <= covered[oldest.Origin].Number)
@@ -73,11 +95,10 @@ public sealed class Backlog(long maxBytes)
         {
             var header = HeaderAt(offset);
             offset += HeaderBytes;
-            if (header.Origin == origin && header.First <= from && from < header.First + header.Count)
+            if (header.Origin == origin && header.First <= from && from < header.First + header.Count
+                && MessageAt(offset, header) is { } message)
             {
-                var records = new byte[header.Length];
-                Read(offset, records);
-                yield return new Mutations(origin, header.First, header.Count, records);
+                yield return message;
                 from = header.First + header.Count;
             }
             offset += header.Length + sizeof(int);
@@ -92,16 +113,26 @@ public sealed class Backlog(long maxBytes)
         {
             offset -= SizeBefore(offset);
             var header = HeaderAt(offset);
-            if (!isWanted(header.Origin, header.First + header.Count - 1))
-                continue;
-            var records = new byte[header.Length];
-            Read(offset + HeaderBytes, records);
-            yield return new Mutations(header.Origin, header.First, header.Count, records);
+            if (isWanted(header.Origin, header.First + header.Count - 1)
+                && MessageAt(offset + HeaderBytes, header) is { } message)
+                yield return message;
         }
     }
 
     // Each message ends with its size, so that the ring can be read backwards.
     private static int SizeOf(int recordBytes) => HeaderBytes + recordBytes + sizeof(int);
+
+    private Mutations? MessageAt(int offset, Header header)
+    {
+        if (header.Length == 0)
+            return OversizedOf(header);
+        var records = new byte[header.Length];
+        Read(offset, records);
+        return new(header.Origin, header.First, header.Count, records);
+    }
+
+    private Mutations? OversizedOf(Header header) =>
+        _oversized.Find(m => (m.Origin, m.First, m.Count) == (header.Origin, header.First, header.Count));
 
     private int SizeBefore(int offset)
     {
@@ -120,7 +151,10 @@ public sealed class Backlog(long maxBytes)
 
     private void RemoveOldest()
     {
-        var size = SizeOf(HeaderAt(0).Length);
+        var header = HeaderAt(0);
+        if (header.Length == 0 && OversizedOf(header) is { } message)
+            _oversized.Remove(message);
+        var size = SizeOf(header.Length);
         _oldest = PositionOf(size);
         _length -= size;
     }

@@ -1,14 +1,13 @@
 namespace KvStore.Core.Replication.MutationStreams;
 
-/// <summary>Splits mutations that exceed a frame between nodes, and joins the parts that arrive.</summary>
+/// <summary>Splits mutations that exceed a frame before protocol 16, and joins the parts that arrive.</summary>
 internal sealed class MutationParts(ReplicaContext context)
 {
     // One for each origin. Parts come from one sender and in order; otherwise the gap is backfilled.
     private readonly Dictionary<IncarnationId, Arrival> _arriving = [];
 
     /// <summary>Whether mutations need no splitting, or allow none.</summary>
-    public bool IsOneMessage(Mutations whole) =>
-        whole.Records.Length <= context.Settings.LongestMessageBytes || whole.Count == 1;
+    public bool IsOneMessage(Mutations whole) => context.FitsMessage(whole.Records.Length) || whole.Count == 1;
 
     /// <summary>The messages that carry these mutations.</summary>
     public IEnumerable<PeerMessage> Split(Mutations whole) =>

@@ -47,7 +47,7 @@ internal sealed partial class MutationStream
         if (progress.CanAdd(message.First, message.Last) && TryApply(message, progress, out var clock))
         {
             progress.Add(message.First, message.Last, clock);
-            _backlog.Add(message);
+            Keep(message);
             context.Outbox.Persist(new MutationsItem(message));
             NoteTerm(message, progress);
             _acknowledge.Add(message.Origin);

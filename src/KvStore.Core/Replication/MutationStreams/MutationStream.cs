@@ -219,7 +219,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     private void Publish(Mutations message)
     {
         if (HasPeers)
-            _backlog.Add(message);
+            Keep(message);
         context.Settings.MutationTap?.Invoke(message);
         context.Outbox.PersistNow(new MutationsItem(message));
         context.Counters.MessagesPublished++;
@@ -231,6 +231,15 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
         }
         foreach (var part in _parts.Split(message))
             context.Outbox.PublishAfterWrite(part);
+    }
+
+    private void Keep(Mutations message)
+    {
+        if (message.Records.Length > context.Settings.LongestMessageBytes
+            && context.FitsMessage(message.Records.Length))
+            _backlog.AddAnySize(message);
+        else
+            _backlog.Add(message);
     }
 
     private Mutations ForPeers(Mutations message)

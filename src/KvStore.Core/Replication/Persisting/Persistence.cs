@@ -151,7 +151,9 @@ public sealed class Persistence
     /// <summary>Returns the next entries of the snapshot, valid until the next call.</summary>
     /// <param name="cursor">0 to begin. It is advanced, and is 0 again after the last chunk.</param>
     /// <param name="maxBytes">The approximate size; one record may exceed it.</param>
-    public EntriesItem SnapshotChunk(ref ulong cursor, int maxBytes) => _snapshot.Next(ref cursor, maxBytes);
+    /// <param name="spill">Writes at once the entries that would make the chunk too long.</param>
+    public EntriesItem SnapshotChunk(ref ulong cursor, int maxBytes, Action<EntriesItem>? spill = null) =>
+        _snapshot.Next(ref cursor, maxBytes, spill);
 
     /// <summary>Ends a snapshot. A failed one must be ended too, or it blocks tombstone collection for ever.</summary>
     public void EndSnapshot() => _snapshot.End();

@@ -27,6 +27,9 @@ internal sealed class ReplicaSnapshot(
     /// </summary>
     private const int MaxStepsPerChunk = 200;
 
+    /// <summary>A step cannot end within a bucket, whose values together might exceed a record.</summary>
+    private const int LargeChunkBytes = 4 << 20;
+
     private byte[] _chunk = [];
     private long _number;
 
@@ -77,19 +80,22 @@ internal sealed class ReplicaSnapshot(
     }
 
     /// <inheritdoc cref="Persistence.SnapshotChunk"/>
-    public EntriesItem Next(ref ulong cursor, int maxBytes)
+    public EntriesItem Next(ref ulong cursor, int maxBytes, Action<EntriesItem>? spill)
     {
-        var writer = new ChunkWriter(this);
+        var writer = new ChunkWriter(this, spill);
         // The log that has them may not be synced when the snapshot is.
         foreach (var copy in contents.Renewals.Bases.TakeUnsaved(_number))
             writer.Add(copy);
         var steps = 0;
         do
             cursor = contents.Keyspace.ScanSlots(cursor, LastPartition, SlotSet.All, EntriesPerStep, ref writer);
-        while (cursor != 0 && writer.Length < maxBytes && ++steps < MaxStepsPerChunk);
+        while (cursor != 0 && writer.Length < maxBytes && !writer.HasSpilled && ++steps < MaxStepsPerChunk);
         if (cursor == 0)
             End();
-        return new EntriesItem(writer.Count, _chunk.AsMemory(0, writer.Length));
+        var item = writer.Item;
+        if (_chunk.Length > LargeChunkBytes)
+            _chunk = [];
+        return item;
     }
 
     /// <inheritdoc cref="Persistence.EndSnapshot"/>
@@ -108,16 +114,25 @@ internal sealed class ReplicaSnapshot(
             writer.Visit(name, document);
     }
 
-    private struct ChunkWriter(ReplicaSnapshot snapshot) : IEntryVisitor
+    private struct ChunkWriter(ReplicaSnapshot snapshot, Action<EntriesItem>? spill) : IEntryVisitor
     {
         public int Length { get; private set; }
 
         public int Count { get; private set; }
 
+        public bool HasSpilled { get; private set; }
+
+        public readonly EntriesItem Item => new(Count, snapshot._chunk.AsMemory(0, Length));
+
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
             if (snapshot.IsStray(key))
                 return;
+            if (Length > LargeChunkBytes && spill is not null)
+            {
+                spill(Item);
+                (Length, Count, HasSpilled) = (0, 0, true);
+            }
             var record = EntryRecord.Of(key, snapshot.Kept.Unexpired(key, entry));
             Length += record.Write(
                 snapshot.Room(Length, EntryRecord.MaxSize(key.Length, record.Value.Length)), IncarnationId.None);

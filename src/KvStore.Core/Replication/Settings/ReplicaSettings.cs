@@ -42,14 +42,23 @@ public sealed record ReplicaSettings
     public int TrimSliceMembers { get; init; } = 100_000;
 
     /// <summary>
-    /// What a frame between nodes holds beside its head. A transaction that writes more is sent in parts.
+    /// What a frame between nodes holds beside its head. Anything longer is sent in parts.
     /// </summary>
     public int LongestMessageBytes { get; init; } = (16 * 1024 * 1024) - (64 * 1024);
 
     /// <summary>
-    /// The most bytes of a transaction that are logged and applied as one: half of the largest log record.
+    /// The most bytes of a transaction that are logged and applied as one, unless a value may be longer.
     /// </summary>
     public int LongestAtomicBytes { get; init; } = 256 * 1024 * 1024;
+
+    /// <summary>A longer message travels in parts, of which this many bytes are in flight to each node.</summary>
+    public int PartsWindowBytes { get; init; } = 4 * 1024 * 1024;
+
+    /// <summary>The longest value before protocol 16: the limit if a frame holds it, or the earlier default.</summary>
+    public int FramedValueBytes() =>
+        LongestBytes.Value > 0 && LongestBytes.Value <= LongestMessageBytes - LongestBytes.Key
+            ? LongestBytes.Value
+            : Math.Min(LongestBytes.Value > 0 ? LongestBytes.Value : int.MaxValue, WriteLimits.EarlierValueBytes);
 
     /// <summary>A batch of commands yields to other clients once it has written this much.</summary>
     public int BatchBytes { get; init; } = 1024 * 1024;

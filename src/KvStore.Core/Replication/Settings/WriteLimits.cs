@@ -12,6 +12,19 @@ namespace KvStore.Core.Replication.Messages;
 /// <param name="ValueBytes"><c>kv.limits.value</c>.</param>
 public readonly record struct WriteLimits(long MemoryBytes, EvictionPolicy Eviction, int KeyBytes, int ValueBytes)
 {
+    /// <summary>The default of <c>kv.limits.value</c>.</summary>
+    public const int DefaultValueBytes = 64 << 20;
+
+    /// <summary>Its default before protocol 16, when a value had to fit into a frame.</summary>
+    public const int EarlierValueBytes = 8 << 20;
+
+    /// <summary>
+    /// These limits as nodes compare them. Both defaults count as equal, since an upgrade must not stop the writes of
+    /// a node whose file names the earlier one.
+    /// </summary>
+    internal WriteLimits Compared =>
+        ValueBytes == DefaultValueBytes ? this with { ValueBytes = EarlierValueBytes } : this;
+
     /// <summary>
     /// The first setting that is another in <paramref name="other"/>, with its value here and there; null where all are
     /// the same.

@@ -105,7 +105,7 @@ internal sealed class StatusBoard(
             Open = closer.HeldBeyond,
             Generation = peers.Registry.Generation,
             Gateway = Gateway,
-            Limits = context.Settings.Limits,
+            Limits = ReportedLimits(),
             Leader = context.Leader,
             Unheard = [.. peers.All.Where(peer => !peers.IsHeard(peer)).Select(static peer => peer.Replica)],
             // The barrier of a move must wait for the writes of a merge.
@@ -113,4 +113,12 @@ internal sealed class StatusBoard(
             Protocol = context.Protocol(),
         };
     }
+
+    // An older build compares exactly, and has the earlier default unless it was given today's.
+    private WriteLimits ReportedLimits() => context.ActiveProtocol >= ProtocolVersion.LastingFaults
+        || context.Settings.NewestProtocol < ProtocolVersion.LastingFaults
+        || peers.All.Any(static peer => peer.Protocol.Newest < ProtocolVersion.LastingFaults
+            && peer.Limits.ValueBytes == WriteLimits.DefaultValueBytes)
+            ? context.Settings.Limits
+            : context.Settings.Limits.Compared;
 }

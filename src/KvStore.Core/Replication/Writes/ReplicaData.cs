@@ -61,7 +61,7 @@ public sealed class ReplicaData
     public bool SweepsExpired { get; set; } = true;
 
     /// <summary>The longest string that one entry may have: <c>kv.limits.value</c>, or its default.</summary>
-    public int LongestPlainBytes => _context.Settings.LongestBytes.Value is > 0 and var bytes ? bytes : 8 << 20;
+    public int LongestPlainBytes => _context.Settings.FramedValueBytes();
 
     /// <inheritdoc cref="ReplicaSettings.ChunkedAboveBytes"/>
     public int ChunkedAboveBytes => _context.Settings.ChunkedAboveBytes;

@@ -49,7 +49,7 @@ public sealed class WriteScope
     private PendingMutations Pending => IsDrafting ? _drafted : _stream.Origins.Pending;
 
     // Such a draft cannot be proposed, so its further mutations are not kept.
-    private bool IsOverfull => DraftBytes > _context.Settings.LongestAtomicBytes;
+    private bool IsOverfull => DraftBytes > _context.LongestAtomicBytes;
 
     /// <summary>
     /// Begins a transaction of one command, which checks its limits first and so needs no savepoint. Returns false, and
@@ -165,7 +165,7 @@ public sealed class WriteScope
         if (!(MayRollBack && _changes.NeedsCommits) && _stream.TrySkip())
             return false;
         var recordBytes = EntryRecord.MaxSize(record.Key.Length, record.Value.Length);
-        if (Pending.Count > 0 && Pending.Length > _context.Settings.LongestAtomicBytes - recordBytes)
+        if (Pending.Count > 0 && Pending.Length > _context.LongestAtomicBytes - recordBytes)
         {
             Pending.Close();
             _compactAtBytes = _context.Settings.LongestMessageBytes;
@@ -178,7 +178,7 @@ public sealed class WriteScope
     {
         Pending.DiscardOverwritten(savepoint, _contents.Keyspace);
         _compactAtBytes = Math.Min(
-            Math.Max(_context.Settings.LongestMessageBytes, 2L * Pending.Length), _context.Settings.LongestAtomicBytes);
+            Math.Max(_context.Settings.LongestMessageBytes, 2L * Pending.Length), _context.LongestAtomicBytes);
     }
 
     private void ReportCommitted(PendingMutations.Savepoint savepoint)

@@ -30,7 +30,7 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
             var page = partition.Large.Pages.From(position);
             if (page != null && ((LargeSet*)page->Owner)->Key is var key && key != null
                 && page->Order != PageOrder.Score)
-                passed = VisitPage(new EntryPlace { Key = key }.FirstOf(page), ref visitor);
+                passed = VisitPage(new EntryPlace { Key = key }.FirstOf(page), ref visitor) + WeightOf(page->Length);
             return WalkCursor.Next(pass, page == null ? 0 : page->Id + 1);
         }
         ref var buckets = ref partition.Keys.Buckets;
@@ -51,6 +51,9 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
         _ => partition.Counts.Own == 0,
     };
 
+    // A large value counts as many entries, so that a budget of entries also bounds the bytes.
+    private static int WeightOf(int bytes) => bytes >> 18;
+
     private bool IsWanted(Record* key) => slots is null || slots.Contains(Slot.Of(Record.Key(key)));
 
     private int VisitOwn<TVisitor>(Record* key, ref TVisitor visitor)
@@ -62,7 +65,7 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
             visitor.Visit(Record.Key(key), Record.View(key, partition.Codec.Incarnations));
         else
             VisitIfLive(new EntryPlace { Key = key, Exists = true }, ref visitor);
-        return 1;
+        return 1 + WeightOf(key->OwnSize);
     }
 
     private int VisitPacked<TVisitor>(Record* key, ref TVisitor visitor)

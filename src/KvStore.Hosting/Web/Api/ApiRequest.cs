@@ -9,7 +9,7 @@ namespace KvStore.Hosting.Web.Api;
 /// <summary>One request to the API: its parameters, its body, and its connection to the store.</summary>
 internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDisposable
 {
-    /// <summary>Room for a value of the default limit, 8 MiB, in base64.</summary>
+    /// <summary>Room for a value of 8 MiB in base64. A body is buffered, outside kv.limits.input.</summary>
     public const int MaxBodyBytes = 16 << 20;
 
     /// <summary>A parsed token takes up to fifty times the memory of its text.</summary>

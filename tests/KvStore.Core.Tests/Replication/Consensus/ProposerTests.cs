@@ -273,7 +273,8 @@ public sealed class ProposerTests
     [Fact]
     public void An_entry_that_exceeds_a_message_is_stored_recovered_and_published_in_parts()
     {
-        using var stage = WithTerm(settings: new ReplicaSettings { LongestMessageBytes = 1_000 });
+        using var stage = WithTerm(
+            settings: new() { LongestMessageBytes = 1_000, ProtocolLimit = ProtocolVersion.AutomaticForgetting });
         stage.Isolate(stage.N2, static (_, message) => message is MutationsPart or DigestReply);
         var round = stage.Client.Propose(stage.N1, static r =>
         {

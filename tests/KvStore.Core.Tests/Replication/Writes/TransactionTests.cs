@@ -10,6 +10,8 @@ namespace KvStore.Core.Tests.Replication.Writes;
 public sealed class TransactionTests
 {
     private static readonly ReplicaSettings Settings = new() { MessageBytes = 1_000, LongestMessageBytes = 10_000 };
+    private static readonly ReplicaSettings Framed =
+        Settings with { ProtocolLimit = ProtocolVersion.AutomaticForgetting };
 
     [Fact]
     public void However_much_a_transaction_writes_it_is_one_message()
@@ -60,7 +62,7 @@ public sealed class TransactionTests
     [Fact]
     public void A_transaction_that_exceeds_a_frame_is_one_log_item_and_is_applied_with_its_last_part()
     {
-        using var cluster = new ReplicaCluster(2, Settings with { Durable = true });
+        using var cluster = new ReplicaCluster(2, Framed with { Durable = true });
         cluster.Run(2_000);
         var (writer, peer) = (cluster.Replicas[0], cluster.Replicas[1]);
         var logged = new List<int>();
@@ -82,7 +84,7 @@ public sealed class TransactionTests
     [Fact]
     public void A_transaction_of_which_a_part_is_lost_is_backfilled_whole()
     {
-        using var cluster = new ReplicaCluster(2, Settings);
+        using var cluster = new ReplicaCluster(2, Framed);
         cluster.Run(2_000);
         var peer = cluster.Replicas[1];
         cluster.Loses = static (_, _, message) => message is MutationsPart { Part.First: 3 };
@@ -105,6 +107,23 @@ public sealed class TransactionTests
         Commit(replica, keys: 5);
 
         Published(replica).ShouldBe([(1, 2), (3, 2), (5, 1)]);
+    }
+
+    [Fact]
+    public void A_transaction_that_exceeds_the_backlog_is_backfilled_whole_after_its_writer_has_died()
+    {
+        using var cluster = new ReplicaCluster(3, Settings with { BacklogBytes = 10_000 });
+        cluster.Run(5_000);
+        var (writer, behind) = (cluster.Replicas[0], cluster.Replicas[2]);
+        cluster.Loses = (_, to, message) => to == behind.Incarnation && message is Mutations;
+        cluster.Turn(writer, static replica => Commit(replica, keys: 5));
+        cluster.DeliverAll();
+        cluster.Kill(writer);
+
+        cluster.Loses = static (_, _, message) => message is TransferChunk;
+        cluster.Run(5_000);
+
+        behind.Data.Count.ShouldBe(5);
     }
 
     private static void Commit(Replica replica, int keys)

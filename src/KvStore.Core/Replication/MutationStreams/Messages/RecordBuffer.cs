@@ -24,7 +24,7 @@ internal struct RecordBuffer()
         // Only if that copies less than the record itself, or many large records would take quadratic time.
         _fitsExactly = size >= LargeRecordBytes && size > Length;
         if (_fitsExactly)
-            Resize(Length + size);
+            Resize(Length + size + (size > LargestKept ? LargeRecordBytes : 0)); // A receipt must not double it.
         else if (_bytes.Length - Length < size)
             Resize(Math.Max(_bytes.Length * 2, checked(Length + size)));
         Length += record.Write(_bytes.AsSpan(Length), origin);
