@@ -16,8 +16,8 @@ internal sealed class Cliffs(Bench bench, List<Subject> subjects)
 {
     private const string Name = "cliffs";
 
-    // A case is repeated only while it has taken less than this for each round that was asked for.
-    private static readonly TimeSpan RoundBudget = TimeSpan.FromMilliseconds(100);
+    // A case is repeated only while it has taken less CPU time than this for each round that was asked for.
+    private const int RoundBudgetMs = 100;
 
     private readonly Dictionary<string, Timing[]> _atSmallerSize = new(StringComparer.Ordinal);
     private readonly List<Figure> _listed = [];
@@ -95,13 +95,14 @@ internal sealed class Cliffs(Bench bench, List<Subject> subjects)
     private Timing[] Measure(Fixture fixture, Case run, int size)
     {
         var runs = subjects.ConvertAll(static _ => new List<Timing>());
-        var clock = Stopwatch.StartNew();
+        double SpentMs() => subjects.Sum(static subject => subject.SpentMs);
+        var limitMs = SpentMs() + (RoundBudgetMs * bench.Rounds);
         do
         {
             foreach (var (subject, own) in subjects.Zip(runs))
                 own.Add(subject.Run(fixture, run, size));
         }
-        while (runs[0].Count < bench.Rounds && clock.Elapsed < RoundBudget * bench.Rounds);
+        while (runs[0].Count < bench.Rounds && SpentMs() < limitMs);
         return [.. runs.Select(Timing.BestOf)];
     }
 

@@ -47,7 +47,7 @@ internal static partial class Cases
         new("LMPOP 1 k LEFT", "LPUSH k v"), new("BLMPOP 1 1 k LEFT", "LPUSH k v"), "LMOVE k k LEFT RIGHT",
         "BLMOVE k k LEFT RIGHT 1", "RPOPLPUSH k k", "BRPOPLPUSH k k 1", new("LTRIM k 1 -1", "LPUSH k v"),
         new(Elements, "RPOP k N/10"), new("RPOP k N/10", Elements), new("LREM k 0 w", Before: "RPUSH k (w)"),
-        Stores("COPY k d"), new("RESTORE-ASKING d 0 REPLY", "UNLINK d", "DUMP k"), OnCopy("DEL d"), OnCopy("UNLINK d"),
+        Stores("COPY k d"), new("RESTORE-ASKING d 0 REPLY", "UNLINK d", "DUMP k"), OnCopy("DEL d"),
         OnCopy("LTRIM d 0 999") with { IsAlwaysShown = true },
     ]);
 

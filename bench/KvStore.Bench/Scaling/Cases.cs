@@ -52,7 +52,7 @@ internal static partial class Cases
         "INCR n", "DECR n", "INCRBY n 2", "DECRBY n 2", "INCREX n", "INCRBYFLOAT f 0.5",
         new("LOCK l 9999", "UNLINK l"), "UNLOCK l 1", "MSET (m:# #)", new("MSETNX (m:# #)", Before: "DEL (m:#)"),
         "MSETEX LENGTH (m:# #) EX 9999", new("DEL (m:#)", "MSET (m:# #)"), new("SWAPDB 0 1", "SWAPDB 0 1"),
-        new("FLUSHDB", Before: "FILL"), new("FLUSHALL", Before: "FILL"),
+        new("UNLINK m:N/2", "SET m:N/2 v"), new("FLUSHDB", Before: "FILL"), new("FLUSHALL", Before: "FILL"),
     ]);
 
     /// <summary>The commands of the table that read or write keys, and have no case.</summary>

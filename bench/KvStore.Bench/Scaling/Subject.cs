@@ -35,6 +35,9 @@ internal sealed class Subject : IDisposable
 
     public string Name => Level == DefaultLevel ? Server.Name : $"{Server.Name}, {Level}";
 
+    /// <summary>The command thread's CPU time in all runs so far, with their preparation.</summary>
+    public double SpentMs { get; private set; }
+
     /// <summary>Replaces all keys with those of a fixture, and returns the first error; null for none.</summary>
     public string? Build(Fixture fixture, int size)
     {
@@ -50,9 +53,11 @@ internal sealed class Subject : IDisposable
     public Timing Run(Fixture fixture, Case run, int size)
     {
         var leader = FindLeader();
+        SpentMs -= leader.Thread.CpuMs();
         var before = Prepare(leader, run.Before, fixture, size, size / 10);
         var timing = Measure(leader, new Template(run.Command, size).Encode(0, size / 10, leader.Setup.Reply));
         var after = Prepare(leader, run.After, fixture, size, size / 10);
+        SpentMs += leader.Thread.CpuMs();
         return timing with { Error = before ?? timing.Error ?? after };
     }
 
