@@ -30,7 +30,7 @@ internal readonly ref struct DumpedValue
             Unsupported = Describe(format.Type);
         var fits = Members.TrueForAll(member => budget.Allows((ulong)member.Name.Length + (ulong)member.Value.Length));
         IsValid = !input.HasFailed && input.Remaining == 0 && fits && !budget.IsTooLong && !budget.IsExceeded
-            && Unsupported is null && (Type == KeyType.String || (Members.Count > 0 && AreDistinct(Members)));
+            && Unsupported is null && (Type == KeyType.String || (Members.Count > 0 && AreDistinct()));
     }
 
     /// <summary>Its type; <see cref="KeyType.None"/> for one that this store does not have.</summary>
@@ -55,10 +55,12 @@ internal readonly ref struct DumpedValue
         ? "the value is of a module's type, which is not supported"
         : $"the value is of RDB type {type}, which is not supported";
 
-    // A repeated member would lose one of its values.
-    private static bool AreDistinct(List<(byte[] Name, byte[] Value)> members)
+    // A repeated member would lose one of its values. The elements of a list are named by their index.
+    private bool AreDistinct()
     {
-        var names = new HashSet<byte[]>(BytesComparer.Instance);
-        return members.TrueForAll(member => names.Add(member.Name));
+        if (Type == KeyType.List)
+            return true;
+        var names = new HashSet<byte[]>(Members.Count, BytesComparer.Instance);
+        return Members.TrueForAll(member => names.Add(member.Name));
     }
 }
