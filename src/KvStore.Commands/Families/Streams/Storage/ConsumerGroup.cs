@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams.Storage;
