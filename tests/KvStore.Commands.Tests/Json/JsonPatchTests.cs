@@ -8,7 +8,7 @@ namespace KvStore.Commands.Tests.Json;
 
 public sealed class JsonPatchTests
 {
-    private static readonly ReplicaSettings Settings = new() { PublishesAlone = false, Durable = true };
+    private static readonly ReplicaSettings Settings = new() { Durable = true };
     private static readonly byte[] Name = new StorageKey(0, "k"u8, KeyType.Json, "$"u8).ToArray();
 
     private static readonly string[] Updates =
@@ -45,13 +45,13 @@ public sealed class JsonPatchTests
     }
 
     [Theory]
-    [InlineData(ProtocolVersion.AutomaticForgetting, false)]
-    [InlineData(ProtocolVersion.LastingFaults, true)]
-    public void Older_nodes_and_subscribed_programs_get_whole_documents(byte protocol, bool publishesAlone)
+    [InlineData(ProtocolVersion.AutomaticForgetting, 0)]
+    [InlineData(ProtocolVersion.LastingFaults, 1 << 30)]
+    public void Older_nodes_and_evicting_peers_get_whole_documents(byte protocol, long limit)
     {
         var document = Document(new(1), 1_000);
-        using var nodes =
-            Start(Settings with { NewestProtocol = protocol, PublishesAlone = publishesAlone }, "leader", document);
+        var cache = Settings with { MemoryLimitBytes = limit, Eviction = EvictionPolicy.AllKeysLru };
+        using var nodes = Start(cache with { NewestProtocol = protocol }, "leader", document);
         var sent = 0;
         nodes.Cluster.Published = message => sent += message.Records.Length;
 

@@ -15,6 +15,7 @@ public sealed class Quorum
     private readonly DefinitionQuorum _definitions;
     private readonly LargeEntries _large;
     private readonly RenewedValues _renewed;
+    private readonly DocumentFetches _documents;
     private readonly Voter _voter;
     private readonly Proposer _proposer;
 
@@ -28,6 +29,8 @@ public sealed class Quorum
     {
         (_context, _peers, _stream) = (context, peers, stream);
         var (registrations, origins) = (peers.Registrations, stream.Origins);
+        _documents = new(context, peers, contents, stream);
+        stream.OnBaseMissing = _documents.OnRefused;
         Tail = new(context, registrations, origins, contents.Renewals);
         _renewed = new(context, peers, contents, Tail);
         Electorate = new(context, Tail, registrations, peers, _renewed);
@@ -149,6 +152,7 @@ public sealed class Quorum
         Electorate.Check();
         _large.Tick();
         _renewed.Tick();
+        _documents.Tick();
         _voter.Tick();
         _proposer.Tick();
         _definitions.Tick();
@@ -158,7 +162,8 @@ public sealed class Quorum
     /// <summary>Takes in any peer message, after the rest of the replica has.</summary>
     internal void Receive(PeerMessage message)
     {
-        _renewed.Receive(message);
+        if (!_documents.TryReceive(message))
+            _renewed.Receive(message);
         _definitions.Receive(message);
         switch (message is QuorumMessage sent ? _large.Receive(sent) : null)
         {

@@ -97,7 +97,7 @@ internal sealed class Tail(
         _lowestClock = isSameNumber ? Math.Min(_lowestClock, clock) : clock;
         _proposal = proposal;
         renewals.Keep(entry);
-        renewals.Bases.Keep(entry);
+        renewals.Bases.Keep(entry, isTail: true);
         _hasStoredOwnForgetting |= RegistryDecision.Read(entry)?.Find(context.Identity.ReplicaId)?.Forgotten == true;
         Restore(proposal.Term);
     }

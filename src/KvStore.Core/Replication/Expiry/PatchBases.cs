@@ -23,7 +23,7 @@ internal sealed class PatchBases(Outbox log, Keyspace keyspace) : IDocumentWatch
     private readonly Dictionary<byte[], List<Base>> _bases = new(BytesComparer.Instance);
 
     /// <summary>Begins to keep an entry's bases. Returns the aliases of those that are needed and absent.</summary>
-    public List<byte[]> Keep(Mutations entry)
+    public List<byte[]> Keep(Mutations entry, bool isTail = false)
     {
         List<byte[]> absent = [];
         foreach (var chain in PatchChain.AllOf(entry))
@@ -31,6 +31,7 @@ internal sealed class PatchBases(Outbox log, Keyspace keyspace) : IDocumentWatch
             if (chain.Steps[0].Patch is not { } patch)
                 continue;
             var kept = Watch(AliasOf(entry, chain.Name, patch.Base));
+            kept.IsOfTail |= isTail;
             if (kept.Copy is null && !chain.AppliesTo(keyspace))
                 absent.Add(kept.Alias);
         }
@@ -48,7 +49,7 @@ internal sealed class PatchBases(Outbox log, Keyspace keyspace) : IDocumentWatch
         if (Find(alias) is not { } kept)
             return false;
         if (kept.Copy is null)
-            return keyspace.TryGet(DocumentStore.NameOf(alias), out document) && kept.Is(document);
+            return MayUseOwn(kept) && keyspace.TryGet(DocumentStore.NameOf(alias), out document) && kept.Is(document);
         var records = kept.Copy.Records.Span;
         document = EntryRecord.Read(ref records, IncarnationId.None).Entry;
         return true;
@@ -101,7 +102,7 @@ internal sealed class PatchBases(Outbox log, Keyspace keyspace) : IDocumentWatch
     {
         if (!_bases.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var bases))
             return;
-        foreach (var kept in bases)
+        foreach (var kept in bases.Where(MayUseOwn))
             Offer(kept, document);
     }
 
@@ -126,6 +127,9 @@ internal sealed class PatchBases(Outbox log, Keyspace keyspace) : IDocumentWatch
         var key = StorageKey.Parse(name);
         return new StorageKey(key.Database, key.Key, KeyType.Json, member.Bytes).ToArray();
     }
+
+    // A stored tail must stay applicable, even if its slot becomes suspect afterwards.
+    private bool MayUseOwn(Base kept) => kept.IsOfTail || !keyspace.IsSuspect(Slot.Of(kept.Alias));
 
     private Base? Find(ReadOnlySpan<byte> alias)
     {
@@ -159,6 +163,8 @@ internal sealed class PatchBases(Outbox log, Keyspace keyspace) : IDocumentWatch
         public IncarnationId Origin => new(Word(0));
 
         public long Number => (long)Word(1);
+
+        public bool IsOfTail { get; set; }
 
         public EntriesItem? Copy { get; private set; }
 

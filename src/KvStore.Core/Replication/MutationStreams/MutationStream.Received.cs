@@ -15,6 +15,9 @@ internal sealed partial class MutationStream
     /// <summary>Is given each <see cref="RegistryDecision"/> as it is applied, and the replica that sent it.</summary>
     public Action<ReplicaRegistry, IncarnationId>? OnDecision { get; set; }
 
+    /// <summary>Is given an origin's next message if one of its patches lacks its base.</summary>
+    public Action<Mutations>? OnBaseMissing { get; set; }
+
     /// <summary>Whether no mutation of a version's origin up to its clock can still arrive.</summary>
     public bool HasAllBefore(VersionStamp version) =>
         version.Incarnation == context.Identity.Incarnation
@@ -249,7 +252,11 @@ internal sealed partial class MutationStream
             // A replay must find the documents as they are here.
             PublishPending();
             if (!contents.Patches.TryPrepare(message, chains))
+            {
+                if (message.First == progress.Applied + 1)
+                    OnBaseMissing?.Invoke(message);
                 return false;
+            }
             ReleaseBases(message, progress);
         }
         clock = Apply(message, progress);

@@ -79,7 +79,7 @@ public sealed record ReplicaSettings
 
     /// <summary>
     /// Whether a replica without peers or a log publishes its mutations, which only an actor in its own process could
-    /// receive. False saves encoding them, and allows patches of documents, which such an actor could not read.
+    /// receive. False saves encoding them.
     /// </summary>
     public bool PublishesAlone { get; init; } = true;
 

@@ -32,6 +32,8 @@ public sealed class DocumentWrites
 
     private Keyspace Keyspace => _contents.Keyspace;
 
+    private bool Evicts => _context.Settings.MemoryLimitBytes > 0 && _context.Settings.Eviction.Order() is not null;
+
     /// <summary>Opens the document with this storage key; null unless it is large.</summary>
     public OpenDocument? Open(ReadOnlySpan<byte> name) => Keyspace.Documents.Open(name);
 
@@ -58,10 +60,11 @@ public sealed class DocumentWrites
         _writes.Publish(name, new(version, (EntryKind)RecordKind.Patch, ownMs, encoded), replaced);
     }
 
-    // Several writers would keep taking each other's bases away, and a subscribed program expects whole values.
+    // Several writers would keep taking each other's bases away, and so would peers that evict.
     private bool MayPatch(ReadOnlySpan<byte> name) =>
-        _context.ActiveProtocol >= ProtocolVersion.LastingFaults && !_context.Settings.PublishesAlone
-        && (!_stream.HasPeers || _context.Leader.Leader == _context.Identity.Incarnation)
+        _context.ActiveProtocol >= ProtocolVersion.LastingFaults
+        && (!_stream.HasPeers || _writes.Scope.IsDrafting
+            || (_context.Leader.Leader == _context.Identity.Incarnation && !Evicts))
         && !Keyspace.IsSuspect(Slot.Of(name));
 
     // A base is never a whole value of the same message, so such a value may still be discarded or superseded.

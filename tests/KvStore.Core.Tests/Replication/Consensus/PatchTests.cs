@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using System.Text;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
-using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
@@ -15,9 +14,8 @@ namespace KvStore.Core.Tests.Replication.Consensus;
 public sealed class PatchTests : IDisposable
 {
     private static readonly byte[] Name = DocumentStore.NameOf("k"u8);
-    private static readonly ReplicaSettings Settings = new() { PublishesAlone = false };
 
-    private readonly ConsensusStage _stage = ConsensusStage.WithTerm(settings: Settings);
+    private readonly ConsensusStage _stage = ConsensusStage.WithTerm();
 
     public PatchTests()
     {
@@ -35,7 +33,7 @@ public sealed class PatchTests : IDisposable
     [MemberData(nameof(Losses))]
     public void A_replica_without_the_base_counts_a_patch_only_once_it_has_fetched_the_document(string loss)
     {
-        Cluster.Loses = static (_, _, message) => message is DigestReply;
+        Cluster.Loses = static (_, _, message) => message is DigestReply or ValuesReply;
         LoseBase(_stage.N3, loss);
         Cluster.Turn(_stage.N1, static r =>
         {
@@ -49,6 +47,33 @@ public sealed class PatchTests : IDisposable
         ReplicaCluster.Get(_stage.N3, "other").ShouldBeNull();
 
         _stage.Heal(15_000);
+        AllShouldHave("+base");
+    }
+
+    [Theory]
+    [MemberData(nameof(Losses))]
+    public void A_round_waits_for_no_timer_or_session_when_both_followers_lack_a_base(string loss)
+    {
+        Cluster.Loses = static (_, _, message) => message is DigestReply;
+        LoseBase(_stage.N3, loss);
+        Cluster.Turn(_stage.N1, Prepend);
+
+        _stage.Read(_stage.N1).State.ShouldBe(RoundState.Committed);
+        AllShouldHave("+base");
+        _stage.Restart(3);
+        Read(_stage.N3).ShouldBe("+base");
+    }
+
+    [Fact]
+    public void A_suspect_voter_does_not_apply_a_commit_to_its_own_base()
+    {
+        Cluster.Loses = static (_, _, message) => message is DigestReply or ValuesReply;
+        _stage.N3.Data.Keyspace.Suspect(Slot.Of(Name));
+        _stage.Client.Propose(_stage.N1, Prepend);
+        Cluster.Run(500);
+        (Read(_stage.N2), Read(_stage.N3)).ShouldBe(("+base", "base"));
+
+        _stage.Heal(25_000);
         AllShouldHave("+base");
     }
 

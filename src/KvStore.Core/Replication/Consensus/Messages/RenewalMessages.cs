@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.Messages;
 /// reply is lost, it is repeated.
 /// </summary>
 /// <param name="Replica">The replica that asks.</param>
-/// <param name="Id">Identifies the request within that process.</param>
+/// <param name="Id">Identifies the request within that process; 0 asks for a document, and is not repeated.</param>
 /// <param name="Number">The number of the entry's first mutation.</param>
 /// <param name="Names">The storage keys of the values.</param>
 public sealed record ValuesRequest(
