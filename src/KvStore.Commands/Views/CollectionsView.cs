@@ -52,7 +52,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     /// <inheritdoc/>
     public void DeleteRange(ReadOnlySpan<byte> key, int first, int count, bool isDescending = false)
     {
-        if (!data.Writes.WritesRuns(count))
+        if (!WritesRuns(count))
         {
             while (count-- > 0)
                 Delete(key, Members(key)[isDescending ? first + count : first].Name);
@@ -62,6 +62,9 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         names.AddRange(Members(key).Forward(first, count));
         Write(key, names);
     }
+
+    /// <inheritdoc/>
+    public bool WritesRuns(int members) => data.Writes.WritesRuns(members);
 
     /// <inheritdoc/>
     public MemberBatch NewBatch(EntryKind kind = EntryKind.Value) => data.Writes.NewBatch(type, kind);

@@ -51,6 +51,9 @@ public interface ICollections
     /// <summary>Deletes the members in a range of ranks of a set, sorted set, list or stream.</summary>
     void DeleteRange(ReadOnlySpan<byte> key, int first, int count, bool isDescending = false);
 
+    /// <inheritdoc cref="ClientWrites.WritesRuns"/>
+    bool WritesRuns(int members);
+
     /// <summary>Begins a batch of values or deletions, which the caller must dispose.</summary>
     MemberBatch NewBatch(EntryKind kind = EntryKind.Value);
 

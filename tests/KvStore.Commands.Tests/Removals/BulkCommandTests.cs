@@ -23,6 +23,8 @@ public sealed class BulkCommandTests
         { 'z', "ZREMRANGEBYRANK k 10 310", 1, 3 },
         { 'z', "ZREMRANGEBYSCORE k -inf +inf", 1, 6 },
         { 'l', "COPY k d REPLACE", 1, 6 },
+        { 'l', "LPUSH k " + string.Join(' ', Enumerable.Range(0, Length / 2)), 1, 4 },
+        { 'l', "RPUSH k " + string.Join(' ', Enumerable.Range(0, Length / 2)), 1, 4 },
         { 'l', "LTRIM k 200 209", 2, 4 },
         { 'l', "LREM k -200 1", 1, 2 },
         { 'l', "LREM k 0 1", 1, 2 },

@@ -30,7 +30,7 @@ internal static class BulkCommands
             ('z', _) => ["ZADD", key, one, Name(from), two, Name(from), two, Name(from)],
             ('l', < 10) => ["LTRIM", key, one, two],
             ('l', 10) => ["LREM", key, "0", one],
-            ('l', _) => ["RPUSH", key, one, Name(from), one],
+            ('l', _) => [from.Below(2) == 0 ? "LPUSH" : "RPUSH", key, one, Name(from), one],
             (_, < 9) => ["XTRIM", key, "MAXLEN", one],
             _ => ["XADD", key, "*", "f", Name(from)],
         };

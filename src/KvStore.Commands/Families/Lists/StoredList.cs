@@ -1,6 +1,7 @@
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Families.Lists;
 
@@ -30,6 +31,8 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
     public int Push<TElements>(ListEnd end, TElements added)
         where TElements : IElements, allows ref struct
     {
+        if (added.Count > 1 && _lists.WritesRuns(added.Count) && TryPushRun(end, added))
+            return Elements.Count;
         var created = added.Count > 1 ? Create(end, added) : 0;
         if (created == added.Count)
             return created;
@@ -76,6 +79,28 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
     {
         if (count > 0)
             _lists.DeleteRange(_key, end == ListEnd.Head ? 0 : Elements.Count - count, count, end == ListEnd.Tail);
+    }
+
+    // False, without a write, if the list has a position from a clock that was ahead.
+    private bool TryPushRun<TElements>(ListEnd end, TElements added)
+        where TElements : IElements, allows ref struct
+    {
+        var elements = Elements;
+        var stamps = new VersionStamp[added.Count];
+        foreach (ref var stamp in stamps.AsSpan())
+            stamp = keyspace.NextStamp();
+        Span<byte> position = stackalloc byte[ListPosition.MaxBytes];
+        var outermost = elements.Count == 0 ? [] : elements.NameAt(IndexOf(end, elements));
+        if (ListPosition.Beyond(outermost, end, stamps[0], position) != ListPosition.StampBytes)
+            return false;
+        using var batch = _lists.NewBatch();
+        for (var i = 0; i < stamps.Length; i++)
+        {
+            var at = end == ListEnd.Tail ? i : stamps.Length - 1 - i;
+            batch.Add(position[..ListPosition.Beyond([], end, stamps[at], position)], added[at]);
+        }
+        _lists.Write(_key, batch);
+        return true;
     }
 
     // Returns how many of the elements a new list has taken. Stamps grow, so each position is beyond the last.

@@ -25,7 +25,9 @@ internal static class ListPosition
     /// <summary>The longest position. An insert that needs a longer one gives its neighbours new positions.</summary>
     public const int MaxBytes = 96;
 
-    private const int StampBytes = 16;
+    /// <summary>The length of a position that is only a stamp.</summary>
+    public const int StampBytes = 16;
+
     private const int LeadBytes = 8;
     private const int RunBytes = 4;
     private const int MaxPathBytes = MaxBytes - RunBytes - StampBytes;
