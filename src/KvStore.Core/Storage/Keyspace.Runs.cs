@@ -14,6 +14,9 @@ public sealed unsafe partial class Keyspace
     /// </summary>
     private const int MaxSetToRunRatio = 32;
 
+    /// <summary>For each member of a run, a savepoint copies no more than this.</summary>
+    private const int MaxCopiedBytes = 2_048;
+
     /// <summary>Applies the members of a run that need no special care.</summary>
     /// <param name="run">The members.</param>
     /// <param name="known">An entry above this version is left alone, because replacing it is a conflict.</param>
@@ -68,6 +71,8 @@ public sealed unsafe partial class Keyspace
             return false;
         var count = set.Exists ? set.Count : 0;
         if (count / MaxSetToRunRatio > run.Count && (UndoLog is not null || !MemberRun.SharesNames(place.Type)))
+            return false;
+        if (UndoLog is not null && set.Exists && set.Large->Bytes / run.Count > MaxCopiedBytes)
             return false;
 
         // A collection that is replaced or copied again and again must be freed faster than it is written.

@@ -99,6 +99,7 @@ public sealed class BulkCommandTests
 
         nodes.Net.CheckIdentical();
         nodes.Connect("n1").Lines("ZCARD k", "ZSCORE k unseen").ShouldBe("1 50");
+        nodes["n1"].Replica.Status.Counters.Conflicts.ShouldBe(1);
         nodes["n3"].Replica.Status.Counters.Conflicts.ShouldBe(1);
     }
 

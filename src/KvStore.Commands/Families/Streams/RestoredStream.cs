@@ -25,8 +25,14 @@ internal sealed class RestoredStream(DumpBudget budget) : IStreamVisitor
             return null;
         var stream = new RestoredStream(budget);
         StreamDumpReader.Read(format, ref input, budget, stream);
+        // The pending entries come by consumer, and a run fills its pages only in ascending order.
+        if (!stream._members.Zip(stream._members.Skip(1), Compare).All(static order => order < 0))
+            stream._members.Sort(Compare);
         return new(stream._members, stream._unsupported);
     }
+
+    private static int Compare((byte[] Name, byte[] Value) one, (byte[] Name, byte[] Value) other) =>
+        one.Name.AsSpan().SequenceCompareTo(other.Name);
 
     public void Entry(StreamId id, List<byte[]> parts) => _entries.Add((id, parts));
 

@@ -54,7 +54,10 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
             || IsDeadline(record.Key)
             || record.Version.Incarnation == context.Identity.Incarnation)
             return;
-        if (!_ownWrites.TryGetReplaced(KeyHash(record.Key), winner, out var replaced) || replaced >= record.Version)
+        var runPrefix = record.Key[..^StorageKey.Parse(record.Key).Member.Length];
+        var isRemembered = _ownWrites.TryGetReplaced(KeyHash(record.Key), winner, out var replaced)
+            || _ownWrites.TryGetReplaced(KeyHash(runPrefix), winner, out replaced);
+        if (!isRemembered || replaced >= record.Version)
             return;
         context.Counters.Conflicts++;
         var kept = keyspace.TryGet(record.Key, out var entry) && entry.Version == winner

@@ -39,7 +39,7 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
         while (cursor != 0);
         foreach (var (key, cause) in _wholeKeys)
             AddWhole(Encoding.Latin1.GetBytes(key), cause);
-        foreach (var write in HeldWrite.ReadAll(BytesOf(_unsorted)).OrderBy(static write => write.Cause))
+        foreach (var write in HeldWrite.ReadAll(BytesOf(_unsorted)).Order(Comparer<HeldWrite>.Create(Compare)))
             Add(_values, write);
         return [.. BytesOf(_values), .. BytesOf(_deletions)];
     }
@@ -56,6 +56,11 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
 
     private static IEnumerable<ReadOnlyMemory<byte>> BytesOf(List<ByteWriter> pages) =>
         pages.Select(static page => (ReadOnlyMemory<byte>)page.ToArray());
+
+    // The members of a run share a version, and a walk shows a queue's pages backwards.
+    private static int Compare(HeldWrite one, HeldWrite other) => one.Cause != other.Cause
+        ? one.Cause.CompareTo(other.Cause)
+        : one.Name.Span.SequenceCompareTo(other.Name.Span);
 
     private static VersionStamp Later(VersionStamp one, VersionStamp other) => one > other ? one : other;
 

@@ -10,6 +10,9 @@ public sealed partial class ClientWrites
     /// <summary>So many single deletions take a few milliseconds.</summary>
     public const int SinglesPerSlice = 2_000;
 
+    // Runs are long, because each further one writes the pages of a hashed set again.
+    private const int RunsPerLogItem = 4;
+
     /// <summary>The most members that a trim should delete before other clients are served.</summary>
     public int MembersPerSlice =>
         WritesRuns(_context.Settings.TrimSliceMembers) ? _context.Settings.TrimSliceMembers : SinglesPerSlice;
@@ -20,7 +23,7 @@ public sealed partial class ClientWrites
 
     /// <summary>Begins a batch of values or of deletions, which the caller must dispose.</summary>
     public MemberBatch NewBatch(KeyType type, EntryKind kind) =>
-        new(type, kind, _context.Settings.LongestMessageBytes);
+        new(type, kind, _context.LongestAtomicBytes / RunsPerLogItem);
 
     /// <summary>Sets or deletes the members of a batch. Those to delete must exist, and cannot be fields.</summary>
     /// <param name="key">The key of the collection.</param>
@@ -58,5 +61,11 @@ public sealed partial class ClientWrites
         ResetIfEmpty(prefix, _contents.Keyspace.RuleOf(prefix));
     }
 
-    private void WriteRun(in MemberRun run) => Queue(EntryRecord.Of(run, _contents.Write(run)));
+    private void WriteRun(in MemberRun run)
+    {
+        var replaced = _contents.Write(run);
+        if (_peers.HasMembers && !Scope.IsDrafting)
+            _contents.Conflicts.Remember(run.Prefix, run.Shared.Version, replaced);
+        Queue(EntryRecord.Of(run, replaced));
+    }
 }
