@@ -1,6 +1,7 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 using KvStore.Core.Tests.Replication.Forgetting;
 using static KvStore.Core.Tests.Replication.Forgetting.AbsenceStage;
@@ -120,6 +121,28 @@ public sealed class InterruptedReturnTests : IDisposable
         Finals().ShouldBe(Enumerable.Range(0, Finals().Count()).Select(static key => $"final{key}"));
         return Has($"final{Keys - 1}");
     });
+
+    [Fact]
+    public void The_members_of_a_run_arrive_in_the_order_of_their_list()
+    {
+        using var stage = new AbsenceStage();
+        stage.Outvote(2);
+        using var elements = stage.Nodes[2].Writes.NewBatch(KeyType.List, EntryKind.Value);
+        for (var position = 0; position < 200; position++)
+            elements.Add([(byte)position], new byte[100]);
+        stage.Cluster.Turn(stage.Nodes[2], replica => replica.Writes.Write(new(0, "queue"u8), elements));
+        stage.Cluster.Run(1_000);
+        var merged = new List<int>();
+        stage.Cluster.Published = message =>
+        {
+            foreach (var record in new SingleRecords(message.Records.Span, message.Origin))
+                merged.AddRange(StorageKey.Parse(record.Key).Member is [var position] ? [position] : []);
+        };
+
+        stage.Heal();
+
+        merged.ShouldBe(Enumerable.Range(0, 200));
+    }
 
     [Fact]
     public void In_a_restarted_majority_it_merges_only_after_it_has_the_survivors_writes()
