@@ -7,7 +7,7 @@ namespace KvStore.Commands.Tests.Routing;
 /// <summary>Commands that had begun when their slots started to move.</summary>
 public sealed class InterruptedCommandTests : IDisposable
 {
-    private readonly TestGroups _groups = new(isBalanced: false);
+    private readonly TestGroups _groups = new(isBalanced: false, settings: new() { TrimSliceMembers = 2_000 });
     private readonly string _moving = GroupCluster.MovingKey();
 
     public void Dispose() => _groups.Dispose();

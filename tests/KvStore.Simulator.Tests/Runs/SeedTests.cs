@@ -47,6 +47,10 @@ public sealed class SeedTests
         Sweep, static seed => PlanGenerator.WithChunks(CalmPlan.Of(WithLeader(seed))), " --leader --chunks --calm");
 
     [Fact]
+    public void Seeds_with_runs_and_patches_pass() =>
+        Pass(Sweep, static seed => BulkPlan.Of(WithLeader(seed)), " --leader --bulk");
+
+    [Fact]
     public void Slots_move_between_groups_under_faults() => Pass(
         new SweepSettings(2, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
         static seed => WithGroups(seed, static plan => plan),

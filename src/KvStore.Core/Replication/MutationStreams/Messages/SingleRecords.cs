@@ -16,7 +16,7 @@ public ref struct SingleRecords(ReadOnlySpan<byte> records, IncarnationId origin
     public readonly int Index => _record.IsRun ? _member.Index : 0;
 
     /// <summary>The record of one member of a run.</summary>
-    public static EntryRecord Of(scoped in MemberRun.Reader member, scoped in EntryRecord run) =>
+    public static EntryRecord Of(MemberRun.Reader member, scoped in EntryRecord run) =>
         new((RecordKind)member.Entry.Kind, run.Version, run.Replaced, run.ExpiresAtMs, member.Key, member.Entry.Value);
 
     /// <summary>For <c>foreach</c>.</summary>
