@@ -1,5 +1,4 @@
 using KvStore.Core.Replication.Consensus;
-using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 using KvStore.Core.Versioning;
