@@ -34,18 +34,22 @@ public sealed unsafe partial class Keyspace
 
         var skipped = new BitArray(run.Count);
         partition.TallyKey(place.Key, -1);
-        var set = partition.MembersOf(place.Key).First.Large;
+        var old = partition.MembersOf(place.Key).First.Large;
+        if (old != null)
+            partition.TallyWhole(place, old, -1);
+        var set = Changes.Stage == WriteStage.Decided ? partition.Large.Drafted.Take(version, old) : null;
         if (set == null)
         {
-            MemberStore.Link(place.Key, set = Build(partition, place.Type, run, skipped));
-        }
-        else
-        {
-            partition.TallyWhole(place, set, -1);
-            var newest = new RangeEraser(partition, set, run).TryErase(known)
-                ?? new RunMerger(partition, set, run, known, skipped).Merge(_seed);
+            set = old != null ? old : partition.Large.Add(place.Type);
+            var newest = Merge(partition, set, run, known, skipped);
             replaced = newest > replaced ? newest : replaced;
         }
+        else if (old != null)
+        {
+            partition.Large.Drop(MemberStore.Unlink(old));
+        }
+        if (set != old)
+            MemberStore.Link(place.Key, set);
         set->LastRunClock = version.Clock;
         partition.TallyWhole(place, set, +1);
         partition.TallyKey(place.Key, +1);
@@ -82,16 +86,14 @@ public sealed unsafe partial class Keyspace
         return true;
     }
 
-    private LargeSet* Build(Partition partition, KeyType type, in MemberRun run, BitArray skipped)
+    private VersionStamp Merge(
+        Partition partition, LargeSet* set, in MemberRun run, VersionStamp known, BitArray skipped)
     {
-        var version = run.Shared.Version;
-        var set = Changes.Stage == WriteStage.Decided ? partition.Large.Drafted.Take(version) : null;
-        if (set != null)
-            return set;
-        set = partition.Large.Add(type);
-        new RunMerger(partition, set, run, known: VersionStamp.None, skipped).Merge(_seed);
-        if (Changes.Stage == WriteStage.Drafted)
-            partition.Large.Drafted.OnBuilt(set, version);
-        return set;
+        var before = set->Digest;
+        var replaced = new RangeEraser(partition, set, run).TryErase(known)
+            ?? new RunMerger(partition, set, run, known, skipped).Merge(_seed);
+        if (Changes.Stage == WriteStage.Drafted && !skipped.HasAnySet())
+            partition.Large.Drafted.Note(run.Shared.Version, before, set->Digest);
+        return replaced;
     }
 }

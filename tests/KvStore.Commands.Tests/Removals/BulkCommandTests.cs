@@ -114,6 +114,23 @@ public sealed class BulkCommandTests
         nodes["n1"].Replica.Status.Counters.Superseded.ShouldBe(0);
     }
 
+    [Fact]
+    public void A_write_between_the_draft_and_the_commit_of_a_removal_stays()
+    {
+        using var nodes = Filled(new(), 'z');
+        var remover = nodes.Connect("n1");
+        remover.Lines("CONSISTENCY linearizable", "INCR n");
+        nodes.Net.Loses = static (_, _, message) => message is Accepted;
+        remover.Begin("ZREMRANGEBYRANK k 0 299");
+        nodes.Run(100);
+        nodes.Connect("n3").Lines("CONSISTENCY one", "ZADD k 999 m600");
+        nodes.Run(100);
+        nodes.Net.Loses = static (_, _, _) => false;
+
+        remover.AwaitLines().ShouldBe("300");
+        remover.Lines("ZSCORE k m600").ShouldBe("999");
+    }
+
     private static int CountRuns(Mutations message)
     {
         var runs = 0;

@@ -1,4 +1,5 @@
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Sets;
 using KvStore.Core.Tests.Storage;
 using KvStore.Core.Undo;
 using KvStore.Core.Versioning;
@@ -149,7 +150,8 @@ public sealed class PackingPropertyTests
         {
             _keyspace.Write("k"u8.ToArray(), null, ++_clock);
             _keyspace.CollectAll(_clock);
-            _keyspace.Reclaim(int.MaxValue);
+            for (var ticks = HasRuns ? DraftedSet.KeptTicks : 1; ticks > 0; ticks--)
+                _keyspace.Reclaim(int.MaxValue);
             (_keyspace.Count, _keyspace.TombstoneBytes, _keyspace.Expiring, _keyspace.Memory.Used)
                 .ShouldBe((0, 0, 0, 0));
         }
@@ -253,7 +255,25 @@ public sealed class PackingPropertyTests
             }
             var entries = new RunSamples(_random, _samples).Draw(_plain, _type, version, _size);
             var known = _random.Next(4) == 0 ? version with { Clock = _clock - (ulong)_random.Next(1 << 21) } : version;
+            if (mayBeLate && lateness == 0 && _random.Next(2) == 0)
+                Draft(entries);
             RunSamples.Apply(_keyspace, entries, known).ForEach(_plain.Apply);
+            _keyspace.Changes.Stage = WriteStage.Committed;
+        }
+
+        // As on a leader, where other writes and a walk may come before the commit.
+        private void Draft(List<PlainKey.Entry> entries)
+        {
+            var undo = new UndoLog(_keyspace);
+            _keyspace.Changes.Stage = WriteStage.Drafted;
+            undo.Begin();
+            RunSamples.Apply(_keyspace, entries, entries[0].Version);
+            _keyspace.Changes.Stage = WriteStage.Committed;
+            undo.RollBack(NowMs);
+            if (_random.Next(3) == 0)
+                WriteSome(mayBeLate: false);
+            Walk();
+            _keyspace.Changes.Stage = WriteStage.Decided;
         }
 
         private PlainKey.Entry Draw(VersionStamp version, bool isDeletion, List<PlainKey.Entry> known)

@@ -26,9 +26,6 @@ internal unsafe ref struct RunMerger(
 
     private readonly MemberRun _run = run;
     private readonly MemberCodec _codec = partition.Codec;
-
-    // In a larger set all new members share one place in the order of arrival, which takes less room.
-    private readonly uint _sequenceStep = set->Names.Live + run.Count <= MemberList.MaxInArrivalOrder ? 1U : 0;
     private MemberRun.Reader _member = run.Read();
     private PageMerger _pages;
     private Span<RunItem> _oldScores;
@@ -41,7 +38,7 @@ internal unsafe ref struct RunMerger(
             MergeByName();
         else
             MergeByHash(seed);
-        set->Sequence += 1 + (_sequenceStep * (uint)_run.Count);
+        set->Sequence += (uint)_run.Count;
         set->FirstClock = Math.Min(set->FirstClock, _run.Shared.Version.Clock);
         return _replaced;
     }
@@ -109,7 +106,7 @@ internal unsafe ref struct RunMerger(
         var found = _pages.Seek(new(number, _member.Name));
         var entry = _member.Entry;
         var key = ContentHash.OfKey(_member.Key);
-        var sequence = set->Sequence + 1 + (_sequenceStep * (uint)_member.Index);
+        var sequence = set->Sequence + 1 + (uint)_member.Index;
         if (found != null)
         {
             var old = MemberCodec.HeaderOf(_pages.Old, found);
