@@ -41,6 +41,28 @@ public sealed class FullCacheTests
         writer.AwaitLines().ShouldBe(":1 1");
     }
 
+    [Theory]
+    [InlineData("CONDITIONAL leader")]
+    [InlineData("linearizable")]
+    public void Commands_that_add_no_data_do_not_wait_for_room(string level)
+    {
+        using var nodes = Overfilled(keys: 35_000, valueBytes: 1);
+        var (writer, other) = (nodes.Connect("n1"), nodes.Connect("n1"));
+        writer.Lines($"CONSISTENCY {level}");
+        other.Lines($"CONSISTENCY {level}", "DEL b");
+        writer.Begin("MULTI", "DEL a", "XGROUP CREATE s g $ MKSTREAM", "EXEC");
+        nodes.RunUntil(() => nodes["n1"].Replica.Writes.IsEvictionPaused);
+        var pausedMs = nodes["n1"].Replica.ElapsedMs;
+
+        other.Lines("EVAL_RO \"EXISTS s\" 0").ShouldBe(":0");
+        other.Lines("DEL s").ShouldBe("0");
+        other.Lines("MULTI", "DEL s", "EXEC").ShouldBe("OK QUEUED 0");
+        writer.IsWaiting.ShouldBeTrue();
+        other.Lines("FLUSHALL").ShouldBe("OK");
+
+        nodes["n1"].Replica.ElapsedMs.ShouldBeLessThan(pausedMs + 500);
+    }
+
     private static TestGroups Overfilled(int keys, int valueBytes)
     {
         var settings = new ReplicaSettings { MemoryLimitBytes = Limit, Eviction = EvictionPolicy.AllKeysLru };

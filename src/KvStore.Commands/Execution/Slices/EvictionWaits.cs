@@ -1,5 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Writes;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Slices;
 
@@ -19,7 +20,8 @@ internal sealed class EvictionWaits(ClientWrites writes)
         if (session.Waiting is NextSlice or Pause)
             session.Waiting = null;
         // A round holds its requests before the draft.
-        if (!IsActive || session.Waiting is not null || session.IsInRounds || !MayGrow(spec, session)
+        if (!IsActive || session.Waiting is not null || session.IsInRounds
+            || !MayGrow(spec, context.Arguments, session.Transaction)
             || context.Server.Loading || context.Server.WriteRefusal is not null)
             return null;
         if (!writes.IsEvictionPaused && writes.MakeRoom())
@@ -30,10 +32,38 @@ internal sealed class EvictionWaits(ClientWrites writes)
         return Verdict.Wait;
     }
 
-    // An import asks for room itself.
-    private static bool MayGrow(CommandSpec spec, ClientSession session) => spec.Role == TransactionRole.Executes
-        ? session.Transaction is { MayWrite: true }
-        : spec.NeedsRoom || spec.IsScript || (spec.Writes && spec.Has(CommandFlags.Admin));
+    /// <summary>Whether any remaining command of a batch may need memory.</summary>
+    public static bool MayGrow(CommandBatch batch, Transaction? transaction)
+    {
+        for (var at = batch.Next; at < batch.Count; at++)
+        {
+            if (MayGrow(batch[at].Command, batch.ArgumentsOf(in batch[at]), transaction))
+                return true;
+        }
+        return false;
+    }
+
+    private static bool MayGrow(CommandShape? command, RequestArguments arguments, Transaction? transaction)
+    {
+        if (command is not CommandSpec spec)
+            return false;
+        if (spec.Role == TransactionRole.Executes)
+            return transaction is not null && MayGrow(transaction);
+        if (spec.Subcommands.Count > 0 && arguments.Count > 1)
+            spec = spec.FindSubcommand(arguments[1]) ?? spec;
+        // An import asks for room itself.
+        return spec.NeedsRoom || (spec.IsScript && spec.MayWrite) || (spec.Writes && spec.Has(CommandFlags.Admin));
+    }
+
+    private static bool MayGrow(Transaction transaction)
+    {
+        foreach (ref readonly var queued in transaction.Commands)
+        {
+            if (MayGrow(queued.Command, transaction.ArgumentsOf(in queued), transaction: null))
+                return true;
+        }
+        return false;
+    }
 
     private sealed class NextSlice : SliceWait
     {

@@ -194,7 +194,8 @@ internal sealed class Rounds
     }
 
     private bool AwaitsRoom(RemoteSession remote) =>
-        _replica.Data.Writes.IsMakingRoom && remote.Request is { MayWrite: true } && remote.Session.Waiting is null;
+        _replica.Data.Writes.IsMakingRoom && remote.Request is { MayWrite: true } && remote.Session.Waiting is null
+        && EvictionWaits.MayGrow(remote.Commands, remote.Session.Transaction);
 
     // Returns the last one if the draft is too large now.
     private RemoteSession? RunServed()
