@@ -1,4 +1,5 @@
 using KvStore.Core;
+using KvStore.Core.Replication.Leader;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Node.Log;
@@ -20,19 +21,15 @@ internal sealed class BusySignal(
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A store that spends this much of an interval on its peers' messages is what delays them.</summary>
-    private static readonly TimeSpan BacklogWork = TimeSpan.FromMilliseconds(100);
-
     private IDisposable? _timer;
-    private (long Since, TimeSpan Work) _intake;
 
     // Written on the store's turn, and read by the timer.
     private long _turnStartedAt = NoTurn;
     private long _tickedAt = NoTurn;
     private ulong _incarnation;
 
-    // Set by the timer, and cleared on the store's turn.
-    private bool _wasBusy;
+    // Counted by the timer, and cleared on the store's turn.
+    private int _signals;
 
     /// <summary>Still true when the store stops if it failed during a turn.</summary>
     public bool IsInTurn => _turnStartedAt != NoTurn;
@@ -52,29 +49,11 @@ internal sealed class BusySignal(
 
     public void EndTurn() => Volatile.Write(ref _turnStartedAt, NoTurn);
 
-    /// <summary>Notes a tick of the store, and returns true if it has been busy since the last one.</summary>
+    /// <summary>Notes a tick of the store, and returns true if work has held it up for long.</summary>
     public bool Tick()
     {
         Volatile.Write(ref _tickedAt, _turnStartedAt);
-        return Interlocked.Exchange(ref _wasBusy, value: false);
-    }
-
-    /// <summary>
-    /// Call it after taking in a peer's message. While this store works off a backlog, the sender's statuses wait in
-    /// it, so its data counts as a sign of life, and the peers are told why this node answers late.
-    /// </summary>
-    /// <returns>That sign of life, a few times a second; otherwise null.</returns>
-    public StillBusy? AfterIntake(IActorRef sender)
-    {
-        if (_timer is null)
-            return null;
-        if (time.GetElapsedTime(_intake.Since, _turnStartedAt) > Interval)
-            _intake = (_turnStartedAt, TimeSpan.Zero);
-        if ((_intake.Work += time.GetElapsedTime(_turnStartedAt)) < BacklogWork)
-            return null;
-        _intake = default;
-        peers.Announce(new StillBusy(new(_incarnation)));
-        return peers.PeerAt(sender) is { } peer ? new StillBusy(peer) : null;
+        return Interlocked.Exchange(ref _signals, 0) >= BusyNodes.SignalsOfLongTurn;
     }
 
     public void Dispose() => _timer?.Dispose();
@@ -90,9 +69,10 @@ internal sealed class BusySignal(
         }
         var startedAt = Volatile.Read(ref _turnStartedAt);
         // Many shorter turns in the mailbox keep the tick, and so the status, waiting too.
-        if (startedAt == NoTurn || !(IsLong(startedAt, Interval / 2) || IsLong(Volatile.Read(ref _tickedAt), Interval)))
+        if (startedAt == NoTurn
+            || !(IsLong(startedAt, Interval / 2) || IsLong(Volatile.Read(ref _tickedAt), Interval)))
             return;
-        Volatile.Write(ref _wasBusy, value: true);
+        Interlocked.Increment(ref _signals);
         peers.Announce(new StillBusy(self));
     }
 

@@ -70,6 +70,11 @@ internal sealed class LargeMessages(ClusterLink link, Replica replica)
         return null;
     }
 
+    /// <summary>Whether a part or an echo from an address belongs to a transfer that takes long.</summary>
+    public bool IsOfLongTransfer(PartMessage message, Address sender) => message is MessagePart
+        ? _incoming.GetValueOrDefault(sender) is { IsLong: true }
+        : _queues.GetValueOrDefault(sender) is { IsLong: true };
+
     /// <summary>Repeats probes, and gives up the transfers that make no progress.</summary>
     public void Tick()
     {
@@ -81,7 +86,8 @@ internal sealed class LargeMessages(ClusterLink link, Replica replica)
         }
         foreach (var (address, incoming) in _incoming)
         {
-            if (++incoming.StalledTicks > MaxStalledTicks)
+            incoming.Tick();
+            if (incoming.StalledTicks > MaxStalledTicks)
                 _incoming.Remove(address);
         }
     }

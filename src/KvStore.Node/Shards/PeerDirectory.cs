@@ -157,11 +157,6 @@ internal sealed class PeerDirectory(UniqueAddress self, ClusterLink link, Replic
             _stores[heartbeat.Replica] = sender;
     }
 
-    /// <summary>The peer whose store has sent a message; null if it is not known.</summary>
-    public IncarnationId? PeerAt(IActorRef store) => replica.Status.Peers
-        .Where(peer => store.Equals(_stores.GetValueOrDefault(peer.Replica)))
-        .MinBy(static peer => peer.SilentMs)?.Replica;
-
     /// <summary>Sends to one store. One that is not known yet is not sent to: the replica asks again.</summary>
     public void Send(IncarnationId peer, PeerMessage message)
     {

@@ -91,7 +91,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         if (part is not WindowProbe { IsEcho: false })
         {
             replica.Markers.NoteTransfer(part.Replica);
-            replica.Leadership.Busy.Note(part.Replica);
+            if (Peers.Large.IsOfLongTransfer(part, sender.Path.Address))
+                replica.Leadership.Busy.Note(part.Replica);
         }
         try
         {

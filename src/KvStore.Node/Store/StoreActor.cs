@@ -92,8 +92,6 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             if (message is PartMessage part)
                 message = _shard.Join(part, Sender) ?? part;
             Route(message);
-            if (message is PeerMessage && _busy.AfterIntake(Sender) is { } alive)
-                Route(alive);
             if (_shard.Replica.NeedsTick)
                 Route(Tick.Instance);
             _services.AfterMessage(message);

@@ -8,16 +8,23 @@ public sealed class IncomingMessage
     private MessagePart? _first;
     private byte[] _bytes = [];
     private int _length;
+    private int _ticks;
 
-    /// <summary>The ticks since the last part, which the owner counts.</summary>
-    public int StalledTicks { get; set; }
+    /// <summary>The ticks since the last part.</summary>
+    public int StalledTicks { get; private set; }
+
+    /// <summary>True while the current message has been arriving for long.</summary>
+    public bool IsLong => _first is not null && _ticks >= PacedQueue.LongTicks;
+
+    /// <summary>Counts a tick of the owner.</summary>
+    public void Tick() => (_ticks, StalledTicks) = (_ticks + 1, StalledTicks + 1);
 
     /// <summary>Takes in a part, and returns the message if that completes it.</summary>
     /// <exception cref="FormatException">The joined bytes are not a message.</exception>
     public PeerMessage? Add(MessagePart part, ulong clockLimit)
     {
         if (part.Offset == 0 && !IsOfMessage(part))
-            (_first, _bytes, _length) = (part, GC.AllocateUninitializedArray<byte>(part.TotalBytes), 0);
+            (_first, _bytes, _length, _ticks) = (part, GC.AllocateUninitializedArray<byte>(part.TotalBytes), 0, 0);
         if (!IsOfMessage(part) || part.Offset != _length)
             return null;
         part.Bytes.CopyTo(_bytes.AsMemory(_length));

@@ -13,6 +13,9 @@ namespace KvStore.Protocol.Peer;
 /// <param name="sendProbe">Sends to whichever process has the node's address.</param>
 public sealed class PacedQueue(Func<IncarnationId> self, int windowBytes, long maxBytes, Action<PeerMessage> sendProbe)
 {
+    /// <summary>A transfer is long after about a second.</summary>
+    internal const int LongTicks = 10;
+
     /// <summary>Akka copies a message several times, and parts of this size stay off the large object heap.</summary>
     private const int MaxPartBytes = 64 * 1024;
 
@@ -24,7 +27,8 @@ public sealed class PacedQueue(Func<IncarnationId> self, int windowBytes, long m
     /// <summary>The objects that hold a queued message.</summary>
     private const int EnvelopeBytes = 256;
 
-    private readonly Queue<(OutgoingMessage Item, Action<PeerMessage> Send)> _queue = new();
+    private readonly Queue<(OutgoingMessage Item, Action<PeerMessage> Send, long Tick)> _queue = new();
+    private long _ticks;
     private long _largeBytes;
     private long _smallBytes;
     private int _offset;
@@ -35,6 +39,9 @@ public sealed class PacedQueue(Func<IncarnationId> self, int windowBytes, long m
     /// <summary>True if a message that is sent past this queue overtakes none.</summary>
     public bool IsEmpty => _queue.Count == 0;
 
+    /// <summary>True while the first message has been waiting or in transfer for long.</summary>
+    public bool IsLong => _queue.TryPeek(out var first) && _ticks - first.Tick >= LongTicks;
+
     /// <summary>The ticks for which messages have waited without an echo.</summary>
     public int StalledTicks { get; private set; }
 
@@ -44,7 +51,7 @@ public sealed class PacedQueue(Func<IncarnationId> self, int windowBytes, long m
         if (!HasRoomFor(item))
             return;
         Count(item, sign: 1);
-        _queue.Enqueue((item, send));
+        _queue.Enqueue((item, send, _ticks));
         Pump();
     }
 
@@ -60,6 +67,7 @@ public sealed class PacedQueue(Func<IncarnationId> self, int windowBytes, long m
     /// <summary>Repeats the probe while the window stays closed.</summary>
     public void Tick()
     {
+        _ticks++;
         if (!IsEmpty && ++StalledTicks > 1)
             Probe();
     }

@@ -1,5 +1,6 @@
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Leader;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests.Consensus;
@@ -16,6 +17,26 @@ public sealed class BusyNodeTests : RoundSpec
         Heal();
 
         Client.AwaitLines().Split(' ').ShouldContain(reply);
+    }
+
+    [Fact]
+    public void Steady_load_between_statuses_extends_no_timeout()
+    {
+        ProposeOnly(Client, "INCR n");
+        KeepBusy(Nodes, "n2", seconds: 6, signals: 2);
+
+        Client.IsWaiting.ShouldBeFalse();
+    }
+
+    [Fact]
+    public void A_busy_leader_that_hears_nobody_is_replaced()
+    {
+        // Older protocols have no reach reports.
+        var leader = Nodes["n1"].Replica.Incarnation;
+        Nodes.Net.Loses = (from, to, message) => to == leader || (from == leader && message is ReachReport);
+        KeepBusy(Nodes, "n1", seconds: 6);
+
+        Nodes["n3"].Replica.Leadership.LeaderName.ShouldNotBe("n1");
     }
 
     [Fact]
@@ -59,12 +80,15 @@ public sealed class BusyNodeTests : RoundSpec
         client.AwaitLines().ShouldBe("1");
     }
 
-    private static void KeepBusy(TestGroups nodes, string name, int seconds)
+    private static void KeepBusy(TestGroups nodes, string name, int seconds, int signals = BusyNodes.SignalsOfLongTurn)
     {
         for (var i = 0; i < 2 * seconds; i++)
         {
             foreach (var host in nodes.Hosts.Where(host => host != nodes[name]))
-                host.Turn(() => host.Receive(new StillBusy(nodes[name].Replica.Incarnation)));
+            {
+                for (var sent = 0; sent < signals; sent++)
+                    host.Turn(() => host.Receive(new StillBusy(nodes[name].Replica.Incarnation)));
+            }
             nodes.Run(500);
         }
     }

@@ -55,6 +55,27 @@ public sealed class PacedQueueTests
         Deliver().ShouldBe(Texts(Large(1), Large(2), Small));
     }
 
+    [Theory]
+    [InlineData(9, false)]
+    [InlineData(10, true)]
+    public void A_transfer_is_long_by_its_own_time_and_not_by_that_of_earlier_ones(int ticks, bool isLong)
+    {
+        var incoming = new IncomingMessage();
+        for (var number = 1; number <= 3; number++)
+        {
+            _queue.Add(new(Large(number), number), _wire.Enqueue);
+            incoming.Add((MessagePart)_wire.Peek(), ulong.MaxValue);
+            for (var i = 0; i < ticks; i++)
+            {
+                _queue.Tick();
+                incoming.Tick();
+            }
+
+            (_queue.IsLong, incoming.IsLong).ShouldBe((isLong, isLong));
+            Deliver();
+        }
+    }
+
     private static Mutations Large(int number)
     {
         var (origin, value) = (new IncarnationId(1), new byte[2_000]);

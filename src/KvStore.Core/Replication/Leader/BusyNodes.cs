@@ -6,6 +6,9 @@ namespace KvStore.Core.Replication.Leader;
 /// </summary>
 public sealed class BusyNodes
 {
+    /// <summary>About a second of busy signals. A node under steady load sends a status before that.</summary>
+    public const int SignalsOfLongTurn = 4;
+
     /// <summary>Three turns of the longest kind: a draft, its commit, and the same on the followers.</summary>
     private const long MaxPatienceMs = 30_000;
 
@@ -17,6 +20,7 @@ public sealed class BusyNodes
 
     // On the election's clock. Bounded by the membership, since entries expire.
     private readonly Dictionary<IncarnationId, long> _untilMs = [];
+    private readonly Dictionary<IncarnationId, (int Count, long AtMs)> _signals = [];
     private long _groupUntilMs;
 
     internal BusyNodes(ReplicaContext context, Peers peers, Elector election)
@@ -33,7 +37,7 @@ public sealed class BusyNodes
     /// <summary>The time to add to a wait for one node of any group.</summary>
     public long PatienceMsWith(IncarnationId node) => _untilMs.ContainsKey(node) ? MaxPatienceMs : 0;
 
-    /// <summary>Notes that this node or another is busy. Afterwards it has the usual time to answer.</summary>
+    /// <summary>Notes a long turn or transfer of any node. Afterwards it has the usual time to answer.</summary>
     public void Note(IncarnationId node)
     {
         var untilMs = _untilMs[node] = _election.RunningMs + _context.Settings.ForwardTimeoutMs;
@@ -41,8 +45,23 @@ public sealed class BusyNodes
             _groupUntilMs = untilMs;
     }
 
+    internal void OnStillBusy(IncarnationId node)
+    {
+        var count = _signals.GetValueOrDefault(node).Count + 1;
+        _signals[node] = (count, _election.RunningMs);
+        if (count >= SignalsOfLongTurn)
+            Note(node);
+    }
+
+    internal void OnStatus(IncarnationId node) => _signals.Remove(node);
+
     internal void Tick()
     {
+        foreach (var (node, signals) in _signals)
+        {
+            if (_election.RunningMs - signals.AtMs >= _context.Settings.LeaderTimeoutMs)
+                _signals.Remove(node);
+        }
         foreach (var (node, untilMs) in _untilMs)
         {
             if (untilMs <= _election.RunningMs)

@@ -100,8 +100,12 @@ internal sealed class Elector(
         _median.Hear(peer, RunningMs);
         if (status.Ready)
             links.OnServing(peer.Replica, status.Protocol, isPeer: true);
+        // After a long turn, a peer has heard nobody although its network works.
+        if (RunningMs - peer.StatusAtMs < TimeoutMs)
+            peer.DeafMs += RunningMs - peer.StatusAtMs;
+        peer.StatusAtMs = RunningMs;
         if (!status.Unheard.Contains(Self))
-            peer.AliveAtMs = RunningMs;
+            (peer.AliveAtMs, peer.DeafMs) = (RunningMs, 0);
         if (status.Leader.Sequence >= peer.Leader.Sequence)
             peer.Leader = status.Leader;
         if (IsClaiming && !View.IsActive && status.Leader.Leader == Self && status.Leader.Term == View.Term)
@@ -112,7 +116,7 @@ internal sealed class Elector(
     public void OnStillBusy(IncarnationId replica)
     {
         links.OnStillBusy(replica);
-        if (peers.Find(replica) is { } peer)
+        if (peers.Find(replica) is { } peer && peer.DeafMs < TimeoutMs)
             peer.AliveAtMs = RunningMs;
     }
 

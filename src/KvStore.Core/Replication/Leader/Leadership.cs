@@ -178,13 +178,15 @@ public sealed class Leadership
         {
             case ReplicaStatus status:
                 _election.OnStatus(status);
+                Busy.OnStatus(status.Replica);
                 break;
             case StillBusy busy:
                 _election.OnStillBusy(busy.Replica);
-                Busy.Note(busy.Replica);
+                Busy.OnStillBusy(busy.Replica);
                 break;
             case NodeHeartbeat node when node.Group != _context.Settings.Group.Name && node.Is(NodeTraits.Serving):
                 Connectivity.OnServing(node.Replica, node.Protocol, isPeer: false);
+                Busy.OnStatus(node.Replica);
                 break;
             case ReachReport report:
                 Connectivity.OnReport(report);

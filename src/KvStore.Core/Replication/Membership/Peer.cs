@@ -25,6 +25,12 @@ internal sealed class Peer(IncarnationId replica, string member)
     /// <summary>When it last showed that it runs and hears this replica, on the election's clock.</summary>
     public long AliveAtMs { get; set; }
 
+    /// <summary>When its last status arrived, on the election's clock.</summary>
+    public long StatusAtMs { get; set; }
+
+    /// <summary>For how long it has reported that it does not hear this replica, apart from its long turns.</summary>
+    public long DeafMs { get; set; }
+
     /// <summary>True if its port has refused a connection since its last status.</summary>
     public bool HasStopped { get; set; }
 

@@ -177,6 +177,22 @@ public sealed class ElectionTests : IDisposable
     }
 
     [Fact]
+    public void A_leader_that_has_heard_nobody_between_two_long_turns_keeps_the_role()
+    {
+        for (var second = 1; second < 9; second++)
+        {
+            RunWithout(_n1, 1_000);
+            _n3.Leadership.LeaderName.ShouldBe("n1");
+            _cluster.Turn(_n2, r => r.Receive(new StillBusy(_n1.Incarnation)));
+            _cluster.Turn(_n3, r => r.Receive(new StillBusy(_n1.Incarnation)));
+            if (second % 3 != 0)
+                continue;
+            _cluster.Loses = (_, to, _) => to == _n1.Incarnation;
+            _cluster.Run(100);
+        }
+    }
+
+    [Fact]
     public void When_every_replica_declines_one_still_leads()
     {
         foreach (var replica in _cluster.Replicas)
