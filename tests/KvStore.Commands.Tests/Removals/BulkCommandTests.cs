@@ -104,6 +104,20 @@ public sealed class BulkCommandTests
     }
 
     [Fact]
+    public void A_run_that_arrives_late_spares_a_newer_member()
+    {
+        using var nodes = Filled(new(), 'z');
+        nodes.Net.Loses = static (_, _, message) => message is Mutations;
+        nodes.Connect("n1").Lines("ZREMRANGEBYRANK k 0 -1");
+        nodes.Run(100);
+        nodes.Connect("n3").Lines("CONSISTENCY one", "ZADD k 999 m600");
+        nodes.Net.Loses = static (_, _, _) => false;
+        nodes.Run(3_000);
+
+        nodes.Connect("n3").Lines("ZCARD k", "ZSCORE k m600").ShouldBe("1 999");
+    }
+
+    [Fact]
     public void A_copy_that_its_own_round_changes_is_the_same_on_all_nodes()
     {
         using var nodes = Filled(new(), 'h');

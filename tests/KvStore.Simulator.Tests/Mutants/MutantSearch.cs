@@ -57,9 +57,9 @@ internal abstract record MutantSearch
             return new Clusters(Number(calmCollections), "--collections", "--calm");
         if (Value(stated, "Groups")?.Split(' ') is [var seeds, .. var options])
             return new Clusters(Number(seeds), ["--groups", .. options]);
-        return Value(stated, "Replicas") is { } replicas
-            ? new Replicas(Number(replicas))
-            : new Clusters(Number(Value(stated, "Seeds")!));
+        return Value(stated, "Seeds")?.Split(' ') is [var count, .. var modes]
+            ? new Clusters(Number(count), modes)
+            : new Replicas(Number(Value(stated, "Replicas")!));
     }
 
     /// <summary>How it is run; the process exits with 1 when the bug was found.</summary>
