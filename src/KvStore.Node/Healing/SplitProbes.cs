@@ -19,6 +19,7 @@ internal sealed class SplitProbes(
 
     // No address is asked while all replicas are live: none can be elsewhere then. A forgotten one may be, and may have
     // forgotten these. So may a whole other group. Discovered nodes are always asked, since they may not see this one.
+    // So is a cluster that was heard, or its warning would end, and an operator could not merge the two.
     public void Send(ClusterPicture mine)
     {
         var isNobodyMissing =
@@ -26,6 +27,7 @@ internal sealed class SplitProbes(
                 && !replica.Persistence.NeedsDonor
                 && !replica.Groups.IsActive
                 && mine.IsSettled
+                && watch.Others.Count == 0
                 && replica.Status.Replicas.All(static r => r.State == ReplicaState.Live);
         if (mine.Members.Count == 0 || (isNobodyMissing && !finder.UsesDiscovery))
             return;
