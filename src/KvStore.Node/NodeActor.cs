@@ -50,6 +50,7 @@ internal sealed class NodeActor(
             IdleTimeout = settings.Gateway?.IdleTimeout ?? TimeSpan.Zero,
             MaxInputBytes = settings.Gateway?.InputBytes ?? long.MaxValue,
             Limits = settings.FramedLimits(),
+            FramedLimits = settings.FramedLimits(),
             Large = new(LargeRequests.ShareOf(settings.Gateway?.InputBytes ?? 0, MachineMemory.Bytes)),
         };
         var node = new NodeEnvironment(runtime, settings, identity, time, disk, clients, endpoints)

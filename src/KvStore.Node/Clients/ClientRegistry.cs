@@ -47,6 +47,9 @@ public sealed class ClientRegistry
     /// <summary>The memory for which large requests take turns.</summary>
     internal LargeRequests Large { get; init; } = new(long.MaxValue);
 
+    /// <summary>The limits before protocol 16. A client within them may stall for any time.</summary>
+    internal RequestLimits FramedLimits { get; init; } = RequestLimits.Default;
+
     /// <summary>The limits that the active protocol allows. The store writes them, and connections read them.</summary>
     internal RequestLimits Limits
     {

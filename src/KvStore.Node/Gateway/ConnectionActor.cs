@@ -114,8 +114,8 @@ internal sealed class ConnectionActor : ActorBase
                 Close();
                 return true;
             case CheckProgress when _claim.CountStall() > MaxStalledSeconds:
-                _input.Abandon();
-                Refuse(ConnectionInput.Stalled);
+                if (_input.OnStalled() is { } error)
+                    Refuse(error);
                 return true;
             case Drain:
                 BeginDraining();

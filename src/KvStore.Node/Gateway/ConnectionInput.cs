@@ -20,8 +20,7 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
     private static readonly byte[] TooMuchInput =
         "-ERR too much memory is used by incomplete requests on this node; see kv.limits.input\r\n"u8.ToArray();
 
-    /// <summary>The error for a client that keeps others waiting.</summary>
-    public static readonly byte[] Stalled =
+    private static readonly byte[] Stalled =
         "-ERR a large request stalled while other clients waited for its memory; see kv.limits.input\r\n"u8.ToArray();
 
     private readonly RequestParser _parser = new(gateway.Limits, StoreCommands.Table);
@@ -37,11 +36,17 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
     // The size of the open transaction after the last batch.
     private long _queuedBytes;
 
+    // The request or transaction has stalled, and goes on without a claim while it is within the earlier limits.
+    private bool _hasLostTurn;
+
     /// <summary>True once the client has ended its input in order.</summary>
     public bool HasEnded { get; set; }
 
     /// <summary>True if the client spoke HTTP. Nothing of what it sent may be executed.</summary>
     public bool IsHttp => _parser.IsHttp;
+
+    private bool IsWithinEarlierLimits => _parser.LongestArgumentBytes <= gateway.Clients.FramedLimits.MaxValueBytes
+        && _queuedBytes <= gateway.Clients.FramedLimits.MaxTransactionBytes;
 
     public void Add(Received chunk)
     {
@@ -74,8 +79,22 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
     {
         Reset(batch);
         if (session.QueuedBytes < Math.Max(_queuedBytes, RequestLimits.LargeRequestBytes))
+        {
             claim.Release();
+            _hasLostTurn = false;
+        }
         _queuedBytes = session.QueuedBytes;
+    }
+
+    /// <summary>Lets the waiting clients go on. If that takes dropping the request, returns the error.</summary>
+    public byte[]? OnStalled()
+    {
+        claim.Release();
+        _hasLostTurn = IsWithinEarlierLimits;
+        if (_hasLostTurn)
+            return null;
+        Abandon();
+        return Stalled;
     }
 
     /// <summary>Empties the batch, and releases the bytes of its commands.</summary>
@@ -122,13 +141,14 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
     {
         var bytes = _parser.AnnouncedBytes + _queuedBytes;
         _parser.ReservedBytes = 0;
-        if (bytes <= RequestLimits.LargeRequestBytes || session.IsSpared)
+        if (bytes <= RequestLimits.LargeRequestBytes || session.IsSpared || (_hasLostTurn && IsWithinEarlierLimits))
             return true;
         // Earlier commands, such as AUTH, run first.
         if (batch.Count > 0 || (_queuedBytes == 0 && HasToLogIn(session)) || !claim.TryCover(bytes))
             return false;
         claim.NoteSize(_parser.ArrivedBytes + _queuedBytes);
-        _parser.ReservedBytes = _parser.AnnouncedBytes;
+        // A request that may outlast its claim must not keep memory for a mere header.
+        _parser.ReservedBytes = IsWithinEarlierLimits ? 0 : _parser.AnnouncedBytes;
         return true;
     }
 

@@ -99,6 +99,7 @@ public sealed partial class RequestParser
         _headerLength = 0;
         _partialBytes = 0;
         _partialCount = 0;
+        LongestArgumentBytes = 0;
         _endsInCr = false;
         _command = null;
         _skip = null;
@@ -154,6 +155,7 @@ public sealed partial class RequestParser
             return;
         }
         _requestBytes += length + 2;
+        LongestArgumentBytes = Math.Max(LongestArgumentBytes, length);
         _bulkRemaining = length;
         _state = length == 0 ? State.BulkCr : State.Bulk;
         if (_skip is null && Refusal(length) is { } error)

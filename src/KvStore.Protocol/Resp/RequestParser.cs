@@ -51,6 +51,9 @@ public sealed partial class RequestParser
     /// <summary>The length that the incomplete request has announced so far; 0 if none is being kept.</summary>
     public long AnnouncedBytes => _state == State.Start || _skip is not null ? 0 : _requestBytes;
 
+    /// <summary>The longest argument that it has announced.</summary>
+    public long LongestArgumentBytes { get => AnnouncedBytes > 0 ? field : 0; private set; }
+
     /// <summary>The bytes of its arguments that have arrived.</summary>
     public int ArrivedBytes => _partialBytes;
 

@@ -193,9 +193,35 @@ public sealed class ConnectionActorTests : NodeSpec
     }
 
     [Fact]
-    public async Task A_large_request_that_stalls_loses_its_memory_to_a_client_that_waits()
+    public async Task A_value_above_the_earlier_limit_that_stalls_loses_its_memory_to_a_client_that_waits()
+    {
+        _clients.Limits = _clients.Limits.WithValueBytes(64 << 20);
+        Type("*2\r\n$4\r\nECHO\r\n$9000000\r\n");
+        await StallAsync();
+
+        (await ExpectMsgAsync<string>()).ShouldContain("stalled");
+    }
+
+    [Fact]
+    public async Task A_smaller_request_that_stalls_lets_others_pass_and_still_runs()
     {
         Type(LargeHeader);
+        await StallAsync();
+
+        Type(new string('v', 2_000_000 - 6) + "\r\n");
+        await ExpectMsgAsync<ClientBatch>();
+    }
+
+    [Fact]
+    public async Task A_client_that_has_to_log_in_is_refused_when_it_announces_a_large_request()
+    {
+        _clients.NeedsLogin = static () => true;
+        Type(LargeHeader);
+        (await ExpectMsgAsync<string>()).ShouldStartWith("-NOAUTH");
+    }
+
+    private async Task StallAsync()
+    {
         for (var second = 0; second < 6; second++)
         {
             Type("v");
@@ -206,15 +232,6 @@ public sealed class ConnectionActorTests : NodeSpec
         }
 
         await ExpectMsgAsync<RoomGranted>();
-        (await ExpectMsgAsync<string>()).ShouldContain("kv.limits.input");
-    }
-
-    [Fact]
-    public async Task A_client_that_has_to_log_in_is_refused_when_it_announces_a_large_request()
-    {
-        _clients.NeedsLogin = static () => true;
-        Type(LargeHeader);
-        (await ExpectMsgAsync<string>()).ShouldStartWith("-NOAUTH");
     }
 
     private static void Push(ClientBatch batch, string text) =>
