@@ -80,6 +80,22 @@ public sealed class BusyNodeTests : RoundSpec
         client.AwaitLines().ShouldBe("1");
     }
 
+    [Fact]
+    public void A_write_in_doubt_outlasts_changes_of_the_leader_among_busy_nodes()
+    {
+        Nodes.Net.Loses = static (_, _, message) => message is QuorumMessage;
+        Client.Begin("INCR n");
+        for (var move = 0; move < 10; move++)
+        {
+            var (from, to) = move % 2 == 0 ? ("n1", "n2") : ("n2", "n1");
+            KeepBusy(Nodes, to, seconds: 1);
+            Nodes[from].Turn(() => Nodes[from].Replica.Leadership.MoveTo(to));
+        }
+        Heal();
+
+        Client.AwaitLines().ShouldBe("1");
+    }
+
     private static void KeepBusy(TestGroups nodes, string name, int seconds, int signals = BusyNodes.SignalsOfLongTurn)
     {
         for (var i = 0; i < 2 * seconds; i++)

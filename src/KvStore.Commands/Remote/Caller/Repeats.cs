@@ -32,7 +32,9 @@ internal sealed class Repeats(Replica replica, NodeChooser nodes, OutgoingLinks 
     /// <summary>Also gives up the requests that have been in doubt for too long.</summary>
     public void Tick()
     {
-        var dueMs = replica.Groups.RunningMs - replica.Administration.Settings.QuorumTimeoutMs;
+        // The next leader may need seconds to recover a large entry.
+        var dueMs = replica.Groups.RunningMs - replica.Administration.Settings.QuorumTimeoutMs
+            - replica.Leadership.Busy.QuorumPatienceMs;
         foreach (var handle in _waiting)
         {
             if (handle.Outcome is null && handle.DoubtSinceMs <= dueMs)

@@ -139,11 +139,12 @@ public sealed class Sequencer
         return _written.Keys?.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(key) != false;
     }
 
-    /// <summary>The last committed entries that the backlog has without a gap, oldest first.</summary>
+    /// <summary>The last committed entries whose receipts the backlog has without a gap, oldest first.</summary>
     public List<Mutations> RecentEntries()
     {
         var (entries, origin, next) = (new List<Mutations>(), Origin, Committed + 1);
         foreach (var entry in _stream.Backlog.NewestFirst((from, _) => from == origin)
+            .Concat(_stream.Backlog.Receipts.Where(entry => entry.Origin == origin))
             .OrderByDescending(static entry => entry.First))
         {
             if (entry.Last + 1 != next)

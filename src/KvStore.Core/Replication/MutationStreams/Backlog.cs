@@ -22,10 +22,16 @@ public sealed class Backlog(long maxBytes)
     /// <summary>Oversized messages may take this many times the ring. The newest is kept at any size.</summary>
     private const int OversizedFactor = 4;
 
+    /// <summary>The receipts of this many oversized entries outlast them, unless they are long.</summary>
+    private const int MaxReceipts = 64;
+
+    private const int MaxReceiptBytes = 64 * 1024;
+
     private readonly int _capacity = (int)Math.Min(maxBytes, Array.MaxLength);
 
     // Messages that are longer than the ring, oldest first. The ring has a header without records for each.
     private readonly List<Mutations> _oversized = [];
+    private readonly Queue<Mutations> _receipts = new();
     private byte[] _ring = [];
     private int _oldest;
     private int _length;
@@ -38,6 +44,9 @@ public sealed class Backlog(long maxBytes)
 
     /// <summary>False while there is too little to be worth a <see cref="Trim"/>.</summary>
     public bool IsLarge => _length > SmallBytes || _oversized.Count > 0;
+
+    /// <summary>Recent oversized entries of the consensus, with only their receipts. Never send these.</summary>
+    internal IEnumerable<Mutations> Receipts => _receipts;
 
     private int SmallBytes => 2 * (_capacity / KeptDivisor);
 
@@ -71,6 +80,7 @@ public sealed class Backlog(long maxBytes)
         _oversized.Add(message);
         while (_oversized.Count > 1 && _oversized.Sum(static m => (long)m.Records.Length) / OversizedFactor > _capacity)
             _oversized.RemoveAt(0);
+        KeepReceipt(message);
     }
 
     /// <summary>Removes the oldest messages that a vector covers, and frees the ring if few are left.</summary>
@@ -121,6 +131,19 @@ public sealed class Backlog(long maxBytes)
 
     // Each message ends with its size, so that the ring can be read backwards.
     private static int SizeOf(int recordBytes) => HeaderBytes + recordBytes + sizeof(int);
+
+    private void KeepReceipt(Mutations message)
+    {
+        for (var rest = message.Records.Span; !rest.IsEmpty;)
+        {
+            var last = rest;
+            if (EntryRecord.Read(ref rest, message.Origin).Kind == RecordKind.Receipt
+                && rest.IsEmpty && last.Length <= MaxReceiptBytes)
+                _receipts.Enqueue(message with { Records = last.ToArray() });
+        }
+        if (_receipts.Count > MaxReceipts)
+            _receipts.Dequeue();
+    }
 
     private Mutations? MessageAt(int offset, Header header)
     {
