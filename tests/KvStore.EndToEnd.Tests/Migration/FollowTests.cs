@@ -137,7 +137,8 @@ public sealed class FollowTests(ITestOutputHelper output)
             [
                 "SELECT 2", "GEOADD g 0.01 0.01 a -0.01 -0.01 b",
                 "GEOSEARCHSTORE d g FROMLONLAT 0.01 0.01 BYRADIUS 10 km COUNT 1 ANY", "ZREM d b", "RENAME d near",
-                $"SET long {new string('x', 9_000_000)} EX 3600",
+                // Above half of kv.limits.request, so that it is split.
+                $"SET long {new string('x', 35_000_000)} EX 3600",
             ];
             await Task.WhenAll(writes.Select(source.SayAsync));
             await source.ExecuteAsync(["RESTORE", "copy", 3_600_000, (await source.SayAsync("DUMP long")).Value]);
