@@ -95,6 +95,8 @@ internal sealed class TestStore : IDisposable
 
     public ClientSession Session { get; }
 
+    public ReplyBuffer Output => _batch.Output;
+
     public bool IsClosed { get; private set; }
 
     public bool IsSuspended { get; private set; }

@@ -27,6 +27,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private readonly Admission _admission = parts.Admission;
     private readonly BatchBudget _budget = parts.Budget;
     private readonly DueFields _dueFields = new(parts.Views.Replica);
+    private readonly LargeReplies _largeReplies = new(parts.Views.Replica);
     private readonly BlockedClients _blockedClients = parts.Blocked;
     private readonly TrackedCommands _tracked = new(parts.Executor, parts.Tracking);
     private readonly BlockedCommands _blocked = new(parts.Blocked, parts.Views.Replica);
@@ -97,6 +98,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             }
             catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
             {
+                if (_largeReplies.TryDefer(error, batch.Output.Memory, in context))
+                    return Suspend(batch, ref context);
                 (session.Waiting, session.DefinesAt) = (null, null);
                 context.IsSuspended = false;
                 _executor.Recover(ref context, error);

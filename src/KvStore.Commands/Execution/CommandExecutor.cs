@@ -145,9 +145,9 @@ public sealed partial class CommandExecutor
         {
             context.ExceedLimit("ERR " + error.Message);
         }
-        else if (error is ReplyTooLongException)
+        else if (error is ReplyTooLongException tooLong)
         {
-            context.ExceedLimit(Errors.ReplyTooLong(_maxReplyBytes));
+            context.ExceedLimit(Errors.ReplyTooLong(_maxReplyBytes, tooLong.LackingBytes));
         }
         else
         {

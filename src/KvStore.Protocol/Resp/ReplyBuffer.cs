@@ -23,6 +23,12 @@ public sealed class ReplyTooLongException : Exception
         : base(message, innerException)
     {
     }
+
+    /// <summary>The bytes for which <see cref="ReplyMemory"/> has no room; 0 if the limit is the cause.</summary>
+    public long LackingBytes { get; init; }
+
+    /// <summary>True if the reply is neither relayed nor part of another, so that a read may be repeated.</summary>
+    public bool CanWait { get; init; }
 }
 
 /// <summary>
@@ -36,8 +42,11 @@ public sealed class ReplyBuffer
     private const int RetainedBytes = 64 * 1024;
 
     // The pool would round a larger array up to a power of two, and keep it.
-    private const int MaxPooledBytes = 16 * 1024 * 1024;
+    private const int MaxPooledBytes = 8 * 1024 * 1024;
     private const int InitialBytes = 4 * 1024;
+
+    // Above the longest value before protocol 16, with its header.
+    private const int LargeValueBytes = (8 * 1024 * 1024) + 1024;
 
     // What a reply within another may have in any case: every status, and every error that the store gives by itself.
     private const int ShortReplyBytes = 1024;
@@ -66,6 +75,9 @@ public sealed class ReplyBuffer
 
     /// <summary>What was written.</summary>
     public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
+
+    /// <summary>The memory that large values need.</summary>
+    public ReplyMemory Memory { get; set; } = ReplyMemory.OfProcess;
 
     internal int ReplyStart { get; private set; }
 
@@ -164,13 +176,18 @@ public sealed class ReplyBuffer
     {
         var needed = (long)Length + count;
         ThrowIfTooLong(needed - ReplyStart);
+        var (size, canWait) = (SizeFor(needed), _limitedFrom is null);
+        if (count > LargeValueBytes && !Memory.HasRoom(size, canWait, mayCollect: true))
+            throw new ReplyTooLongException { LackingBytes = size, CanWait = canWait };
         Enlarge(needed);
     }
+
+    private int SizeFor(long needed) => (int)Math.Min(Math.Max(_bytes.Length * 2L, needed), Array.MaxLength);
 
     private void Enlarge(long needed)
     {
         // Earlier replies of the batch stand before this one: at most the output bound and one more reply.
-        var size = (int)Math.Min(Math.Max(_bytes.Length * 2L, needed), Array.MaxLength);
+        var size = SizeFor(needed);
         var isRented = size is > RetainedBytes and <= MaxPooledBytes;
         var grown = isRented ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
         Written.CopyTo(grown);

@@ -114,10 +114,10 @@ internal static class EvalCommands
             if (!context.Reply.HasError)
                 running.ForgetExcess();
         }
-        catch (ReplyTooLongException)
+        catch (ReplyTooLongException error)
         {
             context.Reply.Rollback();
-            context.ExceedLimit(Errors.ReplyTooLong(context.Limits.MaxReplyBytes));
+            context.ExceedLimit(Errors.ReplyTooLong(context.Limits.MaxReplyBytes, error.LackingBytes));
         }
         finally
         {
