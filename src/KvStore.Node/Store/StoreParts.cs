@@ -41,8 +41,7 @@ internal sealed record StoreParts(
         var batches = new BatchRunner(shard, services.Commands, services.Links, store);
         var busy = new BusySignal(
             shard.Peers, (log as StoreDisk)?.Log.Calls, node.Endpoints, node.Time,
-            node.Settings.Scripts.TimeLimit + HungAfter
-                + TimeSpan.FromMilliseconds(shard.Replica.Administration.Settings.LargeValueMs()));
+            node.Settings.Scripts.TimeLimit + HungAfter);
         var scripts = services.Commands.LongScripts;
         var host = new LongScriptHost(scripts, batches.Dispatcher, node.Clients.Busy, shard.Peers, link, store);
         scripts.Host = host;

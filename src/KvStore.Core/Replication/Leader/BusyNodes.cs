@@ -10,7 +10,7 @@ public sealed class BusyNodes
     public const int SignalsOfLongTurn = 4;
 
     /// <summary>Three turns of the longest kind: a draft, its commit, and the same on the followers.</summary>
-    private const long UsualPatienceMs = 30_000;
+    private const long MaxPatienceMs = 30_000;
 
     private static readonly long DefaultQuorumTimeoutMs = new ReplicaSettings().QuorumTimeoutMs;
 
@@ -33,8 +33,6 @@ public sealed class BusyNodes
 
     /// <summary>The same for a round. A timeout that the operator has chosen stays as it is.</summary>
     public long QuorumPatienceMs => _context.Settings.QuorumTimeoutMs == DefaultQuorumTimeoutMs ? PatienceMs : 0;
-
-    private long MaxPatienceMs => UsualPatienceMs + (3 * _context.Settings.LargeValueMs());
 
     /// <summary>The time to add to a wait for one node of any group.</summary>
     public long PatienceMsWith(IncarnationId node) => _untilMs.ContainsKey(node) ? MaxPatienceMs : 0;

@@ -60,9 +60,6 @@ public sealed record ReplicaSettings
             ? LongestBytes.Value
             : Math.Min(LongestBytes.Value > 0 ? LongestBytes.Value : int.MaxValue, WriteLimits.EarlierValueBytes);
 
-    /// <summary>The time that a value above the default limit may add to a turn: five copies at 50 MB/s.</summary>
-    public long LargeValueMs() => Math.Max(LongestBytes.Value - WriteLimits.DefaultValueBytes, 0) / 10_000;
-
     /// <summary>A batch of commands yields to other clients once it has written this much.</summary>
     public int BatchBytes { get; init; } = 1024 * 1024;
 
