@@ -17,6 +17,9 @@ internal sealed class Offer
     // One for each link that has a waiter in the queue.
     private readonly Dictionary<ICaller, (long Number, long SentAtMs)> _probes = [];
 
+    /// <summary>Its place in the order in which keys became ready.</summary>
+    public long Number { get; init; }
+
     public bool HasEnded { get; set; }
 
     /// <summary>Whether a caller has answered; null while it still may. The first call sends the probe.</summary>

@@ -6,6 +6,7 @@ internal sealed class ReadyQueues
     private readonly List<KeyQueue> _inOrder = [];
     private readonly HashSet<KeyQueue> _members = [];
     private readonly Dictionary<KeyQueue, Offer> _offers = [];
+    private long _lastOffer;
 
     public int Count => _inOrder.Count;
 
@@ -22,7 +23,7 @@ internal sealed class ReadyQueues
     public Offer? FindOffer(KeyQueue queue) => _offers.GetValueOrDefault(queue);
 
     /// <summary>The open offer of a queue, or else a new one.</summary>
-    public Offer OfferOf(KeyQueue queue) => FindOffer(queue) ?? (_offers[queue] = new());
+    public Offer OfferOf(KeyQueue queue) => FindOffer(queue) ?? (_offers[queue] = new() { Number = ++_lastOffer });
 
     public void EndOffer(KeyQueue queue)
     {
@@ -30,10 +31,12 @@ internal sealed class ReadyQueues
             offer.HasEnded = true;
     }
 
-    /// <summary>Adds the queues that have an open offer.</summary>
+    /// <summary>Adds the queues that have an open offer, oldest first.</summary>
     public void RetryOffers()
     {
-        foreach (var queue in _offers.Keys)
+        if (!HasOffers)
+            return;
+        foreach (var (queue, _) in _offers.OrderBy(static offer => offer.Value.Number))
             Add(queue);
     }
 
