@@ -2,9 +2,15 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Protocol.Peer;
 
-/// <summary>Joins the parts that one node sends. They come in order, and for one message at a time.</summary>
+/// <summary>Joins the parts that one node sends. They are of one message at a time.</summary>
 public sealed class IncomingMessage
 {
+    /// <summary>Parts that have overtaken another wait for it, up to this size in all.</summary>
+    private const int MaxEarlyBytes = 1 << 20;
+
+    private const int MaxEarlyParts = 32;
+
+    private readonly List<MessagePart> _early = [];
     private MessagePart? _first;
     private byte[] _bytes = [];
     private int _length;
@@ -26,15 +32,29 @@ public sealed class IncomingMessage
         if (part.Offset == 0 && !IsOfMessage(part))
             (_first, _bytes, _length, _ticks) = (part, GC.AllocateUninitializedArray<byte>(part.TotalBytes), 0, 0);
         if (!IsOfMessage(part) || part.Offset != _length)
+        {
+            KeepEarly(part);
             return null;
-        part.Bytes.CopyTo(_bytes.AsMemory(_length));
-        (_length, StalledTicks) = (_length + part.Bytes.Length, 0);
+        }
+        for (var next = part; next is not null; next = _early.Find(p => IsOfMessage(p) && p.Offset == _length))
+        {
+            _early.Remove(next);
+            next.Bytes.CopyTo(_bytes.AsMemory(_length));
+            (_length, StalledTicks) = (_length + next.Bytes.Length, 0);
+        }
         if (_length < part.TotalBytes)
             return null;
         (var whole, _first, _bytes) = (_bytes, null, []);
         return PeerCodec.Decode(whole, char.ToString((char)part.Kind), clockLimit) is not PartMessage and var message
             ? message
             : throw new FormatException("A message in parts is itself a part.");
+    }
+
+    private void KeepEarly(MessagePart part)
+    {
+        _early.Add(part with { Bytes = part.Bytes.ToArray() });
+        while (_early.Count > MaxEarlyParts || _early.Sum(static early => early.Bytes.Length) > MaxEarlyBytes)
+            _early.RemoveAt(0);
     }
 
     private bool IsOfMessage(MessagePart part) =>

@@ -48,6 +48,17 @@ public sealed class PacedQueueTests
     }
 
     [Fact]
+    public void Parts_that_overtake_each_other_are_joined()
+    {
+        Add(Large(1));
+        var window = _wire.Reverse().ToList();
+        _wire.Clear();
+        window.ForEach(_wire.Enqueue);
+
+        Deliver().ShouldBe(Texts(Large(1)));
+    }
+
+    [Fact]
     public void A_full_queue_drops_large_messages_and_still_takes_small_ones()
     {
         Add(Large(1), Large(2), Large(3), Small);
