@@ -18,10 +18,10 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
     /// <summary>Of the messages of the store's own protocol.</summary>
     private const int StoreSerializerId = 6100;
 
-    /// <summary>Of a message to a path: a store tells all others so, and nothing else sends any.</summary>
     /// <summary>The kind under which the parts of a message are counted, except its first.</summary>
     public const string LaterParts = "/+";
 
+    /// <summary>Of a message to a path: a store tells all others so, and nothing else sends any.</summary>
     private const string SelectionManifest = "SEL";
 
     private readonly Dictionary<string, long> _storeMessages = new(StringComparer.Ordinal);

@@ -11,7 +11,8 @@ internal static class BulkPlan
         Replica = plan.Replica with
         {
             LeastRunMembers = 2,
-            PartsWindowBytes = 1024,
+            // A distant link carries one window in a round trip, so the smaller one is as good as a fault.
+            PartsWindowBytes = plan.IsCalm ? 16 * 1024 : 1024,
             PatchedAboveBytes = DocumentCommands.PatchedAboveBytes,
         },
     };

@@ -14,6 +14,7 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
     private readonly RestWatch _watch = new();
     private long _expiring;
     private long _segments;
+    private long _leaderships;
 
     public override string Name => "quiet at rest";
 
@@ -33,9 +34,12 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         // Each node reports once more when it stops holding an outage against a link.
         var recalls = replicas.Exists(
             r => r.Status.Peers.Any(peer => r.Leadership.LinkTo(peer.Replica) != LinkState.Steady));
+        // The role moves once more when the time has caught up with a clock that was ahead.
+        (var leadershipsBefore, _leaderships) = (_leaderships, replicas.Sum(static r => r.Leadership.Changes));
         var traffic = _watch.Look(
             View.Now,
             changes: _expiring != expiringBefore || _segments != segmentsBefore || recalls
+                || _leaderships != leadershipsBefore
                 || replicas.Exists(static r => r.Data.Tombstones > 0 || r.Disks.Own.Condition != DiskCondition.Quick),
             compares: replicas.Exists(static r => r.Status.CurrentSyncSession is not null),
             sent);
