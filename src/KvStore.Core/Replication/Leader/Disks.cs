@@ -122,8 +122,12 @@ public sealed class Disks
             (_suspectUntilMs, _lastSlowMs) = (_timer.NowMs + ProbationMs, delayMs);
         var asks = Math.Max(_timer.PendingMs, _timer.LastMs) >= DiskTimer.SlowMs;
         // A disk that is quick again skips its probation if some nodes can reach no other leader.
-        return _timer.NowMs < _suspectUntilMs
-            && _peers.All.Any(peer => IsFit(peer) && (asks || !_leadership.Connectivity.CoversLess(peer.Replica)))
+        var isLagging = _timer.NowMs < _suspectUntilMs
+            && _peers.All.Any(peer => IsFit(peer) && (asks || !_leadership.Connectivity.CoversLess(peer.Replica)));
+        // Otherwise two such disks would each resume theirs when the other skips it.
+        if (!isLagging && !asks)
+            _suspectUntilMs = 0;
+        return isLagging
             ? new(self, DiskCondition.Lagging, _lastSlowMs, isStuck) { AsksPeers = asks }
             : new(self, isSlow ? DiskCondition.Slow : DiskCondition.Quick, delayMs, isStuck) { AsksPeers = asks };
     }
