@@ -202,6 +202,23 @@ public sealed class UpgradeTests : IAsyncLifetime
         replica.Data.Live.TryGet("lease"u8, out _).ShouldBe(stepMs > 0);
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_folder_with_runs_and_patches_opens_whole()
+    {
+        var data = Path.Combine(await ExtractAsync("protocol16-runs"), "data");
+        await using var node = await NodeUnderTest.StartAsync("n1", seeds: [], dataFolder: data);
+        await node.WaitUntilReadyAsync(1);
+
+        var replies = await node.AskAllAsync(
+        [
+            "DBSIZE", "LLEN list", "LINDEX list 0", "ZCARD ranks", "ZSCORE ranks 19", "JSON.ARRLEN doc",
+            "JSON.GET doc [5]",
+        ]);
+
+        replies.ShouldBe(["4", "10", "590", "10", "18", "2001", "15"]);
+    }
+
     private async Task ShouldVoteAgainAsync(string fixture)
     {
         var data = Path.Combine(await ExtractAsync(fixture), "data");
