@@ -60,7 +60,8 @@ public sealed class SlowInstructionTests : IDisposable
     [Fact]
     public void The_next_script_is_checked_at_the_normal_interval()
     {
-        _store.Resp("EVAL", "return #string.rep('x', 8e6)", "0").ShouldBe(":8000000\r\n");
+        // Above a quarter of the memory, so it is collected. Garbage would shorten the interval too.
+        _store.Resp("EVAL", "return #string.rep('x', 9e6)", "0").ShouldBe(":9000000\r\n");
         _store.Resp("EVAL", "redis.log(redis.LOG_DEBUG, 'go') for i = 1, 2000 do end return 1", "0")
             .ShouldBe(":1\r\n");
     }

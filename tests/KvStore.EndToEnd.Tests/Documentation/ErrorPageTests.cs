@@ -82,7 +82,7 @@ public sealed partial class ErrorPageTests
         page.List(
             "The message says that it may have been applied. For example, the disk filled up or the node stopped "
             + "while the reply waited for the log.",
-            "`ERR internal error` and `ERR reply exceeds kv.limits.reply` come after the command has started.",
+            "`ERR internal error` and `ERR reply exceeds ...` come after the command has started.",
             "A script fails, with any code. Its earlier writes stay, unless the message says that they were "
             + "undone. A script can also return codes of its own.",
             "The error is an element of EXEC's reply. The other commands of the transaction ran.",

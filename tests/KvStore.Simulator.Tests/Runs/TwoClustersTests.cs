@@ -98,6 +98,27 @@ public sealed class TwoClustersTests : IDisposable
     }
 
     [Fact]
+    public void Another_database_stays_detected_while_no_replica_is_missing()
+    {
+        Cut([0], [1, 2, 3, 4]);
+        foreach (var machine in _cluster.Machines.Where(static m => !m.IsRunning))
+            _cluster.Start(machine, asFounder: machine.Index < 2);
+        Run(TimeSpan.FromSeconds(30));
+        _cluster.Network.MendAll();
+        // Only an absence makes the four look for another cluster.
+        Cut([4], [0, 1, 2, 3]);
+        Run(TimeSpan.FromSeconds(15));
+        _cluster.Network.MendAll();
+        Run(TimeSpan.FromSeconds(60));
+        Membership(0).State.Members.Count.ShouldBe(1);
+
+        Tell(1, "KVCLUSTER HEAL\n");
+        Run(TimeSpan.FromSeconds(20));
+
+        Membership(0).State.Members.Count.ShouldBe(s_everyone.Length);
+    }
+
+    [Fact]
     public void A_side_that_hears_nothing_of_the_move_comes_to_know_it_by_itself()
     {
         Split([0, 1, 2], [3, 4]);
