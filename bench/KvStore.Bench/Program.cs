@@ -8,14 +8,17 @@ Part[] all =
 [
     .. Throughput.Parts, .. Lifecycle.Parts, Growth.Part, .. Collections.Parts, Patterns.Part, Sharding.Part,
     Importing.Part, .. Footprint.Parts, .. Resting.Parts, Bitmaps.Part, HitRates.Part, Features.Part, Cliffs.Part,
+    .. ThreeNodes.Parts,
 ];
 var names = new Argument<string[]>("PART")
 {
-    Description = $"{Peers.Name}: The rows of the summary; about 7 minutes with --rounds 3\n"
+    Description = string.Concat(
+            Selection.All.Select(static s => $"{s.Name}: {s.Title}; about 7 minutes with --rounds 3\n"))
         + string.Join('\n', all.Select(static p => $"{p.Name}: {p.Title}")),
     HelpName = "PART",
 };
-names.AcceptOnlyFromAmong([Peers.Name, .. all.Select(static p => p.Name)]);
+var partNames = all.Select(static p => p.Name).Union(all.Select(static p => p.Alias), StringComparer.Ordinal);
+names.AcceptOnlyFromAmong([.. Selection.All.Select(static s => s.Name), .. partNames]);
 var rounds = new Option<int>("--rounds")
 {
     Description = "How often each is measured.",
@@ -52,6 +55,7 @@ var root = new RootCommand(
       dotnet tool install --global garnet-server
       PATH=$PATH:~/peers/bin    # last, because Valkey's package also has a redis-server
     Valkey runs the JSON rows only if KV_JSON_MODULE is the path of valkey-json's libjson.so.
+    The rows of job queues need sidekiq, and Node.js with npm for BullMQ.
     """)
 {
     names, rounds, scale, rows, commands, sizes, levels, output, other,
@@ -75,20 +79,10 @@ static Option<T[]> ListOption<T>(string name, string description, params T[] def
     DefaultValueFactory = _ => defaults,
 };
 
-async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
+string CommandLineOf(ParseResult parsed)
 {
-    var asked = parsed.GetValue(names)!;
-    bool IsAsked(string name) => asked.Contains(name, StringComparer.Ordinal);
-    // A part that is also asked for by name runs once, in full.
-    var narrowed = IsAsked(Peers.Name) ? Peers.From(all).Where(p => !IsAsked(p.Name)) : [];
-    var (roundCount, factor, program) = (parsed.GetValue(rounds), parsed.GetValue(scale), parsed.GetValue(other));
-    if (roundCount < 1 || !(factor > 0))
-    {
-        await Console.Error.WriteLineAsync("--rounds and --scale must be greater than 0.");
-        return 1;
-    }
-    var noise = new Noise();
-    var command = string.Join(' ', ["bench/run", .. asked, $"--rounds {roundCount} --scale {factor}"]);
+    var command = string.Join(' ', ["bench/run", .. parsed.GetValue(names)!])
+        + $" --rounds {parsed.GetValue(rounds)} --scale {parsed.GetValue(scale)}";
     if (parsed.GetValue(rows) is { } text)
         command += $" --rows '{text}'";
     foreach (var list in new Option[] { commands, sizes, levels })
@@ -96,9 +90,31 @@ async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
         if (parsed.GetResult(list) is { Implicit: false } given)
             command += $" {list.Name} {string.Join(' ', given.Tokens)}";
     }
-    var page = new ResultsPage(command + (program is null ? "" : " --base …"), roundCount, noise);
+    return command + (parsed.GetValue(other) is null ? "" : " --base …");
+}
+
+async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
+{
+    var asked = parsed.GetValue(names)!;
+    bool IsAsked(string name) => asked.Contains(name, StringComparer.Ordinal);
+    bool IsNamed(Part part) => IsAsked(part.Name) || IsAsked(part.Alias);
+    var selections = Selection.All.Where(s => IsAsked(s.Name)).ToArray();
+    // A part that is also asked for by name runs once, in full.
+    var narrowed = Selection.PartsOf(selections, all, parsed.GetValue(rows) ?? "").Where(p => !IsNamed(p));
+    var (roundCount, factor, program) = (parsed.GetValue(rounds), parsed.GetValue(scale), parsed.GetValue(other));
+    if (roundCount < 1 || !(factor > 0))
+    {
+        await Console.Error.WriteLineAsync("--rounds and --scale must be greater than 0.");
+        return 1;
+    }
+    var noise = new Noise();
+    var page = new ResultsPage(CommandLineOf(parsed), roundCount, noise)
+    {
+        HasSummary = IsAsked(Selection.Peers.Name) || selections.Length == 0,
+        HasClusterSummary = IsAsked(Selection.Cluster.Name) || asked.Length == 0,
+    };
     var failed = new List<string>();
-    foreach (var part in narrowed.Concat(all.Where(p => asked.Length == 0 || IsAsked(p.Name))))
+    foreach (var part in narrowed.Concat(all.Where(p => asked.Length == 0 || IsNamed(p))))
     {
         var (heading, clock) = ($"{part.Title} (`{part.Name}`)", Stopwatch.StartNew());
         using var launcher = new Launcher();

@@ -12,7 +12,17 @@ internal interface ILoad
 
     ILoad WithRequests(int requests);
 
+    /// <summary>Sets up the data for one run. This is not measured.</summary>
+    Task PrepareAsync(Server server) => Task.CompletedTask;
+
     Task<LoadResult> RunAsync(Server server);
+
+    /// <summary>Prepares and runs, for a warm-up.</summary>
+    async Task<LoadResult> RehearseAsync(Server server)
+    {
+        await PrepareAsync(server);
+        return await RunAsync(server);
+    }
 }
 
 /// <summary>What a load has met.</summary>

@@ -57,6 +57,11 @@ internal sealed record LineLoad(string Kind, Func<int, string> Compose, int Repl
 
     private static string Key(int number) => $"key:{number:D12}";
 
+    // Of the replies to these requests, only errors have a dash.
+    private int CountLines(ReadOnlySpan<byte> replies) => replies.IsEmpty || replies.Contains((byte)'-')
+        ? throw new IOException($"{Name} got an error or lost its connection:\n{Encoding.ASCII.GetString(replies)}")
+        : replies.Count((byte)'\n');
+
     private LoadResult Run(List<Socket> sockets)
     {
         var random = new Random(1);
@@ -73,7 +78,7 @@ internal sealed record LineLoad(string Kind, Func<int, string> Compose, int Repl
             foreach (var socket in sockets)
             {
                 for (var lines = 0; lines < Pipeline * ReplyLines;)
-                    lines += replies.AsSpan(0, socket.Receive(replies)).Count((byte)'\n');
+                    lines += CountLines(replies.AsSpan(0, socket.Receive(replies)));
                 latencies.AddRange(Enumerable.Repeat((clock.Elapsed - began).TotalMilliseconds, Pipeline));
             }
         }

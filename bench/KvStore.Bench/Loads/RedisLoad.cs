@@ -29,7 +29,7 @@ internal sealed partial record RedisLoad(string Command) : ILoad
 
     public string Name =>
         $"{Command.ToUpperInvariant()} P={Pipeline}"
-        + (Clients == 50 ? "" : $", {Clients:N0} clients")
+        + Clients switch { 50 => "", 1 => ", one client", _ => $", {Clients:N0} clients" }
         + (ValueBytes == 64 ? "" : $", {ValueBytes:N0} bytes")
         + (Keys == 100_000 ? "" : $", {Keys:N0} keys")
         + (Reconnects ? ", a connection each" : "");

@@ -5,14 +5,19 @@ namespace KvStore.Bench.Loads;
 /// <summary>A load that is sent to a cluster's leader, or to one of its followers.</summary>
 internal sealed record RoleLoad(ILoad Load, bool ToLeader) : ILoad
 {
-    public string Name => Load.Name;
+    public string Name => ToLeader ? Load.Name : $"{Load.Name}, through a follower";
 
     public int Requests => Load.Requests;
 
     public ILoad WithRequests(int requests) => this with { Load = Load.WithRequests(requests) };
 
+    public Task PrepareAsync(Server server) => Load.PrepareAsync(server);
+
     public async Task<LoadResult> RunAsync(Server server)
     {
+        // These take writes only at the primary.
+        if (server.IsRedisOrValkey)
+            return await Load.RunAsync(server);
         var nodes = server.Replicas.Prepend(server).ToList();
         Server? leader = null;
         await Launcher.AwaitAsync("a node leads", async () => (leader = await FindLeaderAsync(nodes)) is not null);

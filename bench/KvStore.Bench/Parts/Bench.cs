@@ -112,12 +112,14 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
     }
 
     private bool IsWanted(Contender contender) =>
-        Only is null || Only.Any(w => w.Ours == contender.Name) || Peer.All.Any(peer => peer.Runs(contender.Name));
+        Only is null || Only.Any(w => w.Ours == contender.Name
+            || (w.Against?.Contains(contender.Name, StringComparer.Ordinal)
+                ?? Peer.All.Any(peer => peer.Runs(contender.Name))));
 
     private async Task<ILoad> WarmUpAsync(Server server, ILoad load)
     {
         if (Pacing is null)
-            await load.RunAsync(server);
+            await load.RehearseAsync(server);
         else
             load = await Pacing.WarmUpAsync(server, load, Scale);
         await server.AwaitIdleAsync();
@@ -126,6 +128,7 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
 
     private static async Task<Sample> MeasureAsync(Server server, ILoad load)
     {
+        await load.PrepareAsync(server);
         var before = server.Usage();
         var result = await load.RunAsync(server);
         var residentBytes = server.ResidentBytes();

@@ -13,7 +13,7 @@ internal static class Collections
 
     public static IEnumerable<Part> Parts { get; } =
     [
-        new("collections", "Lists, sets, sorted sets and streams, without a log", CompareCommandsAsync),
+        new("collections", "Lists, hashes, sets, sorted sets and streams, without a log", CompareCommandsAsync),
         new("member-memory", "Growth of resident memory for each member of 16 bytes", MemoryAsync),
         new("stalls", "The longest wait of another client during commands on a large collection", Stalls.RunAsync),
         new("queue", "LPUSH and RPOP at P=16 on a new queue and on a long-used one, without a log", QueueAsync),
@@ -27,12 +27,18 @@ internal static class Collections
         (string Row, Func<string, ILoad> LoadOf) Of(string command, int requests = 500_000) => (
             $"{command.Split(' ')[0].ToUpperInvariant()} P=16",
             _ => new RedisLoad(command) { Pipeline = 16, Requests = bench.Scaled(requests) });
-        // Order matters: RPOP takes what LPUSH has left, and ZRANGE reads what ZADD has written.
+        (string Row, Func<string, ILoad> LoadOf) OfList(string command)
+        {
+            var load = new ListLoad(new RedisLoad(command) { Pipeline = 16, Requests = bench.Scaled(500_000) });
+            return (load.Name, _ => load);
+        }
+        // Order matters: ZRANGE reads what ZADD has written.
         return bench.CompareAsync(
             "collections",
             [.. Contender.RedisAndValkey(), Contender.KvStore("KvStore", 1, "kv.durability=off")],
-            Of("lpush"),
-            Of("rpop"),
+            OfList("lpush"),
+            OfList("rpop"),
+            Of("hset"),
             Of("SADD set member:__rand_int__"),
             Of("ZADD zset __rand_int__ member:__rand_int__"),
             Of("ZRANGE zset 500 509 WITHSCORES", requests: 200_000),

@@ -21,18 +21,22 @@ internal sealed record Pacing(double SampleSeconds, double MaxWarmUpSeconds)
     // Four for each client.
     private const int MinRequests = 200;
 
+    /// <summary>For many rows on the same servers, where each row also warms the next one up.</summary>
+    public static Pacing Brief { get; } = new(SampleSeconds: 0.8, MaxWarmUpSeconds: 6);
+
     /// <summary>Warms the server up, and returns the load with as many requests as it answers in one sample.</summary>
     public async Task<ILoad> WarmUpAsync(Server server, ILoad load, double scale)
     {
         var clock = Stopwatch.StartNew();
-        var result = await load.WithRequests(Math.Max(MinRequests, load.Requests / 5)).RunAsync(server);
+        var result = await load.WithRequests(Math.Max(MinRequests, load.Requests / 5)).RehearseAsync(server);
         ILoad Lasting(double seconds) => load.WithRequests(
             Math.Max(MinRequests, (int)(result.PerSecond * Math.Max(MinSampleSeconds, seconds * scale))));
-        var quiet = 0;
+        // Without a JIT, one step is enough to find the rate.
+        var quiet = server.IsRedisOrValkey ? QuietSteps - 1 : 0;
         while (quiet < QuietSteps && clock.Elapsed.TotalSeconds < MaxWarmUpSeconds * scale)
         {
             var before = server.JitTime();
-            result = await Lasting(StepSeconds).RunAsync(server);
+            result = await Lasting(StepSeconds).RehearseAsync(server);
             quiet = server.JitTime() - before < QuietJitTime ? quiet + 1 : 0;
         }
         var note = quiet < QuietSteps ? ", cut short" : "";

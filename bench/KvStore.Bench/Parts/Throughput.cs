@@ -6,11 +6,11 @@ namespace KvStore.Bench.Parts;
 /// <summary>Parts that send requests as fast as they are answered.</summary>
 internal static class Throughput
 {
-    private const string NoLog = "kv.durability=off";
+    public const string NoLog = "kv.durability=off";
     private const string SyncsAlways = "kv.log.fsync=always";
 
-    private static readonly string[] EverySecond = ["--appendonly", "yes", "--appendfsync", "everysec"];
-    private static readonly string[] Always = ["--appendonly", "yes", "--appendfsync", "always"];
+    public static readonly string[] EverySecond = ["--appendonly", "yes", "--appendfsync", "everysec"];
+    public static readonly string[] Always = ["--appendonly", "yes", "--appendfsync", "always"];
 
     public static IEnumerable<Part> Parts { get; } =
     [
@@ -26,14 +26,6 @@ internal static class Throughput
             "always",
             [.. Contender.RedisAndValkey(", always", 0, Always), Contender.KvStore("KvStore, always", 1, SyncsAlways)],
             AtDepths("set"))),
-        new("replicas", "Three nodes; Redis and Valkey have no log", static bench => bench.CompareAsync(
-            "replicas",
-            [
-                .. Contender.RedisAndValkey(" and 2 replicas", 2),
-                Contender.KvStore("KvStore × 3", 3, NoLog),
-                Contender.KvStore("KvStore × 3, interval", 3),
-            ],
-            [.. AtDepths("set"), new RedisLoad("set") { ValueBytes = 102_400, Requests = 3000, Keys = 1000 }])),
         new("nodes", "One, three and five nodes", static bench => bench.CompareAsync(
             "nodes",
             [Contender.KvStore("KvStore"), Contender.KvStore("KvStore × 3", 3), Contender.KvStore("KvStore × 5", 5)],
@@ -61,7 +53,6 @@ internal static class Throughput
             "pipelined-levels", Levels, new RedisLoad("set") { Pipeline = 16 })),
         Consensus.Part,
         new("leader", "INCR on three nodes: through the leader, a follower, and at linearizable", CompareRolesAsync),
-        new("replicated", "Queues, and one client, on three nodes; only KvStore logs", CompareReplicatedAsync),
     ];
 
     private static IEnumerable<Contender> InMemory =>
@@ -175,28 +166,6 @@ internal static class Throughput
             [Cluster(leader, "leader"), Cluster("through a follower", "leader"), Cluster(linearizable, linearizable)],
             At(1, 150_000),
             At(16, 1_000_000));
-    }
-
-    private static Task<List<Results.Figure>> CompareReplicatedAsync(Bench bench)
-    {
-        const string ours = "KvStore × 3";
-        // Redis and Valkey take writes only at the primary.
-        (string Row, Func<string, ILoad> LoadOf) Of(RedisLoad load, bool toLeader)
-        {
-            load = load with { Requests = bench.Scaled(load.Requests) };
-            return (
-                $"{load.Name}, {(toLeader ? "at the leader" : "through a follower")}",
-                server => server.StartsWith(ours, StringComparison.Ordinal) ? new RoleLoad(load, toLeader) : load);
-        }
-        var incr = new RedisLoad("incr") { Clients = 1, Requests = 30_000 };
-        // Order matters: RPOP takes what LPUSH has left.
-        return bench.CompareAsync(
-            "replicated",
-            [.. Contender.RedisAndValkey(" and 2 replicas", 2), Contender.KvStore(ours, 3)],
-            Of(new RedisLoad("lpush") { Pipeline = 16 }, toLeader: true),
-            Of(new RedisLoad("rpop") { Pipeline = 16 }, toLeader: true),
-            Of(incr, toLeader: true),
-            Of(incr, toLeader: false));
     }
 
     private static RedisLoad[] AtDepths(string command) =>

@@ -40,6 +40,10 @@ internal sealed record Figure(
     /// <summary>Returns one of its details as a figure of its own.</summary>
     public Figure Detail(string name, string unit) => new(Part, Row, Server, unit, Details[name]);
 
+    /// <summary>The median ratio of a detail to another figure's; null if it has no such detail.</summary>
+    public double? RatioOf(string detail, Figure other) =>
+        Details.ContainsKey(detail) ? Detail(detail, "").RatioTo(other.Detail(detail, "")).Median : null;
+
     /// <summary>How it stands to another: the median of the rounds' ratios, the lowest and the highest.</summary>
     public (double Median, double Low, double High) RatioTo(Figure other)
     {

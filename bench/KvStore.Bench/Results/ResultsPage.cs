@@ -14,6 +14,12 @@ internal sealed class ResultsPage(string command, int rounds, Noise noise)
     private readonly StringBuilder _sections = new();
     private readonly Dictionary<Peer, string> _versions = [];
 
+    public bool HasSummary { get; init; }
+
+    public bool HasClusterSummary { get; init; }
+
+    private List<SummaryRow> SummaryRows => HasSummary ? Summary.RowsOf(_figures) : [];
+
     /// <summary>Adds a part's tables, and returns them.</summary>
     public async Task<string> AddAsync(string heading, IReadOnlyList<Figure> figures)
     {
@@ -36,7 +42,7 @@ internal sealed class ResultsPage(string command, int rounds, Noise noise)
     public string Head()
     {
         var versions = Peer.All.Where(_versions.ContainsKey).Select(peer => _versions[peer]);
-        var rows = Summary.RowsOf(_figures);
+        var rows = SummaryRows;
         return $"""
             `{command}`, {DateTime.UtcNow:yyyy-MM-dd}
 
@@ -44,14 +50,15 @@ internal sealed class ResultsPage(string command, int rounds, Noise noise)
             * Versions: {string.Join(", ", versions.Append($".NET {Environment.Version}"))}.
             * Figures are medians of {rounds} {(rounds == 1 ? "round" : "rounds")}. Noise: {noise}.
 
-            """ + (rows.Count == 0 ? "" : $"\n{Summary.Table(rows)}");
+            """ + (rows.Count == 0 ? "" : $"\n{Summary.Table(rows)}")
+            + (HasClusterSummary ? ClusterSummary.Tables(_figures) : "");
     }
 
     /// <summary>Writes results.md, and results.svg if there is a summary.</summary>
     public async Task WriteAsync(DirectoryInfo folder)
     {
         folder.Create();
-        var rows = Summary.RowsOf(_figures);
+        var rows = SummaryRows;
         var image = rows.Count == 0 ? "" : "![The summary as a plot](results.svg)\n\n";
         var text = $"# Measured\n\n{Head()}\n{image}{_sections}";
         await File.WriteAllTextAsync(Path.Combine(folder.FullName, "results.md"), $"{text.TrimEnd()}\n");

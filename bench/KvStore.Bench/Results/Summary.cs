@@ -49,14 +49,11 @@ internal static class Summary
         var ours = figures.Find(f => f.Server == workload.Ours);
         if (ours is null || (Of(Peer.Redis) ?? Of(Peer.Etcd)) is not { } baseline)
             return null;
-        double? RatioOf(string detail) => ours.Details.ContainsKey(detail)
-            ? ours.Detail(detail, "").RatioTo(baseline.Detail(detail, "")).Median
-            : null;
         return new SummaryRow(
             workload.Label.Replace("{row}", ours.Row, StringComparison.Ordinal),
             baseline,
             [.. new[] { Of(Peer.Valkey), Of(Peer.Garnet), ours }.Select(f => f?.RatioTo(baseline).Median)],
-            RatioOf(Figure.Cpu),
-            RatioOf(Figure.P99));
+            ours.RatioOf(Figure.Cpu, baseline),
+            ours.RatioOf(Figure.P99, baseline));
     }
 }

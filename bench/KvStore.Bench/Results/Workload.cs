@@ -5,10 +5,8 @@ namespace KvStore.Bench.Results;
 /// <param name="Part">The part that measures it.</param>
 /// <param name="Row">The row of that part; null if it has only one.</param>
 /// <param name="Ours">The contender that stands for KvStore.</param>
-internal sealed record Workload(string Label, string Part, string? Row, string Ours = "KvStore")
+internal sealed partial record Workload(string Label, string Part, string? Row, string Ours = "KvStore")
 {
-    private const string ThreeLogs = "KvStore × 3, interval";
-
     public static IReadOnlyList<Workload> All { get; } =
     [
         new("SET, P=1", "memory", "SET P=1"),

@@ -13,11 +13,14 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
     /// <summary>The same with another build of KvStore, by the path of its program; null for other servers.</summary>
     public Func<string, Contender>? OnBuild { get; init; }
 
+    /// <summary>The name of a contender on the other build.</summary>
+    public static string BaseOf(string name) => $"{name} (base)";
+
     /// <summary>KvStore, with settings beside the defaults; every node takes every command.</summary>
     public static Contender KvStore(string name, int nodes = 1, params string[] settings) =>
         KvStoreAt(HostPath, name, nodes, settings) with
         {
-            OnBuild = program => KvStoreAt(program, $"{name} (base)", nodes, settings),
+            OnBuild = program => KvStoreAt(program, BaseOf(name), nodes, settings),
         };
 
     /// <summary>As above, with the build at the given path.</summary>
@@ -49,10 +52,11 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
         new(name, peer.Program, async launcher =>
         {
             var primary = await StartRedisAsync(launcher, peer, name, arguments);
+            var port = launcher.Relay?.Open(primary.Port) ?? primary.Port;
             async Task<Server> FollowAsync()
             {
                 var follower = await StartRedisAsync(
-                    launcher, peer, name, ["--replicaof", "127.0.0.1", $"{primary.Port}", .. arguments]);
+                    launcher, peer, name, ["--replicaof", "127.0.0.1", $"{port}", .. arguments]);
                 await Launcher.AwaitAsync("the replica follows", async () =>
                     (await Resp.InfoAsync(follower.Port, "replication"))
                         .Contains("master_link_status:up", StringComparison.Ordinal));
@@ -140,15 +144,18 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
         Launcher launcher, string program, string name, string[] settings, string? seed, string? node = null)
     {
         node ??= launcher.NextName("kv");
+        var boundPort = launcher.Relay is null ? 0 : launcher.ReservePort();
+        var publicPort = launcher.Relay?.Open(boundPort);
         string[] all =
         [
             $"kv.data-folder=\"{launcher.FolderOf(node)}\"", "kv.web.enabled=off", "akka.loglevel=WARNING", .. settings,
+            .. publicPort is null ? [] : new[] { $"akka.remote.dot-netty.tcp.public-port={publicPort}" },
         ];
         var (process, line) = await launcher.StartAsync(
             program,
             node,
             [
-                "node", "--name", node, "--gateway-port", "0", "--remoting-port", "0",
+                "node", "--name", node, "--gateway-port", "0", "--remoting-port", $"{boundPort}",
                 .. all.SelectMany(static s => new[] { "--set", s }),
                 .. seed is null ? [] : new[] { "--seed", seed },
             ],
@@ -159,7 +166,7 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
         {
             RestartAsync = async () => (await StartNodeAsync(launcher, program, name, settings, seed, node)).Node,
         };
-        return (server, WordAfter(line, "remoting="));
+        return (server, publicPort is null ? WordAfter(line, "remoting=") : $"127.0.0.1:{publicPort}");
     }
 
     private static int CountPeers(string info) =>

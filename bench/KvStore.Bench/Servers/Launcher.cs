@@ -21,6 +21,9 @@ internal sealed class Launcher : IDisposable
     private bool _isDisposed;
     private int _count;
 
+    /// <summary>Carries the traffic between the nodes that start from now on; null for direct connections.</summary>
+    public Relay? Relay { get; set; }
+
     /// <summary>Whether a program is there to be measured.</summary>
     public static bool IsInstalled(string program) => PathOf(program) is not null;
 

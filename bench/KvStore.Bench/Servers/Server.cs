@@ -31,6 +31,8 @@ internal sealed record Server(string Name, int Port, IReadOnlyList<Process> Proc
     /// <summary>Starts it again from its folder, after it was disposed; null where that is not measured.</summary>
     public Func<Task<Server>>? RestartAsync { get; init; }
 
+    public bool IsRedisOrValkey => Peer.RedisAndValkey.Any(peer => peer.Runs(Name));
+
     private IEnumerable<Process> All => Processes.Concat(Replicas.SelectMany(static r => r.All));
 
     /// <summary>What all its processes have used since they were started.</summary>
@@ -47,7 +49,7 @@ internal sealed record Server(string Name, int Port, IReadOnlyList<Process> Proc
         {
             var before = Usage();
             await Task.Delay(IdleInterval);
-            if ((Usage() - before).Cpu < IdleCpu)
+            if ((Usage() - before).Cpu < IdleCpu && !(IsRedisOrValkey && All.Any(HasChild)))
                 return;
         }
     }
@@ -74,6 +76,13 @@ internal sealed record Server(string Name, int Port, IReadOnlyList<Process> Proc
             await process.WaitForExitAsync();
             process.Dispose();
         }
+    }
+
+    // Redis rewrites its log in a child process.
+    private static bool HasChild(Process process)
+    {
+        var path = $"/proc/{process.Id}/task/{process.Id}/children";
+        return File.Exists(path) && File.ReadAllText(path).Length > 0;
     }
 
     private static Usage Of(Process process)
