@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using KvStore.Bench.Counting;
 using KvStore.Bench.Parts;
 using KvStore.Bench.Results;
 using KvStore.Bench.Servers;
@@ -58,7 +59,7 @@ var root = new RootCommand(
     The rows of job queues need sidekiq, and Node.js with npm for BullMQ.
     """)
 {
-    names, rounds, scale, rows, commands, sizes, levels, output, other,
+    names, rounds, scale, rows, commands, sizes, levels, output, other, Budget.CreateCommand(),
 };
 root.SetAction(RunAsync);
 try

@@ -19,12 +19,18 @@ internal sealed record RoleLoad(ILoad Load, bool ToLeader) : ILoad
         if (server.IsRedisOrValkey)
             return await Load.RunAsync(server);
         var nodes = server.Replicas.Prepend(server).ToList();
-        Server? leader = null;
-        await Launcher.AwaitAsync("a node leads", async () => (leader = await FindLeaderAsync(nodes)) is not null);
-        var result = await Load.RunAsync(ToLeader ? leader! : nodes.First(node => node != leader));
+        var leader = await AwaitLeaderAsync(nodes);
+        var result = await Load.RunAsync(ToLeader ? leader : nodes.First(node => node != leader));
         return await FindLeaderAsync(nodes) == leader
             ? result
             : throw new InvalidOperationException($"the leader changed during {Name}: is the machine overloaded?");
+    }
+
+    public static async Task<Server> AwaitLeaderAsync(List<Server> nodes)
+    {
+        Server? leader = null;
+        await Launcher.AwaitAsync("a node leads", async () => (leader = await FindLeaderAsync(nodes)) is not null);
+        return leader!;
     }
 
     private static async Task<Server?> FindLeaderAsync(List<Server> nodes)

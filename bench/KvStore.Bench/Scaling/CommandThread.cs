@@ -12,6 +12,8 @@ internal sealed class CommandThread(Process process)
     private readonly string _folder = Directory.EnumerateDirectories($"/proc/{process.Id}/task")
         .FirstOrDefault(IsLoop, $"/proc/{process.Id}/task/{process.Id}");
 
+    public int Id => int.Parse(Path.GetFileName(_folder), CultureInfo.InvariantCulture);
+
     /// <summary>True if it runs, or waits for a core.</summary>
     public bool IsRunning => File.ReadAllText($"{_folder}/stat").Contains(") R ", StringComparison.Ordinal);
 

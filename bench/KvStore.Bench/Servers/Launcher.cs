@@ -24,6 +24,9 @@ internal sealed class Launcher : IDisposable
     /// <summary>Carries the traffic between the nodes that start from now on; null for direct connections.</summary>
     public Relay? Relay { get; set; }
 
+    /// <summary>Added to the environment of the programs that start from now on.</summary>
+    public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Whether a program is there to be measured.</summary>
     public static bool IsInstalled(string program) => PathOf(program) is not null;
 
@@ -63,6 +66,8 @@ internal sealed class Launcher : IDisposable
             RedirectStandardError = true,
             WorkingDirectory = FolderOf(name),
         };
+        foreach (var (variable, value) in Variables)
+            start.Environment[variable] = value;
         Process process;
         lock (_processes)
         {
