@@ -20,12 +20,14 @@ internal sealed class ScriptTrace(CommandBatch request)
 
     private readonly ArgumentList _arguments = new();
     private long _sizeBytes;
-    private int _step;
+    private (int Command, int Step) _last;
 
     public List<TracedCall> Calls { get; } = [];
 
+    private int Step => _last.Command == request.Next ? _last.Step : 0;
+
     /// <summary>Call it before each command of a transaction.</summary>
-    public void NextStep() => _step++;
+    public void NextStep() => _last = (request.Next, Step + 1);
 
     public void Add(int database, RequestArguments arguments)
     {
@@ -35,6 +37,6 @@ internal sealed class ScriptTrace(CommandBatch request)
             return;
         var first = _arguments.Count;
         _arguments.Add(arguments);
-        Calls.Add(new(request.Next - 1, _step, database, _arguments.Take(first, arguments.Count)));
+        Calls.Add(new(request.Next - 1, Step, database, _arguments.Take(first, arguments.Count)));
     }
 }

@@ -198,7 +198,8 @@ public sealed class ForwardedCommandTests : IDisposable
         _nodes.Lines(Follower, "INCR linked");
         _nodes.Cluster.Crash(Leader.Replica);
 
-        _nodes.Lines(Follower, "MULTI", "INCR a", "EXEC", "INCR a").ShouldMatch("^OK QUEUED ERR TIMEOUT .* 1$");
+        _nodes.Lines(Follower, "MULTI", "INCR a", "EXEC").ShouldStartWith("OK QUEUED ERR TIMEOUT");
+        _nodes.Lines(Follower, "INCR a").ShouldBe("1");
     }
 
     [Fact]
@@ -207,8 +208,10 @@ public sealed class ForwardedCommandTests : IDisposable
         Leader.ServerInfo.WriteRefusal = "MISCONF the disk is full";
 
         _nodes.Lines(Follower, "INCR a", "MULTI", "INCR a", "EXEC", "GET a").ShouldBe(
-            "ERR MISCONF the disk is full OK QUEUED "
-            + "ERR EXECABORT Transaction discarded because of: MISCONF the disk is full (nil)");
+            "ERR MISCONF the disk is full OK ERR MISCONF the disk is full "
+            + "ERR EXECABORT Transaction discarded because of previous errors. (nil)");
+        _nodes.Lines(Follower, "MULTI", "INCR a", "EXEC", "GET a").ShouldBe(
+            "OK QUEUED ERR EXECABORT Transaction discarded because of: MISCONF the disk is full (nil)");
     }
 
     [Fact]

@@ -106,7 +106,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
             tracking.Broadcasts.Add(tracker, from.Block().ToArray());
     }
 
-    // In a transaction, EXEC comes first, and is the only command of the batch.
+    // Of a transaction that the caller has queued, only the leading EXEC goes into the batch.
     private void ReadCommands(ref ByteReader from, RemoteSession remote, bool isTransaction)
     {
         remote.Arguments.Clear();
@@ -118,6 +118,12 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
             if (transaction is null || remote.Commands.Count == 0)
             {
                 remote.Commands.Add(spec, arguments);
+                continue;
+            }
+
+            if (spec.Role == TransactionRole.Executes)
+            {
+                transaction = null;
                 continue;
             }
 

@@ -1,9 +1,12 @@
+using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Protocol.Resp;
+using ProtocolVersion = KvStore.Core.Replication.Messages.ProtocolVersion;
 
 namespace KvStore.Commands.Remote.Caller;
 
@@ -16,6 +19,8 @@ namespace KvStore.Commands.Remote.Caller;
 /// writes to other groups. Repeats of one command do not wait for each other.</item>
 /// <item>In this node's group, the commands up to the last write that needs the leader go there. The rest are left
 /// for the dispatcher.</item>
+/// <item>A transaction of simple commands counts as one command, but is never in flight together with a request to
+/// another group.</item>
 /// </list>
 /// </summary>
 internal sealed class PipelineSender(
@@ -26,6 +31,7 @@ internal sealed class PipelineSender(
     // Reused: the first _count belong to the pipeline that is being sent.
     private readonly List<Share> _shares = [];
     private int _count;
+    private bool _refusesWrites;
 
     /// <summary>The subcommand, or else the command, at a place in a batch; null if it is unknown.</summary>
     public static CommandSpec? SpecOf(CommandBatch batch, int at) =>
@@ -38,12 +44,12 @@ internal sealed class PipelineSender(
         placement.ReachOf(spec) is Reach.Keys or Reach.Transfer or Reach.EachKey or Reach.Script or Reach.Import
         && !spec.Has(CommandFlags.Blocking | CommandFlags.Watches);
 
-    /// <summary>Sends the current command, which is simple, and later ones. False if its target has no node.</summary>
+    /// <summary>Sends the current simple command or EXEC, and later ones. False if its target has no node.</summary>
     public bool TrySend(CommandBatch batch, string group, Target target, ref readonly CommandContext context)
     {
         var client = targets.RoutesOf(context.Session);
         _count = 0;
-        ShareOf(group).Add(batch.Next - 1, context.Spec, target);
+        ShareOf(group).Add(batch.Next - 1, batch.Next - 1, context.Spec, target);
         if (MayLookAhead(client, in context))
             LookAhead(batch, client, in context);
 
@@ -51,6 +57,8 @@ internal sealed class PipelineSender(
         {
             var share = _shares[i];
             var count = share.Group == _groups.Name ? share.ForLeader : share.Items.Count;
+            if (i == 0 && context.Session.Transaction is not null)
+                count = Math.Max(count, 1);
             var handle = count == 0
                 ? null
                 : targets.SessionAt(share.Group, share.Target, client);
@@ -64,35 +72,88 @@ internal sealed class PipelineSender(
     }
 
     // CLIENT PAUSE does not hold a connection whose command has already waited, and CLIENT CACHING is for one command.
-    private static bool MayLookAhead(ClientRoutes client, ref readonly CommandContext context) =>
+    private bool MayLookAhead(ClientRoutes client, ref readonly CommandContext context) =>
         client.StoredBytes < context.Limits.MaxOutputBytes
-        && context.Session is { Waiting: null, Tracking: not { HasCachingFlag: true } };
+        && context.Session is { Waiting: null, Tracking: not { HasCachingFlag: true } }
+        && (context.Session.Transaction is not { } queued || (SharesTransactions(context.Session) && IsSimple(queued)));
+
+    // A watch guards one transaction, and may be on another node. Cluster clients get MOVED for other groups.
+    private bool SharesTransactions(ClientSession session) =>
+        session.Watch is null && replica.Upgrades.Active >= ProtocolVersion.LastingFaults
+        && (_shares[0].Group == _groups.Name || !placement.IsClusterClient(session));
+
+    private bool IsSimple(Transaction transaction)
+    {
+        foreach (ref readonly var command in transaction.Commands)
+        {
+            if (!IsSimpleInTransaction((CommandSpec)command.Command))
+                return false;
+        }
+
+        return true;
+    }
+
+    private bool IsSimpleInTransaction(CommandSpec spec) => IsSimple(spec) && RequestFormat.RunsRemotely(spec);
 
     private void LookAhead(CommandBatch batch, ClientRoutes client, ref readonly CommandContext context)
     {
-        // EVAL loads its script, which a later EVALSHA in another group may need.
-        var only = LoadsScript(context.Spec) || context.IsClusterClient ? _shares[0] : null;
+        var (session, first) = (client.Session, _shares[0]);
+        var only = StaysInGroup(context.Spec) || context.IsClusterClient ? first : null;
+        _refusesWrites = context.Server.WriteRefusal is not null;
         for (var at = batch.Next; at < batch.Count && batch[at].IsText == batch[at - 1].IsText; at++)
         {
             if (client.HasAnswered(at))
                 continue;
             var arguments = batch.ArgumentsOf(in batch[at]);
-            if (SpecOf(batch, at) is not { } spec || !IsSimple(spec)
-                || !admission.MaySendAhead(spec, arguments, client.Session)
-                || GroupOf(spec, arguments, client.Session) is not { } group
-                || (ShareOf(group) is var share && only is not null && share != only))
+            if (SpecOf(batch, at) is not { } spec || !admission.MaySendAhead(spec, arguments, session))
                 return;
-            Assign(share, at, spec, arguments, in context);
-            only = LoadsScript(spec) ? share : only;
+            if (spec.Role == TransactionRole.Begins)
+            {
+                if (PipelinedTransaction.At(batch, at) is not { } transaction || !TryAdd(batch, transaction, session))
+                    return;
+                (at, only) = (transaction.Exec, first);
+                continue;
+            }
+
+            if (!IsSimple(spec)
+                || (_groups.IsRouting ? ShareOf(spec, placement.Of(spec, arguments, session)) : first) is not { } share
+                || (only is not null && share != only))
+                return;
+            var level = targets.LevelIn(share.Group, spec, arguments, session);
+            share.IsClosed |= _count > 1 && HandsOver(spec) && FollowsOtherWrites(share, spec);
+            share.Add(at, at, spec, Admit(share, level, spec.MayWrite, spec.Has(CommandFlags.Fast)));
+            only = StaysInGroup(spec) ? share : only;
             if (share.IsClosed && (only is not null || !_groups.IsRouting))
                 return;
         }
     }
 
-    private void Assign(
-        Share share, int at, CommandSpec spec, RequestArguments arguments, ref readonly CommandContext context)
+    private bool TryAdd(CommandBatch batch, PipelinedTransaction transaction, ClientSession session)
     {
-        var level = targets.LevelIn(share.Group, spec, arguments, context.Session);
+        var (share, exec, scope, isFast) = (_shares[0], SpecOf(batch, transaction.Exec)!, default(SlotScope), true);
+        if (_count > 1 || !SharesTransactions(session)
+            || !admission.MaySendAhead(exec, batch.ArgumentsOf(in batch[transaction.Exec]), session))
+            return false;
+        for (var at = transaction.Multi + 1; at < transaction.Exec; at++)
+        {
+            var (spec, arguments) = (SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]));
+            if (!IsSimpleInTransaction(spec) || !admission.MaySendAhead(spec, arguments, session))
+                return false;
+            isFast &= spec.Has(CommandFlags.Fast);
+            if (_groups.IsRouting)
+                scope = scope.With(placement.Of(spec, arguments, session));
+        }
+
+        if (_groups.IsRouting && ShareOf(exec, scope) != share)
+            return false;
+        var target = Admit(share, transaction.LevelAt(session.Levels), transaction.MayWrite, isFast);
+        share.Add(transaction.Multi, transaction.Exec, exec, target);
+        return !share.IsClosed;
+    }
+
+    // Returns the target of a command or transaction, and closes the share if that must wait for its turn.
+    private Target Admit(Share share, ConsistencyLevel level, bool mayWrite, bool isFast)
+    {
         var target = level switch
         {
             ConsistencyLevel.One => Target.Replica,
@@ -102,25 +163,18 @@ internal sealed class PipelineSender(
         if (share.Group == _groups.Name && target != Target.Round)
         {
             // A slow read stays here: it may run in slices. A node that cannot log writes cannot apply the leader's.
-            share.IsClosed |= !(spec.MayWrite || spec.Has(CommandFlags.Fast))
-                || context.Server.WriteRefusal is not null;
-            target = spec.MayWrite ? target : Target.Replica;
+            share.IsClosed |= !(mayWrite || isFast) || _refusesWrites;
+            target = mayWrite ? target : Target.Replica;
         }
 
         if (target != Target.Replica && target != share.Target)
             share.IsClosed |= share.ForLeader > 0 || !targets.HasLeader(share.Group, target);
-        share.IsClosed |= HandsOver(spec) && FollowsOtherWrites(share, spec);
-        share.Add(at, spec, target);
+        return target;
     }
 
     // Null if it must wait for its turn, and so must all after it.
-    private string? GroupOf(CommandSpec spec, RequestArguments arguments, ClientSession session)
-    {
-        if (!_groups.IsRouting)
-            return _groups.Name;
-        var scope = placement.Of(spec, arguments, session);
-        return scope.IsFenced || placement.IsCrossSlot(spec, scope) ? null : scope.Owner;
-    }
+    private Share? ShareOf(CommandSpec spec, SlotScope scope) =>
+        scope.IsFenced || placement.IsCrossSlot(spec, scope) || scope.Owner is null ? null : ShareOf(scope.Owner);
 
     private bool FollowsOtherWrites(Share own, CommandSpec spec)
     {
@@ -136,16 +190,27 @@ internal sealed class PipelineSender(
     private void Send(
         CommandBatch batch, SessionHandle handle, Share share, int count, ref readonly CommandContext context)
     {
+        var (session, queued) = (context.Session, context.Session.Transaction);
+        var items = CollectionsMarshal.AsSpan(share.Items)[..count];
         handle.Client.Ask(handle);
-        for (var i = 0; i < count; i++)
-            handle.Items.Add(share.Items[i]);
-        handle.HasScript = context.Session.Tracking is not null && HasScript(batch, handle.Items);
+        handle.Items.AddRange(items);
+        handle.HasScript = session.Tracking is not null && HasScript(batch, handle.Items, queued);
         writer.Begin(handle, in context);
-        handle.IsOptional = handle is { Target: Target.Leader, Link.IsPeer: true };
-        foreach (var at in handle.Items)
+        handle.IsOptional = queued is null && handle is { Target: Target.Leader, Link.IsPeer: true };
+        if (queued is not null)
+            writer.Add(queued, isFollowed: count > 1);
+        for (var i = queued is null ? 0 : 1; i < count; i++)
         {
-            var (spec, session) = (SpecOf(batch, at)!, context.Session);
-            var arguments = batch.ArgumentsOf(in batch[at]);
+            var (spec, arguments) = (SpecOf(batch, items[i])!, batch.ArgumentsOf(in batch[items[i]]));
+            if (spec.Role == TransactionRole.Begins && PipelinedTransaction.At(batch, items[i]) is { } transaction)
+            {
+                writer.Add(batch, transaction);
+                handle.IsOptional &= transaction.LevelAt(session.Levels) == ConsistencyLevel.One
+                    && !transaction.MayWrite;
+                i += transaction.Acknowledgements;
+                continue;
+            }
+
             writer.Add(spec, arguments);
             handle.IsOptional = handle.IsOptional && admission.MayRunWithoutLeader(spec, arguments, session);
         }
@@ -167,10 +232,20 @@ internal sealed class PipelineSender(
         return _shares[_count++];
     }
 
-    private static bool HasScript(CommandBatch batch, List<int> items) =>
-        items.Exists(at => SpecOf(batch, at)!.IsScript);
+    private static bool HasScript(CommandBatch batch, List<int> items, Transaction? queued)
+    {
+        foreach (ref readonly var command in queued is null ? [] : queued.Commands)
+        {
+            if (command.Command is CommandSpec { IsScript: true })
+                return true;
+        }
 
-    private static bool LoadsScript(CommandSpec spec) => spec.ExecutesOthers && spec.Name is "eval" or "eval_ro";
+        return items.Exists(at => SpecOf(batch, at)!.IsScript);
+    }
+
+    // EVAL loads its script, which a later EVALSHA in another group may need.
+    private static bool StaysInGroup(CommandSpec spec) =>
+        spec.ExecutesOthers && spec.Name is "eval" or "eval_ro" or "exec";
 
     private static bool HandsOver(CommandSpec spec) =>
         spec.Has(CommandFlags.Leader) || spec.IsDelete || spec.ExecutesOthers;
@@ -203,13 +278,14 @@ internal sealed class PipelineSender(
             Items.Clear();
         }
 
-        public void Add(int at, CommandSpec spec, Target target)
+        public void Add(int first, int last, CommandSpec spec, Target target)
         {
             if (spec.MayWrite)
                 _hasOtherWrites |= !ReferenceEquals(_firstWrite ??= spec, spec);
             if (IsClosed)
                 return;
-            Items.Add(at);
+            for (var at = first; at <= last; at++)
+                Items.Add(at);
             if (target != Target.Replica)
                 (ForLeader, Target) = (Items.Count, target);
         }

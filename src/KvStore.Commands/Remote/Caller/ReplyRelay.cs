@@ -30,6 +30,8 @@ internal sealed class ReplyRelay(
     private static readonly byte[] NoLeader = Line(Errors.NoLeader);
     private static readonly byte[] NoRound = Line(Errors.NoRound);
     private static readonly byte[] SlotMoving = Line(Errors.SlotMoving);
+    private static readonly byte[] Ok = [.. "+OK\r\n"u8];
+    private static readonly byte[] Queued = [.. "+QUEUED\r\n"u8];
 
     /// <summary>The reply to a command that may have run on a node whose link was lost.</summary>
     public static ReadOnlyMemory<byte> UnknownOutcome(SessionHandle handle) =>
@@ -66,7 +68,7 @@ internal sealed class ReplyRelay(
         // The first request is that of the current command.
         var first = client.Asked.Count > 0 ? client.Asked[0] : null;
         foreach (var handle in client.Asked)
-            StoreReplies(batch, handle);
+            TakeReplies(batch, handle);
         client.ClearAsked();
         if (client.TryTake(batch.Next - 1, out var reply))
             return Relay(reply, client, ref context);
@@ -77,45 +79,64 @@ internal sealed class ReplyRelay(
             : retries.AfterBounce(first, ref context);
     }
 
-    private void StoreReplies(CommandBatch batch, SessionHandle handle)
+    private void TakeReplies(CommandBatch batch, SessionHandle handle)
     {
-        var (client, items, replies) = (handle.Client, handle.Items, handle.Replies);
-        if (handle.Target == Target.Leader)
-            NoteLeaderCall(handle);
-        else if (handle is { Target: Target.Round, Replies.Count: > 0, Client.IsInBlockingCommand: false })
-            statistics.CountAtLevel(handle.Level, handle.SentAt, handle.Replies.Count);
-
         // They are blind writes and reads, so running them again in order leaves the same data.
-        if (HasFailedOptional(handle))
-        {
-            client.Session.DeletesHere = true;
-            return;
-        }
+        handle.Client.Session.DeletesHere |= HasFailedOptional(handle);
+        var answered = HasFailedOptional(handle) ? 0 : StoreReplies(batch, handle);
+        if (handle.Target == Target.Leader)
+            NoteLeaderCall(handle, answered);
+        else if (answered > 0 && handle is { Target: Target.Round, Client.IsInBlockingCommand: false })
+            statistics.CountAtLevel(handle.Level, handle.SentAt, answered);
+    }
 
+    // Returns the number of commands and transactions that the callee has answered.
+    private int StoreReplies(CommandBatch batch, SessionHandle handle)
+    {
+        var (client, items, replies, answered) = (handle.Client, handle.Items, handle.Replies, 0);
         var ranHere = handle.IsInOwnRound && handle.Outcome != RunOutcome.Failed;
 
         // After a lost link, a read before a write fails too: if it were sent again, it could see that write. After an
         // overdue request, each later command for the leader would wait as long again.
         for (var i = 0; i < items.Count; i++)
         {
-            var at = items[i];
-            var calls = i < replies.Count ? handle.Calls?[i].ToLookup(static call => call.Step) : null;
-            if (i < replies.Count || handle.Outcome == RunOutcome.Failed)
+            // A transaction shares the fate of its EXEC. If that was handed back, it begins again with MULTI.
+            var transaction = batch[items[i]].Command is CommandSpec { Role: TransactionRole.Begins }
+                ? PipelinedTransaction.At(batch, items[i])
+                : null;
+            var first = i;
+            i += transaction?.Acknowledgements ?? 0;
+            var (at, hasReply) = (items[i], i < replies.Count);
+            var calls = hasReply ? handle.Calls?[i].ToLookup(static call => call.Step) : null;
+            if (hasReply || handle.Outcome == RunOutcome.Failed)
                 client.Store(at, new(replies[Math.Min(i, replies.Count - 1)], ranHere, calls));
             else if (handle.Outcome == RunOutcome.Lost && i < handle.Unrepeatable)
                 client.Store(at, new(UnknownOutcome(handle)));
-            else if (handle.Outcome == RunOutcome.Overdue && at >= batch.Next && NeedsLeader(batch, at, handle))
+            else if (handle.Outcome == RunOutcome.Overdue && at >= batch.Next
+                && NeedsLeader(batch, at, transaction, handle))
                 client.Store(at, new(handle.Target == Target.Round ? NoRound : NoLeader));
+            else
+                continue;
+            answered += hasReply ? 1 : 0;
+            for (var step = first; step < i; step++)
+                client.Store(items[step], hasReply ? new(replies[step], ranHere) : new(step == first ? Ok : Queued));
         }
+
+        return answered;
     }
 
     private static bool HasFailedOptional(SessionHandle handle) =>
         handle is { IsOptional: true, Outcome: RunOutcome.Lost or RunOutcome.Overdue or RunOutcome.Unreached };
 
-    private bool NeedsLeader(CommandBatch batch, int at, SessionHandle handle) => Target.Replica != targets.Of(
-        handle.Link.Group, PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]), handle.Client.Session);
+    private bool NeedsLeader(CommandBatch batch, int at, PipelinedTransaction? transaction, SessionHandle handle)
+    {
+        var (session, spec) = (handle.Client.Session, PipelineSender.SpecOf(batch, at)!);
+        return transaction is { } whole
+            ? whole.LevelAt(session.Levels) != ConsistencyLevel.One
+            : targets.Of(handle.Link.Group, spec, batch.ArgumentsOf(in batch[at]), session) != Target.Replica;
+    }
 
-    private void NoteLeaderCall(SessionHandle handle)
+    private void NoteLeaderCall(SessionHandle handle, int answered)
     {
         handle.Client.EndTransfer(handle);
         forwards.Failed += handle is { Outcome: RunOutcome.Lost, Unrepeatable: > 0, IsOptional: false } ? 1 : 0;
@@ -125,7 +146,7 @@ internal sealed class ReplyRelay(
         // The round trip began after the whole batch had arrived, so it is a barrier for the batch's later reads.
         handle.Client.Session.IsCaughtUp |= handle.Link.IsPeer && !handle.Client.IsInBlockingCommand;
         if (!handle.Client.IsInBlockingCommand)
-            statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, Math.Max(handle.Replies.Count, 1));
+            statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, Math.Max(answered, 1));
     }
 
     private Verdict Relay(RemoteReply answer, ClientRoutes client, ref CommandContext context)
@@ -140,6 +161,12 @@ internal sealed class ReplyRelay(
             RelayTransaction(answer, ref context);
         else
             context.Reply.Relay(reply.Span);
+
+        // The callee has already admitted these. They are kept for the monitors, which see them with EXEC.
+        var queue = session.Transaction;
+        queue?.Add(spec, context.Arguments, bytes: 0);
+        if (spec.Role == TransactionRole.Begins)
+            session.Transaction = new Transaction();
         if (spec.Has(CommandFlags.Watches) && !RespValues.IsError(reply))
         {
             var watch = session.Watch ??= new Watch();
@@ -155,7 +182,7 @@ internal sealed class ReplyRelay(
 
         if (ranHere)
             context.Reply.ForgetError();
-        else if (!spec.Has(CommandFlags.Blocking))
+        else if (queue is null && !spec.Has(CommandFlags.Blocking))
             executor.NoteRelayed(spec, context.Arguments, session, context.Reply);
         ShowCalls(answer, step: 0, in context);
         if (context.Reply.HasError)

@@ -69,14 +69,26 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     {
         Write(spec, arguments);
         _commands++;
-        RaiseLevel(CommandLevels.Of(spec, arguments, _handle.Client.Session.Levels));
+        if (_handle.Target == Target.Round)
+            RaiseLevel(CommandLevels.Of(spec, arguments, _handle.Client.Session.Levels));
         if (spec.MayWrite)
             _handle.Unrepeatable = _commands;
     }
 
-    /// <summary>Adds the commands of a transaction, which has one reply.</summary>
-    public void Add(Transaction transaction)
+    /// <summary>Adds a later transaction from MULTI to EXEC. The callee queues it, and answers each command.</summary>
+    public void Add(CommandBatch batch, PipelinedTransaction transaction)
     {
+        for (var at = transaction.Multi; at <= transaction.Exec; at++, _commands++)
+            Write(PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]));
+        RaiseLevel(_handle.Client.Session.Levels.Strongest);
+        if (transaction.MayWrite)
+            _handle.Unrepeatable = _commands;
+    }
+
+    /// <summary>Adds the transaction that this node has queued, as the first command. It has one reply.</summary>
+    public void Add(Transaction transaction, bool isFollowed)
+    {
+        _commands++;
         RequestFormat.WriteCommand(transport.Frame, Exec);
         RaiseLevel(_handle.Client.Session.Levels.Strongest);
         foreach (ref readonly var command in transaction.Commands)
@@ -89,6 +101,9 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
             if (!spec.Has(CommandFlags.ReadOnly) && spec.Name != "select")
                 _handle.Unrepeatable = 1;
         }
+
+        if (isFollowed)
+            RequestFormat.WriteCommand(transport.Frame, Exec);
     }
 
     public void End()

@@ -131,7 +131,18 @@ internal sealed class Router(
     private Verdict Send(CommandBatch batch, string group, Target target, ref CommandContext context)
     {
         var (spec, session, client) = (context.Spec, context.Session, targets.RoutesOf(context.Session));
-        if (pipelines.IsSimple(spec))
+        var isTransaction = spec.Role == TransactionRole.Executes;
+
+        // A watch on this node does not see all writes on that one.
+        if (isTransaction && session.Watch is { Keys.Count: > 0 } or { IsBroken: true }
+            && targets.SessionAt(group, target, client) is not null)
+        {
+            context.Connections.Discard(session);
+            context.Reply.NullArray();
+            return Verdict.Answered;
+        }
+
+        if (isTransaction || pipelines.IsSimple(spec))
         {
             if (!pipelines.TrySend(batch, group, target, in context))
                 return retries.AwaitNode(group, target, ref context);
@@ -144,36 +155,13 @@ internal sealed class Router(
         if (handle is null)
             return retries.AwaitNode(group, target, ref context);
 
-        // A watch on this node does not see all writes on that one.
-        if (spec.Role == TransactionRole.Executes && session.Watch is { Keys.Count: > 0 } or { IsBroken: true })
-        {
-            context.Connections.Discard(session);
-            context.Reply.NullArray();
-            return Verdict.Answered;
-        }
-
         client.Ask(handle);
         handle.Items.Add(batch.Next - 1);
-        handle.HasScript = session is { Tracking: not null, Transaction: { } queued } && HasScript(queued);
         writer.Begin(handle, in context);
-        if (spec.Role == TransactionRole.Executes)
-            writer.Add(session.Transaction!);
-        else
-            writer.Add(spec, context.Arguments);
+        writer.Add(spec, context.Arguments);
         writer.End();
         context.Suspend(spec.Has(CommandFlags.Blocking) ? Block(handle, in context) : client);
         return Verdict.Wait;
-    }
-
-    private static bool HasScript(Transaction transaction)
-    {
-        foreach (ref readonly var command in transaction.Commands)
-        {
-            if (command.Command is CommandSpec { IsScript: true })
-                return true;
-        }
-
-        return false;
     }
 
     private BlockedClient Block(SessionHandle handle, ref readonly CommandContext context)

@@ -15,7 +15,10 @@ internal enum RequestFlags : byte
     /// <summary>The replies are in RESP3.</summary>
     Resp3 = 1,
 
-    /// <summary>The first command is EXEC, and the others are its transaction.</summary>
+    /// <summary>
+    /// The first command is EXEC, and the others are its transaction. From protocol 16 on, a second EXEC may end that,
+    /// and a pipeline follow.
+    /// </summary>
     Transaction = 2,
 
     /// <summary>It was sent to the callee as the leader.</summary>

@@ -1,0 +1,37 @@
+using System.Runtime.InteropServices;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>A whole transaction in the part of a batch that the dispatcher has not reached yet.</summary>
+/// <param name="Multi">The place of its MULTI in the batch.</param>
+/// <param name="Exec">The place of its EXEC.</param>
+/// <param name="MayWrite">True if one of its commands may write.</param>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct PipelinedTransaction(int Multi, int Exec, bool MayWrite)
+{
+    /// <summary>The number of its replies before that of EXEC.</summary>
+    public int Acknowledgements => Exec - Multi;
+
+    /// <summary>The transaction of a MULTI; null unless only known, queued commands lead up to an EXEC.</summary>
+    public static PipelinedTransaction? At(CommandBatch batch, int multi)
+    {
+        var mayWrite = false;
+        for (var at = multi + 1; at < batch.Count && batch[at].IsText == batch[multi].IsText; at++)
+        {
+            var spec = PipelineSender.SpecOf(batch, at);
+            if (spec?.Role != TransactionRole.Queued)
+                return spec?.Role == TransactionRole.Executes ? new(multi, at, mayWrite) : null;
+            mayWrite |= spec.MayWrite;
+        }
+
+        return null;
+    }
+
+    /// <summary>Its level on a connection that watches no key.</summary>
+    public ConsistencyLevel LevelAt(ConsistencyLevels levels) =>
+        MayWrite || levels.Strongest > ConsistencyLevel.Leader ? levels.Strongest : levels.Read;
+}
