@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
@@ -142,10 +143,12 @@ public sealed partial class RequestParser
         return TryTakeArray(ref bytes, buffer, ref position, end, batch);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private bool TryTakeArray(ref byte bytes, byte[] buffer, ref int position, int end, CommandBatch batch)
     {
-        var at = position + 1;
-        if (!TryReadLength(ref bytes, ref at, end, out var count) || count > _limits.MaxArguments)
+        var at = position;
+        var count = ReadLength(ref bytes, ref at, end, '*');
+        if (count < 0 || count > _limits.MaxArguments)
             return false;
         if (count == 0)
         {
@@ -156,10 +159,8 @@ public sealed partial class RequestParser
         var longest = 0;
         for (var i = 0; i < count; i++)
         {
-            if (at >= end || Unsafe.Add(ref bytes, at) != '$')
-                return GiveBack(batch, first);
-            at++;
-            if (!TryReadLength(ref bytes, ref at, end, out var length) || end - at < length + 2)
+            var length = ReadLength(ref bytes, ref at, end, '$');
+            if (length < 0 || end - at < length + 2)
                 return GiveBack(batch, first);
             if (Unsafe.ReadUnaligned<ushort>(ref Unsafe.Add(ref bytes, at + length)) != CrLf)
                 return GiveBack(batch, first);
@@ -216,29 +217,24 @@ public sealed partial class RequestParser
     // CRLF as a little-endian word.
     private const ushort CrLf = '\r' | ('\n' << 8);
 
-    // Up to seven digits without a sign or a leading zero, and CRLF. Everything rarer is left to the assembly.
+    // The type, up to seven digits without a sign or a leading zero, and CRLF. Everything rarer gives -1, and is left
+    // to the assembly.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TryReadLength(ref byte bytes, ref int position, int end, out int length)
+    private static int ReadLength(ref byte bytes, ref int at, int end, char type)
     {
-        length = 0;
-        var at = position;
-        if (end - at < 3)
-            return false;
-        var digit = (uint)(Unsafe.Add(ref bytes, at) - '0');
-        if (digit > 9)
-            return false;
-        var value = (int)digit;
-        at++;
-        var limit = value == 0 ? at : Math.Min(end - 2, position + 7);
-        while (at < limit && (digit = (uint)(Unsafe.Add(ref bytes, at) - '0')) <= 9)
-        {
-            value = (value * 10) + (int)digit;
-            at++;
-        }
-        if (end - at < 2 || Unsafe.ReadUnaligned<ushort>(ref Unsafe.Add(ref bytes, at)) != CrLf)
-            return false;
-        position = at + 2;
-        length = value;
-        return true;
+        if (end - at < sizeof(uint))
+            return -1;
+        // With the first digit in the low byte. Nothing else remains if that is the only digit.
+        var word = BitOperations.RotateRight(
+            Unsafe.ReadUnaligned<uint>(ref Unsafe.Add(ref bytes, at)) ^ (uint)(type | ('0' << 8) | (CrLf << 16)), 8);
+        at += sizeof(uint);
+        if (word <= 9)
+            return (int)word;
+        var length = word & 0xFF00_00FF;
+        if (length - 1 > 8)
+            return -1;
+        while (at < end && length < 1_000_000 && (uint)(Unsafe.Add(ref bytes, at - 2) - '0') is <= 9 and var digit)
+            (length, at) = ((length * 10) + digit, at + 1);
+        return Unsafe.ReadUnaligned<ushort>(ref Unsafe.Add(ref bytes, at - 2)) == CrLf ? (int)length : -1;
     }
 }

@@ -71,6 +71,20 @@ public sealed class RequestParserProperties
         }).Check(PropertyRuns.Of(1000));
     }
 
+    [Fact]
+    public void A_damaged_length_is_read_alike_whole_and_byte_by_byte()
+    {
+        var random = new Random(TestSeed.Value);
+        for (var i = 0; i < 5_000; i++)
+        {
+            var bytes = ParsedRequests.Bytes(Encode(["echo", new('1', random.Next(1 << random.Next(8)))]));
+            bytes[random.Next(1, 20)] = "019/:-$*\r\n"u8[random.Next(10)];
+            bytes = bytes[..^random.Next(3)];
+            ParsedRequests.Of(RequestLimits.Default, bytes)
+                .ShouldBe(ParsedRequests.Of(RequestLimits.Default, bytes.Chunk(1)), Convert.ToHexString(bytes));
+        }
+    }
+
     private static List<byte[]> Cut(byte[] bytes, int[] cuts)
     {
         var pieces = new List<byte[]>();
