@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
@@ -134,7 +135,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 _tracked.BeginRequest((CommandSpec?)request.Command, in context);
             if (request.Command is null)
                 RejectUnknown(ref context, request.Error?.Message ?? Errors.UnknownCommand(in context), request.Error);
-            else
+            else if (!TryRunAtOnce((CommandSpec)request.Command, ref context, in state))
                 Dispatch(batch, (CommandSpec)request.Command, ref context, ref state);
             if (session.DefinesAt is { } level && !context.IsSuspended)
                 DefinitionChanges.Confirm(level, batch, ref context);
@@ -163,6 +164,18 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             || (session.Waiting is null && !session.IsInRounds && UsesLocalKeys(session)
                 && _dueFields.RunSlice(batch, commands: 1, session)));
 
+    private bool TryRunAtOnce(CommandSpec spec, ref CommandContext context, ref readonly NodeState state)
+    {
+        if (_blocking is not null || context.Session.Routes is not null
+            || !_admission.RunsAtOnce(spec, in context, in state))
+            return false;
+        if (context.Spec != spec)
+            (context.Spec, context.Session.LastCommand) = (spec, spec.Name);
+        _executor.Call(spec, ref context);
+        return true;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void Dispatch(CommandBatch batch, CommandSpec spec, ref CommandContext context, ref NodeState state)
     {
         if (spec.Subcommands.Count > 0 && context.Count > 1)
@@ -264,6 +277,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         session.Levels.Read <= ConsistencyLevel.Leader || session.Remote is not null;
 
     // Prefetches the keys of the next commands into the processor's cache.
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void FetchAhead(CommandBatch batch, IKeyspace keyspace)
     {
         var end = Math.Min(batch.Next + Keyspace.MaxAhead, batch.Count);

@@ -16,7 +16,7 @@ namespace KvStore.Commands.Execution;
 /// Decides whether a command runs, is refused, waits or is forwarded, whether a connection sent it, EXEC runs it or a
 /// script calls it. The order of the checks and their errors are those of Redis. Used on the store's turn.
 /// </summary>
-internal sealed class Admission(
+internal sealed partial class Admission(
     CommandViews views,
     Func<RequestLimits> limits,
     ClientPause pause,
@@ -174,7 +174,7 @@ internal sealed class Admission(
     private bool IsRouted(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         (_groups.IsActive && !placement.RunsHere(spec, arguments, session))
         || (session.Remote is { } remote
-            ? ((remote.IsFull || budget.IsSpent) && session.Waiting is null) || (spec.MayWrite && !MayWrite(remote))
+            ? IsHandedBack(spec, session, remote)
             : placement.NeedsOthers(spec, arguments, session));
 
     // The caller of a write that is handed back finds a node with a better disk.

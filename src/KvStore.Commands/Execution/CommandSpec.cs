@@ -154,6 +154,9 @@ public sealed class CommandSpec : CommandShape
     /// </summary>
     internal int MaxQuickArguments { get; private set; }
 
+    /// <summary>True for a command on one key, for which admission and dispatch have no rule of its own.</summary>
+    internal bool IsOrdinary { get; private set; }
+
     internal bool IsAnsweredWhileLoading => Has(CommandFlags.Loading);
 
     internal bool NeedsRoom => Has(CommandFlags.DenyOom);
@@ -193,6 +196,9 @@ public sealed class CommandSpec : CommandShape
     internal void Enter(int ordinal)
     {
         Ordinal = ordinal;
+        IsOrdinary = !MayUseSeveralKeys && !IsDelete && !ExecutesOthers
+            && Role == TransactionRole.Queued && Subcommands.Count == 0 && SinceProtocol == 0
+            && !Has(CommandFlags.Admin | CommandFlags.Blocking | CommandFlags.Routed | CommandFlags.OnlyLinearizable);
         MaxQuickArguments = Has(CommandFlags.Admin) ? 0
             : Complexity == "O(1)" ? int.MaxValue
             : Writes && Has(CommandFlags.Fast) && !MayUseSeveralKeys ? Math.Abs(Arity)

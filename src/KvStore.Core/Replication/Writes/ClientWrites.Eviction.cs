@@ -28,6 +28,10 @@ public sealed partial class ClientWrites
     /// <summary>True while that later call is not worth making yet.</summary>
     public bool IsEvictionPaused => IsMakingRoom && _context.ElapsedMs < _retryAtMs;
 
+    /// <summary>True if <see cref="MakeRoom"/> would succeed and have nothing to do.</summary>
+    public bool HasRoom => !Scope.IsOpen && !IsMakingRoom && _missedSinceMs is null
+        && _context.Settings.MemoryLimitBytes is var limit && (limit == 0 || _contents.Keyspace.MemoryBytes <= limit);
+
     private bool MayBeEvictedByPeer => _context.Settings.Eviction.IsVolatile() && _stream.HasPeers;
 
     /// <summary>
