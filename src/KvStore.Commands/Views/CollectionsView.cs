@@ -28,6 +28,9 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         members > 1 ? data.Writes.Create(new(database, key), type) : null;
 
     /// <inheritdoc/>
+    public PlainCollection? OpenPlain(ReadOnlySpan<byte> key) => data.Writes.OpenPlain(database, key, type);
+
+    /// <inheritdoc/>
     public bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry) =>
         Open(key).TryGet(member, out entry);
 
@@ -42,6 +45,8 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     /// <inheritdoc/>
     public bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member)
     {
+        if (OpenPlain(key) is { } plain)
+            return plain.Delete(member);
         if (data.Writes.Delete(Name(key, member)))
             return true;
         // Throws for a key of another type.
@@ -138,8 +143,13 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         data.Live.TryGet(Name(key, member), out entry);
 
     /// <summary>Writes a member, whatever the type of its key.</summary>
-    public void Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, long expiresAtMs) =>
-        data.Writes.Set(Name(key, member), value, expiresAtMs);
+    public void Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, long expiresAtMs)
+    {
+        if (expiresAtMs == 0 && OpenPlain(key) is { } plain)
+            plain.Set(member, value);
+        else
+            data.Writes.Set(Name(key, member), value, expiresAtMs);
+    }
 
     // A name is valid until the next one is made.
     private ReadOnlySpan<byte> Name(ReadOnlySpan<byte> key) => new StorageKey(database, key).In(ref _name);

@@ -26,6 +26,9 @@ public interface ICollections
     /// <summary>A faster way to set the first of so many members under an unused key; null if there is none.</summary>
     NewCollection? Create(ReadOnlySpan<byte> key, int members);
 
+    /// <summary>A faster way to make one write to an existing collection; null if there is none.</summary>
+    PlainCollection? OpenPlain(ReadOnlySpan<byte> key);
+
     /// <summary>Finds a member. Its value is valid until the next write.</summary>
     bool TryGet(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, out EntryView entry);
 

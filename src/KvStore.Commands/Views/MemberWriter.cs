@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Views;
@@ -38,12 +39,8 @@ public ref struct MemberWriter
     }
 
     /// <inheritdoc cref="ICollections.Set"/>
-    public bool Set(scoped ReadOnlySpan<byte> member, scoped ReadOnlySpan<byte> value)
-    {
-        var exists = TryGet(member, out var entry);
-        _view.Write(_key, member, value, exists ? entry.ExpiresAtMs : _expiresAtMs);
-        return !exists;
-    }
+    public bool Set(scoped ReadOnlySpan<byte> member, scoped ReadOnlySpan<byte> value) =>
+        _view.OpenPlain(_key) is { } plain ? plain.Set(member, value) : ReadAndSet(member, value);
 
     /// <inheritdoc cref="ICollections.Add"/>
     public void Add(scoped ReadOnlySpan<byte> member, scoped ReadOnlySpan<byte> value)
@@ -57,5 +54,13 @@ public ref struct MemberWriter
     {
         if (_expiresAtMs == Unchecked)
             _expiresAtMs = _view.Check(_key);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private bool ReadAndSet(scoped ReadOnlySpan<byte> member, scoped ReadOnlySpan<byte> value)
+    {
+        var exists = TryGet(member, out var entry);
+        _view.Write(_key, member, value, exists ? entry.ExpiresAtMs : _expiresAtMs);
+        return !exists;
     }
 }

@@ -23,11 +23,11 @@ public static class ByteHash
         ulong a, b;
         if (length > 16)
         {
-            var i = 0;
-            for (; length - i > 16; i += 16)
-                seed = Mix(Read64(ref p, i) ^ P1, Read64(ref p, i + 8) ^ seed);
-            a = Read64(ref p, length - 16);
-            b = Read64(ref p, length - 8);
+            ref var last = ref Unsafe.Add(ref p, length - 16);
+            for (; Unsafe.IsAddressLessThan(ref p, ref last); p = ref Unsafe.Add(ref p, 16))
+                seed = Mix(Read64(ref p, 0) ^ P1, Read64(ref p, 8) ^ seed);
+            a = Read64(ref last, 0);
+            b = Read64(ref last, 8);
         }
         else if (length >= 8)
         {

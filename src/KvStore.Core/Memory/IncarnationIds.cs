@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
 
 namespace KvStore.Core.Memory;
 
@@ -14,17 +13,17 @@ internal sealed class IncarnationIds
     /// <summary>Names come from clients too, and must not use up the indexes.</summary>
     private const int MaxCountForNames = 1 << 16;
 
-    private readonly List<IncarnationId> _ids = [IncarnationId.None];
     private readonly Dictionary<IncarnationId, int> _indexes = new() { [IncarnationId.None] = 0 };
+    private IncarnationId[] _ids = [IncarnationId.None];
     private IncarnationId _lastId;
     private int _lastIndex;
 
-    public IncarnationId this[int index] => CollectionsMarshal.AsSpan(_ids)[index];
+    public IncarnationId this[int index] => _ids[index];
 
     /// <summary>As <see cref="IndexOf"/>, for an id within a name. False if it is new and there are many.</summary>
     public bool TryIndexOf(IncarnationId id, out int index)
     {
-        var hasIndex = _ids.Count < MaxCountForNames || _indexes.ContainsKey(id);
+        var hasIndex = id == _lastId || _indexes.Count < MaxCountForNames || _indexes.ContainsKey(id);
         index = hasIndex ? IndexOf(id) : 0;
         return hasIndex;
     }
@@ -34,17 +33,20 @@ internal sealed class IncarnationIds
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int IndexOf(IncarnationId id) => id == _lastId ? _lastIndex : id == IncarnationId.None ? 0 : LookUp(id);
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private int LookUp(IncarnationId id)
     {
         if (!_indexes.TryGetValue(id, out var index))
         {
-            index = _ids.Count;
+            index = _indexes.Count;
             if (index == MaxCount)
             {
                 throw new InvalidOperationException(
                     $"The keyspace holds versions of {MaxCount} process starts, and a record can tell no more apart.");
             }
-            _ids.Add(id);
+            if (index == _ids.Length)
+                Array.Resize(ref _ids, 2 * index);
+            _ids[index] = id;
             _indexes.Add(id, index);
         }
         (_lastId, _lastIndex) = (id, index);

@@ -35,6 +35,7 @@ internal static unsafe class Varint
     }
 
     /// <summary>Writes a number, and moves past it.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Write(ref Span<byte> rest, ulong value)
     {
         var length = 0;

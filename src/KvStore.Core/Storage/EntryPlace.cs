@@ -39,6 +39,9 @@ internal unsafe struct EntryPlace
 
     public readonly bool IsMember => Type is not (KeyType.None or KeyTypes.Expiry);
 
+    /// <summary>Whether it is the own entry of a key that has neither members nor an expiry entry.</summary>
+    public readonly bool IsOfPlainRecord => Type == KeyType.None && (Key == null || Key->Form == RecordForm.Plain);
+
     public readonly LargeSet* Set => Page == null ? null : (LargeSet*)Page->Owner;
 
     /// <summary>The page of a member.</summary>
@@ -55,6 +58,7 @@ internal unsafe struct EntryPlace
 
     public readonly MemberHeader Header
     {
+        [MethodImpl(MethodImplOptions.NoInlining)]
         get
         {
             var members = Members;

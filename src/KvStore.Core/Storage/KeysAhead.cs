@@ -16,10 +16,11 @@ internal sealed unsafe class KeysAhead(Partition[] partitions)
     private int _count;
 
     /// <summary>Fetches the bucket of a key, and the digest that a write of it changes.</summary>
-    public void Add(int slot, ulong hash)
+    public void Add(ReadOnlySpan<byte> key, ulong hash)
     {
-        if (!Sse.IsSupported || _count == _keys.Length)
+        if (!Sse.IsSupported || _count == _keys.Length || (_count > 0 && _keys[_count - 1].Hash == hash))
             return;
+        var slot = Slot.Of(key);
         var partition = slot / Keyspace.SlotsPerPartition;
         Sse.Prefetch0(Unsafe.AsPointer(ref partitions[partition].Keys.Buckets[hash]));
         partitions[partition].Digests.FetchAhead(slot);

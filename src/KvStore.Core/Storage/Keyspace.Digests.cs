@@ -109,14 +109,14 @@ public sealed unsafe partial class Keyspace
     /// <summary>Gives a key of a suspect slot an entry that is older than what it seems to have.</summary>
     public void Restore(ReadOnlySpan<byte> key, in EntryView entry)
     {
-        var place = Find(key, out var partition);
+        var place = Find(key, out _);
         if (!place.Exists || !IsSuspect(place.Slot))
         {
             throw new CorruptStateException(
                 $"An entry of slot {place.Slot} was to be set back, and there is none or the slot is sound.");
         }
         var previous = VersionStamp.None;
-        Store(partition, ref place, key, entry, ref previous);
+        Store(ref place, key, entry, ref previous, out _);
     }
 
     /// <summary>

@@ -114,7 +114,7 @@ public sealed unsafe partial class Keyspace
         Partition partition, scoped ref EntryPlace place, ReadOnlySpan<byte> key, scoped in EntryView entry)
     {
         UsesFieldDeadlines = true;
-        var stored = StoreMember(partition, ref place, key, entry.IsLapsed ? FieldExpirer.Unexpired(entry) : entry);
+        StoreMember(partition, ref place, key, entry.IsLapsed ? FieldExpirer.Unexpired(entry) : entry, out var stored);
         UsesManyFieldDeadlines |= partition.MembersOf(place.Key).First.Count > LargeSets.MembersPerStep;
         if (partition.MembersOf(place.Key).HasLapsed)
         {

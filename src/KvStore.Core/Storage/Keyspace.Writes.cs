@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using KvStore.Core.Memory;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
@@ -40,6 +41,9 @@ public sealed unsafe partial class Keyspace
 
     private readonly byte[] _written = new byte[CopiedValueBytes];
 
+    /// <summary>False if the entry that was applied last can have no <see cref="TypeConflictOf"/>.</summary>
+    internal bool LastKeyHasSeveralSets { get; private set; }
+
     /// <summary>Keeps <paramref name="entry"/> if it is newer than what the key has.</summary>
     /// <param name="key">The key.</param>
     /// <param name="entry">The entry; its value may be the one that the keyspace has for the key.</param>
@@ -47,15 +51,25 @@ public sealed unsafe partial class Keyspace
     /// <param name="stored">The entry as the keyspace has it now, where the outcome is
     /// <see cref="ApplyOutcome.Applied"/>.</param>
     /// <param name="displaced">Is shown the older entry before it is overwritten.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public ApplyOutcome Apply(
         ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp previous, out EntryView stored,
         DisplacedEntry? displaced = null)
+    {
+        Locate(key, out var place);
+        return ApplyAt(ref place, key, entry, out previous, out stored, displaced);
+    }
+
+    /// <summary>As <see cref="Apply"/>, at the place that a lookup has found for the key.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal ApplyOutcome ApplyAt(
+        scoped ref EntryPlace place, ReadOnlySpan<byte> key, scoped in EntryView entry, out VersionStamp previous,
+        out EntryView stored, DisplacedEntry? displaced)
     {
         previous = VersionStamp.None;
         stored = default;
         if (entry.Version <= FlushVersion)
             return ApplyOutcome.Superseded;
-        var partition = Locate(key, out var place);
         if (_newest < entry.Version)
             _newest = entry.Version;
         // A new member must be newer than what its key was given since.
@@ -71,9 +85,9 @@ public sealed unsafe partial class Keyspace
         }
         else if (displaced is not null && place.Exists && previous > displaced.Known)
         {
-            displaced.Keep(place.Read(_codec));
+            Show(ref place, displaced);
         }
-        stored = Store(partition, ref place, key, entry, ref previous);
+        Store(ref place, key, entry, ref previous, out stored);
         return outcome;
     }
 
@@ -86,8 +100,7 @@ public sealed unsafe partial class Keyspace
     /// <summary>Stores a client's new collection under a key for which <see cref="MayAddWhole"/> is true.</summary>
     internal void Add(ReadOnlySpan<byte> key, PackedBuilder members)
     {
-        _recent.Use(key);
-        var partition = LocateKey(key, _recent.Hash, _recent.Slot, out var place);
+        var partition = LocateOwner(key, out var place);
         CorruptStateException.ThrowUnless(
             place.Key == null && members.Newest > FlushVersion, "A key was written while its collection was built.");
         members.Store(partition, ref place, key);
@@ -106,6 +119,9 @@ public sealed unsafe partial class Keyspace
         if (Changes.HasListeners)
             Changes.ReportWritten(name, stored, isVisible: true);
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Show(ref EntryPlace place, DisplacedEntry displaced) => displaced.Keep(place.Read(_codec));
 
     // Whether an entry takes the place of one with the same version.
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -126,55 +142,56 @@ public sealed unsafe partial class Keyspace
     /// <summary>
     /// Writes an entry and drops what it covers, and raises <paramref name="previous"/> to the newest version of that.
     /// </summary>
-    private EntryView Store(
-        Partition partition,
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Store(
         scoped ref EntryPlace place,
         ReadOnlySpan<byte> key,
         scoped in EntryView entry,
-        scoped ref VersionStamp previous)
+        scoped ref VersionStamp previous,
+        out EntryView stored)
     {
+        var partition = PartitionOf(place.Slot);
         // Clients see no change when an expired key is deleted, or an absent key gets a deadline.
         var isVisible = Changes.HasListeners && (entry.Kind != EntryKind.Deleted || !HasOnlyLapsed(partition, place));
         var hasDeadlines = place.Type == KeyTypes.FieldDeadline
             || (place.Type == KeyType.Hash && !entry.IsLapsed && FieldExpirer.HasDeadlines(place.Key));
-        var stored = hasDeadlines ? StoreWithDeadlines(partition, ref place, key, entry)
-            : entry.IsLapsed ? StoreAndReview(partition, ref place, key, entry, ref previous)
-            : place.IsMember ? StoreMember(partition, ref place, key, entry)
-            : place.Type == KeyType.None && (place.Key == null || place.Key->Form == RecordForm.Plain)
-                ? StoreString(partition, ref place, key, entry)
-                : StoreAndReview(partition, ref place, key, entry, ref previous);
+        if (hasDeadlines)
+            stored = StoreWithDeadlines(partition, ref place, key, entry);
+        else if (!entry.IsLapsed && place.IsMember)
+            StoreMember(partition, ref place, key, entry, out stored);
+        else if (!entry.IsLapsed && place.IsOfPlainRecord)
+            StoreString(partition, ref place, key, entry, out stored);
+        else
+            stored = StoreAndReview(partition, ref place, key, entry, ref previous);
         Uses.Touch(place.Key, place.Hash);
+        LastKeyHasSeveralSets = place.Key->HasHead && Record.Head(place.Key)->HasSeveralSets;
         if (Changes.HasListeners)
-        {
-            isVisible &= place.Type != KeyTypes.Expiry || partition.MembersOf(place.Key).HasValues;
-            Changes.ReportWritten(key, stored, isVisible);
-        }
-        return stored;
+            Changes.ReportWritten(key, stored, isVisible && !IsDeadlineOfNothing(partition, ref place));
     }
 
-    private EntryView StoreString(
-        Partition partition, scoped ref EntryPlace place, ReadOnlySpan<byte> key, scoped in EntryView entry)
+    private void StoreString(
+        Partition partition, scoped ref EntryPlace place, ReadOnlySpan<byte> key, scoped in EntryView entry,
+        out EntryView stored)
     {
         UndoLog?.OnWriting(partition, key, place, entry.Kind);
-        partition.Write(ref place, key, entry);
-        return new(entry.Version, entry.Kind, entry.ExpiresAtMs, Record.Body(place.Key));
+        if (!partition.TryOverwrite(ref place, key, entry))
+            partition.Write(ref place, key, entry);
+        stored = new(entry.Version, entry.Kind, entry.ExpiresAtMs, Record.Body(place.Key));
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private EntryView StoreMember(
-        Partition partition, scoped ref EntryPlace place, ReadOnlySpan<byte> key, scoped in EntryView entry)
+    private void StoreMember(
+        Partition partition, scoped ref EntryPlace place, ReadOnlySpan<byte> key, scoped in EntryView entry,
+        out EntryView stored)
     {
         UndoLog?.OnWriting(partition, key, place, entry.Kind);
         // The value may lie in a page that the write moves.
-        if (entry.Value.TryCopyTo(_written))
-        {
-            var value = _written.AsSpan(0, entry.Value.Length);
-            var copy = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, value);
-            partition.Write(ref place, key, copy, new(UndoLog));
-            return copy;
-        }
-        partition.Write(ref place, key, entry, new(UndoLog));
-        return Find(key, out _).Read(_codec);
+        var isCopied = entry.Value.Length <= CopiedValueBytes;
+        var value = isCopied ? ShortCopy.Copy(entry.Value, _written) : entry.Value;
+        stored = new(entry.Version, entry.Kind, entry.ExpiresAtMs, value);
+        partition.Write(ref place, key, stored, new(UndoLog));
+        if (!isCopied)
+            TryGet(key, out stored);
     }
 
     // The entry may cover members, or decide which expired values are missing.
@@ -209,6 +226,10 @@ public sealed unsafe partial class Keyspace
         }
         return place.Read(_codec);
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool IsDeadlineOfNothing(Partition partition, ref EntryPlace place) =>
+        place.Type == KeyTypes.Expiry && !partition.MembersOf(place.Key).HasValues;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static bool HasOnlyLapsed(Partition partition, EntryPlace place) => place.Type == KeyType.None

@@ -113,8 +113,8 @@ public sealed unsafe partial class Keyspace : IDisposable
     /// </summary>
     public void FetchAhead(ReadOnlySpan<byte> key)
     {
-        var owner = StorageKey.IsMarked(key) ? StorageKey.Parse(key).Owner.In(ref _owner) : key;
-        _ahead.Add(Slot.Of(owner), StorageKey.Hash(owner, _seed));
+        var owner = StorageKey.IsMarked(key) ? OwnerOf(key) : key;
+        _ahead.Add(owner, StorageKey.Hash(owner, _seed));
     }
 
     /// <summary>Has it fetch the records to which those buckets lead.</summary>
@@ -151,6 +151,14 @@ public sealed unsafe partial class Keyspace : IDisposable
         return place;
     }
 
+    /// <summary>Finds the place of a key that may have members.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal Partition LocateOwner(ReadOnlySpan<byte> key, out EntryPlace place)
+    {
+        _recent.Use(key);
+        return LocateKey(key, _recent.Hash, _recent.Slot, out place);
+    }
+
     // For the paths of every command. Copying a struct whose fields were just written stalls the processor.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Partition Locate(ReadOnlySpan<byte> name, out EntryPlace place) => StorageKey.IsMarked(name)
@@ -162,8 +170,7 @@ public sealed unsafe partial class Keyspace : IDisposable
     {
         var parsed = StorageKey.Parse(name);
         var owner = parsed.IsMember ? parsed.Owner.In(ref _owner) : name;
-        _recent.Use(owner);
-        var partition = LocateKey(owner, _recent.Hash, _recent.Slot, out place);
+        var partition = LocateOwner(owner, out place);
         if (parsed.IsExpiry)
         {
             place.Type = KeyTypes.Expiry;
@@ -187,6 +194,9 @@ public sealed unsafe partial class Keyspace : IDisposable
         (place.Hash, place.Slot, place.Exists) = (hash, slot, record != null && !record->IsBare);
         return partition;
     }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private ReadOnlySpan<byte> OwnerOf(ReadOnlySpan<byte> name) => StorageKey.Parse(name).Owner.In(ref _owner);
 
     private void CreatePartitions()
     {

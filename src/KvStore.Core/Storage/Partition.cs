@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage.Documents;
@@ -84,6 +85,9 @@ internal sealed unsafe partial class Partition
         return name;
     }
 
+    /// <summary>Reads a page from a member on. <see cref="NameOf"/> must not be called meanwhile.</summary>
+    public PageReader ReadFrom(EntryPlace first) => new(first, Codec, ref _name);
+
     /// <summary>Writes an entry, and keeps the place of its key valid. That of a tombstone stays valid too.</summary>
     /// <param name="place">From a lookup or a walk.</param>
     /// <param name="name">The storage key.</param>
@@ -97,6 +101,23 @@ internal sealed unsafe partial class Partition
             Members.Write(ref place, name, entry, options);
         else
             WriteWhole(ref place, name, entry);
+    }
+
+    /// <summary>
+    /// As <see cref="Write"/> for a plain record, if one value replaces another in place and so no count changes.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public bool TryOverwrite(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry)
+    {
+        var record = place.Key;
+        if (record == null || !record->HasShapeOf(entry))
+            return false;
+        NoteClock(place.Hash, entry.Version.Clock);
+        var key = ContentHash.OfKey(name);
+        var change = ContentHash.Term(key, entry) - ContentHash.Term(key, Record.View(record, _incarnations));
+        Digests.Add(place.Slot, place.Hash, change);
+        Record.SetEntry(record, entry, _incarnations.IndexOf(entry.Version.Incarnation), RecordForm.Plain);
+        return true;
     }
 
     /// <summary>Notes the clock of an entry that is written under the key with this hash.</summary>
@@ -174,6 +195,7 @@ internal sealed unsafe partial class Partition
     }
 
     /// <summary>Counts a key, or takes it out of the counts before a change.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void TallyKey(Record* key, int by) => Counts.AddKey(MembersOf(key), by);
 
     /// <summary>
@@ -225,6 +247,7 @@ internal sealed unsafe partial class Partition
         return dropped;
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private void WriteWhole(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry)
     {
         var key = ContentHash.OfKey(name);

@@ -63,6 +63,22 @@ internal sealed unsafe class PartitionCounts
         Missing += record->Kind == EntryKind.Missing ? by : 0;
     }
 
+    /// <summary>Counts members of one kind.</summary>
+    public void AddMembers(EntryKind kind, long expiresAtMs, bool arePaged, int by)
+    {
+        Entries += by;
+        Paged += arePaged ? by : 0;
+        if (kind == EntryKind.Value)
+        {
+            Expiring += expiresAtMs != 0 ? by : 0;
+            return;
+        }
+        Tombstones += by;
+        TombstoneBytes += by * MemberTally.BytesPerTombstone;
+        Missing += kind == EntryKind.Missing ? by : 0;
+        PagedTombstones += arePaged ? by : 0;
+    }
+
     public void AddMembers(MemberTally members, bool arePaged, int by)
     {
         var tombstones = by * (members.Count - members.Live);

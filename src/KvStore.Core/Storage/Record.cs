@@ -77,6 +77,15 @@ internal unsafe struct Record
     /// <summary>The size of a tombstone in this record's place.</summary>
     public readonly int TombstoneSize(bool isBackdated) => SizeOf(_keyLength, 0, isBackdated, RecordForm.Plain);
 
+    /// <summary>
+    /// Whether this plain record and an entry are both short values of one size class, with or without an expiry alike.
+    /// </summary>
+    public readonly bool HasShapeOf(in EntryView entry) =>
+        Kind == EntryKind.Value && entry.Kind == EntryKind.Value && HasExpiry == (entry.ExpiresAtMs != 0)
+        && _valueLength < LongValueBytes && entry.Value.Length < LongValueBytes
+        && (_valueLength == entry.Value.Length
+            || Arena.Capacity(Size) == Arena.Capacity(Size - _valueLength + entry.Value.Length));
+
     private readonly bool HasKeptHash => _valueLength >= LongValueBytes && Kind == EntryKind.Value && !IsPacked;
 
     public static int SizeOf(int keyLength, int valueLength, bool hasExpiry, RecordForm form) =>
@@ -90,9 +99,11 @@ internal unsafe struct Record
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ReadOnlySpan<byte> Body(Record* record) => new(BodyOf(record), record->_valueLength);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static long ExpiresAtMs(Record* record) =>
         record->HasExpiry ? Unsafe.ReadUnaligned<long>(BodyOf(record) + record->_valueLength) : 0;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static VersionStamp Version(Record* record, IncarnationIds incarnations) =>
         new(record->_clock, incarnations[(int)(record->_startIndexAndFlags >> StartIndexShift)]);
 
@@ -169,7 +180,7 @@ internal unsafe struct Record
         var value = BodyOf(record);
         var room = new Span<byte>(value, entry.Value.Length);
         if (HashBytes(room.Length, form) == 0)
-            entry.Value.CopyTo(room);
+            ShortCopy.Copy(entry.Value, room);
         else
             SetLongValue(entry.Value, room, value + room.Length + (entry.ExpiresAtMs != 0 ? sizeof(long) : 0));
         if (entry.ExpiresAtMs != 0)
@@ -190,8 +201,9 @@ internal unsafe struct Record
         var after = (nuint)(record->Size - before - oldLength);
         if (into != record)
             NativeMemory.Copy(record, into, (nuint)before);
-        NativeMemory.Copy(at + oldLength, (byte*)into + before + bytes.Length, after);
-        bytes.CopyTo(new Span<byte>((byte*)into + before, bytes.Length));
+        if (after > 0 && (into != record || bytes.Length != oldLength))
+            NativeMemory.Copy(at + oldLength, (byte*)into + before + bytes.Length, after);
+        ShortCopy.Copy(bytes, (byte*)into + before);
         into->_valueLength += bytes.Length - oldLength;
     }
 
@@ -288,4 +300,6 @@ internal unsafe struct KeyHead
     /// fields. A renewal that does not lower the bounds then need not review them.
     /// </summary>
     public bool LapsedAreFinal;
+
+    public readonly bool HasSeveralSets => Sets != null && Sets->Next != null;
 }

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics;
+using System.Runtime.Intrinsics.X86;
+using KvStore.Core.Storage.Pages;
 
 namespace KvStore.Core.Storage;
 
@@ -13,11 +15,9 @@ public static class Slot
     /// <summary>How many slots there are.</summary>
     public const int Count = 16384;
 
-    private const int BytesPerStep = 8;
-    private const int TableSize = 256;
-
-    // Behind the table of a byte stand those of a byte with one to seven others behind it, so that eight are one step.
-    private static readonly ushort[] Crc = BuildTables();
+    // The quotient of x^80 by the polynomial x^16 + x^12 + x^5 + 1, without its highest term.
+    private const ulong Reciprocal = 0x1130_3471_A041_B343;
+    private const ulong EachByte = 0x0101_0101_0101_0101;
 
     /// <summary>
     /// The slot of an entry, from 0 to 16383: that of the client's key in its <see cref="StorageKey"/>.
@@ -25,52 +25,56 @@ public static class Slot
     public static int Of(ReadOnlySpan<byte> name) => OfKey(StorageKey.ClientKey(name));
 
     /// <summary>The slot of a key as a client sends it.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static int OfKey(ReadOnlySpan<byte> key)
     {
-        var tagged = key;
-        var open = key.IndexOf((byte)'{');
-        if (open >= 0)
-        {
-            var length = key[(open + 1)..].IndexOf((byte)'}');
-            if (length > 0)
-                tagged = key.Slice(open + 1, length);
-        }
-        uint crc = 0;
-        ref var table = ref MemoryMarshal.GetArrayDataReference(Crc);
-        while (tagged.Length >= BytesPerStep)
-        {
-            var next = BinaryPrimitives.ReadUInt64BigEndian(tagged) ^ ((ulong)crc << 48);
-            // Written out: the compiler does not unroll a loop of eight.
-            crc = Term(ref table, next, 0) ^ Term(ref table, next, 1) ^ Term(ref table, next, 2)
-                ^ Term(ref table, next, 3) ^ Term(ref table, next, 4) ^ Term(ref table, next, 5)
-                ^ Term(ref table, next, 6) ^ Term(ref table, next, 7);
-            tagged = tagged[BytesPerStep..];
-        }
-        foreach (var b in tagged)
-            crc = ((crc << 8) & 0xFFFF) ^ Unsafe.Add(ref table, (int)((crc >> 8) ^ b));
-        return (int)(crc & (Count - 1));
+        var slot = OfWhole(key, out var hasBrace);
+        return hasBrace ? OfTagged(key, slot) : slot;
+    }
+
+    /// <summary>As the multiplication in <see cref="CrcOf"/>, for processors that lack it.</summary>
+    internal static ulong QuotientByShifts(ulong word)
+    {
+        // 1 / (1 + a) = (1 + a)(1 + a^2)(1 + a^4)(1 + a^8), since a^16 shifts everything out.
+        word ^= (word >> 4) ^ (word >> 11) ^ (word >> 16);
+        word ^= (word >> 8) ^ (word >> 22) ^ (word >> 32);
+        word ^= (word >> 16) ^ (word >> 44);
+        return word ^ (word >> 32);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static int OfTagged(ReadOnlySpan<byte> key, int untagged)
+    {
+        var rest = key[(key.IndexOf((byte)'{') + 1)..];
+        return rest.IndexOf((byte)'}') is > 0 and var length ? OfWhole(rest[..length], out _) : untagged;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static uint Term(ref ushort table, ulong bytes, int place) =>
-        Unsafe.Add(ref table, (nuint)(place * TableSize) + (byte)(bytes >> (8 * place)));
-
-    private static ushort[] BuildTables()
+    private static int OfWhole(ReadOnlySpan<byte> bytes, out bool hasBrace)
     {
-        const int polynomial = 0x1021;
-        var table = new ushort[BytesPerStep * TableSize];
-        for (var i = 0; i < TableSize; i++)
+        // Leading zeros do not change this CRC, so the first word is the short one.
+        var at = ((bytes.Length - 1) & (sizeof(ulong) - 1)) + 1;
+        var word = SortKey.PrefixOf(bytes) >> (64 - (8 * at));
+        var (crc, braces) = (CrcOf(word), BracesIn(word));
+        for (; at < bytes.Length; at += sizeof(ulong))
         {
-            var crc = i << 8;
-            for (var bit = 0; bit < 8; bit++)
-                crc = (crc & 0x8000) != 0 ? (crc << 1) ^ polynomial : crc << 1;
-            table[i] = (ushort)crc;
+            word = BinaryPrimitives.ReadUInt64BigEndian(bytes[at..]);
+            (crc, braces) = (CrcOf(word ^ (crc << 48)), braces | BracesIn(word));
         }
-        for (var i = TableSize; i < table.Length; i++)
-        {
-            var shorter = table[i - TableSize];
-            table[i] = (ushort)((shorter << 8) ^ table[shorter >> 8]);
-        }
-        return table;
+        hasBrace = (braces & (0x80 * EachByte)) != 0;
+        return (int)crc & (Count - 1);
+    }
+
+    // Some byte of the result has its top bit set if a byte of the word is '{'.
+    private static ulong BracesIn(ulong word) => ((word ^ ('{' * EachByte)) - EachByte) & ~word;
+
+    // Barrett reduction. The CRC of the eight bytes is in the low 16 bits.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong CrcOf(ulong word)
+    {
+        var quotient = Pclmulqdq.IsSupported
+            ? word ^ Pclmulqdq.CarrylessMultiply(Vector128.CreateScalar(word), Vector128.Create(Reciprocal), 0)[1]
+            : QuotientByShifts(word);
+        return quotient ^ (quotient << 5) ^ (quotient << 12);
     }
 }

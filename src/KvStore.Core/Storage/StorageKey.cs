@@ -137,6 +137,14 @@ public readonly ref struct StorageKey
     internal static ReadOnlySpan<byte> ClientKey(ReadOnlySpan<byte> name) =>
         name.Length < 2 || name[0] != Marker ? name : Parse(name).Key;
 
+    /// <summary>Encodes what precedes the own name of each member of a collection, and returns its length.</summary>
+    internal static int WritePrefix(int database, ReadOnlySpan<byte> key, KeyType type, ref byte[] buffer)
+    {
+        if (buffer.Length < key.Length + MaxOverheadBytes)
+            buffer = new byte[key.Length + MaxOverheadBytes];
+        return WritePrefix(database, key, type, buffer);
+    }
+
     private static KeyType TypeOf(byte tag) => KeyType.String + (byte)(tag >> TypeShift);
 
     private int WriteMarked(Span<byte> destination)
@@ -145,13 +153,17 @@ public readonly ref struct StorageKey
             throw new InvalidOperationException($"There is no database {Database}.");
         if (IsMember && !IsExpiry && !Collection.IsCollection() && !IsFieldDeadline)
             throw new InvalidOperationException($"A key of type {Collection} has no members.");
+        var at = WritePrefix(Database, Key, Collection, destination);
+        return at + ShortCopy.Copy(Member, destination[at..]).Length;
+    }
+
+    private static int WritePrefix(int database, ReadOnlySpan<byte> key, KeyType type, Span<byte> destination)
+    {
+        var isMember = type != KeyType.None;
         destination[0] = Marker;
-        destination[1] = (byte)((IsMember ? (Collection - KeyType.String) << TypeShift : 0) | Database);
-        var at = IsMember ? 2 + WriteLength(destination[2..], Key.Length) : 2;
-        Key.CopyTo(destination[at..]);
-        at += Key.Length;
-        Member.CopyTo(destination[at..]);
-        return at + Member.Length;
+        destination[1] = (byte)((isMember ? (type - KeyType.String) << TypeShift : 0) | database);
+        var at = isMember ? 2 + WriteLength(destination[2..], key.Length) : 2;
+        return at + ShortCopy.Copy(key, destination[at..]).Length;
     }
 
     private static int WriteLength(Span<byte> destination, int length)

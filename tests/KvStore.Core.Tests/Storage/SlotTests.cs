@@ -40,5 +40,28 @@ public sealed class SlotTests
     [InlineData("foo{bar")]
     public void Empty_or_open_braces_do_not_count(string key) => Of(key).ShouldNotBe(Of("bar"));
 
+    [Fact]
+    public void A_tag_is_found_at_any_offset()
+    {
+        for (var i = 0; i < 400; i++)
+            Of(new string('z', i % 20) + "{a}" + new string('\u00fb', i / 20)).ShouldBe(Of("a"));
+    }
+
+    [Fact]
+    public void Shifts_give_the_quotient_of_a_long_division()
+    {
+        // Both are linear, so single bits cover all words.
+        for (var bit = 0; bit < 64; bit++)
+        {
+            var (rest, quotient) = (UInt128.One << (bit + 16), 0UL);
+            for (var at = bit; at >= 0; at--)
+            {
+                if (rest >> (at + 16) != 0)
+                    (rest, quotient) = (rest ^ ((UInt128)0x11021 << at), quotient | (1UL << at));
+            }
+            Slot.QuotientByShifts(1UL << bit).ShouldBe(quotient);
+        }
+    }
+
     private static int Of(string key) => Slot.Of(Encoding.UTF8.GetBytes(key));
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Views.Types;
@@ -36,6 +37,20 @@ internal static class ListPopCommands
     }
 
     private static void Pop(ref CommandContext context, ListEnd end)
+    {
+        if (context.Count == 2 && context.Keyspace.Collections(KeyType.List).OpenPlain(context[1]) is { } plain)
+        {
+            context.Reply.Bulk(plain.Peek(end == ListEnd.Tail));
+            plain.DeletePeeked();
+        }
+        else
+        {
+            PopAny(ref context, end);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void PopAny(ref CommandContext context, ListEnd end)
     {
         if (context.Count > 3)
         {

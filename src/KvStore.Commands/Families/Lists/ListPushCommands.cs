@@ -44,7 +44,8 @@ internal static class ListPushCommands
         if (!context.AreElements(2))
             return;
         WriteLimit.Check(context[1].Length, context.Count - 2);
-        var length = context.List(1).Push(end, new Pushed(context.Arguments));
+        var list = context.List(1);
+        var length = context.Count == 3 ? list.Push(end, context[2]) : list.Push(end, new Pushed(context.Arguments));
         context.Reply.Integer(length);
     }
 

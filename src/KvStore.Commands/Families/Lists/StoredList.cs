@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
@@ -25,7 +26,19 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
         end == ListEnd.Head ? elements.Forward(0, count) : elements.Backward(elements.Count - 1, count);
 
     /// <summary>Adds an element, which may point into the keyspace, and returns the new length.</summary>
-    public int Push(ListEnd end, ReadOnlySpan<byte> element) => Push(end, new OneElement(element));
+    public int Push(ListEnd end, ReadOnlySpan<byte> element)
+    {
+        if (_lists.OpenPlain(_key) is { } plain)
+        {
+            // A stackalloc would keep the runtime from optimising this method by its profile.
+            var room = default(UInt128);
+            var position = MemoryMarshal.AsBytes(new Span<UInt128>(ref room));
+            ListPosition.WriteStamp(position, end, keyspace.NextStamp());
+            if (plain.TryPush(position, element, end == ListEnd.Tail))
+                return plain.Count + 1;
+        }
+        return Push(end, new OneElement(element));
+    }
 
     /// <summary>Adds elements one after the other, and returns the new length.</summary>
     public int Push<TElements>(ListEnd end, TElements added)

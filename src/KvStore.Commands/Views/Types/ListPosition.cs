@@ -104,7 +104,8 @@ internal static class ListPosition
     private static bool IsBeyond(ReadOnlySpan<byte> position, ReadOnlySpan<byte> outermost, ListEnd end) =>
         end == ListEnd.Tail ? position.SequenceCompareTo(outermost) > 0 : position.SequenceCompareTo(outermost) < 0;
 
-    private static void WriteStamp(Span<byte> output, ListEnd end, VersionStamp stamp)
+    /// <summary>Writes a position of <see cref="StampBytes"/>.</summary>
+    public static void WriteStamp(Span<byte> output, ListEnd end, VersionStamp stamp)
     {
         var time = Middle | stamp.Clock;
         BinaryPrimitives.WriteUInt64BigEndian(output, end == ListEnd.Tail ? time : ~time);

@@ -31,7 +31,8 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
     /// <summary>As <see cref="NoteApplied"/>, for a member of a run, which is not counted as a mutation.</summary>
     public void CheckWinner(in EntryRecord record, VersionStamp previous)
     {
-        NoteTypeConflict(record, isPossible: false);
+        if (keyspace.LastKeyHasSeveralSets)
+            NoteTypeConflict(record, isPossible: false);
         if (previous <= record.Replaced || IsDeadline(record.Key))
             return;
         context.Counters.Conflicts++;

@@ -163,7 +163,7 @@ internal sealed class Contents : IDisposable
                 && replaced > newest)
                 newest = replaced;
         }
-        return newest > Absent ? newest : Absent;
+        return OrAbsent(newest);
     }
 
     /// <summary>Takes in what a client writes.</summary>
@@ -175,12 +175,16 @@ internal sealed class Contents : IDisposable
         ReadOnlySpan<byte> key, in EntryView entry, out VersionStamp replaced, out EntryView stored)
     {
         var outcome = Keyspace.Apply(key, entry, out replaced, out stored);
-        // A deletion that was forgotten here may still be known to the others: of the key, of a member that it covers,
-        // or of the key of a member.
-        if (replaced < Absent)
-            replaced = Absent;
+        replaced = OrAbsent(replaced);
         return outcome;
     }
+
+    /// <summary>
+    /// Raises a replaced version to <see cref="Absent"/>. A deletion that was forgotten here may still be known to the
+    /// others: of the key, of a member that it covers, or of the key of a member.
+    /// </summary>
+    public VersionStamp OrAbsent(VersionStamp replaced) =>
+        Absent is var absent && replaced < absent ? absent : replaced;
 
     /// <summary>Frees a slice of the memory of deleted collections.</summary>
     public void Reclaim() => Keyspace.Reclaim(MembersFreedPerTick);

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Entries;
@@ -17,22 +19,27 @@ internal sealed class OwnWrites
 
     private Place[] _places = [];
 
+    // The last write enters its place with the next one, by when the processor has fetched that memory.
+    private Place _last;
+    private ulong _lastAt;
+
     /// <summary>Remembers a write.</summary>
-    public void Add(ulong keyHash, VersionStamp version, VersionStamp replaced)
+    public unsafe void Add(ulong keyHash, VersionStamp version, VersionStamp replaced)
     {
         if (_places.Length == 0)
             _places = new Place[Places];
-        _places[keyHash & (Places - 1)] = new Place(version, replaced);
+        _places[_lastAt] = _last;
+        (_lastAt, _last) = (keyHash & (Places - 1), new Place(version, replaced));
+        if (Sse.IsSupported)
+            Sse.Prefetch0(Unsafe.AsPointer(ref _places[_lastAt]));
     }
 
     /// <summary>What the write of this version replaced; false where it is not remembered.</summary>
     public bool TryGetReplaced(ulong keyHash, VersionStamp version, out VersionStamp replaced)
     {
-        replaced = default;
-        if (_places.Length == 0 || _places[keyHash & (Places - 1)].Version != version)
-            return false;
-        replaced = _places[keyHash & (Places - 1)].Replaced;
-        return true;
+        var at = keyHash & (Places - 1);
+        (var written, replaced) = at == _lastAt || _places.Length == 0 ? _last : _places[at];
+        return written == version;
     }
 
     // A version is never used twice, so it alone says which write it was.

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Entries;
@@ -21,11 +22,15 @@ internal ref struct RecordsAhead(Keyspace keyspace, ReadOnlySpan<byte> records, 
         return EntryRecord.Read(ref _rest, origin);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private readonly void Prefetch(int keys)
     {
         var ahead = _rest;
         for (var i = 0; i < keys; i++)
-            keyspace.FetchAhead(EntryRecord.Read(ref ahead, origin).Key);
+        {
+            EntryRecord.Skip(ref ahead, out var key);
+            keyspace.FetchAhead(key);
+        }
         keyspace.FetchRecordsAhead();
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
@@ -12,18 +13,20 @@ internal sealed record PatchChain(byte[] Name, List<(VersionStamp Version, long 
 {
     public static PatchChain[] AllOf(Mutations message)
     {
-        Dictionary<byte[], PatchChain>? chains = null;
+        if (!HasPatch(message.Records.Span))
+            return [];
+        var chains = new Dictionary<byte[], PatchChain>(BytesComparer.Instance);
         for (var records = message.Records.Span; !records.IsEmpty;)
         {
             var record = EntryRecord.Read(ref records, message.Origin);
             if (record.Kind != RecordKind.Patch)
                 continue;
             var name = record.Key.ToArray();
-            if (!(chains ??= new(BytesComparer.Instance)).TryGetValue(name, out var chain))
+            if (!chains.TryGetValue(name, out var chain))
                 chains.Add(name, chain = new(name, []));
             chain.Steps.Add((record.Version, record.ExpiresAtMs, PatchOf(record)));
         }
-        return chains is null ? [] : [.. chains.Values];
+        return [.. chains.Values];
     }
 
     /// <summary>The patch in a record; null if it is malformed.</summary>
@@ -63,5 +66,16 @@ internal sealed record PatchChain(byte[] Name, List<(VersionStamp Version, long 
                 document = new(version, EntryKind.Value, expiresAtMs, patch!.ApplyTo(document.Value));
         }
         return new(RecordKind.Value, document.Version, replaced, document.ExpiresAtMs, Name, document.Value);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static bool HasPatch(ReadOnlySpan<byte> records)
+    {
+        while (!records.IsEmpty)
+        {
+            if (EntryRecord.Skip(ref records, out _) == RecordKind.Patch)
+                return true;
+        }
+        return false;
     }
 }

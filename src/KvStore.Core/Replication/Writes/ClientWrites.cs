@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
@@ -27,6 +28,7 @@ public sealed partial class ClientWrites
     private readonly Peers _peers;
     private readonly Contents _contents;
     private readonly MutationStream _stream;
+    private readonly PlainCollection _plain;
     private NewCollection? _created;
     private byte[] _owner = [];
     private byte[] _expiry = [];
@@ -34,6 +36,7 @@ public sealed partial class ClientWrites
     internal ClientWrites(ReplicaContext context, Peers peers, Contents contents, MutationStream stream)
     {
         (_context, _peers, _contents, _stream) = (context, peers, contents, stream);
+        _plain = new(contents, this);
         Scope = new(context, contents, stream);
         Documents = new(context, contents, stream, this);
     }
@@ -206,6 +209,7 @@ public sealed partial class ClientWrites
     }
 
     /// <summary>Queues the mutation of an entry that was written here.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     internal void Publish(ReadOnlySpan<byte> key, in EntryView entry, VersionStamp replaced)
     {
         if (_peers.HasMembers && !Scope.IsDrafting)
@@ -220,18 +224,44 @@ public sealed partial class ClientWrites
             ? _created
             : null;
 
-    private EntryView StampValue(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
+    /// <summary>Prepares one write to a collection; null unless the key has a plain one of this type.</summary>
+    public PlainCollection? OpenPlain(int database, ReadOnlySpan<byte> key, KeyType type) =>
+        _plain.TryOpen(database, key, type) ? _plain : null;
+
+    /// <summary>Precedes a value's stamp: the clock right after a key's last write belongs to its eviction.</summary>
+    internal void ReserveEvictionClock(long expiresAtMs)
     {
-        // The clock right after a key's last write is reserved for its eviction.
         if (expiresAtMs == 0 && MayBeEvictedByPeer)
             _context.Reservation.Stamp();
+    }
+
+    internal static void ThrowUnlessApplied(ApplyOutcome outcome, VersionStamp version)
+    {
+        if (outcome != ApplyOutcome.Applied)
+            throw NotApplied(outcome, version);
+    }
+
+    private static CorruptStateException NotApplied(ApplyOutcome outcome, VersionStamp version) =>
+        new($"The clock stamped {version}, and the keyspace or its flush version is above it: {outcome}.");
+
+    private EntryView StampValue(scoped ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long expiresAtMs)
+    {
+        ReserveEvictionClock(expiresAtMs);
+        var version = StorageKey.IsMarked(key) ? StampMarked(key, ref expiresAtMs) : NextStamp();
+        return new(version, EntryKind.Value, expiresAtMs, value);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private VersionStamp StampMarked(ReadOnlySpan<byte> key, ref long expiresAtMs)
+    {
         if (!StorageKey.NamesMember(key) || _contents.Keyspace.RuleOf(key) is not { IsOfCollection: true } rule)
-            return new(NextStamp(), EntryKind.Value, expiresAtMs, value);
+            return NextStamp();
         var isReset = ResetIfEmpty(key, rule);
         var version = NextStamp();
         // A deadline of its own would outlast a concurrent PERSIST.
-        var ownMs = !isReset && rule.Governs(version) ? 0 : expiresAtMs;
-        return new(version, EntryKind.Value, ownMs, value);
+        if (!isReset && rule.Governs(version))
+            expiresAtMs = 0;
+        return version;
     }
 
     private bool ResetIfEmpty(ReadOnlySpan<byte> member, in ExpiryRule rule)
@@ -266,10 +296,7 @@ public sealed partial class ClientWrites
 
     private void Write(ReadOnlySpan<byte> key, in EntryView entry)
     {
-        var outcome = _contents.Write(key, entry, out var replaced, out var stored);
-        if (outcome != ApplyOutcome.Applied)
-            throw new CorruptStateException(
-                $"The clock stamped {entry.Version}, and the keyspace or its flush version is above it: {outcome}.");
+        ThrowUnlessApplied(_contents.Write(key, entry, out var replaced, out var stored), entry.Version);
         Publish(key, stored, replaced);
     }
 

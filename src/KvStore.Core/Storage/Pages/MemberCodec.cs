@@ -96,6 +96,7 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public VersionStamp VersionOf(in MemberHeader header) => new(header.Clock, incarnations[header.Stamp.Index]);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public EntryView EntryOf(scoped in PageView page, scoped in MemberHeader header) =>
         new(VersionOf(header), header.Kind, header.ExpiresAtMs, ValueOf(page, header));
 
@@ -107,6 +108,18 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
         var name = PackedName.Read(page, head, Scratch.Take(PackedName.MaxDecodedBytes), incarnations);
         Scratch.Return(PackedName.MaxDecodedBytes - name.Length);
         return name;
+    }
+
+    /// <summary>Puts a member's name at an offset of a buffer, which grows as needed. Returns where it ends.</summary>
+    public int WriteName(in PageView page, byte* member, ref byte[] buffer, int offset)
+    {
+        var head = PageView.HeadOf(member, out _);
+        var plain = PackedName.IsEncoded(head) ? [] : PackedName.Read(page, head, [], incarnations);
+        if (buffer.Length < offset + plain.Length + PackedName.MaxDecodedBytes)
+            Array.Resize(ref buffer, offset + plain.Length + PackedName.MaxDecodedBytes);
+        return offset + (PackedName.IsEncoded(head)
+            ? PackedName.Read(page, head, buffer.AsSpan(offset), incarnations).Length
+            : ShortCopy.Copy(plain, buffer.AsSpan(offset)).Length);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

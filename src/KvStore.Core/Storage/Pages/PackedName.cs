@@ -53,13 +53,14 @@ internal static unsafe class PackedName
         }
         var time = BinaryPrimitives.ReadUInt64BigEndian(name[^StampBytes..]);
         var stamp = new PackedStamp(form == Entry ? time : (form == Tail ? time : ~time) & ~Middle, index);
-        stamp.Write(page, ref at, isVersionNext: stamp.Next == version);
+        var isVersionNext = stamp.Clock + 1 == version.Clock && index == version.Index;
+        stamp.Write(page, ref at, isVersionNext);
         if (form == Entry)
         {
             Varint.Write(ref at, Varint.ZigZag(BinaryPrimitives.ReadInt64BigEndian(name[1..]) - stamp.UnixMs));
             Varint.Write(ref at, BinaryPrimitives.ReadUInt64BigEndian(name[9..]));
         }
-        if (stamp.Next != version)
+        if (!isVersionNext)
             version.Write(page, ref at);
         return form;
     }

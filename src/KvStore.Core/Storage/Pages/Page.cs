@@ -108,25 +108,35 @@ internal unsafe struct Page
             Hint = (int)(view.SkipLive(Bytes, LiveBeforeHint) - Bytes);
         }
         var at = view.SkipLive(Bytes + Hint, rank - LiveBeforeHint);
-        if (rank - LiveBeforeHint > lookBehind)
+        if (rank - LiveBeforeHint is 0 or > lookBehind)
             (Hint, LiveBeforeHint) = ((int)(at - Bytes), (short)rank);
         return at;
     }
 
     /// <summary>
-    /// Whether a name is at an offset. If that has a tombstone, this also tries the member that the next pop would
-    /// take, and moves the offset there.
+    /// Finds a name at an offset, or where the next pop would take it, or where the next push would add it. False if
+    /// the tree must be searched.
     /// </summary>
-    public bool HasNameNear(ref int offset, ReadOnlySpan<byte> name, IncarnationIds incarnations)
+    public static bool TryFindNear(
+        Page* page, ref int offset, ReadOnlySpan<byte> name, IncarnationIds incarnations, out bool isFound)
     {
-        var view = View;
-        var order = SortKey.CompareName(view, Bytes + offset, name, incarnations);
-        if (order == 0 || Order != PageOrder.Name || Live == 0
-            || (*PageView.HeadOf(Bytes + offset, out var next) & PageView.DeadFlag) == 0)
-            return order == 0;
-        next = order > 0 ? AtRank(Live - 1) : next;
-        offset = (int)(next - Bytes);
-        return offset < Length && SortKey.CompareName(view, next, name, incarnations) == 0;
+        var view = page->View;
+        var order = SortKey.CompareName(view, view.Start + offset, name, incarnations);
+        isFound = order == 0;
+        if (isFound || page->Order != PageOrder.Name)
+            return isFound;
+        var isDead = (*PageView.HeadOf(view.Start + offset, out var next) & PageView.DeadFlag) != 0;
+        if (order > 0 ? offset == 0 : next == view.End)
+        {
+            offset = order > 0 ? 0 : view.Length;
+            return PageTree.IsOutermost(page, isLast: order < 0);
+        }
+        if (!isDead || page->Live == 0)
+            return false;
+        next = order > 0 ? page->AtRank(page->Live - 1) : next;
+        offset = (int)(next - view.Start);
+        isFound = next < view.End && SortKey.CompareName(view, next, name, incarnations) == 0;
+        return isFound;
     }
 
     /// <summary>Finds the offset of a key in a page that is in order, or where it would be inserted.</summary>

@@ -10,6 +10,9 @@ internal sealed unsafe class PageStore(Arena arena)
     // A page grows by this much, so that few writes move it.
     private const int GrowthBytes = 64;
 
+    // From this size on, a page's room at either end of a list is a few percent of it at most.
+    private const int LongListBytes = 64 * PageView.MaxBytes;
+
     public PageTable Table { get; } = new(arena);
 
     /// <summary>Adds an empty page to a tree.</summary>
@@ -53,6 +56,7 @@ internal sealed unsafe class PageStore(Arena arena)
     }
 
     /// <summary>Replaces a member with another. Either may be empty, and the new one lies in no page.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public void Replace(PageTree* tree, Page* page, int offset, int oldLength, ReadOnlySpan<byte> member)
     {
         var live = Count(page, member, +1) + Count(page, new(page->Bytes + offset, oldLength), -1);
@@ -65,11 +69,12 @@ internal sealed unsafe class PageStore(Arena arena)
         var rest = (nuint)(page->Length - offset - oldLength);
         if (length > page->Capacity)
             Resize(tree, page, CapacityFor(page, length));
-        if (member.Length != oldLength)
+        if (member.Length != oldLength && rest > 0)
             NativeMemory.Copy(page->Bytes + offset + oldLength, page->Bytes + offset + member.Length, rest);
-        member.CopyTo(new Span<byte>(page->Bytes + offset, member.Length));
+        ShortCopy.Copy(member, page->Bytes + offset);
         page->Length = length;
-        if (length > 0 && length < page->Capacity - Math.Max(2 * GrowthBytes, page->Capacity / 4))
+        if (member.Length < oldLength
+            && length > 0 && length < page->Capacity - Math.Max(2 * GrowthBytes, page->Capacity / 4))
             Trim(tree, page);
     }
 
@@ -121,6 +126,14 @@ internal sealed unsafe class PageStore(Arena arena)
         page->Checksum -= into->Checksum;
         (page->Length, page->Hint, page->LiveBeforeHint) = (offset, 0, 0);
         Trim(tree, page);
+    }
+
+    /// <summary>Gives a new page at an end of a long list all its room, so that pushes do not move it.</summary>
+    public void Reserve(PageTree* tree, Page* page, Page* like)
+    {
+        if (page->Type == KeyType.List && page->Count == 0 && like->Count > 1 && tree->Bytes >= LongListBytes
+            && (PageTree.IsOutermost(page, isLast: true) || PageTree.IsOutermost(page, isLast: false)))
+            Resize(tree, page, like->Capacity);
     }
 
     /// <summary>Gives back the room that a page has for growing.</summary>

@@ -17,6 +17,7 @@ internal sealed unsafe class PageTable(Arena arena)
     private (ulong Id, nint Page)[] _slots = [];
     private int _first;
     private int _end;
+    private int _walked;
     private ulong _lowest = MiddleId;
     private ulong _highest = MiddleId;
 
@@ -69,9 +70,11 @@ internal sealed unsafe class PageTable(Arena arena)
     /// <summary>The page with the lowest id from this one on; null if there is none.</summary>
     public Page* From(ulong id)
     {
-        var at = IndexOf(id);
+        // A walk asks for the id after the one that it was given.
+        var at = _walked >= _first && _walked < _end && _slots[_walked].Id == id - 1 ? _walked + 1 : IndexOf(id);
         while (at < _end && _slots[at].Page == 0)
             at++;
+        _walked = at;
         return at < _end ? (Page*)_slots[at].Page : null;
     }
 

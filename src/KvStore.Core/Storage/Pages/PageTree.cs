@@ -55,6 +55,15 @@ internal unsafe struct PageTree
         return (Page*)link;
     }
 
+    /// <summary>Whether a page is the last one, or the first.</summary>
+    public static bool IsOutermost(Page* page, bool isLast)
+    {
+        var link = &page->Link;
+        while (link->Parent != null && link->Index == (isLast ? ParentOf(link)->Count - 1 : 0))
+            link = (TreeLink*)link->Parent;
+        return link->Parent == null;
+    }
+
     /// <summary>How many members with a value precede a page.</summary>
     public static int RankOf(Page* page)
     {

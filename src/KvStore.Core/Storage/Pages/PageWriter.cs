@@ -18,9 +18,17 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     {
         var page = tree->Recent;
         offset = tree->RecentOffset;
-        isFound = page != null && offset < page->Length && page->HasNameNear(ref offset, name, codec.Incarnations);
-        if (isFound)
-            return page;
+        return page != null && offset < page->Length
+            && Page.TryFindNear(page, ref offset, name, codec.Incarnations, out isFound)
+                ? page
+                : Search(tree, type, name, out offset, out isFound);
+    }
+
+    /// <summary>The same, from the root.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public Page* Search(PageTree* tree, KeyType type, ReadOnlySpan<byte> name, out int offset, out bool isFound)
+    {
+        Page* page;
         if (type > KeyType.SortedSet)
         {
             page = Find(tree, SortKey.OfName(name), out offset, out isFound);
@@ -59,6 +67,7 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
             encoded = Encode(tree, next, member);
             // Only now, because the value may lie in the full page.
             store.Trim(tree, page);
+            store.Reserve(tree, next, like: page);
             page = next;
             offset = 0;
         }
@@ -211,6 +220,9 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
     {
         if (left == null || right == null || left->Count + right->Count > left->MaxMembers * 3 / 4
             || left->Length + right->Length > PageView.MaxBytes * 3 / 4)
+            return false;
+        // A page of tombstones is soon collected, which is cheapest as a whole.
+        if (left->Live == 0 || right->Live == 0)
             return false;
         var (view, mark) = (right->View, codec.Scratch.Mark);
         for (var at = view.Start; at < view.End; at = PageView.Next(at), codec.Scratch.Release(mark))

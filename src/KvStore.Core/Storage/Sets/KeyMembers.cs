@@ -79,6 +79,26 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
         return newest;
     }
 
+    /// <summary>
+    /// How many members have a value if the collection is plain, and otherwise 0. It is plain if it is the key's only
+    /// set and has this type, and neither the key nor a member has a deadline or has expired.
+    /// </summary>
+    public int CountIfPlain(KeyType type)
+    {
+        if (key == null || Expiry != null)
+            return 0;
+        if (key->IsPacked)
+        {
+            var header = Record.Packed(key);
+            return header->Type == type && header->Extended == 0 && !Record.HasPackedDeadlines(key) ? header->Live : 0;
+        }
+        var set = key->HasHead ? Record.Head(key)->Sets : null;
+        return set != null && set->Type == type && set->Next == null && !set->IsRetired
+            && set->Sums.Tally is { Expiring: 0, Lapsed: 0 }
+                ? set->Sums.Tally.Live
+                : 0;
+    }
+
     /// <summary>The set that takes new members of a type, if there is any.</summary>
     public MemberSet OfType(KeyType type)
     {

@@ -78,6 +78,8 @@ internal sealed unsafe class LargeSets
 
     public PageTable Pages => _store.Table;
 
+    public bool HasDropped => _dropped.Count > 0;
+
     public DraftedSet Drafted => field ??= new(this);
 
     /// <summary>Allocates an empty set, which no key has yet.</summary>

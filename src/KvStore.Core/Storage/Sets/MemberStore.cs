@@ -70,7 +70,7 @@ internal sealed unsafe class MemberStore(Partition partition)
             ? place.Set
             : Open(ref place, name, member, mayPack: !options.WasPaged);
         var isTallied = place.Type != KeyTypes.FieldDeadline
-            && MayChangeKey(place.Key, set, entry.ExpiresAtMs | old.ExpiresAtMs);
+            && MayChangeKey(place.Key, set, entry.ExpiresAtMs | old.ExpiresAtMs, entry.Kind != old.Kind);
         if (isTallied)
             partition.TallyKey(place.Key, -1);
         if (place.Exists)
@@ -88,7 +88,8 @@ internal sealed unsafe class MemberStore(Partition partition)
         if (isTallied)
             partition.TallyKey(place.Key, +1);
         // So a collection that is replaced again and again is freed faster than it is written.
-        partition.Large.FreeDropped(budget: 1);
+        if (partition.Large.HasDropped)
+            partition.Large.FreeDropped(budget: 1);
     }
 
     /// <summary>
@@ -118,8 +119,8 @@ internal sealed unsafe class MemberStore(Partition partition)
     public void TakeDeletions(EntryPlace first)
     {
         var (terms, count) = (UInt128.Zero, first.Page->Count);
-        for (var member = first; member.IsInPage; member.Skip())
-            terms += ContentHash.DigestTerm(partition.NameOf(member), member.Read(Codec));
+        for (var page = partition.ReadFrom(first); page.TryRead(out var name, out var entry);)
+            terms += ContentHash.DigestTerm(name, entry);
         AddTerm(ref first, first.Set, -terms);
         Count(EntryKind.Deleted, expiresAtMs: 0, first.Set, -count);
         first.Set->Sums.Tally.Add(EntryKind.Deleted, expiresAtMs: 0, -count);
@@ -192,9 +193,9 @@ internal sealed unsafe class MemberStore(Partition partition)
     private static int SizeOf(in PageMember member) => member.Name.Length + member.Entry.Value.Length + OverheadBytes;
 
     // Whether a write may change how its key is counted.
-    private static bool MayChangeKey(Record* key, LargeSet* set, long deadlines) =>
+    private static bool MayChangeKey(Record* key, LargeSet* set, long deadlines, bool changesKind) =>
         deadlines != 0
-        || (set == null ? Record.Packed(key)->Live : set->Sums.Tally.Live) <= 1
+        || (changesKind && (set == null ? Record.Packed(key)->Live : set->Sums.Tally.Live) <= 1)
         || (key->HasHead && Record.Head(key)->Expiry != null);
 
     // Returns null for an empty page.
@@ -276,12 +277,8 @@ internal sealed unsafe class MemberStore(Partition partition)
         return term;
     }
 
-    private void Count(EntryKind kind, long expiresAtMs, LargeSet* set, int by)
-    {
-        var one = default(MemberTally);
-        one.Add(kind, expiresAtMs, +1);
-        partition.Counts.AddMembers(one, arePaged: set != null, by);
-    }
+    private void Count(EntryKind kind, long expiresAtMs, LargeSet* set, int by) =>
+        partition.Counts.AddMembers(kind, expiresAtMs, arePaged: set != null, by);
 
     private void AddTerm(ref EntryPlace place, LargeSet* set, UInt128 term)
     {

@@ -7,8 +7,8 @@ namespace KvStore.Core.Storage.Sets;
 [StructLayout(LayoutKind.Sequential)]
 internal struct MemberTally
 {
-    // What a tombstone takes in any page, about. Its name is not counted, because it may be packed.
-    private const int BytesPerTombstone = 16;
+    /// <summary>What a tombstone takes in any page, about. Its name may be packed, so it is not counted.</summary>
+    public const int BytesPerTombstone = 16;
 
     public int Count;
 

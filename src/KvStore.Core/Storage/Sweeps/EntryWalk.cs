@@ -93,6 +93,12 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
         // The same goes for a field and its deadline entry.
         var showsDeadlines = nowMs != 0 && member.Type == KeyType.Hash && FieldExpirer.DeadlinesOf(key) != null;
         var (count, mark) = (0, partition.Codec.Scratch.Mark);
+        if (liveAtMs == Keyspace.Everything && !showsDeadlines)
+        {
+            for (var page = partition.ReadFrom(member); page.TryRead(out var name, out var entry); count++)
+                visitor.Visit(name, entry);
+            return count;
+        }
         for (; member.IsInPage; member.Skip(), count++, partition.Codec.Scratch.Release(mark))
         {
             if (showsDeadlines && partition.Fields.PartnerOf(member) is { Exists: true } deadline)

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
+using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Runs;
 using KvStore.Core.Versioning;
@@ -102,6 +104,9 @@ public readonly ref struct EntryRecord
     public MemberRun Run =>
         new(Key, new(Version, Kind == RecordKind.ValueRun ? EntryKind.Value : EntryKind.Deleted, ExpiresAtMs, Value));
 
+    // The bytes between the head and the key, by the head's three flags.
+    private static ReadOnlySpan<byte> NumberBytes => [8, 16, 24, 32, 16, 24, 32, 40];
+
     /// <summary>The mutation of a run, with the newest version that any member has replaced.</summary>
     public static EntryRecord Of(scoped in MemberRun run, VersionStamp replaced) => new(
         run.Shared.Kind == EntryKind.Value ? RecordKind.ValueRun : RecordKind.DeletedRun,
@@ -133,59 +138,57 @@ public readonly ref struct EntryRecord
     /// <summary>Writes the record; how many bytes.</summary>
     /// <param name="destination">At least <see cref="MaxSize"/> bytes.</param>
     /// <param name="origin">An incarnation id equal to this is left out.</param>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public int Write(Span<byte> destination, IncarnationId origin)
     {
         var head = (byte)Kind;
-        var at = 1;
-        at += WriteUInt64(destination[at..], Version.Clock);
+        var rest = destination[1..];
+        WriteUInt64(ref rest, Version.Clock);
         if (Version.Incarnation != origin)
         {
             head |= StartFlag;
-            at += WriteUInt64(destination[at..], Version.Incarnation.Value);
+            WriteUInt64(ref rest, Version.Incarnation.Value);
         }
         if (Replaced != VersionStamp.None)
         {
             head |= ReplacedFlag;
-            at += WriteUInt64(destination[at..], Replaced.Clock);
-            at += WriteUInt64(destination[at..], Replaced.Incarnation.Value);
+            WriteUInt64(ref rest, Replaced.Clock);
+            WriteUInt64(ref rest, Replaced.Incarnation.Value);
         }
         if (ExpiresAtMs != 0)
         {
             head |= ExpiryFlag;
-            at += WriteUInt64(destination[at..], (ulong)ExpiresAtMs);
+            WriteUInt64(ref rest, (ulong)ExpiresAtMs);
         }
         destination[0] = head;
-        if (Kind == RecordKind.Flush)
-            return at;
-        at += WriteBytes(destination[at..], Key);
-        return Kind == RecordKind.Deleted ? at : at + WriteBytes(destination[at..], Value);
+        if (Kind != RecordKind.Flush)
+            WriteBytes(ref rest, Key);
+        if (Kind is not (RecordKind.Flush or RecordKind.Deleted))
+            WriteBytes(ref rest, Value);
+        return destination.Length - rest.Length;
     }
 
     /// <summary>Reads one record off the front of <paramref name="source"/>; the result points into it.</summary>
     /// <exception cref="FormatException">The bytes are not a record.</exception>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static EntryRecord Read(scoped ref ReadOnlySpan<byte> source, IncarnationId origin)
     {
-        if (source.IsEmpty)
-            throw Malformed("no record");
-        var head = source[0];
-        source = source[1..];
-        if ((head & ~(KindMask | StartFlag | ReplacedFlag | ExpiryFlag)) != 0)
-            throw Malformed("unknown flags");
-        var kind = (RecordKind)(head & KindMask);
-        var clock = ReadUInt64(ref source);
-        var version = new VersionStamp(clock, (head & StartFlag) != 0 ? new(ReadUInt64(ref source)) : origin);
+        var rest = source;
+        var head = Split(ref rest, out var numbers, out var key, out var value);
+        source = rest;
+        var clock = ReadUInt64(ref numbers);
+        var version = new VersionStamp(clock, (head & StartFlag) != 0 ? new(ReadUInt64(ref numbers)) : origin);
         var replaced = (head & ReplacedFlag) != 0
-            ? new VersionStamp(ReadUInt64(ref source), new(ReadUInt64(ref source)))
+            ? new VersionStamp(ReadUInt64(ref numbers), new(ReadUInt64(ref numbers)))
             : VersionStamp.None;
-        var expiry = (head & ExpiryFlag) != 0 ? (long)ReadUInt64(ref source) : 0;
-        if (kind == RecordKind.Flush)
-            return new EntryRecord(kind, version, replaced, expiry, [], []);
-        var key = ReadBytes(ref source);
-        var value = kind == RecordKind.Deleted ? [] : ReadBytes(ref source);
-        if (kind == RecordKind.Expired && value.Length != sizeof(ulong))
-            throw Malformed("an expired entry without its 8 bytes of value hash");
-        return new EntryRecord(kind, version, replaced, expiry, key, value);
+        var expiry = (head & ExpiryFlag) != 0 ? (long)ReadUInt64(ref numbers) : 0;
+        return new EntryRecord((RecordKind)(head & KindMask), version, replaced, expiry, key, value);
     }
+
+    /// <summary>As <see cref="Read"/>, for a caller that needs only the kind and the key.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static RecordKind Skip(scoped ref ReadOnlySpan<byte> source, out ReadOnlySpan<byte> key) =>
+        (RecordKind)(Split(ref source, out _, out key, out _) & KindMask);
 
     /// <summary>Checks that <paramref name="source"/> is exactly <paramref name="count"/> records.</summary>
     /// <param name="source">The bytes.</param>
@@ -193,65 +196,103 @@ public readonly ref struct EntryRecord
     /// <param name="clockLimit">Versions with a clock from here on are refused; those of a log are left out
     /// later.</param>
     /// <exception cref="FormatException">It is not.</exception>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public static void Validate(ReadOnlySpan<byte> source, int count, ulong clockLimit = ulong.MaxValue)
     {
         for (var i = 0; i < count; i++)
         {
-            var record = Read(ref source, IncarnationId.None);
-            if (record.IsRun && !record.Run.IsWellFormed())
-                throw Malformed("an invalid run of members");
-            if (record.WrittenClock >= clockLimit && clockLimit != ulong.MaxValue)
-                throw Malformed("a version at a time more than a century ahead of this node's clock");
+            var record = source;
+            var head = Split(ref source, out var numbers, out _, out _);
+            // Nearly all records are a value, or a deletion that is not backdated.
+            var isSimple = (head & KindMask) == (int)RecordKind.Value
+                || (head & (KindMask | ExpiryFlag)) == (int)RecordKind.Deleted;
+            if (!isSimple || ReadUInt64(ref numbers) >= clockLimit)
+                ValidateFirst(record, clockLimit);
         }
         if (!source.IsEmpty)
             throw Malformed("bytes behind the last record");
     }
 
-    private static int WriteUInt64(Span<byte> destination, ulong value)
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void ValidateFirst(ReadOnlySpan<byte> source, ulong clockLimit)
     {
-        BinaryPrimitives.WriteUInt64LittleEndian(destination, value);
-        return sizeof(ulong);
+        var record = Read(ref source, IncarnationId.None);
+        if (record.IsRun && !record.Run.IsWellFormed())
+            throw Malformed("an invalid run of members");
+        if (record.WrittenClock >= clockLimit && clockLimit != ulong.MaxValue)
+            throw Malformed("a version at a time more than a century ahead of this node's clock");
     }
 
-    private static int WriteBytes(Span<byte> destination, ReadOnlySpan<byte> bytes)
+    // Takes a record off the source, and returns its head.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Split(
+        scoped ref ReadOnlySpan<byte> source,
+        out ReadOnlySpan<byte> numbers,
+        out ReadOnlySpan<byte> key,
+        out ReadOnlySpan<byte> value)
     {
-        var at = 0;
-        var length = (uint)bytes.Length;
-        for (; length >= 0x80; length >>= 7)
-            destination[at++] = (byte)(length | 0x80);
-        destination[at++] = (byte)length;
-        bytes.CopyTo(destination[at..]);
-        return at + bytes.Length;
+        if (source.IsEmpty)
+            throw Malformed("no record");
+        int head = source[0];
+        if ((head & ~(KindMask | StartFlag | ReplacedFlag | ExpiryFlag)) != 0)
+            throw Malformed("unknown flags");
+        var keyAt = 1 + NumberBytes[head / StartFlag];
+        if ((uint)keyAt > (uint)source.Length)
+            throw Malformed("a number cut short");
+        numbers = source[1..];
+        source = source[keyAt..];
+        var kind = (RecordKind)(head & KindMask);
+        key = kind == RecordKind.Flush ? [] : ReadBytes(ref source);
+        value = kind is RecordKind.Flush or RecordKind.Deleted ? [] : ReadBytes(ref source);
+        if (kind == RecordKind.Expired && value.Length != sizeof(ulong))
+            throw Malformed("an expired entry without its 8 bytes of value hash");
+        return head;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void WriteUInt64(ref Span<byte> rest, ulong value)
+    {
+        BinaryPrimitives.WriteUInt64LittleEndian(rest, value);
+        rest = rest[sizeof(ulong)..];
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static void WriteBytes(ref Span<byte> rest, scoped ReadOnlySpan<byte> bytes)
+    {
+        Varint.Write(ref rest, (uint)bytes.Length);
+        rest = rest[ShortCopy.Copy(bytes, rest).Length..];
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong ReadUInt64(ref ReadOnlySpan<byte> source)
     {
-        if (source.Length < sizeof(ulong))
-            throw Malformed("a number cut short");
         var value = BinaryPrimitives.ReadUInt64LittleEndian(source);
         source = source[sizeof(ulong)..];
         return value;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ReadOnlySpan<byte> ReadBytes(scoped ref ReadOnlySpan<byte> source)
     {
-        ulong length = 0;
-        for (var i = 0; ; i++)
-        {
-            if (i == MaxVarintBytes || i >= source.Length)
-                throw Malformed("a length cut short");
-            length |= (ulong)(source[i] & 0x7F) << (7 * i);
-            if (source[i] < 0x80)
-            {
-                source = source[(i + 1)..];
-                break;
-            }
-        }
-        if (length > (ulong)source.Length)
+        var (start, length) = source is [< 0x80 and var first, ..] ? (1, first) : ReadLength(source);
+        source = source[start..];
+        if ((uint)length > (uint)source.Length)
             throw Malformed("a key or value cut short");
-        var bytes = source[..(int)length];
-        source = source[(int)length..];
+        var bytes = source[..length];
+        source = source[length..];
         return bytes;
+    }
+
+    private static (int Start, int Length) ReadLength(ReadOnlySpan<byte> source)
+    {
+        var length = 0L;
+        for (var i = 0; i < MaxVarintBytes && i < source.Length; i++)
+        {
+            length |= (source[i] & 0x7FL) << (7 * i);
+            if (source[i] < 0x80)
+                return (i + 1, int.CreateSaturating(length));
+        }
+        throw Malformed("a length cut short");
     }
 
     private static FormatException Malformed(string what) => new($"Malformed entry record: {what}.");
