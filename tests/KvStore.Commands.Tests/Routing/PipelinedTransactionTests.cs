@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 
@@ -86,6 +87,7 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
         client.Resp(pipeline).ShouldBe(Reference.Resp(pipeline));
 
         (RequestsOf(client) - before).ShouldBe(3);
+        CallsOf(StoreCommands.Table.Find("multi"u8)!).ShouldBe(3);
     }
 
     [Theory]
@@ -94,15 +96,29 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
     public void No_transaction_runs_again_when_the_replies_die_with_the_leader(string level, string replies)
     {
         var client = Connect(level: level);
-        Nodes.Net.Loses = static (_, _, message) => message is LinkSegment { Address.IsFromCaller: false };
-        client.Begin([.. Repeat(Increment, 3), "MULTI", "GET n", "EXEC"]);
-        Nodes.Run(100);
 
-        Nodes.Net.Crash(Nodes["n1"].Replica);
-        Nodes.Net.Loses = static (_, _, _) => false;
+        CrashBeforeReplying(client, [.. Repeat(Increment, 3), "MULTI", "GET n", "EXEC"]).ShouldMatch(replies);
 
-        client.AwaitLines().ShouldMatch(replies);
         client.Lines("INCR n").ShouldBe("4");
+    }
+
+    [Fact]
+    public void A_transaction_after_a_delete_does_not_run_again()
+    {
+        var client = Connect();
+
+        CrashBeforeReplying(client, Repeat($"DEL linked; {Increment}", 1)).ShouldContain("QUEUED ERR TIMEOUT");
+
+        client.Lines("INCR n").ShouldBe("2");
+    }
+
+    [Fact]
+    public void A_watch_on_the_clients_node_guards_a_later_transaction()
+    {
+        var client = Connect();
+        Compare(client, "CONSISTENCY CONDITIONAL one", "WATCH n", $"CONSISTENCY {Default}");
+
+        Compare(client, Repeat($"INCR n; {Increment}; GET n", 1));
     }
 
     [Fact]
@@ -149,7 +165,7 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
         monitor.TakePushes().Split('[').Skip(1).Select(static line => line.Split('"')[1].ToUpperInvariant())
             .ShouldBe(Repeat("MULTI; DECR; EVAL; TYPE; EXEC; EVAL; TTL", 3));
         foreach (var spec in StoreCommands.Table.All.Where(static spec => spec.Name is "multi" or "decr" or "exec"))
-            Nodes.Hosts.Sum(host => host.Store.Parts.Statistics.Commands[spec.Ordinal].Calls).ShouldBe(3);
+            CallsOf(spec).ShouldBe(3);
     }
 
     [Theory]
@@ -186,5 +202,18 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
         Compare(client, [.. keys.SelectMany(static key => Repeat($"MULTI; INCR {key}; EXEC", 1))]).ShouldBe(3);
         client.Lines(Repeat($"INCR {far[0]}; MULTI; INCR {far[0]}; INCR {far[1]}; EXEC; INCR {far[0]}", 1))
             .ShouldMatch("^3 OK QUEUED QUEUED ERR .*CROSSSLOT.* 4$");
+    }
+
+    private long CallsOf(CommandSpec spec) =>
+        Nodes.Hosts.Sum(host => host.Store.Parts.Statistics.Commands[spec.Ordinal].Calls);
+
+    private string CrashBeforeReplying(TestClient client, string[] commands)
+    {
+        Nodes.Net.Loses = static (_, _, message) => message is LinkSegment { Address.IsFromCaller: false };
+        client.Begin(commands);
+        Nodes.Run(100);
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Nodes.Net.Loses = static (_, _, _) => false;
+        return client.AwaitLines();
     }
 }

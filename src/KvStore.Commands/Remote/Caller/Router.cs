@@ -39,6 +39,10 @@ internal sealed class Router(
     /// <summary>Ends a remote session's run before its current command. Its caller sends the rest elsewhere.</summary>
     public static Verdict HandBack(ref CommandContext context, bool needsLeader = false)
     {
+        // A transaction that was queued here begins again at the caller, and its MULTI counts then.
+        if (context.Session is { Transaction: not null, Remote.IsPastFirstCommand: true }
+            && context.Statistics.Commands[context.Table.Find("multi"u8)!.Ordinal] is { Calls: > 0 } multi)
+            multi.Calls--;
         context.Session.Remote!.Stop(needsLeader);
         context.IsSuspended = true;
         return Verdict.Wait;
