@@ -30,9 +30,11 @@ internal sealed class SimulatedClient(
     private static readonly TimeSpan Reconnect = TimeSpan.FromMilliseconds(100);
 
     private readonly Queue<ClientOperation> _waiting = new();
+
+    // One for each unanswered transaction or script, and null for each other command.
+    private readonly Queue<TransactionReplies?> _expected = new();
     private Connection? _connection;
     private Machine? _machine;
-    private TransactionReplies? _transaction;
     private Round? _next;
     private bool _hasFailed;
     private long _asked;
@@ -59,14 +61,16 @@ internal sealed class SimulatedClient(
         }
         var round = _next
             ?? (plan.UsesLeader ? workload.DrawRound(number, _machine!.Clock.NowMs, plan) : DrawRound());
+        var output = new ArrayBufferWriter<byte>();
+        Write(round, output);
+        if (plan is { Pipelines: true, UsesLeader: true, IsWeak: false, TakesLocks: false, Renews: false }
+            && round.MayBeJoined && random.Next(2) == 0)
+        {
+            foreach (var later in workload.DrawPipeline(number, _machine!.Clock.NowMs, plan))
+                Write(later, output);
+        }
         _next = round.Next;
-        int? transaction = round.Kind == RoundKind.Pipeline ? null : history.Operations.Count;
-        foreach (var command in round.Commands)
-            _waiting.Enqueue(history.Call(number, _machine!, command, transaction, plan.IsWeak));
-        _transaction = round.Kind == RoundKind.Pipeline
-            ? null
-            : new TransactionReplies(_waiting.Count, isScript: round.Kind == RoundKind.Script);
-        _connection!.Send(Requests(round));
+        _connection!.Send(output.WrittenMemory);
         var asked = ++_asked;
         queue.After(round.Patience ?? plan.Patience, () => GiveUp(asked));
     }
@@ -80,26 +84,35 @@ internal sealed class SimulatedClient(
         return new(isTransaction ? RoundKind.Transaction : RoundKind.Pipeline, commands);
     }
 
-    private ReadOnlyMemory<byte> Requests(Round round)
+    private void Write(Round round, ArrayBufferWriter<byte> output)
     {
-        var output = new ArrayBufferWriter<byte>();
+        var earlier = _waiting.Count;
+        int? transaction = round.Kind == RoundKind.Pipeline ? null : history.Operations.Count;
+        foreach (var command in round.Commands)
+        {
+            _waiting.Enqueue(history.Call(number, _machine!, command, transaction, plan.IsWeak));
+            if (transaction is null)
+                _expected.Enqueue(null);
+        }
+        if (transaction is not null)
+            _expected.Enqueue(new(round.Commands.Count, isScript: round.Kind == RoundKind.Script));
+
         if (round.Kind == RoundKind.Script)
         {
             RequestWriter.Write(output, [.. round.AsScript(declaresKey: plan.Tags > 0).Select(Encoding.UTF8.GetBytes)]);
-            return output.WrittenMemory;
+            return;
         }
-        if (_transaction is not null)
+        if (transaction is not null)
             RequestWriter.Write(output, ["MULTI"u8.ToArray()]);
-        foreach (var operation in _waiting)
+        foreach (var operation in _waiting.Skip(earlier))
         {
             if (operation.Command == Mistakes.Raw)
                 output.Write(Encoding.UTF8.GetBytes(operation.Arguments[1]));
             else
                 RequestWriter.Write(output, [.. Sent(operation).Select(Encoding.UTF8.GetBytes)]);
         }
-        if (_transaction is not null)
+        if (transaction is not null)
             RequestWriter.Write(output, ["EXEC"u8.ToArray()]);
-        return output.WrittenMemory;
     }
 
     private string[] Sent(ClientOperation operation) => plan.UsesLeader ? operation.Arguments
@@ -136,8 +149,9 @@ internal sealed class SimulatedClient(
     private void OnReply(Reply reply)
     {
         IReadOnlyList<Reply>? answers = [reply];
-        if (_waiting.Count == 0 || _transaction?.TryComplete(reply, out answers) == false)
+        if (_waiting.Count == 0 || _expected.Peek()?.TryComplete(reply, out answers) == false)
             return;
+        _expected.Dequeue();
         foreach (var answer in answers!)
             history.Return(_waiting.Dequeue(), _machine!, answer);
         _hasFailed |= reply.IsError;
@@ -179,6 +193,7 @@ internal sealed class SimulatedClient(
 
     private void EndUnknown()
     {
+        _expected.Clear();
         while (_waiting.TryDequeue(out var operation))
             history.Return(operation, _machine!, reply: null);
     }

@@ -9,6 +9,9 @@ namespace KvStore.Simulator.Clients;
 /// </summary>
 internal sealed class Workload(WorkloadPlan plan, Random random)
 {
+    /// <summary>A failure leaves all their outcomes unknown, and each slows the search for a linearization.</summary>
+    private const int MaxJoinedRounds = 3;
+
     private readonly Ingredients _ingredients = new(plan, random);
 
     private LeaderCommands Leader => field ??= new(_ingredients);
@@ -43,6 +46,13 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             ? _ingredients.InOneSlot(Collections.DrawRound)
             : Leader.DrawRound(() => Draw(client, nowMs));
     }
+
+    /// <summary>A few rounds to send at once, in which most plain commands become transactions of their own.</summary>
+    public IEnumerable<Round> DrawPipeline(int client, long nowMs, WorkloadPlan own) => Enumerable
+        .Range(0, random.Next(1, MaxJoinedRounds + 1))
+        .Select(_ => InOneSlot(() => DrawRound(client, nowMs, own)))
+        .Where(static round => round.MayBeJoined)
+        .SelectMany(round => round.Kind == RoundKind.Pipeline ? round.Commands.Select(DrawRoundOf) : [round]);
 
     /// <summary>Draws commands whose keys may stand in one transaction.</summary>
     public T InOneSlot<T>(Func<T> draw) => _ingredients.InOneSlot(draw);
@@ -82,6 +92,9 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             _ => ServerCommands.Draw(_ingredients),
         };
     }
+
+    private Round DrawRoundOf(string[] command) =>
+        new(random.Next(3) == 0 ? RoundKind.Pipeline : RoundKind.Transaction, [command]);
 
     private bool DrawsDocument() => plan is { Bulk: true, OneNode: false } && random.Next(6) == 0;
 

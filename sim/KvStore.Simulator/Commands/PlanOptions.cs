@@ -29,6 +29,8 @@ internal sealed class PlanOptions
         new("--chunks") { Description = "Also large strings that are changed in place, and batches that yield." };
     private readonly Option<bool> _bulk =
         new("--bulk") { Description = "Small keys and values take the paths of large ones." };
+    private readonly Option<bool> _pipelines =
+        new("--pipelines") { Description = "Clients at level leader or above also pipeline transactions." };
     private readonly Option<bool> _groups =
         new("--groups") { Description = "Two or three groups, and an operator who keeps moving slots between them." };
     private readonly Option<bool> _pins =
@@ -49,7 +51,7 @@ internal sealed class PlanOptions
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades, _bulk,
+        _upgrades, _bulk, _pipelines,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -68,6 +70,7 @@ internal sealed class PlanOptions
         command.Options.Add(_collections);
         command.Options.Add(_chunks);
         command.Options.Add(_bulk);
+        command.Options.Add(_pipelines);
         command.Options.Add(_forgets);
         command.Options.Add(_groups);
         command.Options.Add(_pins);
@@ -116,6 +119,8 @@ internal sealed class PlanOptions
             plan = CalmPlan.Of(plan);
         if (parsed.GetValue(_chunks))
             plan = PlanGenerator.WithChunks(plan);
+        if (parsed.GetValue(_pipelines))
+            plan = plan with { Workload = plan.Workload with { Pipelines = true } };
         plan = parsed.GetValue(_bulk) ? BulkPlan.Of(plan) : plan;
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
         plan = parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;

@@ -35,6 +35,9 @@ internal sealed record Round(RoundKind Kind, IReadOnlyList<string[]> Commands, R
     /// <summary>When the client disconnects if it has no reply; null for the workload's patience.</summary>
     public TimeSpan? Patience { get; init; }
 
+    /// <summary>True if it may be sent together with other rounds.</summary>
+    public bool MayBeJoined => Next is null && !Commands.Any(CollectionCommands.Blocks);
+
     private string FirstKey => Commands[0] switch
     {
         ["XREADGROUP", .., var key, _] => key,
