@@ -206,6 +206,7 @@ internal unsafe struct BucketTable
             return;
         Sse.Prefetch0((byte*)AddressOf(link));
         Sse.Prefetch0((byte*)AddressOf(link) + CacheLineBytes);
+        Sse.Prefetch0((byte*)AddressOf(link) + (2 * CacheLineBytes) - 1);
     }
 
     private readonly ref ulong Ahead(ulong cursor, int steps) =>

@@ -157,6 +157,8 @@ public sealed unsafe partial class Keyspace
             || (place.Type == KeyType.Hash && !entry.IsLapsed && FieldExpirer.HasDeadlines(place.Key));
         if (hasDeadlines)
             stored = StoreWithDeadlines(partition, ref place, key, entry);
+        else if (place.Type == KeyType.List && UndoLog is null && partition.Lists.TryWrite(ref place, key, entry))
+            stored = entry;
         else if (!entry.IsLapsed && place.IsMember)
             StoreMember(partition, ref place, key, entry, out stored);
         else if (!entry.IsLapsed && place.IsOfPlainRecord)

@@ -33,6 +33,7 @@ internal sealed unsafe partial class Partition
         Packed = new PackedSets(Keys, codec);
         Large = new LargeSets(arena, codec, seed);
         Members = new MemberStore(this);
+        Lists = new ListWriter(this, Large.Store);
         Expirer = new Expirer(this);
         Fields = new FieldExpirer(this);
     }
@@ -46,6 +47,8 @@ internal sealed unsafe partial class Partition
     public LargeSets Large { get; }
 
     public MemberStore Members { get; }
+
+    public ListWriter Lists { get; }
 
     public required DocumentStore Documents { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Core.Storage;
+using KvStore.Core.Tests.Collections;
 
 namespace KvStore.Core.Tests.Storage;
 
@@ -63,6 +64,29 @@ public sealed class CompactionTests : IDisposable
         }
 
         _keyspace.Memory.Reserved.ShouldBeLessThan(_keyspace.Memory.Used * 11 / 10);
+    }
+
+    [Fact]
+    public void Lists_with_room_at_their_heads_are_moved_and_freed_whole()
+    {
+        for (var position = 99; position > 10; position--)
+        {
+            for (var i = 0; i < 1_000; i += position > 30 ? 1 : 10)
+            {
+                var name = new StorageKey(0, Encoding.ASCII.GetBytes($"key{i}"), KeyType.List, [(byte)position]);
+                _keyspace.Write(name.ToArray(), new string('v', 100 + (i % 37)), ++_clock);
+            }
+            if (position != 31)
+                continue;
+            var reserved = _keyspace.Memory.Reserved;
+            foreach (var i in Enumerable.Range(0, 1_000).Where(static i => i % 10 != 0))
+                _keyspace.Delete($"key{i}", ++_clock);
+            for (var tick = 0; tick < 20; tick++)
+                _keyspace.Reclaim(budget: 10_000);
+            _keyspace.Memory.Reserved.ShouldBeLessThan(reserved);
+        }
+
+        _keyspace.DerivedDigests().SequenceEqual(_keyspace.KeptDigests()).ShouldBeTrue();
     }
 
     // A string with an expiry entry, a small hash, or now and then a large one.

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
@@ -26,6 +27,7 @@ internal readonly ref struct StoredList(IKeyspace keyspace, ReadOnlySpan<byte> k
         end == ListEnd.Head ? elements.Forward(0, count) : elements.Backward(elements.Count - 1, count);
 
     /// <summary>Adds an element, which may point into the keyspace, and returns the new length.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     public int Push(ListEnd end, ReadOnlySpan<byte> element)
     {
         if (_lists.OpenPlain(_key) is { } plain)

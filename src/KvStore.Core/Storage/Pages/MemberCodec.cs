@@ -131,10 +131,7 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
     public ReadOnlySpan<byte> Encode(
         scoped in PageView page, scoped ReadOnlySpan<byte> name, scoped in EntryView entry, uint sequence)
     {
-        var room = checked(name.Length + entry.Value.Length + MaxOverheadBytes);
-        if (_encoded.Length < room)
-            _encoded = GC.AllocateUninitializedArray<byte>(Math.Max(room, PageView.MaxBytes));
-        fixed (byte* buffer = _encoded)
+        fixed (byte* buffer = RoomFor(checked(name.Length + entry.Value.Length)))
         {
             var head = buffer + MaxSizeBytes;
             var at = head + 1;
@@ -155,6 +152,15 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
             Varint.Write(ref start, (ulong)(at - head));
             return member;
         }
+    }
+
+    /// <summary>As <see cref="Encode"/>, for a <see cref="WriteDeletion"/>.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public ReadOnlySpan<byte> EncodeDeletion(scoped in PageView page, byte* member, int nameBytes, VersionStamp version)
+    {
+        var stamp = new PackedStamp(version.Clock, incarnations.IndexOf(version.Incarnation));
+        fixed (byte* buffer = RoomFor(nameBytes))
+            return _encoded.AsSpan(0, (int)(WriteDeletion(page, member, stamp, buffer) - buffer));
     }
 
     /// <summary>Writes the tombstone of a member in a page without sequence numbers, and returns its end.</summary>
@@ -208,6 +214,14 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
         }
         at = ShortCopy.Copy(value, at);
         return 0;
+    }
+
+    private byte[] RoomFor(int bytes)
+    {
+        var room = checked(bytes + MaxOverheadBytes);
+        if (_encoded.Length < room)
+            _encoded = GC.AllocateUninitializedArray<byte>(Math.Max(room, PageView.MaxBytes));
+        return _encoded;
     }
 
     private Span<byte> Unpack(scoped in PageView page, scoped in MemberHeader header)

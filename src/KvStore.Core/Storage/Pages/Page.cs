@@ -10,6 +10,10 @@ namespace KvStore.Core.Storage.Pages;
 internal unsafe struct Page
 {
     public TreeLink Link;
+
+    /// <summary>The unused bytes before <see cref="Bytes"/>, so that a push to a list's head moves nothing.</summary>
+    public int Headroom;
+
     public byte* Bytes;
     public int Length;
     public int Capacity;
@@ -46,6 +50,9 @@ internal unsafe struct Page
 
     /// <summary>A lower bound of the clocks of its deleted members.</summary>
     public ulong OldestDeletion;
+
+    /// <summary>Its block in the arena, of <see cref="Capacity"/> bytes.</summary>
+    public readonly byte* Block => Bytes - Headroom;
 
     public readonly PageView View
     {
@@ -107,6 +114,8 @@ internal unsafe struct Page
             LiveBeforeHint = (short)Math.Max(rank - lookBehind, 0);
             Hint = (int)(view.SkipLive(Bytes, LiveBeforeHint) - Bytes);
         }
+        if (rank - LiveBeforeHint > 2 * lookBehind)
+            FetchAhead(PageView.MaxBytes);
         var at = view.SkipLive(Bytes + Hint, rank - LiveBeforeHint);
         if (rank - LiveBeforeHint is 0 or > lookBehind)
             (Hint, LiveBeforeHint) = ((int)(at - Bytes), (short)rank);
@@ -145,7 +154,7 @@ internal unsafe struct Page
         var view = View;
         if (Order == PageOrder.Score)
         {
-            FetchAhead();
+            FetchAhead(PageView.MaxBytes / 2);
             (Hint, LiveBeforeHint) = (0, 0);
         }
         var hinted = Bytes + Hint;
@@ -173,17 +182,17 @@ internal unsafe struct Page
     /// <summary>Finds the offset of a name in a page in the order of hashes, or the end.</summary>
     public readonly int Find(ReadOnlySpan<byte> name, out bool isFound)
     {
-        FetchAhead();
+        FetchAhead(PageView.MaxBytes / 2);
         var at = PackedName.Find(View, Bytes, Bytes + Length, name);
         isFound = at < Bytes + Length;
         return (int)(at - Bytes);
     }
 
     // Each member leads to the next, so a search would wait for one cache line after the other.
-    private readonly void FetchAhead()
+    private readonly void FetchAhead(int bytes)
     {
         const int cacheLineBytes = 64;
-        for (var at = 0; Sse.IsSupported && at < Math.Min(Length, PageView.MaxBytes / 2); at += cacheLineBytes)
+        for (var at = 0; Sse.IsSupported && at < Math.Min(Length, bytes); at += cacheLineBytes)
             Sse.Prefetch0(Bytes + at);
     }
 }

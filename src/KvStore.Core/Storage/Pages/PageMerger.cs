@@ -17,6 +17,7 @@ internal unsafe ref struct PageMerger(PageStore store, PageWriter writer, PageTr
 
     // The page that is read. Its members are listed in order, as hash << 32 | offset.
     private PageView _old;
+    private byte* _oldBlock;
     private int _oldCapacity;
     private ulong[] _members = new ulong[PageView.MaxMembers];
     private int _next;
@@ -72,7 +73,7 @@ internal unsafe ref struct PageMerger(PageStore store, PageWriter writer, PageTr
         while (_next < _end)
             KeepNext();
         Flush();
-        store.Free(_old.Start, _oldCapacity);
+        store.Free(_oldBlock, _oldCapacity);
         writer.Tidy(tree, _page, mayMerge: pattern.Order == PageOrder.Score);
         _page = null;
     }
@@ -90,6 +91,7 @@ internal unsafe ref struct PageMerger(PageStore store, PageWriter writer, PageTr
         Close();
         _page = tree->First == null ? store.Add(tree, after: null, pattern, isFresh: false) : tree->Find(key);
         _following = PageTree.Neighbour(_page);
+        _oldBlock = _page->Block;
         (_old, _oldCapacity, _next, _end) = (_page->View, _page->Capacity, 0, 0);
         // A difference stays in the checksum, so that the scrub still finds corruption.
         _page->Checksum -= _page->DeriveChecksum();

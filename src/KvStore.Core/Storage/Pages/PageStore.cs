@@ -49,7 +49,7 @@ internal sealed unsafe class PageStore(Arena arena)
         tree->Remove(page, arena);
         tree->Bytes -= page->Size;
         Table.Remove(page);
-        Free(page->Bytes, page->Capacity);
+        Free(page->Block, page->Capacity);
         Blob.Free(page->Template, arena);
         Blob.Free(page->BoundName, arena);
         arena.FreeFixed(page, sizeof(Page));
@@ -66,11 +66,7 @@ internal sealed unsafe class PageStore(Arena arena)
         if (offset < page->Hint)
             (page->Hint, page->LiveBeforeHint) = (0, 0);
         var length = page->Length - oldLength + member.Length;
-        var rest = (nuint)(page->Length - offset - oldLength);
-        if (length > page->Capacity)
-            Resize(tree, page, CapacityFor(page, length));
-        if (member.Length != oldLength && rest > 0)
-            NativeMemory.Copy(page->Bytes + offset + oldLength, page->Bytes + offset + member.Length, rest);
+        MakeRoom(tree, page, offset + oldLength, member.Length - oldLength);
         ShortCopy.Copy(member, page->Bytes + offset);
         page->Length = length;
         if (member.Length < oldLength
@@ -88,7 +84,7 @@ internal sealed unsafe class PageStore(Arena arena)
         page->Bytes = members.IsEmpty ? null : arena.Allocate(capacity);
         members.CopyTo(new Span<byte>(page->Bytes, members.Length));
         (page->Length, page->Capacity, page->Count) = (members.Length, capacity, (short)count);
-        (page->Hint, page->LiveBeforeHint) = (0, 0);
+        (page->Hint, page->LiveBeforeHint, page->Headroom) = (0, 0, 0);
     }
 
     public void Free(byte* bytes, int capacity)
@@ -131,9 +127,11 @@ internal sealed unsafe class PageStore(Arena arena)
     /// <summary>Gives a new page at an end of a long list all its room, so that pushes do not move it.</summary>
     public void Reserve(PageTree* tree, Page* page, Page* like)
     {
-        if (page->Type == KeyType.List && page->Count == 0 && like->Count > 1 && tree->Bytes >= LongListBytes
-            && (PageTree.IsOutermost(page, isLast: true) || PageTree.IsOutermost(page, isLast: false)))
-            Resize(tree, page, like->Capacity);
+        if (page->Type != KeyType.List || page->Count > 0 || like->Count == 1 || tree->Bytes < LongListBytes)
+            return;
+        var isFirst = PageTree.IsOutermost(page, isLast: false);
+        if (isFirst || PageTree.IsOutermost(page, isLast: true))
+            Resize(tree, page, like->Capacity, growsAtHead: isFirst);
     }
 
     /// <summary>Gives back the room that a page has for growing.</summary>
@@ -187,17 +185,38 @@ internal sealed unsafe class PageStore(Arena arena)
         Blob.Free(old, arena);
     }
 
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private void Resize(PageTree* tree, Page* page, int capacity)
+    // Moves the bytes from an offset on, relative to the start of the page.
+    private void MakeRoom(PageTree* tree, Page* page, int offset, int by)
     {
-        var bytes = arena.Allocate(capacity);
+        var rest = page->Length - offset;
+        if ((offset > 0 || page->Headroom < by) && page->Headroom + page->Length + by > page->Capacity)
+        {
+            var growsAtHead = offset == 0 && rest > 0 && page->Type == KeyType.List;
+            Resize(tree, page, CapacityFor(page, page->Length + by), growsAtHead);
+        }
+        if (offset == 0 && page->Headroom >= by)
+        {
+            page->Headroom -= by;
+            page->Bytes -= by;
+        }
+        else if (by != 0 && rest > 0)
+        {
+            NativeMemory.Copy(page->Bytes + offset, page->Bytes + offset + by, (nuint)rest);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Resize(PageTree* tree, Page* page, int capacity, bool growsAtHead = false)
+    {
+        var headroom = growsAtHead ? capacity - page->Length : 0;
+        var bytes = arena.Allocate(capacity) + headroom;
         if (page->Bytes != null)
         {
             NativeMemory.Copy(page->Bytes, bytes, (nuint)page->Length);
-            arena.Free(page->Bytes, page->Capacity);
+            arena.Free(page->Block, page->Capacity);
         }
         tree->Bytes += capacity - page->Capacity;
         page->Bytes = bytes;
-        page->Capacity = capacity;
+        (page->Capacity, page->Headroom) = (capacity, headroom);
     }
 }

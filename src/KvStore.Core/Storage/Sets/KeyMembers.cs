@@ -85,14 +85,15 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     /// </summary>
     public int CountIfPlain(KeyType type)
     {
-        if (key == null || Expiry != null)
+        var head = key != null && key->HasHead ? Record.Head(key) : null;
+        if (key == null || (head != null && head->Expiry != null))
             return 0;
         if (key->IsPacked)
         {
             var header = Record.Packed(key);
             return header->Type == type && header->Extended == 0 && !Record.HasPackedDeadlines(key) ? header->Live : 0;
         }
-        var set = key->HasHead ? Record.Head(key)->Sets : null;
+        var set = head != null ? head->Sets : null;
         return set != null && set->Type == type && set->Next == null && !set->IsRetired
             && set->Sums.Tally is { Expiring: 0, Lapsed: 0 }
                 ? set->Sums.Tally.Live

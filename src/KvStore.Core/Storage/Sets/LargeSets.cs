@@ -76,6 +76,8 @@ internal sealed unsafe class LargeSets
         _writer = new PageWriter(_store, codec, seed);
     }
 
+    public PageStore Store => _store;
+
     public PageTable Pages => _store.Table;
 
     public bool HasDropped => _dropped.Count > 0;
@@ -113,7 +115,7 @@ internal sealed unsafe class LargeSets
         var old = *page;
         _store.Fill(&((LargeSet*)page->Owner)->Names, page, members, page->Count, live);
         page->Checksum += page->DeriveChecksum() - old.DeriveChecksum();
-        _store.Free(old.Bytes, old.Capacity);
+        _store.Free(old.Block, old.Capacity);
     }
 
     /// <summary>Removes a range of ranks from the order of scores.</summary>

@@ -10,7 +10,7 @@ internal readonly unsafe struct CompactionSweep(Arena arena) : ISweep
 
     public int OnPage(Partition partition, Record* key, Page* page)
     {
-        page->Bytes = arena.Relocate(page->Bytes, page->Capacity);
+        page->Bytes = arena.Relocate(page->Block, page->Capacity) + page->Headroom;
         return 0;
     }
 
