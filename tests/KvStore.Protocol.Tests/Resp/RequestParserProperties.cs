@@ -78,8 +78,8 @@ public sealed class RequestParserProperties
         for (var i = 0; i < 5_000; i++)
         {
             var bytes = ParsedRequests.Bytes(Encode(["echo", new('1', random.Next(1 << random.Next(8)))]));
-            bytes[random.Next(1, 20)] = "019/:-$*\r\n"u8[random.Next(10)];
-            bytes = bytes[..^random.Next(3)];
+            var (at, wrong) = (random.Next(1, 17), "019/:-$*\r\n"u8[random.Next(10)]);
+            bytes = [.. bytes[..at], wrong, .. bytes[(at + random.Next(2))..^random.Next(3)]];
             ParsedRequests.Of(RequestLimits.Default, bytes)
                 .ShouldBe(ParsedRequests.Of(RequestLimits.Default, bytes.Chunk(1)), Convert.ToHexString(bytes));
         }
