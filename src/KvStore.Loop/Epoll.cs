@@ -9,7 +9,7 @@ namespace KvStore.Loop;
 internal sealed unsafe partial class Epoll : IDisposable
 {
     private const int CloseOnExec = 0x80000;
-    private const int NonBlocking = 0x800;
+    private const PollEvents EdgeTriggered = (PollEvents)0x80000000;
     private const int Interrupted = 4;
     private const int AddCall = 1;
     private const int RemoveCall = 2;
@@ -26,7 +26,7 @@ internal sealed unsafe partial class Epoll : IDisposable
     private static readonly int EventBytes = NameOffset + sizeof(long);
 
     private readonly SafeFileHandle _poll;
-    private readonly SafeFileHandle _waker;
+    private readonly Doorbell _waker;
     private readonly byte[] _ready = GC.AllocateArray<byte>(MaxReady * EventBytes, pinned: true);
 
     /// <summary>Opens it.</summary>
@@ -34,8 +34,9 @@ internal sealed unsafe partial class Epoll : IDisposable
     public Epoll()
     {
         _poll = Opened(epoll_create1(CloseOnExec), "epoll_create1");
-        _waker = Opened(eventfd(0, CloseOnExec | NonBlocking), "eventfd");
-        Call(AddCall, (int)_waker.DangerousGetHandle(), PollEvents.Read, WakerName);
+        _waker = new Doorbell();
+        // Each ring is reported once, so no read has to reset it.
+        Call(AddCall, (int)_waker.File!.DangerousGetHandle(), PollEvents.Read | EdgeTriggered, WakerName);
     }
 
     /// <summary>Watches a file, which closing ends too.</summary>
@@ -51,19 +52,7 @@ internal sealed unsafe partial class Epoll : IDisposable
     public void Remove(int file) => Call(RemoveCall, file, PollEvents.None, WakerName);
 
     /// <summary>Ends the wait that is under way, or else the next one.</summary>
-    public void Wake()
-    {
-        var one = 1L;
-        try
-        {
-            // It fails only where the counter is full, and then the wait ends as well.
-            _ = write(_waker, &one, sizeof(long));
-        }
-        catch (ObjectDisposedException)
-        {
-            // The thread that waited has ended meanwhile.
-        }
-    }
+    public void Wake() => _waker.Ring();
 
     /// <summary>Waits until a file is ready.</summary>
     /// <param name="timeoutMs">For how long at most; 0 to look only, −1 without end.</param>
@@ -80,17 +69,13 @@ internal sealed unsafe partial class Epoll : IDisposable
         }
     }
 
-    /// <summary>One of the files that the last wait has reported; false for the waker, which is reset.</summary>
+    /// <summary>One of the files that the last wait has reported; false for the waker.</summary>
     public bool Ready(int index, out long name, out PollEvents events)
     {
         var entry = _ready.AsSpan(index * EventBytes, EventBytes);
         events = (PollEvents)BinaryPrimitives.ReadUInt32LittleEndian(entry);
         name = BinaryPrimitives.ReadInt64LittleEndian(entry[NameOffset..]);
-        if (name != WakerName)
-            return true;
-        long count;
-        _ = read(_waker, &count, sizeof(long));
-        return false;
+        return name != WakerName;
     }
 
     /// <inheritdoc/>
@@ -100,7 +85,7 @@ internal sealed unsafe partial class Epoll : IDisposable
         _waker.Dispose();
     }
 
-    private static SafeFileHandle Opened(int descriptor, string call) => descriptor >= 0
+    internal static SafeFileHandle Opened(int descriptor, string call) => descriptor >= 0
         ? new SafeFileHandle(descriptor, ownsHandle: true)
         : throw Error(call, Marshal.GetLastPInvokeError());
 
@@ -127,13 +112,4 @@ internal sealed unsafe partial class Epoll : IDisposable
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial int epoll_wait(SafeFileHandle poll, byte* ready, int max, int timeoutMs);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial int eventfd(uint start, int flags);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial nint read(SafeFileHandle file, void* bytes, nint count);
-
-    [LibraryImport("libc", SetLastError = true)]
-    private static partial nint write(SafeFileHandle file, void* bytes, nint count);
 }

@@ -1,6 +1,7 @@
 using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Core.Replication.Messages;
+using KvStore.Loop;
 using Microsoft.Win32.SafeHandles;
 
 namespace KvStore.Node.Disk;
@@ -21,6 +22,7 @@ public sealed class FileDisk : IDisk
     private readonly SafeFileHandle _lock;
     private readonly SafeFileHandle? _folderHandle;
     private readonly Thread _thread;
+    private readonly Doorbell _doorbell;
 
     // Filled by the owner, emptied by the thread, both under its monitor. Bounded by its owner: LogWriter and
     // SnapshotWriter have at most one sync, creation and publication each under way, and one deletion for each file.
@@ -29,7 +31,7 @@ public sealed class FileDisk : IDisk
 
     // How long the last sync took; written by the thread that has done it.
     private long _lastSyncTicks = long.MaxValue;
-    private bool _isBusy;
+    private volatile bool _isBusy;
 
     /// <summary>Takes a folder, and creates it if it is not there.</summary>
     /// <param name="folder">Its path.</param>
@@ -46,9 +48,11 @@ public sealed class FileDisk : IDisk
         try
         {
             _folderHandle = FileSync.OpenFolder(Folder);
+            _doorbell = new Doorbell();
         }
         catch (IOException error)
         {
+            _folderHandle?.Dispose();
             _lock.Dispose();
             throw new DataFolderException($"The data folder {Folder} can't be opened: {error.Message}", error);
         }
@@ -61,6 +65,8 @@ public sealed class FileDisk : IDisk
 
     /// <summary>Whether the folder had an identity before this process took it.</summary>
     internal bool WasUsed { get; }
+
+    internal bool IsBusy => _isBusy;
 
     /// <inheritdoc/>
     public ulong Boot { get; } = SystemCalls.Boot();
@@ -104,32 +110,30 @@ public sealed class FileDisk : IDisk
         ArgumentNullException.ThrowIfNull(request);
         if (request is SyncFile { File: OpenFile file })
             file.OnSyncSubmitted();
+        bool isNow;
         lock (_requests)
         {
             ObjectDisposedException.ThrowIf(_closed, this);
-            var isNow = request is SyncFile { MayBlock: true }
+            isNow = request is SyncFile { MayBlock: true }
                 && !_isBusy
                 && _requests.Count == 0
                 && Volatile.Read(ref _lastSyncTicks) <= QuickSync.Ticks;
             if (!isNow)
-            {
                 _requests.Enqueue(request);
-                Monitor.Pulse(_requests);
-                return;
-            }
         }
         // The thread has nothing to do, and only the owner could change that.
-        Complete(request);
+        if (isNow)
+            Complete(request);
+        else
+            _doorbell.Ring();
     }
 
     /// <inheritdoc/>
     public void Close()
     {
         lock (_requests)
-        {
             _closed = true;
-            Monitor.Pulse(_requests);
-        }
+        _doorbell.Ring();
     }
 
     /// <summary>Carries out what was submitted, gives the folder back, and waits until that is done.</summary>
@@ -183,8 +187,8 @@ public sealed class FileDisk : IDisk
                 queued.Bytes = bytes;
             else if (!_closed)
                 _requests.Enqueue(new Hint(name) { Bytes = bytes });
-            Monitor.Pulse(_requests);
         }
+        _doorbell.Ring();
     }
 
     internal string PathOf(string name) => Path.Combine(Folder, name);
@@ -239,6 +243,7 @@ public sealed class FileDisk : IDisk
     {
         while (Take() is { } request)
             Complete(request);
+        _doorbell.Dispose();
         _folderHandle?.Dispose();
         _lock.Dispose();
     }
@@ -261,17 +266,15 @@ public sealed class FileDisk : IDisk
 
     private DiskRequest? Take()
     {
-        lock (_requests)
+        while (true)
         {
-            _isBusy = false;
-            while (_requests.Count == 0)
+            lock (_requests)
             {
-                if (_closed)
-                    return null;
-                Monitor.Wait(_requests);
+                _isBusy = _requests.TryDequeue(out var request);
+                if (_isBusy || _closed)
+                    return request;
             }
-            _isBusy = true;
-            return _requests.Dequeue();
+            _doorbell.Wait();
         }
     }
 
@@ -291,6 +294,7 @@ public sealed class FileDisk : IDisk
                 var began = _time.GetTimestamp();
                 FileSync.SyncData(file.Handle, file.Name);
                 Volatile.Write(ref _lastSyncTicks, _time.GetElapsedTime(began).Ticks);
+                file.OnSynced();
                 return null;
             case TrimFile { File: OpenFile file, Length: var length }:
                 RandomAccess.SetLength(file.Handle, length);

@@ -22,9 +22,16 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
     /// <summary>Where a sync covers more, writing all twice costs more than the marks do.</summary>
     internal const int SmallSyncBytes = 64 * 1024;
 
+    /// <summary>A log that grows by this much between two syncs would soon fill the page cache.</summary>
+    internal const int LargeSyncBytes = 16 * 1024 * 1024;
+
     private static readonly byte[] Zeros = new byte[ZeroBytes];
 
     private volatile string _name = name;
+
+    // Set by the owner, and read by the disk's thread.
+    private volatile bool _isSyncLarge;
+    private long _lastWriteAt;
 
     // The owner's alone. No byte at or behind the first was written; the others are counts.
     private long _unwrittenFrom = reserved.From;
@@ -64,6 +71,7 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
         _bytesSinceSync += bytes.Length;
+        Volatile.Write(ref _lastWriteAt, offset);
         if (offset + bytes.Length > _unwrittenFrom)
         {
             _unwrittenFrom = offset + bytes.Length;
@@ -75,7 +83,15 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
     }
 
     /// <summary>Notes that the owner has asked for a sync; called on its thread.</summary>
-    public void OnSyncSubmitted() => (_bytesOfLastSync, _bytesSinceSync) = (_bytesSinceSync, 0);
+    public void OnSyncSubmitted() =>
+        (_isSyncLarge, _bytesOfLastSync, _bytesSinceSync) = (_bytesSinceSync >= LargeSyncBytes, _bytesSinceSync, 0);
+
+    /// <summary>Frees the pages of a large sync, which cost later writes less than fresh memory does.</summary>
+    public void OnSynced()
+    {
+        if (_isSyncLarge)
+            SystemCalls.DropCached(handle, Volatile.Read(ref _lastWriteAt));
+    }
 
     /// <inheritdoc/>
     public void Cut(long length)

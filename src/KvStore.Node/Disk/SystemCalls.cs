@@ -11,6 +11,7 @@ internal static partial class SystemCalls
 {
     private const int LockExclusiveNow = 2 | 4; // LOCK_EX | LOCK_NB
     private const int NotSupported = 95;
+    private const int NotNeeded = 4; // POSIX_FADV_DONTNEED
 
     /// <summary>See random(4).</summary>
     private const string BootPath = "/proc/sys/kernel/random/boot_id";
@@ -64,6 +65,13 @@ internal static partial class SystemCalls
         RandomAccess.SetLength(file, bytes);
     }
 
+    /// <summary>Asks Linux to drop the clean pages of a file before an offset. A refusal is harmless.</summary>
+    public static void DropCached(SafeFileHandle file, long end)
+    {
+        if (OperatingSystem.IsLinux())
+            _ = posix_fadvise(file, 0, end, NotNeeded);
+    }
+
     /// <summary>Creates a hard link; false where the system cannot.</summary>
     public static bool TryLink(string existing, string path) =>
         !OperatingSystem.IsWindows() && link(existing, path) == 0;
@@ -76,4 +84,7 @@ internal static partial class SystemCalls
 
     [LibraryImport("libc")]
     private static partial int posix_fallocate(SafeFileHandle file, long offset, long length);
+
+    [LibraryImport("libc")]
+    private static partial int posix_fadvise(SafeFileHandle file, long offset, long length, int advice);
 }

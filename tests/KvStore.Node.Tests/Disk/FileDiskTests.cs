@@ -107,7 +107,7 @@ public sealed class FileDiskTests : IDisposable
         // The first shows how quick it is, and its thread has to have nothing left to do.
         disk.Submit(new SyncFile(file!) { MayBlock = true });
         done.Wait(Patience).ShouldBeTrue();
-        SpinWait.SpinUntil(() => threads[1].ThreadState.HasFlag(ThreadState.WaitSleepJoin), Patience).ShouldBeTrue();
+        SpinWait.SpinUntil(() => !disk.IsBusy, Patience).ShouldBeTrue();
 
         disk.Submit(new SyncFile(file!) { MayBlock = true });
         done.Wait(isAtOnce ? TimeSpan.Zero : Patience).ShouldBeTrue();
