@@ -122,6 +122,13 @@ internal sealed class LoopTurns : IThreadPoolWorkItem
         return _isInBatch;
     }
 
+    /// <summary>Moves a deferred socket write ahead of the others.</summary>
+    public void SendFirst(IThreadPoolWorkItem send)
+    {
+        if (_sends.Remove(send))
+            _sends.Insert(0, send);
+    }
+
     /// <summary>Starts the deferred socket writes now.</summary>
     public void SendDeferred()
     {

@@ -64,6 +64,9 @@ internal sealed class FrameSender(Stream stream, Cork cork, long maxQueuedBytes,
             }
             _queue.Enqueue(message);
             _queuedBytes += message.Length;
+            // Of the peers that get a publication, this one has a client waiting.
+            if (turns is { SendsMayWait: false } && _isWriting && !_isUrgentQueued)
+                turns.SendFirst(this);
             _isUrgentQueued |= turns is not { SendsMayWait: true };
             if (_isWriting)
                 return;

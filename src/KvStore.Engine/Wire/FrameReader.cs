@@ -14,9 +14,13 @@ internal sealed class FrameReader
 
     private const int SmallBytes = 512;
 
+    /// <summary>A buffer up to this size is kept while large frames follow each other.</summary>
+    private const int MaxKeptBytes = 512 * 1024;
+
     private byte[] _buffer = new byte[SmallBytes];
     private int _start;
     private int _end;
+    private bool _wasLarge;
 
     public FrameReader(int maxFrameBytes) => MaxFrameBytes = maxFrameBytes;
 
@@ -47,8 +51,8 @@ internal sealed class FrameReader
         if (_start == _end)
         {
             _start = _end = 0;
-            // A rare large frame should not hold its memory for ever.
-            if (_buffer.Length > UsualBytes)
+            // A rare large frame should not hold its memory for ever. A status soon follows the last one.
+            if (_buffer.Length > UsualBytes && !(_wasLarge && _buffer.Length <= MaxKeptBytes))
                 _buffer = new byte[UsualBytes];
         }
         if (_end == _buffer.Length)
@@ -82,6 +86,7 @@ internal sealed class FrameReader
         }
         frame = rest.Slice(Frames.LengthBytes, (int)length);
         _start += Frames.LengthBytes + (int)length;
+        _wasLarge = length > UsualBytes - Frames.LengthBytes;
         return true;
     }
 

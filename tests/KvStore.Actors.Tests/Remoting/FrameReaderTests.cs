@@ -12,6 +12,24 @@ public sealed class FrameReaderTests(ITestOutputHelper output)
     private const int PartedFrameBytes = 8 * 1024;
 
     [Fact]
+    public void The_buffer_of_a_large_frame_is_kept_until_a_small_one_comes()
+    {
+        var reader = new FrameReader(MaxFrameBytes);
+        reader.Trust(MaxFrameBytes);
+        int RoomAfter(int length)
+        {
+            BitConverter.TryWriteBytes(reader.Room().Span, length);
+            reader.Received(sizeof(int));
+            while (!reader.TryRead(out _))
+                reader.Received(Math.Min(reader.Room().Length, sizeof(int) + length - reader.PendingBytes));
+            return reader.Room().Length;
+        }
+
+        RoomAfter(100_000).ShouldBeGreaterThan(100_000);
+        RoomAfter(10).ShouldBe(FrameReader.UsualBytes);
+    }
+
+    [Fact]
     public void Frames_come_out_however_the_bytes_arrive()
     {
         var random = new Random(5);

@@ -1,6 +1,10 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using Akka.Dispatch;
 using KvStore.Engine.Dispatch;
+using KvStore.Engine.Transport;
+using KvStore.Engine.Wire;
+using KvStore.Loop;
 
 namespace KvStore.Engine.Tests.Dispatch;
 
@@ -77,6 +81,27 @@ public sealed class LoopTurnsTests
             turns.RunResident(Step("resident"));
         });
         _order.ShouldBe(["carrier", "resident"]);
+    }
+
+    [LinuxFact]
+    public async Task A_peer_that_gets_a_reply_after_a_publication_is_written_to_first()
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        using var written = new MemoryStream();
+        FrameSender Peer() => new(written, new Cork(socket), maxQueuedBytes: 100, new TransportCounters());
+        var (bystander, caller, otherGroup) = (Peer(), Peer(), Peer());
+        await OnLoopAsync(turns =>
+        {
+            turns.SendsMayWait = turns.BeginBatch();
+            bystander.Send(new byte[] { 3 }, turns);
+            caller.Send(new byte[] { 1 }, turns);
+            turns.SendsMayWait = false;
+            otherGroup.Send(new byte[] { 4 }, turns);
+            caller.Send(new byte[] { 2 }, turns);
+            turns.EndBatch();
+        });
+        written.ToArray().Chunk(FrameSender.FrameOverheadBytes + 1)
+            .Select(static frame => (int)frame[Frames.LengthBytes + 1]).ShouldBe([1, 2, 3, 4]);
     }
 
     // Completes when the action, and what it has posted to the loop, has run.
