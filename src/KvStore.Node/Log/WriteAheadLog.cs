@@ -236,11 +236,14 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         var took = time.GetElapsedTime(_lastSyncAt);
         SyncTime += took;
         Latency?.Record(LatencyMonitor.Fsync, took.TotalMilliseconds);
+        // A vote leaves now. With this claim, recovery detects damage to it unless the power fails too.
+        if (!SyncsAlways && replica.Quorum.AwaitsSync)
+            writer.WriteClaim();
         replica.Persistence.SyncDone();
         ReportClaimed(writer);
     }
 
-    // Peers may learn of a sync only once a claim of it is on disk; otherwise recovery could mistake damage to synced
+    // Statuses report a sync only once a claim of it is on disk; otherwise recovery could mistake damage to synced
     // data for a torn tail. Under Always, recovery never assumes that, so the sync itself is enough.
     private void ReportClaimed(LogWriter writer)
     {

@@ -1,3 +1,4 @@
+using KvStore.Commands.Remote;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
@@ -24,7 +25,10 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     private const string Ended = "ERR this node has stopped; the last request may or may not have been applied";
 
     private readonly Reminder _flush = new(store, Flush.Instance);
+    private ITimerScheduler _timers = null!;
     private bool _isFlushQueued;
+    private bool _isFlushing;
+    private bool _isHedgeTimed;
 
     public Replica Replica => replica;
 
@@ -52,7 +56,11 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         PollLoop.Current is not null && (Gate.Count(HoldReason.Sync) > 0 || replica.Quorum.AwaitsSync);
 
     /// <summary>Begins recovery from the log.</summary>
-    public void Start(ITimerScheduler timers) => log.Start(timers);
+    public void Start(ITimerScheduler timers)
+    {
+        (_timers, replica.Quorum.Thrift.IsEnabled) = (timers, true);
+        log.Start(timers);
+    }
 
     /// <summary>Closes the log and fails the clients that still wait.</summary>
     /// <param name="isInOrder">False if the store failed in the middle of a turn.</param>
@@ -68,9 +76,9 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     {
         switch (message)
         {
-            case Flush:
-                _isFlushQueued = false;
-                replica.Flush();
+            case HedgeDue:
+                _isHedgeTimed = false;
+                HedgeWhenDue();
                 return true;
             case PeerMessage peer:
                 Peers.Learn(peer, sender);
@@ -137,8 +145,8 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             if (Gate.MaySend(effect, isWritten))
                 Send(effect);
         }
-        // Peers work while this node syncs and answers.
-        if (outbox.Items.Count > 0)
+        // Peers work while this node syncs, or runs its next commands.
+        if (isEndOfRound || (outbox.Items.Count > 0 && !_isFlushing))
             ActorEngine.SendDeferred();
         outbox.Clear();
         Settle(isWritten, isEndOfRound);
@@ -146,13 +154,32 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             QueueFlush();
     }
 
-    /// <summary>Publishes the mutations so far, even during a sync, because a position names them.</summary>
-    public void PublishNow()
+    /// <summary>
+    /// Ends a round in one turn, so that a peer gets the mutations and the replies that wait for them in one write.
+    /// </summary>
+    public void EndRound(RemoteExecution remote)
     {
-        if (!replica.NeedsFlush)
-            return;
+        _isFlushing = true;
         replica.Flush();
         Drain();
+        if (remote.NeedsFlush)
+        {
+            remote.Flush();
+            replica.Flush();
+        }
+        _isFlushQueued = _isFlushing = false;
+        if (remote.NeedsFlush)
+            QueueFlush();
+        HedgeWhenDue();
+    }
+
+    /// <summary>Sends the store a <see cref="Flush"/> at the end of this round.</summary>
+    public void QueueFlush()
+    {
+        if (_isFlushQueued)
+            return;
+        _isFlushQueued = true;
+        _flush.TellAtEndOfRound();
     }
 
     private void Settle(bool isWritten, bool isEndOfRound)
@@ -187,12 +214,16 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             batch => batch.IsForwarded || replica.Disks.IsHung);
     }
 
-    private void QueueFlush()
+    // One timer serves many rounds, since starting it wakes another thread.
+    private void HedgeWhenDue()
     {
-        if (_isFlushQueued)
+        if (_isHedgeTimed || replica.Quorum.Thrift.HedgeAtMs - replica.ElapsedMs is not { } leftMs)
             return;
-        _isFlushQueued = true;
-        _flush.TellAtEndOfRound();
+        _isHedgeTimed = leftMs > 0;
+        if (_isHedgeTimed)
+            _timers.StartSingleTimer(HedgeDue.Instance, HedgeDue.Instance, TimeSpan.FromMilliseconds(leftMs));
+        else
+            replica.Quorum.Hedge();
     }
 
     private void Send(in Effect effect)

@@ -6,7 +6,6 @@ using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Remote;
 using KvStore.Core.Replication.Messages;
-using KvStore.Engine;
 using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
@@ -25,7 +24,6 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
 
     private readonly ReplyGate _gate = shard.Gate;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
-    private readonly Reminder _linkFlush = new(store, FlushLinks.Instance);
     private readonly BlockedClients _blocked = commands.Blocked;
     private readonly RemovalRunner _removals = commands.Slices;
     private readonly ClientTracking _tracking = commands.Tracking;
@@ -108,10 +106,8 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
             case LinkMessage ofLink:
                 Remote.Receive(ofLink);
                 return true;
-            case FlushLinks:
-                shard.PublishNow();
-                Remote.Flush();
-                ActorEngine.SendDeferred();
+            case Flush:
+                shard.EndRound(Remote);
                 return true;
             case BlockedDue:
                 _timerAtMs = long.MaxValue;
@@ -203,7 +199,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
 
     private void QueueLinkFlush()
     {
-        _linkFlush.TellAtEndOfRound();
+        shard.QueueFlush();
         // A round of consensus costs every voter a wake-up and a sync, however few commands share it.
         if (Remote.ExpectsRequests)
             PollLoop.Current?.ExtendRound();

@@ -143,7 +143,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case ServiceMessage:
                 _services.Receive(message);
                 break;
-            case LinkMessage:
+            case LinkMessage or Flush:
                 _batches.Receive(message);
                 break;
             case SubscribeAck or PartMessage:

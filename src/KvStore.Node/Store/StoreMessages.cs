@@ -15,12 +15,6 @@ internal sealed record NextSlice : INoSerializationVerificationNeeded
     public static readonly NextSlice Instance = new();
 }
 
-/// <summary>The store to itself: the links to other groups send what this round has queued. Not lost.</summary>
-internal sealed record FlushLinks : INoSerializationVerificationNeeded
-{
-    public static readonly FlushLinks Instance = new();
-}
-
 /// <summary>The time of a blocking command is up. If this is lost, the next tick ends the command.</summary>
 internal sealed record BlockedDue : INoSerializationVerificationNeeded
 {

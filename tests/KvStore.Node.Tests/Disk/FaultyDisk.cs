@@ -17,6 +17,8 @@ internal sealed class FaultyDisk(string folder) : IDisk
     // Set by the test, read by the disk's thread.
     private volatile string? _failingKey;
     private volatile bool _holdsSyncs;
+    private volatile string? _lastKey;
+    private int _syncsOfKey;
     private readonly ManualResetEventSlim _answers = new(initialState: true);
 
     public ReplicaId Replica => _disk.Identify(fresh: new(0x7777)).Replica;
@@ -53,7 +55,7 @@ internal sealed class FaultyDisk(string folder) : IDisk
     {
         lock (_held)
         {
-            _holdsSyncs = false;
+            (_holdsSyncs, _lastKey) = (false, null);
             foreach (var done in _held)
                 Completed!(done);
             _held.Clear();
@@ -76,7 +78,15 @@ internal sealed class FaultyDisk(string folder) : IDisk
 
     public IDiskFile Open(string name) => _disk.Open(name);
 
-    public void Submit(DiskRequest request) => _disk.Submit(request);
+    /// <summary>Holds every sync after the first that covers a key.</summary>
+    public void HoldSyncsAfterThatOf(string key) => _lastKey = key;
+
+    public void Submit(DiskRequest request)
+    {
+        if (_lastKey is { } key && request is SyncFile sync && Has(sync.File, key) && ++_syncsOfKey == 2)
+            HoldSyncs();
+        _disk.Submit(request);
+    }
 
     public void Close() => _disk.Close();
 

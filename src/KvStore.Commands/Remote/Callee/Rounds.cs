@@ -213,7 +213,8 @@ internal sealed class Rounds
         if (hasEntry || _draft.Ran.Count > 0 || _asksAll)
         {
             var receipts = hasEntry ? (ReadOnlyMemory<byte>?)_receipts.Drafted.ToArray() : null;
-            _open = (_sequencer.Propose(receipts, OnCommitted), _draft.Ran, NowMs);
+            var asksAll = _awaitingAll.Count > 0 || _draft.Ran.Exists(static ran => NeedsAll(ran.Session));
+            _open = (_sequencer.Propose(receipts, OnCommitted, asksAll), _draft.Ran, NowMs);
         }
         else
         {

@@ -32,6 +32,8 @@ internal sealed class Proposer(
     /// <inheritdoc cref="Quorum.PublishEntriesWhile"/>
     public Func<bool> MustPublish { get; set; } = static () => false;
 
+    public Thrift Thrift { get; } = new();
+
     public int Majority => (electorate.Size / 2) + 1;
 
     private IncarnationId Self => context.Identity.Incarnation;
@@ -50,13 +52,28 @@ internal sealed class Proposer(
     }
 
     /// <summary>Asks the voters to store an entry, or only to confirm the term.</summary>
-    public Round Propose(Mutations? entry, Action<Mutations>? onCommitted = null)
+    public Round Propose(Mutations? entry, Action<Mutations>? onCommitted = null, bool asksAll = true)
     {
         var term = _term ?? throw new CorruptStateException("A round was proposed without a term.");
         var round = NextRound(entry, onCommitted);
         term.Propose(round);
+        // A larger entry is not published, so every voter needs it as its tail.
+        if (!asksAll && !(entry?.Records.Length > context.Settings.MessageBytes))
+            Thrift.Begin(round);
         Send(term, round);
         return round;
+    }
+
+    /// <summary>Asks the voters that the open round has left out.</summary>
+    public void Hedge()
+    {
+        EndIfOver();
+        foreach (var one in electorate.Voters)
+        {
+            if (one.Incarnation != Self && Thrift.LeavesOut(one.ReplicaId))
+                large.Send(one.Incarnation, QuestionOf(_term!));
+        }
+        Thrift.Reset();
     }
 
     /// <summary>Commits a change of the registry ahead of the clients' rounds. Null withdraws it.</summary>
@@ -115,7 +132,8 @@ internal sealed class Proposer(
     /// <summary>Repeats overdue questions, and decides the tails that lost leaders have left.</summary>
     public void Tick()
     {
-        EndIfOver();
+        // Asking all now and then finds the quickest majority.
+        Hedge();
         if (_term is { Phase: Preparing or { Open: not null } } term)
         {
             if (term.Phase is Preparing(var promises))
@@ -206,6 +224,7 @@ internal sealed class Proposer(
     private void Commit(Term term, Round round)
     {
         term.Commit(round, Majority);
+        Thrift.OnCommitted(term, round, context.ElapsedMs);
         context.Counters.Rounds++;
         if (round.Entry is not { } entry)
             return;
@@ -240,15 +259,12 @@ internal sealed class Proposer(
 
         term.RepeatAtMs = context.ElapsedMs + RepeatMs;
         term.Registry = electorate.Registry;
-        QuorumMessage question = Open is { } round
-            ? new Accept(Self, term.Registry, term.Stamp, round.Id, round.Position, round.Entry)
-            {
-                Beyond = round.Beyond,
-            }
-            : new Prepare(Self, term.Registry, term.Stamp);
+        var question = QuestionOf(term);
         foreach (var one in electorate.Voters)
         {
             if (promises?.ContainsKey(one.ReplicaId) ?? HasAcknowledged(one))
+                continue;
+            if (one.Incarnation != Self && Thrift.LeavesOut(one.ReplicaId))
                 continue;
             if (one.Incarnation != Self)
                 large.Send(one.Incarnation, question, isRepeat);
@@ -258,6 +274,10 @@ internal sealed class Proposer(
                 voter.OnPrepare((Prepare)question);
         }
     }
+
+    private QuorumMessage QuestionOf(Term term) => Open is { } round
+        ? new Accept(Self, term.Registry, term.Stamp, round.Id, round.Position, round.Entry) { Beyond = round.Beyond }
+        : new Prepare(Self, term.Registry, term.Stamp);
 
     private void EndIfOver()
     {

@@ -62,6 +62,9 @@ public sealed class Quorum
     /// <summary>True while this voter's answer waits for a sync, whatever the fsync policy is.</summary>
     public bool AwaitsSync => _voter.AwaitsSync || _definitions.AwaitsSync || Reserved.AwaitsSync;
 
+    /// <summary>Chooses the voters that a round asks first.</summary>
+    public Thrift Thrift => _proposer.Thrift;
+
     /// <summary>True while this replica stands in the place of a voter, but cannot vote yet.</summary>
     public bool AwaitsVote => Electorate.AwaitsVote;
 
@@ -132,6 +135,9 @@ public sealed class Quorum
     /// <summary>While a condition holds, even large entries are published, although the voters have them.</summary>
     public void PublishEntriesWhile(Func<bool> isNeeded) => _proposer.MustPublish = isNeeded;
 
+    /// <inheritdoc cref="Proposer.Hedge"/>
+    public void Hedge() => _proposer.Hedge();
+
     /// <summary>Returns a token for everything that a client of this node may have seen so far.</summary>
     public SessionToken Session() => _stream.Sessions.Current();
 
@@ -185,12 +191,13 @@ public sealed class Quorum
         Settle();
     }
 
-    internal void SyncClaimed()
+    internal void SyncDone()
     {
         _voter.SendSynced();
-        _definitions.Settle();
         Settle();
     }
+
+    internal void SyncClaimed() => _definitions.Settle();
 
     private void Settle()
     {

@@ -114,11 +114,12 @@ public sealed class Sequencer
     /// <summary>Undoes the draft's writes, and asks the voters to commit them.</summary>
     /// <param name="receipts">Stored with the entry. Null if there is nothing to commit.</param>
     /// <param name="onCommitted">Is given the entry once it is committed and applied.</param>
-    public Round Propose(ReadOnlyMemory<byte>? receipts, Action<Mutations> onCommitted)
+    /// <param name="asksAll">False if the answers of a majority suffice.</param>
+    public Round Propose(ReadOnlyMemory<byte>? receipts, Action<Mutations> onCommitted, bool asksAll = true)
     {
         if (receipts is { } bytes)
             _scope.Add(EntryRecord.OfReceipt(_writes.NextStamp(), bytes.Span));
-        var round = _proposer.Propose(_scope.EndDraft(Committed + 1), onCommitted);
+        var round = _proposer.Propose(_scope.EndDraft(Committed + 1), onCommitted, asksAll);
         _proposer.Settle();
         return round;
     }

@@ -6,6 +6,9 @@ internal sealed class Durability(ReplicaContext context)
     // A fixed number for each part of the replica.
     private readonly List<ISyncedValue> _values = [];
 
+    /// <summary>The mutations that the last sync has covered, whether or not a later one has claimed it.</summary>
+    public VersionVector OnDisk => Vector.Synced;
+
     private SyncedValue<VersionVector> Vector => field ??= Track(VersionVector.Empty);
 
     private SyncedValue<ReplicaRegistry> Registry => field ??= Track(ReplicaRegistry.Empty);

@@ -128,6 +128,7 @@ public sealed class Persistence
         var wasAwaited = _groups.AwaitsSync;
         _context.Durability.SyncDone();
         _context.NeedsTick |= !_context.Stage.IsServing;
+        _quorum.SyncDone();
         _groups.SyncDone(wasAwaited);
     }
 
