@@ -115,11 +115,14 @@ public sealed class RemoteExecution
     public bool TryTake([NotNullWhen(true)] out RemoteSession? session) => _incoming.TryTake(out session);
 
     /// <summary>Sends the requests and replies of this round, and proposes the commands that wait for one.</summary>
-    public void Flush()
+    /// <param name="beforeRound">Called before those commands run, which may take long.</param>
+    public void Flush(Action? beforeRound = null)
     {
         // First, so that the requests of this node's own clients join the round.
         FlushLinks();
         _incoming.Settle();
+        if (_rounds.HasWork)
+            beforeRound?.Invoke();
         _rounds.Run();
         if (_transport.NeedsFlush)
             FlushLinks();

@@ -34,9 +34,8 @@ public sealed record LogSettings
     public int RecordBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
-    /// True where the owner tells no client or peer that more was synced than <see cref="LogWriter.ItemsClaimed"/>, a
-    /// reply that waits for a sync included. A start may then cut the end of the log that a power cut has left with a
-    /// hole in it.
+    /// True if the owner reports only <see cref="LogWriter.ItemsClaimed"/> as synced, except in votes, whose claim is
+    /// written but not synced. A start may then cut the end of the log that a power cut has left with a hole in it.
     /// </summary>
     public bool TellsOnlyClaimed { get; init; }
 

@@ -147,13 +147,15 @@ public sealed partial class LogWriter : IDisposable
     /// sync <see cref="ItemsClaimed"/> catches up though nothing else is written. Nothing happens where it can't be
     /// written.
     /// </summary>
-    public void WriteClaim()
+    /// <returns>Whether a written record claims all that is synced.</returns>
+    public bool WriteClaim()
     {
         if (!CanWrite || BufferedBytes > 0 || _claim >= Synced || WriteRecords(LogRecordKind.Batch))
-            return;
+            return _claim >= Synced;
         // No item waits for the record, so no later call would write it: the log counts as one that has space until an
         // item finds none.
         _writeError = null;
+        return false;
     }
 
     /// <summary>

@@ -236,11 +236,18 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         var took = time.GetElapsedTime(_lastSyncAt);
         SyncTime += took;
         Latency?.Record(LatencyMonitor.Fsync, took.TotalMilliseconds);
-        // A vote leaves now. With this claim, recovery detects damage to it unless the power fails too.
-        if (!SyncsAlways && replica.Quorum.AwaitsSync)
-            writer.WriteClaim();
         replica.Persistence.SyncDone();
+        if (!SyncsAlways && replica.Quorum.AwaitsSync && WriteClaim(writer))
+            replica.Persistence.SyncRecorded();
         ReportClaimed(writer);
+    }
+
+    private bool WriteClaim(LogWriter writer)
+    {
+        Calls.Begin();
+        var isWritten = writer.WriteClaim();
+        Calls.End();
+        return isWritten;
     }
 
     // Statuses report a sync only once a claim of it is on disk; otherwise recovery could mistake damage to synced

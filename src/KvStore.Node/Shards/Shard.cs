@@ -164,7 +164,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
         Drain();
         if (remote.NeedsFlush)
         {
-            remote.Flush();
+            remote.Flush(beforeRound: ActorEngine.SendDeferred);
             replica.Flush();
         }
         _isFlushQueued = _isFlushing = false;

@@ -83,6 +83,20 @@ public sealed class ThriftTests : RoundSpec
         OnEachNode("STRLEN k").ShouldBe(["300000", "300000", "300000"]);
     }
 
+    [Theory]
+    [InlineData("EXPIRE text 200", ":1")]
+    [InlineData("HEXPIRE hash 200 FIELDS 1 f", "*1 :1")]
+    [InlineData("JSON.SET document $.n 2", "+OK")]
+    public void An_entry_that_needs_earlier_values_goes_to_every_voter(string command, string reply)
+    {
+        var text = new string('v', 20_000);
+        Client
+            .Resp($"SET text {text} EX 100", $"HSET hash f {text}", $$"""JSON.SET document $ {"n":1,"t":"{{text}}"}""")
+            .ShouldBe("+OK :1 +OK");
+
+        AssertAsksAllAtOnce(() => Client.Resp(command).ShouldBe(reply));
+    }
+
     private void AssertAsksAllAtOnce(Action command)
     {
         var beganMs = Nodes.Net.NowMs;

@@ -46,11 +46,11 @@ internal sealed class Rounds
     /// <summary>True if the last round had several requests, whose clients may be about to send their next.</summary>
     public bool ExpectsRequests { get => field && _open is null; private set; }
 
+    public bool HasWork => _waiting.Count > 0 || _waiters.HasReadyForRound || _asksAll;
+
     private long NowMs => _replica.Groups.RunningMs;
 
     private DueFields DueFields => field ??= new(_replica);
-
-    private bool HasWork => _waiting.Count > 0 || _waiters.HasReadyForRound || _asksAll;
 
     /// <summary>Queues a request that has arrived, or a blocked one whose wait is over.</summary>
     public void Add(RemoteSession session)

@@ -58,7 +58,7 @@ public sealed partial class Recovery
     }
 
     // A disk that lost power may have kept what was written last and lost what was written before it, but nothing that
-    // was synced. What was told to a client or a peer as synced is claimed by a synced record, which a single damage at
+    // was synced. What a status has reported as synced is claimed by a synced record, which a single damage at
     // another place leaves readable.
     private string? WhyNoPowerCut()
     {

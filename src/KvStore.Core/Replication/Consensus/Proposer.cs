@@ -57,8 +57,7 @@ internal sealed class Proposer(
         var term = _term ?? throw new CorruptStateException("A round was proposed without a term.");
         var round = NextRound(entry, onCommitted);
         term.Propose(round);
-        // A larger entry is not published, so every voter needs it as its tail.
-        if (!asksAll && !(entry?.Records.Length > context.Settings.MessageBytes))
+        if (!asksAll && (entry is null || !Thrift.NeedsEveryTail(entry, context.Settings.MessageBytes)))
             Thrift.Begin(round);
         Send(term, round);
         return round;

@@ -191,7 +191,7 @@ public sealed class Quorum
         Settle();
     }
 
-    internal void SyncDone()
+    internal void SyncRecorded()
     {
         _voter.SendSynced();
         Settle();

@@ -1,3 +1,5 @@
+using KvStore.Core.Storage;
+
 namespace KvStore.Core.Replication.Consensus;
 
 /// <summary>
@@ -21,6 +23,24 @@ public sealed class Thrift
 
     /// <summary>When the other voters are due, on the replica's monotonic clock; null if none is left out.</summary>
     public long? HedgeAtMs => _round is { State: RoundState.Open } round ? round.StartedMs + HedgeMs : null;
+
+    /// <summary>
+    /// Whether a voter could fail to apply an entry that was not its tail first: a large one is not published, and a
+    /// renewal or patch needs values that only a tail keeps or fetches.
+    /// </summary>
+    internal static bool NeedsEveryTail(Mutations entry, int maxPublishedBytes)
+    {
+        if (entry.Records.Length > maxPublishedBytes)
+            return true;
+        for (var records = entry.Records.Span; !records.IsEmpty;)
+        {
+            var record = EntryRecord.Read(ref records, entry.Origin);
+            if (record.Kind == RecordKind.Patch
+                || StorageKey.Parse(record.Key) is { IsExpiry: true } or { IsFieldDeadline: true })
+                return true;
+        }
+        return false;
+    }
 
     internal void Begin(Round round) => _round = IsEnabled && _majority.Count > 0 ? round : null;
 

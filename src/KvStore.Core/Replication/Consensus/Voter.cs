@@ -115,10 +115,10 @@ internal sealed class Voter(
         }
     }
 
-    /// <summary>Sends the answers that a sync covers.</summary>
+    /// <summary>Sends the answers that a recorded sync covers.</summary>
     public void SendSynced()
     {
-        while (_unsynced.Count > _answers.Written - _answers.Synced && _unsynced.TryDequeue(out var next))
+        while (_unsynced.Count > _answers.Written - _answers.Recorded && _unsynced.TryDequeue(out var next))
             Send(next.Leader, next.Answer);
     }
 
@@ -144,7 +144,7 @@ internal sealed class Voter(
 
     private bool IsSynced(VersionVector position)
     {
-        var synced = context.Settings.Durable ? context.Durability.OnDisk : position;
+        var synced = context.Settings.Durable ? context.Durability.Recorded : position;
         foreach (var (origin, mark) in position.Marks)
         {
             // The numbers of a closed origin may have a gap that nobody can fill.

@@ -6,8 +6,8 @@ internal sealed class Durability(ReplicaContext context)
     // A fixed number for each part of the replica.
     private readonly List<ISyncedValue> _values = [];
 
-    /// <summary>The mutations that the last sync has covered, whether or not a later one has claimed it.</summary>
-    public VersionVector OnDisk => Vector.Synced;
+    /// <summary>The mutations that a voter may vouch for.</summary>
+    public VersionVector Recorded => Vector.Recorded;
 
     private SyncedValue<VersionVector> Vector => field ??= Track(VersionVector.Empty);
 
@@ -39,6 +39,9 @@ internal sealed class Durability(ReplicaContext context)
         if (registry.Hash != Registry.Synced.Hash)
             (context.NextStatusMs, context.NeedsTick) = (0, true);
     }
+
+    /// <inheritdoc cref="Persistence.SyncRecorded"/>
+    public void SyncRecorded() => _values.ForEach(static value => value.SyncRecorded());
 
     /// <inheritdoc cref="Persistence.SyncClaimed"/>
     public void SyncClaimed() => _values.ForEach(static value => value.SyncClaimed());

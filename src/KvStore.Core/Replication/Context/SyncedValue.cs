@@ -7,6 +7,8 @@ internal interface ISyncedValue
 
     void SyncDone();
 
+    void SyncRecorded();
+
     void SyncClaimed();
 }
 
@@ -17,6 +19,7 @@ internal sealed class SyncedValue<T>(T initial, bool hasLog) : ISyncedValue
 {
     private T _syncing = initial;
     private T _synced = initial;
+    private T _recorded = initial;
     private T _claimed = initial;
 
     /// <summary>The last value that was given to the log.</summary>
@@ -25,15 +28,20 @@ internal sealed class SyncedValue<T>(T initial, bool hasLog) : ISyncedValue
     /// <summary>The last value on disk.</summary>
     public T Synced => hasLog ? _synced : Written;
 
+    /// <summary>The last value whose sync a later record claims. That record may not be synced yet.</summary>
+    public T Recorded => hasLog ? _recorded : Written;
+
     /// <summary>The last value whose sync is itself recorded on disk, so that recovery would detect its loss.</summary>
     public T Claimed => hasLog ? _claimed : Written;
 
     /// <summary>Replaces the value at every step, so that a sync in flight does not bring an old one back.</summary>
-    public void Reset(T value) => Written = _syncing = _synced = _claimed = value;
+    public void Reset(T value) => Written = _syncing = _synced = _recorded = _claimed = value;
 
     void ISyncedValue.SyncStarting() => _syncing = Written;
 
     void ISyncedValue.SyncDone() => _synced = _syncing;
+
+    void ISyncedValue.SyncRecorded() => _recorded = _synced;
 
     void ISyncedValue.SyncClaimed() => _claimed = _synced;
 }

@@ -128,17 +128,24 @@ public sealed class Persistence
         var wasAwaited = _groups.AwaitsSync;
         _context.Durability.SyncDone();
         _context.NeedsTick |= !_context.Stage.IsServing;
-        _quorum.SyncDone();
         _groups.SyncDone(wasAwaited);
     }
 
     /// <summary>
-    /// Reports that the last <see cref="SyncDone"/> is itself recorded on disk. Recovery would now detect a loss of the
-    /// synced data, so peers may rely on it.
+    /// Optionally reports that a claim of the last <see cref="SyncDone"/> is written, so that votes need not wait for a
+    /// second sync. Recovery would now detect a loss of the synced data, unless the power failed too.
     /// </summary>
+    public void SyncRecorded()
+    {
+        _context.Durability.SyncRecorded();
+        _quorum.SyncRecorded();
+    }
+
+    /// <summary>Reports that this claim is synced too, so that statuses may report the data as durable.</summary>
     public void SyncClaimed()
     {
         _context.Durability.SyncClaimed();
+        SyncRecorded();
         _quorum.SyncClaimed();
         _groups.SyncClaimed();
     }
