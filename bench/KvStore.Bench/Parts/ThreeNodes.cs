@@ -113,6 +113,9 @@ internal static class ThreeNodes
         foreach (var load in loads)
         {
             using var scripts = load.Load as IDisposable;
+            // Large values cause one snapshot after another, which must not include the data of other rows.
+            if (load.Load is RedisLoad { ValueBytes: > 1024 })
+                await Task.WhenAll(servers.Select(static server => Resp.CallAsync(server.Port, "FLUSHALL")));
             figures.AddRange(await bench.CompareRunningAsync(
                 part, servers, (rowPrefix + load.Name, _ => load.WithRequests(bench.Scaled(load.Requests)))));
         }
