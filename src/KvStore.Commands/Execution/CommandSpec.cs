@@ -198,7 +198,8 @@ public sealed class CommandSpec : CommandShape
         Ordinal = ordinal;
         IsOrdinary = !MayUseSeveralKeys && !IsDelete && !ExecutesOthers
             && Role == TransactionRole.Queued && Subcommands.Count == 0 && SinceProtocol == 0
-            && !Has(CommandFlags.Admin | CommandFlags.Blocking | CommandFlags.Routed | CommandFlags.OnlyLinearizable);
+            && !Has(CommandFlags.Admin | CommandFlags.Blocking | CommandFlags.Routed | CommandFlags.OnlyLinearizable
+                | CommandFlags.Defines);
         MaxQuickArguments = Has(CommandFlags.Admin) ? 0
             : Complexity == "O(1)" ? int.MaxValue
             : Writes && Has(CommandFlags.Fast) && !MayUseSeveralKeys ? Math.Abs(Arity)

@@ -27,6 +27,8 @@ internal sealed unsafe class MemberCursor(Keyspace keyspace)
     [MethodImpl(MethodImplOptions.NoInlining)]
     public bool TryOpen(int database, ReadOnlySpan<byte> key, KeyType type)
     {
+        if (_name.Length > Arena.MaxSmall)
+            _name = [];
         var owner = StorageKey.IsPlain(database, key) ? key : new StorageKey(database, key).In(ref _name);
         Count = keyspace.LocateOwner(owner, out _place).MembersOf(_place.Key).CountIfPlain(type);
         if (Count == 0)
