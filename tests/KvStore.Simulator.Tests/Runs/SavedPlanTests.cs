@@ -29,6 +29,15 @@ public sealed class SavedPlanTests
     [Trait("Category", "Slow")]
     public void A_liveness_plan_passes_every_check(string file) => Pass(file);
 
+    [Fact]
+    public void A_loss_of_all_copies_is_noticed_before_the_next_reply_is_judged()
+    {
+        var result = Simulation.Run(PlanFile.Read(Path.Combine(Folder, "all-nodes-lose-their-memory.plan")));
+
+        result.Violation.ShouldBeNull();
+        result.Judgements.Select(static judgement => judgement.Excuse).ShouldContain("a majority lost its data");
+    }
+
     private static TheoryData<string> PlansIn(string kind) =>
         [.. Directory.GetFiles(Path.Combine(Folder, kind)).Select(static path => Path.GetRelativePath(Folder, path))];
 

@@ -23,6 +23,9 @@ internal abstract class StrongInvariant(RunView view) : Invariant(view)
         // The watch errs towards excusing, and without disasters a majority always has its data.
         if (!isForked && !View.Plan.HasDisasters)
             return TimeSpan.MaxValue;
+        // A database that was founded again may answer before the next checkpoint.
+        if (View.Plan.HasDisasters)
+            holders.ForEach(group => View.Of(group).Majority.Look());
         var end = (isForked ? View.Groups : holders.Select(View.Of)).Min(static group => group.Majority.SoundUntil);
         if (isForked && !View.IsAtRest && View.Forks.At < end)
         {
