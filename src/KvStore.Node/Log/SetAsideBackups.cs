@@ -47,10 +47,8 @@ internal sealed class SetAsideBackups(
             List();
         if (_writer is not null || replica.ElapsedMs < _retryAtMs)
             return;
-        // Every rebuild has a new replica id, and its contents do not change until it loads. So this name is new, or
-        // that of a backup of the same contents from before a restart.
         if (replica.Returns.MustSetAside)
-            _writer = new(disk, replica, $"{Prefix}{replica.Status.ReplicaId:x16}{BackupFormat.Extension}", held: null);
+            SetAside();
         else if (replica.Returns.UnsavedReturn is { } held)
             _writer = new(disk, replica, NameOf(held.Item), held);
     }
@@ -84,6 +82,18 @@ internal sealed class SetAsideBackups(
     private static string NameOf(ReturnItem item) => item.Obstacle == MergeObstacle.None
         ? MergedName
         : $"{Prefix}{~item.Id.Value:x16}{BackupFormat.Extension}";
+
+    // Every rebuild has a new replica id, and gets no writes until it loads. So a backup of this name is from before a
+    // restart, and may have values that a wrong clock has expired since. The start has synced the folder.
+    private void SetAside()
+    {
+        var name = $"{Prefix}{replica.Status.ReplicaId:x16}{BackupFormat.Extension}";
+        List();
+        if (Failure is null && Paths.Contains(Path.Combine(folder, name), StringComparer.Ordinal))
+            replica.Returns.CompleteSetAside();
+        else
+            _writer = new(disk, replica, name, held: null);
+    }
 
     private void Continue()
     {
