@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Akka.Dispatch;
 using KvStore.Engine.Dispatch;
 using KvStore.Engine.Transport;
-using KvStore.Engine.Wire;
 using KvStore.Loop;
 
 namespace KvStore.Engine.Tests.Dispatch;
