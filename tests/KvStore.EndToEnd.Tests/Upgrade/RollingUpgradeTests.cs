@@ -31,6 +31,10 @@ public sealed class RollingUpgradeTests
         await ReplaceAsync(cluster, (leader + 1) % 3, build: null);
         (await cluster.Nodes[leader].AskAsync($"CONFIG SET protocol-limit {Old}")).ShouldBe("OK");
         await ReplaceAsync(cluster, (leader + 2) % 3, build: null);
+        // The load so far is enough to start a snapshot, during which SAVE is refused.
+        await Eventually.AreTrueAsync(
+            async () => (await cluster.Nodes[leader].InfoAsync())["rdb_bgsave_in_progress"] == "0",
+            static () => "a snapshot does not end");
         (await cluster.Nodes[leader].AskAsync("SAVE")).ShouldBe("OK");
         await ReplaceAsync(cluster, leader, previous);
         (await cluster.Nodes[leader].AskAsync("CONFIG UNSET protocol-limit")).ShouldBe("OK");
