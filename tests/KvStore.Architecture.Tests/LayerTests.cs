@@ -6,7 +6,10 @@ namespace KvStore.Architecture.Tests;
 public sealed class LayerTests
 {
     private static readonly string[] BelowTheNode =
-        ["KvStore.Commands", "KvStore.Core", "KvStore.Hocon", "KvStore.Loop", "KvStore.Protocol", "KvStore.Scripting"];
+    [
+        "KvStore.Commands", "KvStore.Core", "KvStore.Hocon", "KvStore.Loop", "KvStore.Protocol", "KvStore.Scripting",
+        "KvStore.Search",
+    ];
 
     private static readonly Dictionary<string, string[]> AllowedReferences = new(StringComparer.Ordinal)
     {
@@ -18,6 +21,7 @@ public sealed class LayerTests
         ["KvStore.Protocol"] = ["KvStore.Core"],
         ["KvStore.Commands"] = ["KvStore.Core", "KvStore.Protocol"],
         ["KvStore.Scripting"] = ["KvStore.Commands", "KvStore.Protocol"],
+        ["KvStore.Search"] = ["KvStore.Commands", "KvStore.Protocol"],
         ["KvStore.Actors"] = ["KvStore.Hocon", "KvStore.Loop"],
         ["KvStore.Actors.Remoting"] = ["KvStore.Actors"],
         ["KvStore.Actors.Cluster"] = ["KvStore.Actors.Remoting"],

@@ -1,0 +1,69 @@
+namespace KvStore.Search.Model;
+
+/// <summary>
+/// The definition of an index. Like every string of this project, its names have one character for each byte.
+/// </summary>
+internal sealed record IndexSchema(string Name, IReadOnlyList<Field> Fields)
+{
+    /// <summary>True for an index of JSON documents, false for one of hashes.</summary>
+    public bool IsJson { get; init; }
+
+    /// <summary>A key is indexed if it starts with any of these.</summary>
+    public IReadOnlyList<string> Prefixes { get; init; } = [""];
+
+    /// <summary>An expression that a document must satisfy to be indexed.</summary>
+    public string? Filter { get; init; }
+
+    /// <summary>The stemmer's language, in lower case.</summary>
+    public string Language { get; init; } = "english";
+
+    /// <summary>Null for the default list.</summary>
+    public IReadOnlyList<string>? StopWords { get; init; }
+
+    /// <summary>The factor of a document's score, unless its <see cref="ScoreField"/> gives another.</summary>
+    public double Score { get; init; } = 1;
+
+    public string? ScoreField { get; init; }
+
+    public Field? Find(string name) => Fields.FirstOrDefault(field => field.Name == name);
+}
+
+internal enum FieldType
+{
+    Text,
+    Tag,
+    Numeric,
+    Geo,
+    Vector,
+}
+
+/// <summary>One attribute of a schema.</summary>
+/// <param name="Ordinal">Its position in <see cref="IndexSchema.Fields"/>.</param>
+/// <param name="Path">The hash field or JSON path that is read.</param>
+/// <param name="Name">Its name in queries.</param>
+/// <param name="Type">How it is indexed.</param>
+internal sealed record Field(int Ordinal, string Path, string Name, FieldType Type)
+{
+    public bool IsSortable { get; init; }
+
+    /// <summary>UNF: it is sorted without case folding.</summary>
+    public bool IsUnnormalized { get; init; }
+
+    /// <summary>False for NOINDEX: it can be sorted by, but matches nothing.</summary>
+    public bool IsIndexed { get; init; } = true;
+
+    public bool IndexesEmpty { get; init; }
+
+    public bool IndexesMissing { get; init; }
+
+    public bool IsStemmed { get; init; } = true;
+
+    public double Weight { get; init; } = 1;
+
+    /// <summary>The character between tags; null if a value is one tag.</summary>
+    public char? Separator { get; init; }
+
+    public bool IsCaseSensitive { get; init; }
+
+    public VectorOptions? Vector { get; init; }
+}

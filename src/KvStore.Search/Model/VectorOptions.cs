@@ -1,0 +1,44 @@
+namespace KvStore.Search.Model;
+
+internal enum VectorType
+{
+    Float32,
+    Float64,
+    Float16,
+    BFloat16,
+    Int8,
+    UInt8,
+}
+
+internal enum Metric
+{
+    /// <summary>The squared Euclidean distance.</summary>
+    L2,
+
+    /// <summary>One minus the inner product.</summary>
+    InnerProduct,
+
+    /// <summary>One minus the cosine.</summary>
+    Cosine,
+}
+
+/// <summary>The attributes of a vector field. A vector is a blob of little-endian elements.</summary>
+internal sealed record VectorOptions(bool IsHnsw, VectorType Type, int Dimensions, Metric Metric)
+{
+    public int M { get; init; } = 16;
+
+    public int EfConstruction { get; init; } = 200;
+
+    public int EfRuntime { get; init; } = 10;
+
+    /// <summary>How far beyond its radius a range query explores the graph, relative to the radius.</summary>
+    public double Epsilon { get; init; } = 0.01;
+
+    public int BlobBytes => Dimensions * Type switch
+    {
+        VectorType.Float64 => 8,
+        VectorType.Float32 => 4,
+        VectorType.Float16 or VectorType.BFloat16 => 2,
+        _ => 1,
+    };
+}
