@@ -19,6 +19,7 @@ public sealed class BackupDecoder
     private readonly List<byte[]> _libraries = [];
     private readonly List<byte[]> _users = [];
     private readonly List<byte[]> _settings = [];
+    private readonly List<byte[]> _indexes = [];
     private readonly List<(byte[] Name, VersionStamp Version)> _deletions = [];
     private byte[] _body = [];
     private long _position;
@@ -46,10 +47,10 @@ public sealed class BackupDecoder
         if (_checksum != BackupFormat.HeaderChecksum(header[..20]))
             throw Damaged(0, "the checksum is wrong");
         Version = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
-        if (Version is < BackupFormat.OldestVersion or > BackupFormat.PinsVersion)
+        if (Version is < BackupFormat.OldestVersion or > BackupFormat.IndexesVersion)
             throw new FormatException(
                 $"is a backup of format {Version}; this release reads formats "
-                + $"{BackupFormat.OldestVersion} to {BackupFormat.PinsVersion}");
+                + $"{BackupFormat.OldestVersion} to {BackupFormat.IndexesVersion}");
         CreatedAtMs = BinaryPrimitives.ReadInt64LittleEndian(header[12..]);
     }
 
@@ -70,6 +71,9 @@ public sealed class BackupDecoder
 
     /// <summary>The settings read so far; see <see cref="BackupEncoder.AddSetting"/>.</summary>
     public IReadOnlyList<byte[]> Settings => _settings;
+
+    /// <summary>The search indexes and aliases read so far; see <see cref="BackupEncoder.AddIndex"/>.</summary>
+    public IReadOnlyList<byte[]> Indexes => _indexes;
 
     /// <summary>The deletions read so far. They were all in one node's memory, which bounds them.</summary>
     public IReadOnlyList<(byte[] Name, VersionStamp Version)> Deletions => _deletions;
@@ -104,6 +108,7 @@ public sealed class BackupDecoder
         (BackupFormat.LibraryCount, > BackupFormat.CollectionsVersion) => _libraries,
         (BackupFormat.UserCount, >= BackupFormat.ConfigurationVersion) => _users,
         (BackupFormat.SettingCount, >= BackupFormat.ConfigurationVersion) => _settings,
+        (BackupFormat.IndexCount, >= BackupFormat.IndexesVersion) => _indexes,
         _ => null,
     };
 

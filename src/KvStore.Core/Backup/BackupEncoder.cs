@@ -72,6 +72,9 @@ public sealed class BackupEncoder
     /// <summary>Adds the pins, as <see cref="PinFormat"/> writes them. This needs format 6.</summary>
     public void AddPins(ReadOnlySpan<byte> table) => EmitBlock(table.Length, BackupFormat.PinsCount, table);
 
+    /// <summary>Adds a search index or alias, as <see cref="StoredCommands"/>. This needs format 7.</summary>
+    public void AddIndex(ReadOnlySpan<byte> commands) => EmitBlock(commands.Length, BackupFormat.IndexCount, commands);
+
     /// <summary>Adds the deletion of a key or member. This needs format 5.</summary>
     public void AddDeletion(ReadOnlySpan<byte> name, VersionStamp version)
     {

@@ -7,13 +7,14 @@ namespace KvStore.Core.Backup;
 /// The file of a backup. Numbers are little-endian; each checksum, a CRC-32C, takes in the one before it, so that a
 /// block that is missing, changed or out of place is noticed, and the end says that nothing was cut off.
 /// <code>
-/// file   = header { block | code | line | gone | pins } end
+/// file   = header { block | code | line | gone | pins | index } end
 /// header = "KVBACKUP" version:4 created-ms:8 crc:4
 /// block  = length:4 crc:4 count:4 records:length     length > 0; count records (EntryRecord, without origin)
 /// code   = length:4 crc:4 -1:4 bytes:length          a function library, from format 4 on; not in the totals
 /// line   = length:4 crc:4 kind:4 bytes:length        from format 5 on: a user (-2) or a setting (-3); likewise
 /// gone   = length:4 crc:4 -4:4 records:length        from format 5 on: deletions that were set aside; likewise
 /// pins   = length:4 crc:4 -5:4 table:length          from format 6 on: see PinFormat; likewise
+/// index  = length:4 crc:4 -6:4 commands:length       from format 7 on: a search index or alias; likewise
 /// end    = 0:4 crc:4 0:4 entries:8 bytes:8           over all blocks; the file ends here
 /// </code>
 /// A chunked string is one record or more; see <see cref="StringPart"/>.
@@ -34,8 +35,11 @@ public static class BackupFormat
     /// <summary>The format of a file with users, settings or deletions. Earlier releases read the others.</summary>
     public const uint ConfigurationVersion = 5;
 
-    /// <summary>The format of a file with pins, and the newest that is read.</summary>
+    /// <summary>The format of a file with pins.</summary>
     public const uint PinsVersion = 6;
+
+    /// <summary>The format of a file with search indexes, and the newest that is read.</summary>
+    public const uint IndexesVersion = 7;
 
     /// <summary>The last format without chunked strings and JSON. It has the same layout.</summary>
     public const uint CollectionsVersion = 3;
@@ -72,6 +76,9 @@ public static class BackupFormat
 
     /// <summary>The count of the block of pins.</summary>
     internal const int PinsCount = -5;
+
+    /// <summary>The count of a block that is a search index or an alias.</summary>
+    internal const int IndexCount = -6;
 
     /// <summary>How every file begins.</summary>
     public static ReadOnlySpan<byte> Magic => "KVBACKUP"u8;

@@ -36,9 +36,15 @@ internal sealed class SetAsideWriter : IEntryVisitor
     public SetAsideWriter(IDisk disk, Replica replica, string name, HeldReturn? held)
     {
         (_disk, Name, Held) = (disk, name, held);
-        _backup = new(_buffer, replica.NowMs, held is null ? BackupFormat.Version : BackupFormat.ConfigurationVersion);
-        foreach (var (_, code) in replica.Definitions.Current.Libraries)
+        var definitions = replica.Definitions.Current;
+        var format = definitions.HasIndexes ? BackupFormat.IndexesVersion
+            : held is null ? BackupFormat.Version
+            : BackupFormat.ConfigurationVersion;
+        _backup = new(_buffer, replica.NowMs, format);
+        foreach (var (_, code) in definitions.Libraries)
             _backup.AddLibrary(Encoding.Latin1.GetBytes(code));
+        foreach (var (_, commands) in definitions.Indexes)
+            _backup.AddIndex(Encoding.Latin1.GetBytes(commands));
         _steps = (held is null ? Walk(replica) : HeldWritesWalk.Steps(held, _backup, replica.Data.LongestPlainBytes))
             .GetEnumerator();
         Submit(new CreateFile(TemporaryName, ReadOnlyMemory<byte>.Empty, ReserveBytes: 0));

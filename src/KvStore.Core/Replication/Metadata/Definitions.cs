@@ -3,8 +3,8 @@ using System.Text;
 namespace KvStore.Core.Replication.Metadata;
 
 /// <summary>
-/// Replicates users, settings and function libraries. Every status carries their hash, and a replica with a complete
-/// keyspace sends them all to a peer whose hash differs. They are not keys, so FLUSHALL leaves them.
+/// Replicates users, settings, function libraries and search indexes. Every status carries their hash, and a replica
+/// with a complete keyspace sends them all to a peer whose hash differs. They are not keys, so no flush covers them.
 /// </summary>
 /// <remarks>
 /// Invariants: the last change of a name wins, and is logged in the turn that applies it. A replica that joins a
@@ -45,17 +45,21 @@ public sealed class Definitions
         Put(DefinitionKind.Setting, [.. changes.Select(static c => (c.Name, c.Value is null ? "" : "=" + c.Value))]);
 
     /// <summary>Stores libraries, all or none. Empty code deletes one. Returns null, or an error line.</summary>
-    public string? PutLibraries(params IReadOnlyList<(string Name, string Code)> changes)
+    public string? PutLibraries(params IReadOnlyList<(string Name, string Code)> changes) =>
+        PutWithin(
+            DefinitionKind.Library, "libraries", DefinitionSet.MaxLibraries, DefinitionSet.MaxLibraryBytes, changes);
+
+    /// <summary>
+    /// Stores indexes and aliases, all or none. Empty text deletes one. A name must fit in a stored name, and not begin
+    /// with a space. Returns null, or an error line.
+    /// </summary>
+    public string? PutIndexes(params IReadOnlyList<(string Name, string Text)> changes)
     {
-        var next = Current.With(DefinitionKind.Library, _context.NowMs, changes);
-        // Leaves room in a message for the libraries that other nodes accept at the same time.
-        var roomBytes = _context.Settings.LongestMessageBytes - (next.Bytes.Length - next.LibraryBytes);
-        var maxBytes = Math.Min(DefinitionSet.MaxLibraryBytes, roomBytes / 4);
-        if (changes.Any(static change => change.Code.Length > 0)
-            && (next.LibraryBytes > maxBytes || next.Libraries.Skip(DefinitionSet.MaxLibraries).Any()))
-            return $"ERR too many libraries: the limit is {DefinitionSet.MaxLibraries}, with {maxBytes} bytes in all";
-        Publish(next);
-        return null;
+        // A peer's index may arrive before the news that the protocol is active.
+        if (_context.ActiveProtocol < ProtocolVersion.LastingFaults && !Current.HasIndexes)
+            return $"ERR indexes need protocol {ProtocolVersion.LastingFaults}; upgrade all nodes first";
+        return PutWithin(
+            DefinitionKind.Index, "indexes", DefinitionSet.MaxIndexes, DefinitionSet.MaxIndexBytes, changes);
     }
 
     /// <summary>Sends the definitions to a peer whose hash differs.</summary>
@@ -97,6 +101,22 @@ public sealed class Definitions
         Changed?.Invoke();
     }
 
+    private string? PutWithin(
+        DefinitionKind kind, string noun, int maxCount, int maxBytes, IReadOnlyList<(string Name, string Text)> changes)
+    {
+        var next = Current.With(kind, _context.NowMs, changes);
+        var bytes = next.BytesOf(kind);
+
+        // Leaves room in a message for what other nodes accept at the same time.
+        var roomBytes = _context.Settings.LongestMessageBytes - (next.Bytes.Length - bytes);
+        maxBytes = Math.Min(maxBytes, roomBytes / 4);
+        if (changes.Any(static change => change.Text.Length > 0)
+            && (bytes > maxBytes || next.Live(kind).Skip(maxCount).Any()))
+            return $"ERR too many {noun}: the limit is {maxCount}, with {maxBytes} bytes in all";
+        Publish(next);
+        return null;
+    }
+
     private string? Put(DefinitionKind kind, IReadOnlyList<(string Name, string Text)> changes)
     {
         var next = Current;
@@ -108,9 +128,9 @@ public sealed class Definitions
                 return $"ERR a user's rules must not exceed {DefinitionSet.MaxTextBytes} bytes";
             next = next.With(kind, _context.NowMs, (name, text));
         }
+        var bytes = next.Bytes.Length - next.BytesOf(DefinitionKind.Library) - next.BytesOf(DefinitionKind.Index);
         if (changes.Any(static change => change.Text.Length > 0)
-            && (next.Bytes.Length - next.LibraryBytes > DefinitionSet.MaxBytes
-                || next.Bytes.Length > _context.Settings.LongestMessageBytes))
+            && (bytes > DefinitionSet.MaxBytes || next.Bytes.Length > _context.Settings.LongestMessageBytes))
             return "ERR too many users: all users and their rules must fit in one message between nodes";
         Publish(next);
         return null;

@@ -137,7 +137,7 @@ internal sealed class Rebuild(
 
     private void RequireSetAside()
     {
-        if (context.Settings.Durable && (contents.Keyspace.Live > 0 || definitions.Current.Libraries.Any()))
+        if (context.Settings.Durable && (contents.Keyspace.Live > 0 || definitions.Current.HasBackupContents))
             context.Stage.BeginSetAside();
     }
 }

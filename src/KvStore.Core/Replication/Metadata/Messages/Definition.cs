@@ -11,9 +11,12 @@ public enum DefinitionKind
 
     /// <summary>A function library; its text is its code, one character for each byte.</summary>
     Library = 2,
+
+    /// <summary>A search index or an alias of one; its text is opaque here, one character for each byte.</summary>
+    Index = 3,
 }
 
-/// <summary>The last change of a user, setting or library, with its hybrid clock. Empty text is a deletion.</summary>
+/// <summary>The last change of a definition, with its hybrid clock. Empty text is a deletion.</summary>
 internal sealed record Definition(DefinitionKind Kind, string Name, ulong Clock, string Text)
 {
     public bool IsDeleted => Text.Length == 0;

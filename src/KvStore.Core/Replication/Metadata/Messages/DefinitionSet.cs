@@ -6,12 +6,13 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Messages;
 
 /// <summary>
-/// The users, settings and function libraries that were defined at run time: an immutable last-writer-wins map.
+/// The users, settings, libraries and indexes that were defined at run time: an immutable last-writer-wins map.
 /// <code>
 ///   version     1   1
 ///   count       2   little-endian like all below
 ///   definition  clock 8, stored name 1 + UTF-8, text 2 + UTF-8; ordered by stored name
 ///   library     a definition whose text is 4 + bytes
+///   index       likewise, from protocol 16 on
 /// </code>
 /// A stored name is the name after the spaces of its <see cref="DefinitionKind"/>.
 /// </summary>
@@ -35,6 +36,12 @@ public sealed class DefinitionSet
     /// <summary>The size of a library's name.</summary>
     public const int MaxLibraryNameBytes = MaxNameBytes - (int)DefinitionKind.Library;
 
+    /// <summary>The size of all indexes and aliases: a kilobyte for each.</summary>
+    public const int MaxIndexBytes = 1 << 20;
+
+    /// <summary>The number of indexes and aliases, for the same reason as <see cref="MaxLibraries"/>.</summary>
+    public const int MaxIndexes = MaxDeleted;
+
     // Only the latest deletions are remembered. A node that has missed more may bring a definition back.
     private const int MaxDeleted = 1024;
 
@@ -54,6 +61,8 @@ public sealed class DefinitionSet
         _byStoredName = byStoredName;
         Bytes = Encode();
         Hash = ByteHash.Of(Bytes.Span, HashSeed);
+        HasIndexes = Indexes.Any();
+        SinceProtocol = BytesOf(DefinitionKind.Index) > 0 ? ProtocolVersion.LastingFaults : null;
     }
 
     /// <summary>The hash of <see cref="Bytes"/>, by which nodes compare their sets.</summary>
@@ -72,12 +81,20 @@ public sealed class DefinitionSet
     /// <summary>The function libraries, ordered by name.</summary>
     public IEnumerable<(string Name, string Code)> Libraries => Live(DefinitionKind.Library);
 
-    /// <summary>Whether it has a user or a library, which joining another cluster would discard.</summary>
-    internal bool HasContents => Users.Any() || Libraries.Any();
+    /// <summary>The search indexes and their aliases, ordered by name.</summary>
+    public IEnumerable<(string Name, string Text)> Indexes => Live(DefinitionKind.Index);
 
-    /// <summary>The part of <see cref="Bytes"/> that libraries take, deleted ones included.</summary>
-    internal int LibraryBytes => _byStoredName.Where(static pair => pair.Value.Kind == DefinitionKind.Library)
-        .Sum(static pair => SmallestDefinitionBytes + sizeof(ushort) + pair.Key.Length + pair.Value.Text.Length);
+    /// <summary>Whether there are any <see cref="Indexes"/>, in constant time.</summary>
+    public bool HasIndexes { get; }
+
+    /// <summary>Whether it has a user, library or index, which joining another cluster would discard.</summary>
+    internal bool HasContents => Users.Any() || HasBackupContents;
+
+    /// <summary>Whether it has a library or index, which every backup includes.</summary>
+    internal bool HasBackupContents => Libraries.Any() || HasIndexes;
+
+    /// <summary>The protocol that a node needs to read it; null if any will do.</summary>
+    internal byte? SinceProtocol { get; }
 
     /// <summary>The value of a setting; null if it has none.</summary>
     public string? FindSetting(string name) =>
@@ -111,7 +128,7 @@ public sealed class DefinitionSet
             if (clock > MaxClock)
                 throw from.Malformed("a change at a time that never comes");
             var kind = KindOf(storedName);
-            var text = kind == DefinitionKind.Library ? Encoding.Latin1.GetString(from.Block().Span) : from.Text();
+            var text = IsBinary(kind) ? Encoding.Latin1.GetString(from.Block().Span) : from.Text();
             if (string.CompareOrdinal(storedName, previous) <= 0)
                 throw from.Malformed("users out of order");
             definitions.Add(storedName, new(kind, storedName[(int)kind..], clock, text));
@@ -125,17 +142,24 @@ public sealed class DefinitionSet
     internal Definition? Find(DefinitionKind kind, string name) =>
         _byStoredName.GetValueOrDefault(StoredName(kind, name));
 
+    /// <summary>The part of <see cref="Bytes"/> that libraries or indexes take, deleted ones included.</summary>
+    internal int BytesOf(DefinitionKind kind) => _byStoredName.Where(pair => pair.Value.Kind == kind).Sum(static pair =>
+        SmallestDefinitionBytes + sizeof(ushort) + Encoding.UTF8.GetByteCount(pair.Key) + pair.Value.Text.Length);
+
+    internal IEnumerable<(string Name, string Text)> Live(DefinitionKind kind) =>
+        _byStoredName.Values.Where(d => d.Kind == kind && !d.IsDeleted).Select(static d => (d.Name, d.Text));
+
+    private static bool IsBinary(DefinitionKind kind) => kind is DefinitionKind.Library or DefinitionKind.Index;
+
     private static string StoredName(DefinitionKind kind, string name) => new string(' ', (int)kind) + name;
 
     private static DefinitionKind KindOf(string storedName) => storedName switch
     {
+        [' ', ' ', ' ', ..] => DefinitionKind.Index,
         [' ', ' ', ..] => DefinitionKind.Library,
         [' ', ..] => DefinitionKind.Setting,
         _ => DefinitionKind.User,
     };
-
-    private IEnumerable<(string Name, string Text)> Live(DefinitionKind kind) =>
-        _byStoredName.Values.Where(d => d.Kind == kind && !d.IsDeleted).Select(static d => (d.Name, d.Text));
 
     private Definition Change(DefinitionKind kind, string name, string text, long nowMs)
     {
@@ -154,8 +178,8 @@ public sealed class DefinitionSet
         }
         // The sort is stable, so equal clocks stay in the order of their stored names.
         var deleted = definitions.Values.Where(static d => d.IsDeleted).OrderByDescending(static d => d.Clock);
-        // Counted apart, or deleting libraries could bring a deleted user back.
-        var groups = deleted.GroupBy(static d => d.Kind == DefinitionKind.Library);
+        // Counted apart, or deleting libraries or indexes could bring a deleted user back.
+        var groups = deleted.GroupBy(static d => IsBinary(d.Kind) ? d.Kind : DefinitionKind.User);
         foreach (var forgotten in groups.SelectMany(static group => group.Skip(MaxDeleted)).ToList())
             definitions.Remove(StoredName(forgotten.Kind, forgotten.Name));
         var merged = new DefinitionSet(definitions);
@@ -171,7 +195,7 @@ public sealed class DefinitionSet
         {
             to.UInt64(definition.Clock);
             to.ShortText(storedName);
-            if (definition.Kind == DefinitionKind.Library)
+            if (IsBinary(definition.Kind))
                 to.Block(Encoding.Latin1.GetBytes(definition.Text));
             else
                 to.Text(definition.Text);
@@ -184,4 +208,8 @@ public sealed class DefinitionSet
 /// The sender's definitions. It is broadcast after a change, and sent to a peer whose status has another hash. If it is
 /// lost, the next status causes another.
 /// </summary>
-public sealed record UsersUpdate(IncarnationId Replica, DefinitionSet Definitions) : PeerMessage;
+public sealed record UsersUpdate(IncarnationId Replica, DefinitionSet Definitions) : PeerMessage
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => Definitions.SinceProtocol ?? base.SinceProtocol;
+}

@@ -179,6 +179,9 @@ public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessag
 {
     /// <summary>The sender's definitions if they have changed or the receiver may have others, or null.</summary>
     public DefinitionSet? Definitions { get; init; }
+
+    /// <inheritdoc/>
+    public override byte SinceProtocol => Definitions?.SinceProtocol ?? base.SinceProtocol;
 }
 
 /// <summary>A round of Paxos for the map of one epoch. It is repeated until it is answered.</summary>
