@@ -20,6 +20,8 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
 
     private byte[] _name = [];
 
+    public ReplicaData Data => data;
+
     /// <inheritdoc/>
     public long NowMs => data.NowMs;
 

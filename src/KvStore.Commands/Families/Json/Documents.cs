@@ -54,8 +54,13 @@ internal static class Documents
         if (!documents.TryGet(context[key], JsonType.Member, out var entry))
             return null;
         var isLarge = entry.Value.Length > context.Replica.Data.Writes.Documents.PatchedAboveBytes;
-        var open = isLarge ? documents.ReadDocument(context[key]) : null;
         budget.SpendBytes(entry.Value.Length);
+        return RootOf(entry, isLarge, isLarge ? documents.ReadDocument(context[key]) : null, budget);
+    }
+
+    /// <summary>The root of a stored document, which is read in place if it is open, and copied otherwise.</summary>
+    public static JsonItem RootOf(scoped in EntryView entry, bool isLarge, OpenDocument? open, JsonBudget budget)
+    {
         var text = open?.Memory ?? entry.Value.ToArray();
         if (!isLarge)
             return new(text, budget);

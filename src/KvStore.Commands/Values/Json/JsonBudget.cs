@@ -19,12 +19,13 @@ internal sealed class JsonBudget(TimeProvider? time = null)
     /// <summary>The work of regular expressions cannot be counted, so it is timed.</summary>
     private static readonly TimeSpan MaxPatternTime = TimeSpan.FromSeconds(1);
 
-    private long _steps;
     private TimeSpan _patternTime;
+
+    public long Steps { get; private set; }
 
     public void Spend(long steps = 1)
     {
-        if ((_steps += steps) > MaxSteps)
+        if ((Steps += steps) > MaxSteps)
             throw JsonRefusedException.Limit($"the command needs more than {MaxSteps} steps; use a narrower path");
     }
 

@@ -1,0 +1,98 @@
+using System.Text;
+using KvStore.Commands.Values;
+using KvStore.Commands.Values.Json;
+using KvStore.Commands.Views;
+using KvStore.Search.Expressions;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Documents;
+
+/// <summary>Decides whether a key is in an index, and copies its indexed values, on the store's thread.</summary>
+internal sealed class DocumentReader
+{
+    /// <summary>Bounds the copy, and the time for which indexing one document delays queries.</summary>
+    public const int MaxBytes = 16 << 20;
+
+    private readonly IndexSchema _schema;
+    private readonly StoredKey _stored;
+    private readonly byte[][] _prefixes;
+    private readonly FieldReader[] _fields;
+    private readonly ValuePath? _score;
+    private readonly Func<bool>? _passesFilter;
+
+    /// <summary>Prepares the schema's paths and filter.</summary>
+    /// <exception cref="SearchException">One of them is invalid.</exception>
+    public DocumentReader(IndexSchema schema, int maxBytes = MaxBytes)
+    {
+        (_schema, _stored) = (schema, new(schema.IsJson, maxBytes));
+        _prefixes = [.. schema.Prefixes.Select(Encoding.Latin1.GetBytes)];
+        _fields = [.. schema.Fields.Select(field => new FieldReader(field, PathOf(field.Path, field.Name), _stored))];
+        _score = schema.ScoreField is { } score ? PathOf(score, "SCORE_FIELD") : null;
+        _passesFilter = schema.Filter is { } filter ? Prepare(Expression.Parse(filter)) : null;
+    }
+
+    /// <summary>Whether a key has one of the index's prefixes.</summary>
+    public bool Covers(ReadOnlySpan<byte> key)
+    {
+        foreach (var prefix in _prefixes)
+        {
+            if (key.StartsWith(prefix))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Reads a key that the index <see cref="Covers"/>. Only the budget makes it throw.</summary>
+    public Document Read(IKeyspace keyspace, string key, Budget budget)
+    {
+        try
+        {
+            if (!_stored.Open(keyspace, key, budget))
+                return new(key, Fields: null);
+            if (_passesFilter?.Invoke() == false)
+                return Omitted(key, failure: null);
+            var fields = new FieldValues[_fields.Length];
+            for (var i = 0; i < fields.Length; i++)
+            {
+                var failure = _schema.IsJson ? _fields[i].ReadJson(out fields[i]) : _fields[i].ReadHash(out fields[i]);
+                if (failure is not null)
+                    return Omitted(key, $"{failure} in attribute '{_schema.Fields[i].Name}'");
+            }
+            return new(key, fields) { Score = ReadScore(), ChangesAtMs = _stored.ChangesAtMs };
+        }
+        catch (JsonRefusedException refusal)
+        {
+            return Omitted(key, $"The document is too large: {_stored.ReasonOf(refusal)}");
+        }
+        finally
+        {
+            _stored.Close();
+        }
+    }
+
+    private Document Omitted(string key, string? failure) =>
+        new(key, Fields: null) { Failure = failure, ChangesAtMs = _stored.ChangesAtMs };
+
+    private ValuePath PathOf(string text, string name) => new ValuePath(_schema, text) is { IsInvalid: false } path
+        ? path
+        : throw new SearchException($"Invalid JSONPath '{text}' in attribute '{name}' in index '{_schema.Name}'");
+
+    private Func<bool> Prepare(Expression filter)
+    {
+        var paths = filter.Properties.ToDictionary(
+            static name => name, name => PathOf(_schema.Find(name)?.Path ?? name, name), StringComparer.Ordinal);
+        var valueOf = (string name) => _stored.TryRender(paths[name], allMatches: false, out var value) ? value : null;
+        return () => filter.IsTrue(valueOf, _schema);
+    }
+
+    private double ReadScore()
+    {
+        var text = _score is null ? default
+            : _schema.IsJson ? (_stored.Find(_score) is [var first, ..] ? first.Text.Span : default)
+            : _stored.TryGet(_score.Bytes, out var entry) ? entry.Value
+            : default;
+        return !text.IsEmpty && DoubleText.TryParse(text, out var score) && double.IsFinite(score)
+            ? score
+            : _schema.Score;
+    }
+}

@@ -1,0 +1,64 @@
+using KvStore.Commands.Values.Json;
+using KvStore.Commands.Views;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Documents;
+
+/// <summary>Reads the values that RETURN or LOAD ask for, on the store's thread.</summary>
+internal sealed class ValueLoader
+{
+    /// <summary>Bounds the time and memory of one read, which no other client can interrupt.</summary>
+    public const int MaxBytes = 32 << 20;
+
+    private readonly StoredKey _stored;
+    private readonly List<(ValuePath Path, string Name)> _wanted = [];
+    private readonly List<(string, string?)> _values = [];
+    private readonly bool _isWholeHash;
+    private readonly bool _allMatches;
+
+    public ValueLoader(IndexSchema schema, Load load, int maxBytes = MaxBytes)
+    {
+        _stored = new(schema.IsJson, maxBytes);
+        (_isWholeHash, _allMatches) = (load.IsWhole && !schema.IsJson, load.AllMatches);
+        if (load.IsWhole && schema.IsJson)
+            _wanted.Add((new(schema, "$"), "$"));
+        foreach (var (text, name) in load.Values)
+        {
+            var path = new ValuePath(schema, text);
+            var isInWhole = load.IsWhole && name == text && (!schema.IsJson || text == "$");
+            // A bare name is an unknown attribute, not a legacy path.
+            var isPath = !schema.IsJson || text.StartsWith('$') || schema.Fields.Any(field => field.Path == text);
+            if (path.IsKey || (isPath && !isInWhole))
+                _wanted.Add((path, name));
+        }
+    }
+
+    /// <summary>The values that are present; null if the key is gone.</summary>
+    /// <exception cref="SearchException">They are too large.</exception>
+    public (string Name, string? Value)[]? Read(IKeyspace keyspace, string key, Budget budget)
+    {
+        try
+        {
+            if (!_stored.Open(keyspace, key, budget))
+                return null;
+            foreach (var field in _isWholeHash ? _stored.Members : default)
+                _values.Add((_stored.Copy(field.Name), _stored.Copy(field.Value)));
+            foreach (var (path, name) in _wanted)
+            {
+                if (_stored.TryRender(path, _allMatches, out var value))
+                    _values.Add((name, value));
+            }
+            return [.. _values];
+        }
+        catch (JsonRefusedException refusal)
+        {
+            throw new SearchException(
+                $"ERR a document cannot be loaded: {_stored.ReasonOf(refusal)}; ask for less with RETURN or LOAD");
+        }
+        finally
+        {
+            _values.Clear();
+            _stored.Close();
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using System.Text;
+using KvStore.Commands.Values.Json;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Documents;
+
+/// <summary>The name of a hash field, or a JSON path.</summary>
+internal sealed class ValuePath
+{
+    // Null if the path is invalid.
+    private readonly JsonPath? _json;
+
+    public ValuePath(IndexSchema schema, string path)
+    {
+        (Bytes, IsKey) = (Encoding.Latin1.GetBytes(path), path == "__key");
+        if (!schema.IsJson)
+            return;
+        try
+        {
+            _json = PathParser.Parse(Bytes, new());
+        }
+        catch (JsonRefusedException)
+        {
+            IsInvalid = true;
+        }
+        // Patterns are bounded by time, so nodes could disagree on which documents can be read.
+        if (_json is { HasFilter: true } && path.Contains("=~", StringComparison.Ordinal))
+            throw SearchException.Unsupported("the operator =~ in a JSON path");
+    }
+
+    public byte[] Bytes { get; }
+
+    public bool IsKey { get; }
+
+    public bool IsInvalid { get; }
+
+    /// <summary>The matches. A filter is parsed for each document, because it is tied to one budget.</summary>
+    public List<JsonItem> Find(JsonItem root) =>
+        (_json is { HasFilter: true } ? PathParser.Parse(Bytes, root.Budget) : _json)?.Find(root) ?? [];
+}
