@@ -1,0 +1,62 @@
+using System.Globalization;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Language;
+
+/// <summary>Parses the values that occur both in a query and in a command's options.</summary>
+internal static class Literal
+{
+    /// <summary>Far beyond any useful weight of a field or clause.</summary>
+    public const double MaxWeight = 1e9;
+
+    private const int MaxExcerptLength = 64;
+
+    /// <summary>As much of a client's text as an error repeats.</summary>
+    public static string Excerpt(ReadOnlySpan<char> text) => new(text[..Math.Min(text.Length, MaxExcerptLength)]);
+
+    public static SearchException Bad(string option, string reason) => new($"Bad arguments for {option}: {reason}");
+
+    public static int Integer(string text, string option, int min, int max) =>
+        int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value)
+        && value >= min && value <= max
+            ? value
+            : throw Bad(option, $"expected an integer from {min} to {max}");
+
+    public static double Number(string text, string option, double min, double max) =>
+        Number(text) is { } value && value >= min && value <= max
+            ? value
+            : throw Bad(option, $"expected a number from {min} to {max}");
+
+    /// <summary>A number or an infinity; otherwise null.</summary>
+    public static double? Number(ReadOnlySpan<char> text)
+    {
+        if (double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value))
+            return double.IsNaN(value) ? null : value;
+        if (!(text is ['+' or '-', .. var rest] ? rest : text).Equals("inf", StringComparison.OrdinalIgnoreCase))
+            return null;
+        return text[0] == '-' ? double.NegativeInfinity : double.PositiveInfinity;
+    }
+
+    /// <summary>An end of a range, made inclusive if it starts with a parenthesis; null if it is no number.</summary>
+    public static double? Bound(ReadOnlySpan<char> text, bool isLower)
+    {
+        if (text is not ['(', .. var rest])
+            return Number(text);
+        return Number(rest) is not { } value ? null : isLower ? Math.BitIncrement(value) : Math.BitDecrement(value);
+    }
+
+    /// <summary>Reads <c>longitude latitude radius unit</c>.</summary>
+    public static (Location Center, double RadiusMeters) Circle(ArgumentReader reader)
+    {
+        var center = new Location(reader.Number("longitude", -180, 180), reader.Number("latitude", -90, 90));
+        var radius = reader.Number("radius", 0, float.MaxValue);
+        return (center, radius * reader.Next("unit").ToUpperInvariant() switch
+        {
+            "M" => 1,
+            "KM" => 1000,
+            "MI" => 1609.34,
+            "FT" => 0.3048,
+            _ => throw Bad("unit", "expected m, km, mi or ft"),
+        });
+    }
+}

@@ -1,0 +1,230 @@
+using KvStore.Search.Model;
+using KvStore.Search.Text;
+
+namespace KvStore.Search.Language;
+
+/// <summary>A query, its KNN clause, and the name under which it yields <see cref="Hit.Distance"/>.</summary>
+internal sealed record ParsedQuery(Query Query, Nearest? Nearest, string? DistanceName);
+
+/// <summary>
+/// Parses RediSearch's query language by precedence climbing. A clause that has only stop words is null, and is left
+/// out of the clause around it.
+/// </summary>
+internal sealed partial class QueryParser
+{
+    /// <summary>Bounds the stack, here and in everything that walks a query.</summary>
+    public const int MaxDepth = 128;
+
+    /// <summary>Bounds the words, tags and field names, each of which costs a lookup.</summary>
+    public const int MaxClauses = 10_000;
+
+    private const int MaxEdits = 3;
+
+    private static readonly Query Everything = new Query.All();
+    private static readonly Query Nothing = new Query.Or([]);
+
+    private readonly IndexSchema _schema;
+    private readonly QueryOptions _options;
+    private readonly QueryScanner _scanner;
+    private (Field[]? Scope, Field[]? Fields) _lastText;
+    private string? _distanceName;
+    private int _depth;
+    private int _clauses;
+
+    private QueryParser(IndexSchema schema, string text, QueryOptions options)
+    {
+        _schema = schema;
+        _options = options;
+        _scanner = new(text, options);
+    }
+
+    /// <summary>
+    /// An operator's operand extends over the following tokens of a higher rank. So dialect 1 reads <c>-a b</c> as
+    /// <c>-(a b)</c> and <c>@f:a|b</c> as <c>@f:(a|b)</c>. Later dialects have only the ranks of union and clause.
+    /// </summary>
+    private enum Rank
+    {
+        None,
+        Union,
+        Optional,
+        Negation,
+        Clause,
+        Dialect1Union,
+    }
+
+    private bool IsDialect1 => _options.Dialect == 1;
+
+    // query = [expression] ["=>" "[" knn "]" [attributes]]
+    public static ParsedQuery Parse(IndexSchema schema, string text, QueryOptions options)
+    {
+        if (options.Language is { } language && language != schema.Language)
+            throw SearchException.Unsupported($"LANGUAGE {Literal.Excerpt(language)} on an index in {schema.Language}");
+        var parser = new QueryParser(schema, text, options);
+        var scanner = parser._scanner;
+        var query = scanner.Peek() == QueryScanner.End ? null : parser.Expression(Rank.None, null);
+        var nearest = scanner.Take("=>", "[") ? parser.Knn() : null;
+        if (scanner.Peek() != QueryScanner.End)
+            throw scanner.Error("expected the end of the query");
+        return new(Proximity.Apply(query ?? Nothing, options.Slop, options.IsOrdered), nearest, parser._distanceName);
+    }
+
+    private static void Add(List<Query> parts, Query? part, bool isUnion)
+    {
+        if ((isUnion ? (part as Query.Or)?.Parts : (part as Query.And)?.Parts) is { Count: > 0 } nested)
+            parts.AddRange(nested);
+        else if (part is not null)
+            parts.Add(part);
+    }
+
+    private static Query? Combine(List<Query> parts, bool isUnion) =>
+        parts.Count < 2 ? parts.FirstOrDefault() : isUnion ? new Query.Or(parts) : new Query.And(parts);
+
+    private Rank NextRank() => _scanner.Peek() switch
+    {
+        QueryScanner.End or ')' or '=' => Rank.None,
+        '|' => IsDialect1 ? Rank.Dialect1Union : Rank.Union,
+        '~' when IsDialect1 => Rank.Optional,
+        '-' or '"' when IsDialect1 => Rank.Negation,
+        _ => Rank.Clause,
+    };
+
+    // expression = clause [attributes] {["|"] expression}
+    // The scope is the enclosing list of fields, if there is one.
+    private Query? Expression(Rank above, Field[]? scope)
+    {
+        if (++_depth > MaxDepth)
+            throw new SearchException($"ERR the query is nested deeper than {MaxDepth} levels");
+        var query = WithAttributes(Clause(scope));
+        while (NextRank() > above)
+        {
+            var isUnion = _scanner.Peek() == '|';
+            var rank = isUnion ? NextRank() : Rank.Clause;
+            var parts = new List<Query>();
+            Add(parts, query, isUnion);
+            while (NextRank() > above && (isUnion ? _scanner.Take("|") : _scanner.Peek() != '|'))
+                Add(parts, Expression(rank, scope), isUnion);
+            query = Combine(parts, isUnion);
+        }
+        _depth--;
+        return query;
+    }
+
+    // clause = "(" expression ")" | ("-" | "~") expression | "*" | field clause | "ismissing(@" name ")" | text
+    private Query? Clause(Field[]? scope)
+    {
+        var rank = NextRank();
+        switch (_scanner.Peek())
+        {
+            case '(' when _scanner.Take("("):
+                var inner = Expression(Rank.None, scope);
+                _scanner.Expect(")");
+                return inner;
+            case '-' when !_scanner.IsAtPlainWord && _scanner.Take("-"):
+                return Expression(rank, scope) is { } negated ? new Query.Not(Count(negated)) : null;
+            case '~' when _scanner.Take("~"):
+                return Expression(rank, scope) is { } optional ? new Query.Optional(Count(optional)) : null;
+            case '*' when scope is null && _scanner.TakeStar():
+                if (_depth > 1)
+                    _scanner.RequireDialect2("'*' within a query");
+                return Count(Everything);
+            case '@' when scope is null || IsDialect1:
+                return FieldClause();
+            case '{' when scope is not null:
+                return Tags(scope); // LangChain writes @field:({a}|{b}).
+            case 'i' or 'I' when _scanner.Take("ismissing", "("):
+                return Missing();
+            case '%':
+                return Fuzzy(scope);
+            default:
+                return IsDialect1 && _scanner.IsAtPlainWord ? AdjacentWords(scope) : Term(scope);
+        }
+    }
+
+    // In dialect 1, these bind tighter than any operator.
+    private Query? AdjacentWords(Field[]? scope)
+    {
+        var words = new List<Query>();
+        while (_scanner.IsAtPlainWord)
+            Add(words, Term(scope), isUnion: false);
+        return Combine(words, isUnion: false);
+    }
+
+    private Query? Term(Field[]? scope)
+    {
+        var pattern = Count(_scanner.Pattern(isTag: false, out var quotation));
+        var fields = TextFields(scope);
+        if (pattern.Kind != PatternKind.Exact)
+            return new Query.Word(fields, pattern, IsStemmed: false);
+        if (pattern.Text == "")
+            return new Query.Word(IndexingEmpty(fields), pattern, IsStemmed: false);
+        if (quotation is null)
+            return IsStopWord(pattern.Text) ? null : new Query.Word(fields, pattern, !_options.IsVerbatim);
+        var words = new List<Query.Word>();
+        foreach (var word in Words.Enumerate(quotation))
+        {
+            if (!IsStopWord(Count(word)))
+                words.Add(new(fields, new(word), IsStemmed: false));
+        }
+        return words.Count < 2 ? words.FirstOrDefault() : new Query.Phrase(words, 0, IsOrdered: true);
+    }
+
+    private Query.Word Fuzzy(Field[]? scope)
+    {
+        var edits = 0;
+        while (edits < MaxEdits && _scanner.Take("%"))
+            edits++;
+        var word = Count(_scanner.Value());
+        for (var i = 0; i < edits; i++)
+            _scanner.Expect("%");
+        return new(TextFields(scope), new(word, PatternKind.Fuzzy, edits), IsStemmed: false);
+    }
+
+    private bool IsStopWord(string word) => !_options.KeepsStopWords && Words.IsStopWord(_schema, word);
+
+    // attributes = "=>" "{" {"$" name ":" value [";"]} "}"
+    private IEnumerable<(string Name, string Value)> Attributes()
+    {
+        while (!_scanner.Take("}"))
+        {
+            _scanner.Expect("$");
+            var name = Count(_scanner.Name()).ToUpperInvariant();
+            _scanner.Expect(":");
+            yield return (name, _scanner.Value());
+            _scanner.Take(";");
+        }
+    }
+
+    private Query? WithAttributes(Query? query)
+    {
+        if (_scanner.Peek() != '=' || !_scanner.Take("=>", "{"))
+            return query;
+        var (weight, slop, isOrdered) = (1.0, -1, false);
+        foreach (var (name, value) in Attributes())
+        {
+            if (name == "WEIGHT")
+                weight = Literal.Number(value, name, 0, Literal.MaxWeight);
+            else if (name == "SLOP")
+                slop = Literal.Integer(value, name, -1, Proximity.MaxSlop);
+            else if (name == "INORDER")
+                isOrdered = IsTrue(name, value);
+            else if (name == "EPSILON" && query is Query.VectorRange range)
+                query = range with { Epsilon = Literal.Number(value, name, 0, float.MaxValue) };
+            else if (name == "YIELD_DISTANCE_AS" && query is Query.VectorRange yielding)
+                (query, _distanceName) = (yielding with { YieldsDistance = true }, CheckDistanceName(value));
+            else if (name != "PHONETIC" || IsTrue(name, value))
+                throw SearchException.Unsupported($"attribute {Literal.Excerpt(name)} on this clause");
+        }
+        if (query is null)
+            return null;
+        query = Proximity.Apply(query, slop, isOrdered);
+        return weight == 1 ? query : new Query.Weighted(query, weight);
+    }
+
+    private static bool IsTrue(string name, string value) =>
+        bool.TryParse(value, out var isTrue) ? isTrue : Literal.Integer(value, name, 0, 1) == 1;
+
+    private T Count<T>(T clause) =>
+        ++_clauses <= MaxClauses
+            ? clause
+            : throw new SearchException($"ERR the query has more than {MaxClauses} clauses");
+}

@@ -1,0 +1,134 @@
+using KvStore.Protocol.Resp;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Language;
+
+/// <summary>A parsed <c>FT.SEARCH index query {option}</c>.</summary>
+internal sealed class SearchRequest : IRequest
+{
+    /// <summary>Bounds the hits that each group sorts and keeps for one request.</summary>
+    public const int MaxResults = 1_000_000;
+
+    private readonly IndexSchema _schema;
+    private readonly QueryOptions _options = new();
+    private readonly List<Query> _filters = [];
+    private readonly SearchReply _reply = new();
+    private string[]? _returned;
+    private (string Name, bool IsDescending)? _sort;
+    private (int Offset, int Count) _page = (0, 10);
+
+    private SearchRequest(IndexSchema schema, ArgumentReader reader)
+    {
+        _schema = schema;
+        var text = reader.Next("FT.SEARCH");
+        while (!reader.IsAtEnd)
+            ReadOption(reader);
+        if ((long)_page.Offset + _page.Count > MaxResults)
+            throw new SearchException($"LIMIT exceeds maximum of {MaxResults}");
+
+        var query = QueryParser.Parse(schema, text, _options);
+        var order = OrderOf(query);
+        _reply.HasContent &= _returned is not [];
+        _reply.IsSortedByDistance = order.Kind == OrderKind.Distance;
+        Selection = new(_filters.Count == 0 ? query.Query : new Query.And([query.Query, .. _filters]))
+        {
+            Nearest = query.Nearest,
+            Order = _page.Count == 0 ? Order.ByKey : order,
+            Offset = _page.Offset,
+            Limit = _page.Offset + _page.Count,
+            NeedsScores = _page.Count > 0 && (_reply.HasScores || order.Kind == OrderKind.Score),
+            Load = _reply.HasContent ? ChooseValues(query.DistanceName) : Load.Nothing,
+        };
+    }
+
+    public Selection Selection { get; }
+
+    public long TimeoutMs => _options.TimeoutMs;
+
+    public static IRequest Parse(IndexSchema schema, string[] args) => new SearchRequest(schema, new(args, 2));
+
+    public Action<ReplyWriter> Answer(Hits hits, Budget budget) => writer => _reply.Write(writer, hits);
+
+    private void ReadOption(ArgumentReader reader)
+    {
+        if (reader.Take("LIMIT"))
+            _page = (reader.Integer("LIMIT"), reader.Integer("LIMIT"));
+        else if (reader.Take("RETURN"))
+            _returned = reader.List("RETURN");
+        else if (reader.Take("SORTBY"))
+            ReadSort(reader);
+        else if (reader.Take("NOCONTENT"))
+            _reply.HasContent = false;
+        else if (reader.Take("WITHSCORES"))
+            _reply.HasScores = true;
+        else if (reader.Take("WITHSORTKEYS"))
+            _reply.HasSortKeys = true;
+        else if (!_options.TryRead(reader))
+            _filters.Add(ReadFilter(reader));
+    }
+
+    private void ReadSort(ArgumentReader reader) => _sort = _sort is null
+        ? (reader.Next("SORTBY"), !reader.Take("ASC") && reader.Take("DESC"))
+        : throw SearchException.Unsupported("a second SORTBY");
+
+    private Query ReadFilter(ArgumentReader reader)
+    {
+        if (_filters.Count == SchemaParser.MaxFields)
+            throw new SearchException($"ERR the query has more than {SchemaParser.MaxFields} filters");
+        if (reader.Take("INKEYS"))
+            return new Query.Keys(reader.List("INKEYS", MaxResults));
+        if (reader.Take("FILTER"))
+            return new Query.Range(FieldOf("FILTER", FieldType.Numeric), Bound(isLower: true), Bound(isLower: false));
+        if (!reader.Take("GEOFILTER"))
+            throw reader.Unexpected("HIGHLIGHT", "SUMMARIZE", "WITHPAYLOADS", "PAYLOAD", "EXPANDER", "EXPLAINSCORE");
+        var place = FieldOf("GEOFILTER", FieldType.Geo);
+        var (center, radius) = Literal.Circle(reader);
+        return new Query.Circle(place, center, radius);
+
+        Field FieldOf(string option, FieldType type) =>
+            _schema.Find(reader.Next(option)) is { } field && field.Type == type
+                ? field
+                : throw Literal.Bad(option, $"expected a {Keywords.Of(type)} field");
+
+        double Bound(bool isLower) =>
+            Literal.Bound(reader.Next("FILTER"), isLower) ?? throw Literal.Bad("FILTER", "expected a number");
+    }
+
+    private Order OrderOf(ParsedQuery query)
+    {
+        if (_sort is not var (name, isDescending))
+            return query.Nearest is null ? Order.ByScore : Order.ByDistance;
+        var bare = name.TrimStart('@');
+        if (bare == query.DistanceName)
+            return new(OrderKind.Distance, isDescending);
+        return (_schema.Find(name) ?? _schema.Find(bare)) switch
+        {
+            null => throw new SearchException($"Property `{Literal.Excerpt(name)}` not loaded nor in schema"),
+            { Type: FieldType.Vector } => throw SearchException.Unsupported("SORTBY a VECTOR field"),
+            var field => new(OrderKind.Field, isDescending, field),
+        };
+    }
+
+    // RETURN count {(field | path | distance) [AS name]}
+    private Load ChooseValues(string? distanceName)
+    {
+        _reply.DistanceName = _returned is null ? distanceName : null;
+        var values = new List<(string Path, string Name)>();
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        var reader = new ArgumentReader(_returned ?? []);
+        while (!reader.IsAtEnd)
+        {
+            var source = reader.Next("RETURN");
+            var name = reader.Take("AS") ? reader.Next("RETURN") : source;
+            if (!names.Add(name))
+                continue;
+            if (source == distanceName)
+                _reply.DistanceName = name;
+            else if (_schema.Find(source) is { } field)
+                values.Add((field.Path, name));
+            else if (!_schema.IsJson || source.StartsWith('$'))
+                values.Add((source, name));
+        }
+        return new(IsWhole: _returned is null, values, AllMatches: _options.Dialect >= 3);
+    }
+}
