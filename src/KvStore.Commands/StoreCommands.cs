@@ -15,6 +15,7 @@ using KvStore.Commands.Families.Keys;
 using KvStore.Commands.Families.Lists;
 using KvStore.Commands.Families.PubSub;
 using KvStore.Commands.Families.Scripts;
+using KvStore.Commands.Families.Search;
 using KvStore.Commands.Families.Sentinel;
 using KvStore.Commands.Families.Server;
 using KvStore.Commands.Families.Sets;
@@ -50,6 +51,7 @@ public static class StoreCommands
             .. GeoTable.Commands,
             .. StreamTable.Commands,
             .. JsonTable.Commands,
+            .. SearchTable.Commands,
             .. HyperLogLogTable.Commands,
             .. KeyTable.Commands,
             .. SortTable.Commands,

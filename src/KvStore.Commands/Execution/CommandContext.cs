@@ -136,6 +136,10 @@ public ref struct CommandContext
 
     internal readonly FunctionLibraries Libraries => _parts.Libraries;
 
+    internal readonly Lazy<ISearch>? Search => _parts.Search;
+
+    internal readonly SearchFigures SearchFigures => _parts.SearchFigures;
+
     internal readonly LongScripts LongScripts => _parts.LongScripts;
 
     internal readonly TimeProvider Time => _views.Time;

@@ -89,4 +89,7 @@ public enum CommandFlags
 
     /// <summary>Changes users or libraries, which the voters confirm above level leader.</summary>
     Defines = 1 << 27,
+
+    /// <summary>Reads an index in all groups. It may wait, so it runs after its round and not in the draft.</summary>
+    Query = 1 << 28,
 }

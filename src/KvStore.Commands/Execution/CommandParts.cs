@@ -16,6 +16,9 @@ namespace KvStore.Commands.Execution;
 /// </summary>
 public sealed class CommandParts
 {
+    /// <summary>No query keeps a thread and its hits for longer.</summary>
+    internal const long MaxSearchTimeoutMs = 600_000;
+
     /// <summary>Creates the parts.</summary>
     /// <param name="table">The commands. Batches come from parsers that look names up in the same table.</param>
     /// <param name="views">The process as commands see it.</param>
@@ -47,6 +50,8 @@ public sealed class CommandParts
                 Statistics.SlowLog, Statistics.LargeRequests, Statistics.LargeReplies, Statistics.Latency),
             .. Encodings.Settings, Tracking.Setting, .. views.Settings,
             .. LongScripts.Settings,
+            Setting.Number("search-timeout", 1, MaxSearchTimeoutMs, () => SearchTimeoutMs, v => SearchTimeoutMs = v)
+                .Shared(),
             Setting.Number(
                 "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
         ]);
@@ -80,11 +85,20 @@ public sealed class CommandParts
     /// <summary>The scripts for which clients get BUSY.</summary>
     public LongScripts LongScripts { get; }
 
+    /// <summary>The indexes, whose code is loaded with the first one; null for a store without a node.</summary>
+    public Lazy<ISearch>? Search { get; set; }
+
+    /// <summary>The totals of the indexes.</summary>
+    public SearchFigures SearchFigures => Search is { IsValueCreated: true } ? Search.Value.Figures : default;
+
     /// <summary>Writes the slices of large removals.</summary>
     public RemovalRunner Slices { get; }
 
     /// <summary>Null until <see cref="ShareSettings"/>: CONFIG SET then changes only this node.</summary>
     internal SharedSettings? SharedSettings { get; private set; }
+
+    /// <summary>The time limit of a query that gives none.</summary>
+    internal long SearchTimeoutMs { get; private set; } = 10_000;
 
     internal CommandTable Table { get; }
 

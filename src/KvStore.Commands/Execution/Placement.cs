@@ -98,7 +98,7 @@ internal sealed class Placement
         if (reach is Reach.None or Reach.Node or Reach.AllNodes || !_groups.IsRouting)
             return true;
         // A client of Redis Cluster sends these to every group itself.
-        if (reach is Reach.Database or Reach.Cursor && IsClusterClient(session))
+        if (reach is Reach.Database or Reach.Cursor && IsClusterClient(session) && !spec.Has(CommandFlags.Query))
         {
             var fenced = _groups.Owned.Without(_groups.Served).Ranges;
             return reach == Reach.Database
@@ -164,6 +164,7 @@ internal sealed class Placement
     {
         "mget" or "mset" or "del" or "unlink" or "exists" or "touch" or "json.mget" => Reach.EachKey,
         "dbsize" or "keys" or "randomkey" or "flushdb" or "flushall" => Reach.Database,
+        _ when spec.Has(CommandFlags.Query) => Reach.Database,
         "copy" or "move" => Reach.Transfer,
         "swapdb" => Reach.Swap,
         "scan" => Reach.Cursor,

@@ -77,6 +77,7 @@ internal sealed class ScopeFinder(Groups groups, Reach[] reaches, Action<int, Re
         Reach.Script when onKey is null && !groups.IsSplit => OfRegion(groups.Map.Pins.Everything),
         Reach.Script => OfScript(arguments, database),
         Reach.Database when spec.Name == "flushall" => OfRegion(groups.Map.Pins.Everything),
+        Reach.Database when spec.Has(CommandFlags.Query) => OfDatabase(0),
         Reach.Database or Reach.Cursor => OfDatabase(database),
         Reach.Swap =>
             OfDatabase(DatabaseIn(arguments[1], database)).With(OfDatabase(DatabaseIn(arguments[2], database))),

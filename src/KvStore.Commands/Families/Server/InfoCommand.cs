@@ -17,6 +17,7 @@ internal static class InfoCommand
         new(ReplicationSection.Title, ReplicationSection.Write),
         new("CPU", InfoSection.OfTheNode),
         new("Modules", InfoSection.OfTheNode),
+        new("Search", ServerSections.Search),
         new("Commandstats", StatisticsSections.Commands) { IsDetail = true },
         new("Errorstats", StatisticsSections.Errors),
         new("Latencystats", StatisticsSections.Latencies) { IsDetail = true },

@@ -93,6 +93,16 @@ internal static class ServerSections
         info.Field("local_keys", self.Keys + self.StrayKeys);
     }
 
+    public static void Search(ref readonly CommandContext context, InfoText info)
+    {
+        var figures = context.SearchFigures;
+        info.Field("search_number_of_indexes", figures.Indexes);
+        info.Field("search_documents", figures.Documents);
+        info.Field("search_used_memory_indexes", figures.Bytes);
+        info.Field("search_backlog_keys", figures.Backlog);
+        info.Field("search_errors_indexing_failures", figures.Failures);
+    }
+
     public static void Keyspace(ref readonly CommandContext context, InfoText info)
     {
         // It covers the same groups as DBSIZE. The counts of the others are those that they last reported.

@@ -46,7 +46,7 @@ internal sealed class DraftRunner(
         }
 
         var definitions = replica.Definitions.Current;
-        var outcome = session.Run(execute);
+        var outcome = session.RunsAfterRound ? RunOutcome.Ran : session.Run(execute);
         Ran.Add((session, outcome));
         if (outcome is null || !request.MayWrite)
             return;

@@ -64,6 +64,10 @@ public sealed class RemoteSession : IRemoteSession
     /// <inheritdoc cref="IRemoteSession.IsInRounds"/>
     internal bool IsInRounds => Request?.Level > ConsistencyLevel.Leader;
 
+    /// <summary>True if a round only confirms that this node has every acknowledged write.</summary>
+    internal bool RunsAfterRound =>
+        Commands.Count == 1 && Commands[0].Command is CommandSpec spec && spec.Has(CommandFlags.Query);
+
     bool IRemoteSession.IsInRounds => IsInRounds;
 
     ICaller IRemoteSession.Caller => _link;
@@ -142,6 +146,14 @@ public sealed class RemoteSession : IRemoteSession
 
         CorruptStateException.ThrowUnless(_isBlocked, "A command in a draft waits, although it does not block.");
         return null;
+    }
+
+    /// <summary>Has the store run its request on this node's data, once its round is committed.</summary>
+    internal void RunAfterRound()
+    {
+        Request = Request!.Value with { Level = ConsistencyLevel.One };
+        Session.Chosen = Session.Chosen with { Read = ConsistencyLevel.One };
+        _link.Continue(this);
     }
 
     /// <summary>The replies to its request so far.</summary>

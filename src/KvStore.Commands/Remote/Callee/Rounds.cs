@@ -285,6 +285,8 @@ internal sealed class Rounds
             _awaitingDefinitions.Add((session, outcome));
         else if (session.Definitions?.Shortfall is { } voters)
             session.Abandon(Errors.Unacknowledged(voters));
+        else if (session.RunsAfterRound)
+            session.RunAfterRound();
         else
             session.Finish(outcome);
     }

@@ -65,7 +65,10 @@ internal sealed class Router(
             return Verdict.Wait;
         }
 
-        return kind == VerdictKind.ToGroups ? ToGroups(batch, ref context) : ToLeader(kind, batch, ref context);
+        // A query's reply is made here, where its cursor stays.
+        return kind == VerdictKind.ToGroups || (kind == VerdictKind.ToRound && context.Spec.Has(CommandFlags.Query))
+            ? ToGroups(batch, ref context)
+            : ToLeader(kind, batch, ref context);
     }
 
     private Verdict ToLeader(VerdictKind kind, CommandBatch batch, ref CommandContext context)
@@ -121,6 +124,8 @@ internal sealed class Router(
         var owner = scope.IsEmpty ? map.Groups[0].Name : scope.Owner;
         client.Gather = reach switch
         {
+            Reach.Database when spec.Has(CommandFlags.Query) && context.Search is { } search =>
+                new QueryGather(spec, search.Value, context.Arguments),
             Reach.Database when scope.Slot != SlotScope.Pinned => new DatabaseGather(spec),
             Reach.Wait => new WaitGather(client),
             Reach.Session => new SessionGather(client),

@@ -21,6 +21,8 @@ public sealed partial class ClientWrites
     private long? _fullSinceMs;
     private long? _missedSinceMs;
     private long _retryAtMs;
+    private long _derivedBytes;
+    private double _keyspaceShare;
 
     /// <summary>True if the last <see cref="MakeRoom"/> failed and a later one may succeed, so writes wait.</summary>
     public bool IsMakingRoom { get; private set; }
@@ -30,9 +32,18 @@ public sealed partial class ClientWrites
 
     /// <summary>True if <see cref="MakeRoom"/> would succeed and have nothing to do.</summary>
     public bool HasRoom => !Scope.IsOpen && !IsMakingRoom && _missedSinceMs is null
-        && _context.Settings.MemoryLimitBytes is var limit && (limit == 0 || _contents.Keyspace.MemoryBytes <= limit);
+        && KeyspaceLimitBytes is var limit && (limit == 0 || _contents.Keyspace.MemoryBytes <= limit);
 
     private bool MayBeEvictedByPeer => _context.Settings.Eviction.IsVolatile() && _stream.HasPeers;
+
+    // Derived data shrinks only after its keys have gone, so above the limit the keyspace frees just its own share.
+    private long KeyspaceLimitBytes => _context.Settings.MemoryLimitBytes is var limit && _derivedBytes == 0
+        ? limit
+        : Math.Max(limit - _derivedBytes, (long)Math.Ceiling(limit * _keyspaceShare));
+
+    /// <summary>Counts the current size of the data that is derived from the keys towards the memory limit.</summary>
+    public void CountDerived(long bytes) =>
+        (_derivedBytes, _keyspaceShare) = (bytes, 1 - ((double)bytes / (bytes + _contents.Keyspace.MemoryBytes)));
 
     /// <summary>
     /// Call before a command that may grow the data. False if the memory limit is exceeded and eviction did not free
@@ -56,7 +67,7 @@ public sealed partial class ClientWrites
 
     private bool EvictToLimit()
     {
-        var limit = _context.Settings.MemoryLimitBytes;
+        var limit = KeyspaceLimitBytes;
         IsMakingRoom = false;
         if (limit == 0 || _contents.Keyspace.MemoryBytes <= limit || IsWithin(limit))
         {

@@ -127,6 +127,11 @@ public sealed class ReplicaData
         where TVisitor : IKeyVisitor, allows ref struct =>
         _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor, _contents.Owned, stops);
 
+    /// <summary>As <see cref="ScanKeys"/>, but with the keys that are moving in or out.</summary>
+    public ulong ScanStoredKeys<TVisitor>(ulong cursor, int budget, int database, ref TVisitor visitor)
+        where TVisitor : IKeyVisitor, allows ref struct =>
+        _contents.Keyspace.ScanKeys(cursor, budget, database, NowMs, ref visitor);
+
     /// <inheritdoc cref="Keyspace.VisitKeys"/>
     public void VisitKeys<TVisitor>(int database, ref TVisitor visitor)
         where TVisitor : IKeyVisitor, allows ref struct =>

@@ -10,13 +10,15 @@ namespace KvStore.Commands.Remote.Caller.Splitting;
 /// DBSIZE, KEYS, RANDOMKEY, FLUSHDB and FLUSHALL. A group runs its part only if it serves exactly the ranges that the
 /// caller expects, so every range is covered while slots move.
 /// </summary>
-internal sealed class DatabaseGather(CommandSpec spec) : Gather
+internal class DatabaseGather(CommandSpec spec) : Gather
 {
     private readonly List<(KeyRegion Region, ReadOnlyMemory<byte> Reply)> _replies = [];
     private PinTable _pins = PinTable.None;
 
     /// <inheritdoc/>
     public override bool ExpectsRegion => true;
+
+    protected IEnumerable<ReadOnlyMemory<byte>> Replies => _replies.Select(static part => part.Reply);
 
     private KeyRegion Covered => _replies.Aggregate(KeyRegion.None, static (all, part) => all.With(part.Region));
 
@@ -29,7 +31,7 @@ internal sealed class DatabaseGather(CommandSpec spec) : Gather
         if (!spec.Writes || !map.Pins.HasSameKeys(_pins))
             _replies.Clear();
         _pins = map.Pins;
-        var (covered, arguments) = (Covered, context.Arguments);
+        var (covered, arguments) = (Covered, PartOf(context.Arguments));
         return
         [
             .. map.Groups.Where(group => !group.Owned.Without(covered).IsEmpty)
@@ -66,4 +68,6 @@ internal sealed class DatabaseGather(CommandSpec spec) : Gather
                 break;
         }
     }
+
+    protected virtual RequestArguments PartOf(RequestArguments command) => command;
 }

@@ -36,6 +36,6 @@ internal abstract class Gather
     /// <summary>Takes in the reply to a part, which is not an error.</summary>
     public abstract void Take(SessionHandle handle, ReadOnlyMemory<byte> reply);
 
-    /// <summary>Writes the reply to the whole command.</summary>
+    /// <summary>Writes the reply to the whole command, or suspends it to be called again.</summary>
     public abstract void Join(ref CommandContext context);
 }

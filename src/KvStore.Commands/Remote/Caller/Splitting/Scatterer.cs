@@ -91,6 +91,8 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         if (parts.Count == 0)
         {
             gather.Join(ref context);
+            if (context.IsSuspended)
+                return Verdict.Wait;
             context.Session.Bounces = default;
             context.Executor.NoteRelayed(context.Spec, context.Arguments, context.Session, context.Reply);
             return Verdict.Answered;

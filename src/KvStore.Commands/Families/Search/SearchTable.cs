@@ -1,0 +1,64 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
+using static KvStore.Commands.Execution.CommandFlags;
+
+namespace KvStore.Commands.Families.Search;
+
+/// <summary>The commands on indexes, which <see cref="ISearch"/> runs.</summary>
+internal static class SearchTable
+{
+    private const string Group = "search";
+    private const string AllDefinitions = "O(N) where N is the size of all definitions";
+    private const string Matches = "O(N) where N is the number of matching documents";
+
+    // Definitions replicate as users do, so no level sends a change to the leader.
+    private const CommandFlags Changes = Write | NoScript | OwnReplica | Defines;
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        Of("create", -2, Changes | DenyOom,
+            "index [ON HASH | JSON] [PREFIX count prefix [prefix ...]] [option ...] SCHEMA field type [field type ...]",
+            "Create an index on all nodes"),
+        Of("alter", -2, Changes | DenyOom, "index SCHEMA ADD field type [field type ...]", "Add fields to an index"),
+        Of("dropindex", -2, Changes, "index [DD]", "Delete an index, and with DD its documents"),
+        Of("drop", -2, Changes, "index [KEEPDOCS]", "Delete an index and its documents"),
+        Of("aliasadd", 3, Changes, "alias index", "Give an index another name"),
+        Of("aliasupdate", 3, Changes, "alias index", "Point an alias at an index"),
+        Of("aliasdel", 2, Changes, "alias", "Delete an alias"),
+        Of("_list", 1, ReadOnly | OwnReplica, "", "List the indexes"),
+        Of("info", 2, ReadOnly | Query, "index", "Get the schema, size and progress of an index", Matches),
+        Of("tagvals", 3, ReadOnly | Query, "index field", "List the values of a tag field", Matches),
+        Of("search", -3, ReadOnly | Query, "index query [option ...]", "Find documents", Matches),
+        Of("aggregate", -3, ReadOnly | Query, "index query [step ...]", "Group and transform documents", Matches),
+        new(Group, "ft.cursor", -2, Extension, KeyPositions.NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for commands on the cursors of FT.AGGREGATE",
+            SinceProtocol = ProtocolVersion.LastingFaults,
+            Subcommands =
+            [
+                Of("cursor|read", -4, ReadOnly | OwnReplica, "index cursor [COUNT count]", "Get a cursor's next rows",
+                    "O(N) where N is the number of rows"),
+                Of("cursor|del", 4, ReadOnly | OwnReplica, "index cursor", "Delete a cursor", "O(1)"),
+            ],
+        },
+    ];
+
+    private static CommandSpec Of(
+        string name, int arity, CommandFlags flags, string syntax, string summary, string cost = AllDefinitions) =>
+        new(Group, "ft." + name, arity, flags | Extension, KeyPositions.NoKey, Execute)
+        {
+            Syntax = syntax,
+            Summary = summary,
+            Complexity = cost,
+            Since = "0.4.0",
+            SinceProtocol = ProtocolVersion.LastingFaults,
+        };
+
+    private static void Execute(ref CommandContext context)
+    {
+        if (context.Search is { } search)
+            search.Value.Execute(ref context);
+        else
+            context.Reply.Error("ERR this store has no search"u8);
+    }
+}
