@@ -1,0 +1,74 @@
+using System.Runtime.Intrinsics.X86;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Vectors;
+
+/// <summary>A search of a graph for the <paramref name="Ef"/> points that are nearest to a target.</summary>
+internal readonly record struct Walk(Point Target, int Ef, Budget Budget)
+{
+    /// <summary>Points within this distance are wanted too, however many they are.</summary>
+    public double Radius { get; init; } = double.NegativeInfinity;
+
+    /// <summary>A point without an accepted document is crossed, but not returned.</summary>
+    public Func<int, bool>? Accepts { get; init; }
+
+    public int MaxVisits { get; init; } = int.MaxValue;
+}
+
+internal sealed partial class Graph
+{
+    // After this much of a vector, the processor's own prefetcher takes over.
+    private const int PrefetchBytes = 256;
+    private const int CacheLineBytes = 64;
+
+    /// <summary>Null if the walk used up its visits or reached too few points. The graph must not be empty.</summary>
+    public Point[]? Search(in Walk walk) =>
+        Explore(walk, Descend(walk, 0), 0) is { } found && found.Length >= walk.Ef
+            ? Array.ConvertAll(found, entry => _nodes[entry.Node].Point)
+            : null;
+
+    private (double Distance, int Node) Descend(in Walk walk, int toLayer)
+    {
+        var nearest = (space.Distance(walk.Target, _nodes[_entry].Point), _entry);
+        for (var layer = HeightOf(_entry) - 1; layer > toLayer; layer--)
+            nearest = Explore(new Walk(walk.Target, 1, walk.Budget), nearest, layer)![0];
+        return nearest;
+    }
+
+    // Best-first search of one layer. The result has the nearest node first.
+    private (double Distance, int Node)[]? Explore(in Walk walk, (double Distance, int Node) start, int layer)
+    {
+        using var frontier = Frontier.Rent(_nodes.Count, walk.Ef, walk.Radius);
+        frontier.Visit([start.Node]);
+        frontier.Add(start.Node, start.Distance, IsWanted(walk, start.Node));
+        while (frontier.TryTake(out var current))
+        {
+            var neighbours = frontier.Visit(LinksOf(current, layer).Outgoing.Nodes);
+            if (frontier.Visits > walk.MaxVisits)
+                return null;
+            walk.Budget.Spend((neighbours.Length + 1L) * space.Steps);
+            foreach (var node in neighbours)
+                Prefetch(_nodes[node].Point.Blob);
+            foreach (var node in neighbours)
+            {
+                var distance = space.Distance(walk.Target, _nodes[node].Point, frontier.Limit);
+                if (frontier.Admits(distance))
+                    frontier.Add(node, distance, IsWanted(walk, node));
+            }
+        }
+        return frontier.TakeResults();
+    }
+
+    private bool IsWanted(in Walk walk, int node) => walk.Accepts is null || _nodes[node].Point.HasAny(walk.Accepts);
+
+    private static unsafe void Prefetch(byte[] blob)
+    {
+        if (!Sse.IsSupported)
+            return;
+        fixed (byte* start = blob)
+        {
+            for (var offset = 0; offset < Math.Min(blob.Length, PrefetchBytes); offset += CacheLineBytes)
+                Sse.Prefetch0(start + offset);
+        }
+    }
+}
