@@ -69,5 +69,5 @@ internal static class Words
         : DefaultStopWords;
 
     /// <summary>Ignores case.</summary>
-    public static bool HasLanguage(string name) => Fold(name) == "english";
+    public static bool HasLanguage(string name) => Stemmer.Has(Fold(name));
 }

@@ -1,0 +1,100 @@
+using KvStore.Commands.Families.Geo;
+using KvStore.Search.Indexing.Storage;
+using KvStore.Search.Model;
+using KvStore.Search.Text;
+
+namespace KvStore.Search.Indexing.Clauses;
+
+/// <summary>Binds a query to an index. Its recursion is bounded by the parser's limit on depth.</summary>
+internal sealed class Planner(Corpus corpus, Budget budget)
+{
+    private static readonly OrClause Nothing = new([]);
+
+    private readonly Bm25 _bm25 = new(corpus.Rows.Count, corpus.TotalLength);
+
+    /// <summary>By id, from the vector range that yields them.</summary>
+    public Dictionary<int, double>? Distances { get; private set; }
+
+    public Clause Plan(Query query)
+    {
+        budget.Spend(Costs.SeekSteps);
+        return query switch
+        {
+            Query.All => new AllClause(_bm25),
+            Query.And all => new AndClause([.. all.Parts.Select(Plan)]),
+            Query.Or any => PlanOr(any.Parts),
+            Query.Not negated => new NotClause(Plan(negated.Part)),
+            Query.Optional optional => new OptionalClause(Plan(optional.Part)),
+            Query.Weighted weighted => new WeightedClause(Plan(weighted.Part), weighted.Weight),
+            Query.Word word => new OrClause([.. Forms(word)]),
+            Query.Phrase { Words: [] } => Nothing,
+            Query.Phrase phrase => new PhraseClause(phrase, [.. phrase.Words.Select(Forms)]),
+            Query.Tag tag => PlanTags(tag.Field, [tag]),
+            Query.Range { Field.IsIndexed: false } or Query.Circle { Field.IsIndexed: false } => Nothing,
+            Query.Range range => new RangeClause(corpus.NumbersOf(range.Field), range),
+            Query.Circle(var field, var (longitude, latitude), var meters) => new CircleClause(
+                corpus.NumbersOf(field), field, new GeoArea(new(longitude, latitude), meters, meters, IsBox: false)),
+            Query.VectorRange range => PlanVectorRange(range),
+            Query.Missing missing => new MissingClause(corpus.Missing, missing.Field.Ordinal),
+            Query.Keys keys => PlanKeys(keys.Names),
+            _ => throw new ArgumentOutOfRangeException(nameof(query)),
+        };
+    }
+
+    // The tags of a field share a clause, so that a long list costs one lookup for each document.
+    private OrClause PlanOr(IReadOnlyList<Query> parts) => new([
+        .. parts.OfType<Query.Tag>().GroupBy(tag => tag.Field, PlanTags),
+        .. parts.Where(part => part is not Query.Tag).Select(Plan),
+    ]);
+
+    private TagClause PlanTags(Field field, IEnumerable<Query.Tag> tags)
+    {
+        var index = corpus.TermsOf(field);
+        List<Term> terms = [];
+        foreach (var (_, pattern) in tags)
+            terms.AddRange(index.Vocabulary.Expand(pattern with { Text = Tags.Fold(field, pattern.Text) }, budget));
+        return new(index.Postings, terms, field, _bm25);
+    }
+
+    // As in RediSearch, a word, its stem and the stem's inflections each add to the score.
+    private WordClause[] Forms(Query.Word word)
+    {
+        var vocabulary = corpus.Text.Vocabulary;
+        var pattern = word.Pattern with { Text = Words.Fold(word.Pattern.Text) };
+        List<WordClause> forms = [];
+        Add(vocabulary.Expand(pattern, budget), [.. word.Fields]);
+        Field[] stemmed = [.. word.Fields.Where(field => field.IsStemmed)];
+        if (word.IsStemmed && pattern.Kind == PatternKind.Exact && stemmed.Length > 0)
+        {
+            budget.Spend(Costs.StemSteps);
+            var stem = Stemmer.Stem(corpus.Language, pattern.Text);
+            Add(vocabulary.Inflections(stem, budget), stemmed);
+            if (stem != pattern.Text)
+                Add(vocabulary.Expand(new(stem), budget), stemmed);
+        }
+
+        return [.. forms];
+
+        void Add(List<Term> terms, Field[] fields)
+        {
+            if (terms.Count > 0)
+                forms.Add(new(corpus.Text.Postings, terms, fields, _bm25));
+        }
+    }
+
+    private IdClause PlanVectorRange(Query.VectorRange range)
+    {
+        var matches = corpus.VectorsOf(range.Field).Within(range.Vector, range.Radius, range.Epsilon, budget);
+        budget.Spend(matches.Count);
+        var distances = matches.ToDictionary();
+        if (range.YieldsDistance)
+            Distances = distances;
+        return new(distances.Keys);
+    }
+
+    private IdClause PlanKeys(IReadOnlyList<string> keys)
+    {
+        budget.Spend((long)keys.Count * Costs.SeekSteps);
+        return new(keys.Select(corpus.Rows.Find).OfType<Row>().Select(row => row.Id).ToHashSet());
+    }
+}

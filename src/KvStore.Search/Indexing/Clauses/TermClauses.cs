@@ -1,0 +1,97 @@
+using KvStore.Search.Indexing.Storage;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Indexing.Clauses;
+
+/// <summary>Matches any of some terms.</summary>
+internal abstract class TermClause(Postings postings, List<Term> terms) : Clause
+{
+    public override long Estimate { get; } = terms.Sum(term => (long)term.Documents);
+
+    public override void Collect(List<int> ids, Budget budget)
+    {
+        foreach (var term in terms)
+            postings.Collect(term.Id, term.Id, ids, budget);
+    }
+}
+
+/// <summary>Tags of one field. Each scores as a word that occurs once.</summary>
+internal sealed class TagClause : TermClause
+{
+    private readonly Dictionary<int, double> _idfs = [];
+    private readonly int _field;
+    private readonly Bm25 _bm25;
+
+    public TagClause(Postings postings, List<Term> tags, Field field, Bm25 bm25)
+        : base(postings, tags)
+    {
+        (_field, _bm25) = (field.Ordinal, bm25);
+        foreach (var tag in tags)
+            _idfs[tag.Id] = _idfs.GetValueOrDefault(tag.Id) + bm25.Idf(tag.Documents);
+    }
+
+    public override double? Score(Row row, Budget budget)
+    {
+        var tags = row.Terms(_field);
+        budget.Spend(tags.Length / 2);
+        double sum = 0;
+        foreach (var tag in tags)
+            sum += _idfs.TryGetValue(tag, out var idf) ? idf : 0;
+        return sum > 0 ? sum * _bm25.Saturate(1, row) : null;
+    }
+}
+
+/// <summary>Words in some text fields. They score as one word, so a rare expansion does not outrank the rest.</summary>
+internal sealed class WordClause : TermClause
+{
+    private readonly HashSet<int> _words;
+    private readonly int? _onlyWord;
+    private readonly Field[] _fields;
+    private readonly Bm25 _bm25;
+    private readonly double _idf;
+
+    public WordClause(Postings postings, List<Term> words, Field[] fields, Bm25 bm25)
+        : base(postings, words)
+    {
+        _words = [.. words.Select(word => word.Id)];
+        _onlyWord = words is [var only] ? only.Id : null;
+        (_fields, _bm25, _idf) = (fields, bm25, bm25.Idf(Estimate));
+    }
+
+    public bool Accepts(Field field, int word)
+    {
+        if (!_words.Contains(word))
+            return false;
+        foreach (var own in _fields)
+        {
+            if (own.Ordinal == field.Ordinal)
+                return true;
+        }
+
+        return false;
+    }
+
+    public override double? Score(Row row, Budget budget)
+    {
+        double? frequency = null;
+        foreach (var field in _fields)
+        {
+            if (Count(row.Terms(field.Ordinal), budget) is > 0 and var count)
+                frequency = (frequency ?? 0) + (count * field.Weight);
+        }
+
+        return frequency is null ? null : _idf * _bm25.Saturate(frequency.Value, row);
+    }
+
+    private int Count(ReadOnlySpan<int> text, Budget budget)
+    {
+        // A single word is counted with vector instructions.
+        budget.Spend(1 + (text.Length / (_onlyWord is null ? 4 : 64)));
+        if (_onlyWord is { } only)
+            return text.Count(only);
+        var count = 0;
+        foreach (var word in text)
+            count += _words.Contains(word) ? 1 : 0;
+        return count;
+    }
+}

@@ -1,0 +1,57 @@
+using KvStore.Search.Indexing.Storage;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Indexing;
+
+/// <summary>
+/// The searchable form of a set of documents. Any number of queries may run at once, but <see cref="Apply"/> runs
+/// alone. The figures are those after the last Apply, and may be read at any time.
+/// </summary>
+internal sealed class DocumentIndex(IndexSchema schema) : IDisposable
+{
+    private readonly Corpus _corpus = new(schema);
+
+    public long Count { get; private set; }
+
+    /// <summary>The number of distinct words in text fields.</summary>
+    public long Terms { get; private set; }
+
+    /// <summary>All memory, including <see cref="VectorBytes"/>.</summary>
+    public long Bytes { get; private set; }
+
+    public long VectorBytes { get; private set; }
+
+    /// <summary>Adds or replaces each document, or removes it if it has no fields.</summary>
+    public void Apply(IReadOnlyList<Document> documents)
+    {
+        foreach (var document in documents)
+        {
+            if (document.Fields is null)
+                _corpus.Remove(document.Key);
+            else
+                _corpus.Set(document.Key, document.Fields, document.Score);
+        }
+
+        (Count, Terms) = (_corpus.Rows.Count, _corpus.Text.Vocabulary.Count);
+        (Bytes, VectorBytes) = _corpus.CountBytes();
+    }
+
+    /// <summary>
+    /// The hits from the first to the selection's limit, without values. An invisible key is not returned or counted,
+    /// and takes no place among the nearest, but it is part of the statistics of BM25.
+    /// </summary>
+    public Hits Select(Selection selection, Func<string, bool>? isVisible, Budget budget) =>
+        new Selector(_corpus, selection, isVisible, budget).Run();
+
+    /// <summary>The distinct tags of the visible documents, in order.</summary>
+    public List<string> TagValues(Field field, Func<string, bool>? isVisible, Budget budget)
+    {
+        var index = _corpus.TermsOf(field);
+        return [.. index.Vocabulary.All(budget).Where(HasVisibleDocument).Select(tag => tag.Text)];
+
+        bool HasVisibleDocument(Term tag) =>
+            isVisible is null || index.Postings.Any(tag.Id, tag.Id, id => isVisible(_corpus.Rows[id]!.Key), budget);
+    }
+
+    public void Dispose() => _corpus.Dispose();
+}

@@ -1,0 +1,132 @@
+using KvStore.Commands.Families.Geo;
+using KvStore.Search.Model;
+using KvStore.Search.Vectors;
+
+namespace KvStore.Search.Indexing.Storage;
+
+/// <summary>The rows of all documents, and the index of each field. Everything is updated in place.</summary>
+internal sealed class Corpus : IDisposable
+{
+    private readonly Field[] _fields;
+    private readonly FieldValues[] _noValues;
+
+    // By ordinal, and null for fields of other types.
+    private readonly TermIndex?[] _tags;
+    private readonly Postings?[] _numbers;
+    private readonly VectorIndex?[] _vectors;
+
+    private long _rowBytes;
+
+    public Corpus(IndexSchema schema)
+    {
+        Language = schema.Language;
+        _fields = [.. schema.Fields];
+        _noValues = new FieldValues[_fields.Length];
+        Text = new(schema, Array.FindAll(_fields, f => f.Type == FieldType.Text));
+        _tags = Array.ConvertAll(_fields, f => f.Type == FieldType.Tag ? new TermIndex(schema, [f]) : null);
+        _numbers = Array.ConvertAll(_fields, f => f.Type is FieldType.Numeric or FieldType.Geo ? new Postings() : null);
+        _vectors = Array.ConvertAll(_fields, f => f.Vector is null ? null : VectorIndex.Create(f.Vector));
+    }
+
+    public string Language { get; }
+
+    public IdTable<Row> Rows { get; } = new();
+
+    public TermIndex Text { get; }
+
+    /// <summary>The documents that lack an INDEXMISSING field, by its ordinal.</summary>
+    public Postings Missing { get; } = new();
+
+    /// <summary>The sum of <see cref="Row.Length"/>.</summary>
+    public long TotalLength { get; private set; }
+
+    public TermIndex TermsOf(Field field) => _tags[field.Ordinal] ?? Text;
+
+    public Postings NumbersOf(Field field) => _numbers[field.Ordinal]!;
+
+    public VectorIndex VectorsOf(Field field) => _vectors[field.Ordinal]!;
+
+    public (long All, long Vectors) CountBytes()
+    {
+        var (bytes, vectors) = (_rowBytes + Rows.Bytes + Missing.Bytes + Text.Bytes, 0L);
+        for (var i = 0; i < _fields.Length; i++)
+        {
+            bytes += _tags[i]?.Bytes ?? _numbers[i]?.Bytes ?? 0;
+            vectors += _vectors[i]?.Bytes ?? 0;
+        }
+
+        return (bytes + vectors, vectors);
+    }
+
+    public void Set(string key, FieldValues[] values, double score)
+    {
+        var row = Rows.Find(key);
+        _rowBytes -= row?.Bytes ?? 0;
+        if (row is null)
+        {
+            row = new(Rows.Reserve(), key, _fields.Length);
+            Rows.Add(row.Id, key, row);
+        }
+
+        row.Score = score;
+        Update(row, values, exists: true);
+        _rowBytes += row.Bytes;
+    }
+
+    public void Remove(string key)
+    {
+        if (Rows.Find(key) is not { } row)
+            return;
+        _rowBytes -= row.Bytes;
+        Update(row, _noValues, exists: false);
+        Rows.Remove(row.Id, key);
+    }
+
+    public void Dispose()
+    {
+        foreach (var vectors in _vectors)
+            vectors?.Dispose();
+    }
+
+    private static double Geohash(Location at) => new GeoPoint(at.Longitude, at.Latitude).Score;
+
+    private void Update(Row row, FieldValues[] values, bool exists)
+    {
+        TotalLength -= row.Length;
+        row.Length = Text.Update(row, values);
+        TotalLength += row.Length;
+        foreach (var field in _fields)
+        {
+            var value = values[field.Ordinal];
+            if (field.Type == FieldType.Tag)
+                TermsOf(field).Update(row, values);
+            else if (field.Type == FieldType.Numeric)
+                UpdateNumbers(row, field, value.Numbers);
+            else if (field.Type == FieldType.Geo)
+                UpdateNumbers(row, field, Array.ConvertAll(value.Locations, Geohash));
+            else if (field is { Type: FieldType.Vector, IsIndexed: true })
+                VectorsOf(field).Set(row.Id, value.Vectors);
+
+            if (field.IndexesMissing && exists && value.IsMissing)
+                Missing.Add(field.Ordinal, row.Id);
+            else if (field.IndexesMissing)
+                Missing.Remove(field.Ordinal, row.Id);
+        }
+    }
+
+    private void UpdateNumbers(Row row, Field field, ReadOnlySpan<double> numbers)
+    {
+        var before = row.Numbers(field.Ordinal);
+        if (before.SequenceEqual(numbers))
+            return;
+        if (field.IsIndexed)
+        {
+            foreach (var number in before)
+                NumbersOf(field).Remove(number, row.Id);
+            foreach (var number in numbers)
+                NumbersOf(field).Add(number, row.Id);
+        }
+
+        row.Set(field.Ordinal, numbers);
+    }
+}

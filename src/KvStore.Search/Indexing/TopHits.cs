@@ -1,0 +1,44 @@
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Indexing;
+
+/// <summary>Counts hits, and keeps the first few of an order.</summary>
+internal sealed class TopHits(Order order, int limit, Budget budget) : IComparer<Hit>
+{
+    private readonly List<Hit> _hits = [];
+
+    // Replaces the list once the limit is exceeded. Its root is the last of the kept hits.
+    private PriorityQueue<bool, Hit>? _heap;
+    private long _total;
+
+    public void Add(Hit hit)
+    {
+        if (++_total <= limit)
+            _hits.Add(hit);
+        else
+            (_heap ??= new(_hits.Select(kept => (false, kept)), this)).EnqueueDequeue(false, hit);
+    }
+
+    public Hits ToHits()
+    {
+        var hits = _heap is null ? _hits : [.. _heap.UnorderedItems.Select(item => item.Priority)];
+        try
+        {
+            hits.Sort((x, y) => Compare(y, x));
+        }
+        catch (InvalidOperationException e) when (e.InnerException is TimeoutException)
+        {
+            // Sort wraps the exceptions of its comparer.
+            throw new TimeoutException(null, e);
+        }
+
+        return new(_total, hits);
+    }
+
+    /// <summary>The reverse of the order.</summary>
+    public int Compare(Hit x, Hit y)
+    {
+        budget.Spend();
+        return order.Compare(y, x);
+    }
+}
