@@ -7,7 +7,7 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Dispatch;
 
 /// <summary>
-/// Above level leader, the voters confirm the users and libraries twice for a command that changes them: before it
+/// Above level leader, the voters confirm the definitions twice for a command that changes them: before it
 /// runs, so that it builds on every acknowledged change, and before its reply leaves.
 /// </summary>
 internal static class DefinitionChanges
@@ -17,7 +17,7 @@ internal static class DefinitionChanges
     {
         if (verdict.Kind is not (VerdictKind.Run or VerdictKind.ToRound or VerdictKind.ToGroups)
             || context.Session is not { DefinesAt: null, Remote: null } session
-            || !Defines(context.Spec, session)
+            || !(Defines(context.Spec, session) || IndexChanges.DropsAll(in context))
             || context.Server.Loading || context.Server.WriteRefusal is not null)
             return verdict;
         var confirmation = context.Replica.Quorum.ConfirmDefinitions(session.Levels.Write);

@@ -21,6 +21,8 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
     private readonly Queue<(Action Effect, bool SurvivesRollback)> _held = new();
     private readonly List<NamedEvent> _roundEvents = [];
     private readonly List<Action> _roundMessages = [];
+    private readonly Stack<Action> _undo = new();
+    private int _earlierUndos;
     private long _heldBytes;
     private bool _isBegun;
     private bool _hasKeptWrites;
@@ -52,7 +54,7 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
         if (_isBegun)
             return false;
         scope.BeginTransaction();
-        (_isBegun, HoldsEffects) = (true, true);
+        (_isBegun, HoldsEffects, _earlierUndos) = (true, true, _undo.Count);
         return true;
     }
 
@@ -76,6 +78,16 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
         Release(isRolledBack: false);
         HoldsEffects = true;
     }
+
+    /// <summary>Has a change outside the keyspace undone with the writes. Does nothing outside a transaction.</summary>
+    public void OnRollback(Action undo)
+    {
+        if (_isBegun)
+            _undo.Push(undo);
+    }
+
+    /// <summary>Undoes such changes for a draft that is not proposed. Later, others may have built on them.</summary>
+    public void UndoDraft() => UndoTo(0);
 
     /// <summary>Has a message published at the commit, which for a draft is that of its round.</summary>
     public void HoldMessage(Action publish, int copiedBytes)
@@ -108,6 +120,7 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
     {
         _roundEvents.Clear();
         _roundMessages.Clear();
+        _undo.Clear();
     }
 
     /// <summary>
@@ -145,11 +158,20 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
         {
             var hasWritten = HasWritten;
             scope.RollBack();
+            UndoTo(_earlierUndos);
             if (hasWritten)
                 undone();
         }
+        if (_undo.Count > 0 && !scope.IsDrafting)
+            _undo.Clear();
         Release(isRolledBack: excess is not null);
         return excess;
+    }
+
+    private void UndoTo(int count)
+    {
+        while (_undo.Count > count)
+            _undo.Pop()();
     }
 
     private void AddToRound<T>(List<T> effects, T effect, int copiedBytes)

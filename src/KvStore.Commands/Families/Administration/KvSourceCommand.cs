@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication;
@@ -10,7 +11,8 @@ namespace KvStore.Commands.Families.Administration;
 /// <summary>
 /// Describes the node to a backup. It is a form of KVDATA EXPORT so that it needs no other permission.
 /// <code>
-/// EXPORT 0 SOURCE = map: node, uptime-ms, majority-silent-ms (-1 without a majority), pins (PinFormat, or "")
+/// EXPORT 0 SOURCE = map: node, uptime-ms, majority-silent-ms (-1 without a majority), pins (PinFormat, or ""),
+///                   indexes (array of StoredCommands)
 /// </code>
 /// </summary>
 internal static class KvSourceCommand
@@ -23,12 +25,17 @@ internal static class KvSourceCommand
         var kept = new PinTable(replica.Groups.Map.Pins.All.Where(static pin => pin.Group.Length > 0));
         if (!kept.IsEmpty)
             pins.Pins(kept);
-        reply.Map(4);
+        reply.Map(5);
         reply.Field("node", replica.Status.NameOf(replica.Incarnation));
         reply.Field("uptime-ms", replica.ElapsedMs);
         reply.Field("majority-silent-ms", MajoritySilentMs(replica) ?? -1);
         reply.Bulk("pins");
         reply.Bulk(pins.Bytes);
+        var indexes = replica.Definitions.Current.Indexes.ToList();
+        reply.Bulk("indexes");
+        reply.Array(indexes.Count);
+        foreach (var (_, commands) in indexes)
+            reply.Bulk(Encoding.Latin1.GetBytes(commands));
     }
 
     // The shortest past span in which a majority of the voters has sent a status; 0 only if that is this node.

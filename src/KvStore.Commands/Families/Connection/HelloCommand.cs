@@ -70,6 +70,6 @@ internal static class HelloCommand
         reply.Field("mode", context.Mode);
         reply.Field("role", context.MasterForClient is null ? "master" : "replica");
         reply.Bulk("modules"u8);
-        reply.Array(0);
+        ModuleList.Write(ref context);
     }
 }

@@ -74,6 +74,7 @@ internal static class KeyTable
         {
             Syntax = "[ASYNC | SYNC]",
             Summary = "Remove all keys",
+            Difference = "Drops the search indexes as in Redis 8, unless the option is `KEEPINDEXES`.",
             Complexity = "O(N) where N is the total number of keys",
         },
         new(WholeGroup, "flushdb", -1, Write | Dangerous, NoKey, KeyspaceCommands.FlushDatabase)

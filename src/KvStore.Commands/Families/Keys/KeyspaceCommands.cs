@@ -92,6 +92,7 @@ internal static class KeyspaceCommands
     private static void RaiseFlushVersion(ref CommandContext context)
     {
         context.Keyspace.FlushAll();
+        IndexChanges.DropIfFlushed(in context);
         context.Reply.Ok();
     }
 
@@ -100,16 +101,19 @@ internal static class KeyspaceCommands
         if (IsLarge(in context) && context.MayBeginRemoval())
         {
             context.BeginFlush(first, last);
+            IndexChanges.DropIfFlushed(in context);
             return;
         }
         for (var database = first; database <= last; database++)
             context.Database(database).Flush();
+        IndexChanges.DropIfFlushed(in context);
         context.Reply.Ok();
     }
 
     private static bool TryMode(ref CommandContext context)
     {
-        if (context.Count == 1 || (context.Count == 2 && (context.Is(1, "SYNC"u8) || context.Is(1, "ASYNC"u8))))
+        if (context.Count == 1 || (context.Count == 2 && (context.Is(1, "SYNC"u8) || context.Is(1, "ASYNC"u8)))
+            || IndexChanges.KeepsIndexes(in context))
             return true;
         context.Reply.Error(Errors.Syntax);
         return false;

@@ -16,7 +16,7 @@ internal static class InfoCommand
         new("Stats", StatisticsSections.Stats),
         new(ReplicationSection.Title, ReplicationSection.Write),
         new("CPU", InfoSection.OfTheNode),
-        new("Modules", InfoSection.OfTheNode),
+        new("Modules", ModuleList.WriteInfo),
         new("Search", ServerSections.Search),
         new("Commandstats", StatisticsSections.Commands) { IsDetail = true },
         new("Errorstats", StatisticsSections.Errors),

@@ -63,8 +63,6 @@ internal static class ServerCommands
             context.Reply.Error("ERR all nodes are peers and accept writes; use KVCLUSTER JOIN to join a cluster"u8);
     }
 
-    public static void Modules(ref CommandContext context) => context.Reply.Array(0);
-
     private static TopologyNode? OtherSentinelMaster(ref readonly CommandContext context) =>
         context.Sentinel.IsEnabled && !context.IsClusterClient
         && context.Sentinel.Observe().Master is { } master && master.Heartbeat.Replica != context.Replica.Incarnation

@@ -51,7 +51,7 @@ internal static class ServerTable
             Summary = "A container for module commands",
             Since = "4.0.0",
             Complexity = "Depends on subcommand.",
-            Difference = "There are no modules, and none can be loaded.",
+            Difference = "Lists the built-in `search` and `ReJSON`. No module can be loaded.",
             Subcommands = ModuleSubcommands(),
         },
         new(Group, "config", -2, None, NoKey, ContainerCommands.Container)
@@ -104,7 +104,7 @@ internal static class ServerTable
 
     private static CommandSpec[] ModuleSubcommands() =>
     [
-        new(Group, "module|list", 2, Admin | NoScript, NoKey, ServerCommands.Modules)
+        new(Group, "module|list", 2, Admin | NoScript, NoKey, ModuleList.Write)
         {
             Summary = "List all modules loaded by the server",
             Since = "4.0.0",

@@ -228,6 +228,7 @@ internal sealed class Rounds
     private void Discard(RemoteSession culprit)
     {
         _sequencer.Discard();
+        _running.UndoDraft();
         _running.DiscardRound();
         foreach (var (session, _) in _draft.Ran)
         {
@@ -275,13 +276,13 @@ internal sealed class Rounds
 
     private void AnswerWhereConfirmed()
     {
-        foreach (var (session, outcome) in Take(_awaitingDefinitions, static held => held.Session.Definitions!.IsOver))
+        foreach (var (session, outcome) in Take(_awaitingDefinitions, static held => !held.Session.AwaitsDefinitions))
             Finish(session, outcome);
     }
 
     private void Finish(RemoteSession session, RunOutcome outcome)
     {
-        if (session.Definitions is { IsOver: false })
+        if (session.AwaitsDefinitions)
             _awaitingDefinitions.Add((session, outcome));
         else if (session.Definitions?.Shortfall is { } voters)
             session.Abandon(Errors.Unacknowledged(voters));

@@ -180,6 +180,8 @@ internal sealed class ReplyRelay(
             (session.Watch ??= new Watch()).IsBroken = true;
         }
 
+        if (!spec.HasKeys && queue is null && !RespValues.IsError(reply))
+            IndexChanges.DropIfFlushed(in context);
         if (ranHere)
             context.Reply.ForgetError();
         else if (queue is null && !spec.Has(CommandFlags.Blocking))

@@ -1,0 +1,47 @@
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Execution;
+
+/// <summary>Changes the replicated definitions of indexes and aliases for a command.</summary>
+internal static class IndexChanges
+{
+    /// <summary>
+    /// Stores changes, and has the reply wait until the live nodes have them. Empty text deletes a name. Returns null,
+    /// or an error line.
+    /// </summary>
+    public static string? Put(ref readonly CommandContext context, IReadOnlyList<(string Name, string Text)> changes)
+    {
+        var definitions = context.Replica.Definitions;
+        var before = definitions.Current.Indexes.ToDictionary(StringComparer.Ordinal);
+        if (definitions.PutIndexes(changes) is { } error)
+            return error;
+        var undo = new List<(string, string)>();
+        foreach (var (name, _) in changes)
+            undo.Add((name, before.GetValueOrDefault(name, "")));
+        context.Running.OnRollback(() => definitions.PutIndexes(undo));
+        context.Session.Announcement = context.Scripts.AwaitRoundTrip();
+        return null;
+    }
+
+    /// <summary>Whether the command is a flush that has indexes to drop.</summary>
+    public static bool DropsAll(ref readonly CommandContext context) =>
+        context.Replica.Definitions.Current.HasIndexes
+        && (context.Spec.Name == "flushall" || (context.Spec.Name == "flushdb" && context.Keyspace.Database == 0))
+        && !KeepsIndexes(in context);
+
+    /// <summary>Whether a flush has the option with which tools replace only the keys.</summary>
+    public static bool KeepsIndexes(ref readonly CommandContext context) =>
+        context.Count == 2 && context.Is(1, "KEEPINDEXES"u8)
+        && (context.Replica.Upgrades.Active >= ProtocolVersion.LastingFaults
+            || context.Replica.Definitions.Current.HasIndexes);
+
+    /// <summary>
+    /// Drops all indexes if the command, which has succeeded, is such a flush. The client's node does so, because only
+    /// it learns that all groups have committed. In a transaction or script, the next command must see the change.
+    /// </summary>
+    public static void DropIfFlushed(ref readonly CommandContext context)
+    {
+        if (DropsAll(in context) && (context.IsNested || context.Session.Remote is null))
+            Put(in context, [.. context.Replica.Definitions.Current.Indexes.Select(static index => (index.Name, ""))]);
+    }
+}
