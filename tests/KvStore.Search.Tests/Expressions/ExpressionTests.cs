@@ -61,8 +61,8 @@ public sealed class ExpressionTests
         Show(Evaluate(string.Join('+', Enumerable.Repeat(1, 8000)))).ShouldBe("8000");
 
     [Fact]
-    public void A_quadratic_search_uses_up_the_budget() =>
-        Should.Throw<TimeoutException>(() => Evaluate($"contains('{new string('a', 10_000)}', '{new string('a', 5000)}')"));
+    public void A_quadratic_search_uses_up_the_budget() => Should.Throw<TimeoutException>(() =>
+        Evaluate($"contains('{new string('a', 10_000)}', '{new string('a', 5000)}')"));
 
     [Fact]
     public void A_filter_types_values_by_the_schema_and_is_false_where_it_fails()

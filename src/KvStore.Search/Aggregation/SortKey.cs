@@ -1,0 +1,18 @@
+using KvStore.Search.Expressions;
+using KvStore.Search.Language;
+
+namespace KvStore.Search.Aggregation;
+
+/// <summary>A column to sort by. Rows without a value come last in both directions.</summary>
+internal sealed record SortKey(int Column, bool IsDescending)
+{
+    // property [ASC | DESC]
+    public static SortKey Read(ArgumentReader reader, Columns columns, string option) =>
+        new(columns.Resolve(Columns.NameOf(reader.Next(option))), !reader.Take("ASC") && reader.Take("DESC"));
+
+    public int Compare(Row x, Row y, Allowance allowance)
+    {
+        var (left, right) = (allowance.Read(x.Values[Column]), y.Values[Column]);
+        return IsDescending || !left.Exists || !right.Exists ? Value.Compare(right, left) : Value.Compare(left, right);
+    }
+}
