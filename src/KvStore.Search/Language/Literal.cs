@@ -28,7 +28,7 @@ internal static class Literal
             : throw Bad(option, $"expected a number from {min} to {max}");
 
     /// <summary>A number or an infinity; otherwise null.</summary>
-    public static double? Number(ReadOnlySpan<char> text)
+    private static double? Number(ReadOnlySpan<char> text)
     {
         if (double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var value))
             return double.IsNaN(value) ? null : value;
@@ -37,12 +37,15 @@ internal static class Literal
         return text[0] == '-' ? double.NegativeInfinity : double.PositiveInfinity;
     }
 
-    /// <summary>An end of a range, made inclusive if it starts with a parenthesis; null if it is no number.</summary>
-    public static double? Bound(ReadOnlySpan<char> text, bool isLower)
+    /// <summary>A range with inclusive bounds; null if one is no number. A parenthesis excludes a bound.</summary>
+    public static (double Min, double Max)? Range(string lower, string upper)
     {
-        if (text is not ['(', .. var rest])
-            return Number(text);
-        return Number(rest) is not { } value ? null : isLower ? Math.BitIncrement(value) : Math.BitDecrement(value);
+        if (Number(lower.TrimStart('(')) is not { } min || Number(upper.TrimStart('(')) is not { } max)
+            return null;
+        var (excludesMin, excludesMax) = (lower[0] == '(', upper[0] == '(');
+        if (min == max && (excludesMin || excludesMax))
+            return (1, 0); // Empty, even at an infinity, which has no next double.
+        return (excludesMin ? Math.BitIncrement(min) : min, excludesMax ? Math.BitDecrement(max) : max);
     }
 
     /// <summary>Reads <c>longitude latitude radius unit</c>.</summary>

@@ -120,8 +120,7 @@ internal sealed partial class QueryParser
 
     private Query Range(Field[] scope, string lower, string upper)
     {
-        if (Literal.Bound(lower, isLower: true) is not { } min || Literal.Bound(upper, isLower: false) is not { } max)
-            throw _scanner.Error("the bounds of a range must be numbers");
+        var (min, max) = Literal.Range(lower, upper) ?? throw _scanner.Error("the bounds of a range must be numbers");
         return OneField(scope, FieldType.Numeric) is { } field ? new Query.Range(field, min, max) : Nothing;
     }
 

@@ -78,7 +78,12 @@ internal sealed class SearchRequest : IRequest
         if (reader.Take("INKEYS"))
             return new Query.Keys(reader.List("INKEYS", MaxResults));
         if (reader.Take("FILTER"))
-            return new Query.Range(FieldOf("FILTER", FieldType.Numeric), Bound(isLower: true), Bound(isLower: false));
+        {
+            var numeric = FieldOf("FILTER", FieldType.Numeric);
+            return Literal.Range(reader.Next("FILTER"), reader.Next("FILTER")) is var (min, max)
+                ? new Query.Range(numeric, min, max)
+                : throw Literal.Bad("FILTER", "expected two numbers");
+        }
         if (!reader.Take("GEOFILTER"))
             throw reader.Unexpected("HIGHLIGHT", "SUMMARIZE", "WITHPAYLOADS", "PAYLOAD", "EXPANDER", "EXPLAINSCORE");
         var place = FieldOf("GEOFILTER", FieldType.Geo);
@@ -89,9 +94,6 @@ internal sealed class SearchRequest : IRequest
             _schema.Find(reader.Next(option)) is { } field && field.Type == type
                 ? field
                 : throw Literal.Bad(option, $"expected a {Keywords.Of(type)} field");
-
-        double Bound(bool isLower) =>
-            Literal.Bound(reader.Next("FILTER"), isLower) ?? throw Literal.Bad("FILTER", "expected a number");
     }
 
     private Order OrderOf(ParsedQuery query)
