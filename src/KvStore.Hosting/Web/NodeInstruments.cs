@@ -95,6 +95,11 @@ internal sealed class NodeInstruments : IDisposable
         Gauge("backlog.size", "Size of the backlog kept for backfills.", static s => s.Data.BacklogBytes, "By");
         Counter("keys.expired", "Keys that have expired.", static s => s.Data.Expired);
         Counter("keys.evicted", "Keys that were evicted.", static s => s.Data.Evicted);
+        Gauge("search.indexes", "Search indexes.", static s => s.Search.Indexes);
+        Gauge("search.documents", "Documents in this node's indexes.", static s => s.Search.Documents);
+        Gauge("search.size", "Memory of the indexes; it counts towards the limit.", static s => s.Search.Bytes, "By");
+        Gauge("search.backlog", "Keys that the indexes have yet to read.", static s => s.Search.Backlog);
+        Gauge("search.failures", "Values that the current indexes could not index.", static s => s.Search.Failures);
     }
 
     private void OfLog()

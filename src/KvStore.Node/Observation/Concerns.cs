@@ -122,8 +122,8 @@ public static class Concerns
         if (data.LimitBytes == 0)
             yield return new("memory", "no memory limit is set, so the data can outgrow the machine",
                 "set kv.limits.memory to at most half of the RAM") { IsAdvice = true };
-        else if (data.Bytes > data.LimitBytes * Near)
-            yield return new("memory", $"the data uses {100 * data.Bytes / data.LimitBytes} % of kv.limits.memory",
+        else if (data.Bytes + status.Search.Bytes is var used && used > data.LimitBytes * Near)
+            yield return new("memory", $"the data uses {100 * used / data.LimitBytes} % of kv.limits.memory",
                 MemoryRemedy(status), "keys")
             {
                 // A cache is meant to be full.

@@ -61,6 +61,9 @@ public sealed record NodeStatus
     /// <summary>Voters, the clock, the disk and certificates.</summary>
     public UpkeepFigures Upkeep { get; init; } = new();
 
+    /// <summary>The indexes.</summary>
+    public SearchFigures Search { get; init; }
+
     /// <summary>The scheduled backups.</summary>
     public BackupFigures Backups { get; init; } = BackupFigures.None;
 

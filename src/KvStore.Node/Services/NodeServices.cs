@@ -10,6 +10,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Node.Log;
 using KvStore.Node.PubSub;
 using KvStore.Node.Reporting;
+using KvStore.Node.Search;
 using KvStore.Node.Shards;
 using KvStore.Scripting;
 
@@ -32,6 +33,7 @@ internal sealed class NodeServices : IDisposable
     private readonly StatusReporter _reporter;
     private readonly SentinelEvents _sentinel;
     private long? _tickedAtMs;
+    private SearchDriver? _search;
 
     public NodeServices(NodeEnvironment node, Shard shard, ClusterServices cluster, OperatorLog log, IActorRef store)
     {
@@ -52,6 +54,7 @@ internal sealed class NodeServices : IDisposable
         Commands = new CommandParts(StoreCommands.Table, views, settings.FramedLimits());
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
         Commands.RedisVersion = settings.RedisVersion;
+        Commands.Search = new(() => (_search = new(Commands, store)).Service, isThreadSafe: false);
         (shard.Log as StoreDisk)?.Log.Latency = Commands.Statistics.Latency;
         // Clients wait for a script unless an operator lowers this.
         Commands.LongScripts.ThresholdMs = (long)settings.Scripts.TimeLimit.TotalMilliseconds;
@@ -65,7 +68,7 @@ internal sealed class NodeServices : IDisposable
         _sentinel = new(Commands.Sentinel, Messages.Subscriptions);
         _ = new MonitorFeed(Commands.Executor, Messages.Subscriptions);
         _reporter = new(
-            settings, node.Endpoints, Commands.Statistics, views, _replica, node.Clients, new(node, _replica, _info),
+            settings, node.Endpoints, Commands, views, _replica, node.Clients, new(node, _replica, _info),
             cluster.Events, cluster.Healing);
         _info.AppendDoctor = _reporter.AppendDoctor;
         JitWarmUp.RunOnce(settings, _info, views);
@@ -115,6 +118,9 @@ internal sealed class NodeServices : IDisposable
         _notifier.Tick();
         Messages.Tick();
         _sentinel.Tick();
+        if (_replica.Definitions.Current.HasIndexes)
+            _ = Commands.Search!.Value;
+        _search?.Tick();
         _links.Refresh();
         Commands.Statistics.SampleRate(_cluster.ElapsedMs);
         _info.ObserveMemory();
@@ -130,7 +136,13 @@ internal sealed class NodeServices : IDisposable
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
     }
 
-    public void Dispose() => _scripts.Dispose();
+    public void RunSearch() => _search?.RunTurn();
+
+    public void Dispose()
+    {
+        _search?.Dispose();
+        _scripts.Dispose();
+    }
 
     private CommandViews CreateViews(Shard shard, OperatorLog log)
     {

@@ -16,7 +16,7 @@ namespace KvStore.Node.Services;
 internal sealed class StatusReporter(
     NodeSettings settings,
     NodeEndpoints endpoints,
-    CallStatistics statistics,
+    CommandParts commands,
     CommandViews views,
     Replica replica,
     ClientRegistry clients,
@@ -43,7 +43,8 @@ internal sealed class StatusReporter(
             Membership = views.Cluster.Self.Status,
             IsLoading = views.Server.Loading,
             WriteRefusal = views.Server.WriteRefusal,
-            Commands = statistics.Figures(),
+            Commands = commands.Statistics.Figures(),
+            Search = commands.SearchFigures,
             Clients = Clients(),
             Data = Data(),
             Log = views.Snapshots.Persistence,

@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Engine.Seam;
 using KvStore.Node.Clients;
+using KvStore.Node.Search;
 using KvStore.Node.Services;
 using KvStore.Node.Shards;
 
@@ -139,6 +140,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 break;
             case LongScript script:
                 _scripts.Receive(script, Sender);
+                break;
+            case SearchTurn:
+                _services.RunSearch();
                 break;
             case ServiceMessage:
                 _services.Receive(message);

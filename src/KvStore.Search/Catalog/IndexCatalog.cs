@@ -40,6 +40,13 @@ internal sealed class IndexCatalog(Replica replica)
             $"ERR this node cannot read the index's definition ({entry.Error}); upgrade it, or drop the index");
     }
 
+    /// <summary>The index that an alias stands for; any other name as it is.</summary>
+    public string NameOf(string nameOrAlias)
+    {
+        Follow();
+        return TargetOf(nameOrAlias);
+    }
+
     /// <summary>Answers FT._LIST, or a command that changes a definition.</summary>
     public void Execute(ref CommandContext context)
     {

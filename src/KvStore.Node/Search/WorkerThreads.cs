@@ -1,0 +1,63 @@
+using System.Globalization;
+
+namespace KvStore.Node.Search;
+
+/// <summary>
+/// Threads for long computations, which would delay the cluster's heartbeats in the thread pool. They start when they
+/// are needed. Each connection and each index queues one item at a time.
+/// </summary>
+internal sealed class WorkerThreads(string name, int maxThreads) : IDisposable
+{
+    // Its monitor guards all fields.
+    private readonly Queue<Action> _queue = new();
+    private int _threads;
+    private int _idle;
+    private bool _isDisposed;
+
+    public void Run(Action work)
+    {
+        lock (_queue)
+        {
+            _queue.Enqueue(work);
+            Monitor.Pulse(_queue);
+            if (_queue.Count <= _idle || _threads == maxThreads)
+                return;
+            _threads++;
+        }
+
+        new Thread(Work) { Name = name, IsBackground = true }.UnsafeStart();
+    }
+
+    /// <summary>Has the threads end once the queue is empty.</summary>
+    public void Dispose()
+    {
+        lock (_queue)
+        {
+            _isDisposed = true;
+            Monitor.PulseAll(_queue);
+        }
+    }
+
+    private void Work()
+    {
+        CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
+        while (RunNext())
+        {
+        }
+    }
+
+    private bool RunNext()
+    {
+        Action? work;
+        lock (_queue)
+        {
+            _idle++;
+            while (!_queue.TryDequeue(out work) && !_isDisposed)
+                Monitor.Wait(_queue);
+            _idle--;
+        }
+
+        work?.Invoke();
+        return work is not null;
+    }
+}

@@ -1,0 +1,81 @@
+using KvStore.Protocol.Resp;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Queries;
+
+/// <summary>
+/// FT.SEARCH and FT.AGGREGATE. Texts have <see cref="BinaryWriter"/>'s format, and a flag if they are optional.
+/// <code>
+///   part  total 8, count 4, hits
+///   hit   key, score 8, distance 8, sort number 8, optional sort text, count 4, { name, optional value }
+/// </code>
+/// </summary>
+internal sealed class HitsQuery(IRequest request) : IndexQuery<Hits>
+{
+    private readonly Selection _selection = request.Selection;
+
+    // The hits before the offset that were left out, because no others could come between them.
+    private int _skipped;
+
+    public override long TimeoutMs => request.TimeoutMs;
+
+    protected override IEnumerable<Until> Find(IndexView view, bool isPart, List<Hits> results)
+    {
+        view.Index.Uses++;
+        _skipped = isPart || _selection.Nearest is not null ? 0 : _selection.Offset;
+        return new HitFinder(view, _selection with { Offset = _skipped }).Find(results);
+    }
+
+    protected override Action<ReplyWriter> Answer(List<Hits> results, Budget budget)
+    {
+        var (total, items) = HitFinder.Merge(results, _selection, budget);
+        var end = Math.Clamp(_selection.Limit - _skipped, 0, items.Count);
+        var start = Math.Min(_selection.Offset - _skipped, end);
+        return request.Answer(new(total, end - start == items.Count ? items : items[start..end]), budget);
+    }
+
+    protected override void Write(BinaryWriter to, Hits result, Budget budget)
+    {
+        to.Write(result.Total);
+        to.Write(result.Items.Count);
+        foreach (var hit in result.Items)
+        {
+            budget.Spend(HitFinder.SizeOf(hit) / 16);
+            to.Write(hit.Key);
+            to.Write(hit.Score);
+            to.Write(hit.Distance);
+            to.Write(hit.SortNumber);
+            WriteOptional(to, hit.SortText);
+            to.Write(hit.Values.Length);
+            foreach (var (name, value) in hit.Values)
+            {
+                to.Write(name);
+                WriteOptional(to, value);
+            }
+        }
+    }
+
+    protected override Hits Read(BinaryReader from)
+    {
+        var hits = new Hits(from.ReadInt64(), []);
+        for (var left = from.ReadInt32(); left > 0; left--)
+        {
+            hits.Items.Add(new(from.ReadString())
+            {
+                Score = from.ReadDouble(),
+                Distance = from.ReadDouble(),
+                SortNumber = from.ReadDouble(),
+                SortText = ReadOptional(from),
+                Values = [.. ReadValues(from)],
+            });
+        }
+
+        return hits;
+    }
+
+    private static IEnumerable<(string, string?)> ReadValues(BinaryReader from)
+    {
+        for (var left = from.ReadInt32(); left > 0; left--)
+            yield return (from.ReadString(), ReadOptional(from));
+    }
+}

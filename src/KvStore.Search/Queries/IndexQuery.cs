@@ -1,0 +1,83 @@
+using System.Text;
+using KvStore.Protocol.Resp;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Queries;
+
+/// <summary>A command that reads an index: here alone, as one group's part, or by joining the parts.</summary>
+internal interface IIndexQuery
+{
+    /// <summary>Its own time limit; 0 if it has none.</summary>
+    long TimeoutMs { get; }
+
+    IEnumerable<Until> Run(IndexView view, bool isPart);
+
+    IEnumerable<Until> Join(QueryRun run, IReadOnlyList<ReadOnlyMemory<byte>> replies);
+}
+
+/// <summary>The steps that all queries share. A part's reply is one bulk string.</summary>
+/// <typeparam name="T">The result for some of the documents.</typeparam>
+internal abstract class IndexQuery<T> : IIndexQuery
+{
+    public virtual long TimeoutMs => 0;
+
+    public IEnumerable<Until> Run(IndexView view, bool isPart)
+    {
+        var results = new List<T>();
+        return Find(view, isPart, results)
+            .Concat(Finish(view.Run, budget => isPart ? Encode(results, budget) : Answer(results, budget)));
+    }
+
+    public IEnumerable<Until> Join(QueryRun run, IReadOnlyList<ReadOnlyMemory<byte>> replies)
+    {
+        // Decoded strings and rows take several times their bytes.
+        run.Keep(4 * replies.Sum(static reply => (long)reply.Length));
+        return Finish(run, budget => Answer([.. replies.SelectMany(reply => Decode(reply.Span, budget))], budget));
+    }
+
+    protected static void WriteOptional(BinaryWriter to, string? text)
+    {
+        to.Write(text is not null);
+        if (text is not null)
+            to.Write(text);
+    }
+
+    protected static string? ReadOptional(BinaryReader from) => from.ReadBoolean() ? from.ReadString() : null;
+
+    protected abstract IEnumerable<Until> Find(IndexView view, bool isPart, List<T> results);
+
+    protected abstract Action<ReplyWriter> Answer(List<T> results, Budget budget);
+
+    protected abstract void Write(BinaryWriter to, T result, Budget budget);
+
+    protected abstract T Read(BinaryReader from);
+
+    private static IEnumerable<Until> Finish(QueryRun run, Func<Budget, Action<ReplyWriter>> answer)
+    {
+        Action<ReplyWriter>? reply = null;
+        var job = run.Compute(budget => reply = answer(budget));
+        yield return () => job.IsDone;
+        job.ThrowIfFailed();
+        run.Reply = reply;
+    }
+
+    private Action<ReplyWriter> Encode(List<T> results, Budget budget)
+    {
+        using var bytes = new MemoryStream();
+        using var to = new BinaryWriter(bytes, Encoding.Latin1);
+        results.ForEach(result => Write(to, result, budget));
+        var encoded = bytes.GetBuffer().AsMemory(0, (int)bytes.Length);
+        return reply => reply.Bulk(encoded.Span);
+    }
+
+    private List<T> Decode(ReadOnlySpan<byte> reply, Budget budget)
+    {
+        budget.Spend(reply.Length / 4);
+        RespValues.Read(ref reply, out var encoded, out _);
+        using var from = new BinaryReader(new MemoryStream(encoded.ToArray()), Encoding.Latin1);
+        var results = new List<T>();
+        while (from.BaseStream.Position < encoded.Length)
+            results.Add(Read(from));
+        return results;
+    }
+}

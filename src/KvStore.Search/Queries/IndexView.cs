@@ -1,0 +1,115 @@
+using KvStore.Search.Indexing;
+using KvStore.Search.Live;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Queries;
+
+/// <summary>Asks an index about its visible documents, on any thread.</summary>
+internal delegate T Question<out T>(DocumentIndex documents, Func<string, bool>? isVisible, Budget budget);
+
+/// <summary>One query's access to a live index. It sees every write that came before the query.</summary>
+/// <param name="index">The index.</param>
+/// <param name="run">The query.</param>
+/// <param name="isVisible">See <see cref="Visibility"/>.</param>
+/// <param name="isCommitted">False if the keyspace has writes that may be undone.</param>
+internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool>? isVisible, bool isCommitted)
+{
+    /// <summary>A query that cannot wait for the index reads this many changed keys itself.</summary>
+    private const int MaxOverlayKeys = 10_000;
+
+    /// <summary>After this, a query stops waiting for a long one that keeps the index from changing.</summary>
+    private const int PatienceMs = 50;
+
+    private readonly long _beganAtMs = index.Keyspace.NowMs;
+    private HashSet<string>? _reindexed;
+    private Batch? _seen;
+    private long? _position;
+
+    public LiveIndex Index => index;
+
+    public QueryRun Run => run;
+
+    public bool IsVisible(string key) => isVisible?.Invoke(key) != false;
+
+    /// <summary>Whether the index has every write that came before the query. If not, this asks for them.</summary>
+    public bool HasCaughtUp()
+    {
+        if (_position is null && index.Backlog.IsComplete(_beganAtMs))
+            _position = index.WantAll();
+        return index.Applied.Position >= _position;
+    }
+
+    /// <summary>Starts to bring the index up to date. The result says whether it may be asked.</summary>
+    public Until CatchUp()
+    {
+        if (!run.MayWait)
+            index.FinishBatch();
+        if (!HasCaughtUp() && isCommitted)
+            index.Advance();
+        if (!run.MayWait)
+            index.FinishBatch();
+        return () => (HasCaughtUp() || !run.MayWait || IsBehindLongQuery()) && index.IsReadable;
+    }
+
+    /// <summary>Asks the index once it is up to date. The answers are about different documents.</summary>
+    public IEnumerable<Until> Ask<T>(Question<T> question, List<T> answers)
+    {
+        run.Delay = DescribeLag;
+        yield return CatchUp();
+        var overlay = HasCaughtUp() ? [] : ReadUnindexed();
+        run.Delay = null;
+        (_seen, _reindexed) = (index.Applied, null);
+        var replaced = overlay.Count == 0 ? null : overlay.Select(static d => d.Key).ToHashSet(StringComparer.Ordinal);
+        var shows = replaced is null ? isVisible : key => !replaced.Contains(key) && IsVisible(key);
+        var job = run.Compute(budget =>
+        {
+            answers.Clear();
+            if (overlay.Count > 0)
+                answers.Add(AskAbout(overlay, question, budget));
+            answers.Add(question(index.Documents, shows, budget));
+        });
+        index.AddReader(job);
+        yield return () => job.IsDone;
+        job.ThrowIfFailed();
+    }
+
+    /// <summary>Asks a temporary index of some documents.</summary>
+    public T AskAbout<T>(List<Document> documents, Question<T> question, Budget budget)
+    {
+        var fields = index.Schema.Fields
+            .Select(static f => f.Vector is null ? f : f with { Vector = f.Vector with { IsHnsw = false } });
+        using var temporary = new DocumentIndex(index.Schema with { Fields = [.. fields] });
+        foreach (var document in documents)
+        {
+            budget.Spend(200 + (document.Fields?.Sum(static f => f.Texts.Sum(static text => 2L * text.Length)) ?? 0));
+            temporary.Apply([document]);
+        }
+
+        return question(temporary, isVisible, budget);
+    }
+
+    /// <summary>Whether a key may differ from the document that the last question saw.</summary>
+    public bool HasChanged(string key)
+    {
+        for (; _seen!.Next is { } next; _seen = next)
+            (_reindexed ??= new(StringComparer.Ordinal)).UnionWith(next.Keys);
+        return run.MayWait && (_reindexed?.Contains(key) == true || index.Backlog.Changed.Contains(key));
+    }
+
+    public Document Read(string key, Budget budget) => index.Reader.Read(index.Keyspace, key, budget);
+
+    private bool IsBehindLongQuery() =>
+        index.HasReaders && _position is not null && index.Lag <= LiveIndex.KeysPerBatch && run.ElapsedMs >= PatienceMs;
+
+    private List<Document> ReadUnindexed()
+    {
+        var budget = run.NewBudget();
+        var keys = index.Backlog.ListUnread(budget).Distinct(StringComparer.Ordinal).Take(MaxOverlayKeys + 1).ToList();
+        return keys.Count <= MaxOverlayKeys
+            ? keys.ConvertAll(key => Read(key, budget))
+            : throw new SearchException(DescribeLag());
+    }
+
+    private string DescribeLag() =>
+        $"TRYAGAIN index '{index.Schema.Name}' has yet to read about {index.Lag} keys; FT.INFO shows its progress";
+}

@@ -1,0 +1,60 @@
+using KvStore.Search.Jobs;
+
+namespace KvStore.Search.Queries;
+
+/// <summary>The queries that wait for a later turn: at most one for each connection.</summary>
+internal sealed class QueryRuns(ISearchHost host, TimeProvider time)
+{
+    /// <summary>The results of all queries: enough for a few million rows, or an eighth of a small heap.</summary>
+    public static readonly long MaxBytes = Math.Min(512 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
+
+    /// <summary>Each query may keep this much in any case, so that a large one does not fail the small ones.</summary>
+    private const long FreeBytes = 256 * 1024;
+
+    /// <summary>No further query is resumed in a turn that has taken this long.</summary>
+    private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(5);
+
+    private readonly Queue<QueryRun> _waiting = new();
+    private long _turns;
+
+    /// <summary>About a millisecond, for which other clients wait.</summary>
+    public int StepsPerSlice { get; set; } = 50_000;
+
+    public ISearchHost Host => host;
+
+    public TimeProvider Time => time;
+
+    public void Add(QueryRun run) => _waiting.Enqueue(run);
+
+    public long MaxBytesOf(QueryRun running) =>
+        running.Bytes <= FreeBytes ? FreeBytes : MaxBytes - _waiting.Sum(static run => run.Bytes);
+
+    public Until NextTurn()
+    {
+        var turn = _turns;
+        host.RequestTurn();
+        return () => _turns > turn;
+    }
+
+    public void Resume()
+    {
+        _turns++;
+        var (began, left) = (time.GetTimestamp(), _waiting.Count);
+        for (; left > 0 && time.GetElapsedTime(began) < LongestTurn; left--)
+        {
+            var run = _waiting.Dequeue();
+            run.Resume();
+            if (!run.IsOver)
+                _waiting.Enqueue(run);
+        }
+
+        if (left > 0)
+            host.RequestTurn();
+    }
+
+    public void EndAll()
+    {
+        while (_waiting.TryDequeue(out var run))
+            run.End(error: null);
+    }
+}

@@ -1,0 +1,185 @@
+using System.Runtime.ExceptionServices;
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Protocol.Resp;
+using KvStore.Search.Aggregation;
+using KvStore.Search.Catalog;
+using KvStore.Search.Jobs;
+using KvStore.Search.Language;
+using KvStore.Search.Live;
+using KvStore.Search.Model;
+using KvStore.Search.Queries;
+
+namespace KvStore.Search;
+
+/// <summary>Runs the FT commands of one store, and keeps its indexes up to date. Used on the store's turn.</summary>
+public sealed class SearchService : ISearch, IDisposable
+{
+    /// <summary>All clients wait for a query in a transaction or script.</summary>
+    private const long MaxBlockingMs = 1_000;
+
+    private readonly CommandParts _parts;
+    private readonly IndexCatalog _catalog;
+    private readonly LiveIndexes _indexes;
+    private readonly QueryRuns _runs;
+    private readonly Cursors _cursors;
+    private long _mapChanges;
+
+    /// <summary>Creates the service. Its owner calls <see cref="Tick"/> and <see cref="RunTurn"/>.</summary>
+    public SearchService(CommandParts parts, ISearchHost host)
+    {
+        ArgumentNullException.ThrowIfNull(parts);
+        var replica = parts.Views.Replica;
+        (_parts, _catalog, _runs) = (parts, new(replica), new(host, parts.Views.Time));
+        _cursors = new(parts.Views.Time, replica.Incarnation.GetHashCode());
+        _indexes = new(_catalog, parts.Views, host);
+        var served = replica.Groups.Served;
+        replica.Groups.MapChanged += (_, _) =>
+        {
+            _mapChanges += served == replica.Groups.Served ? 0 : 1;
+            served = replica.Groups.Served;
+        };
+    }
+
+    /// <inheritdoc/>
+    public SearchFigures Figures => _indexes.Figures;
+
+    internal QueryRuns Runs => _runs;
+
+    /// <inheritdoc/>
+    public void Execute(ref CommandContext context)
+    {
+        try
+        {
+            if (context.Spec.Has(CommandFlags.Query))
+                RunQuery(ref context);
+            else if (context.Spec.Name == "ft.cursor|read")
+                _cursors.Read(ref context);
+            else if (context.Spec.Name == "ft.cursor|del")
+                _cursors.Delete(ref context);
+            else
+                _catalog.Execute(ref context);
+        }
+        catch (SearchException error)
+        {
+            Refuse(error, ref context);
+        }
+    }
+
+    /// <inheritdoc/>
+    public RequestArguments PartOf(RequestArguments query)
+    {
+        // All groups must use the same index, even while its alias is being changed.
+        var (part, name) = (new ArgumentList(), Encoding.Latin1.GetString(query[1]));
+        for (var i = 0; i < query.Count; i++)
+            part.Add(i == 1 ? Encoding.Latin1.GetBytes(_catalog.NameOf(name)) : query[i]);
+        return part.Take(0, part.Count);
+    }
+
+    /// <inheritdoc/>
+    public void Join(RequestArguments part, IReadOnlyList<ReadOnlyMemory<byte>> replies, ref CommandContext context)
+    {
+        try
+        {
+            if (context.Session.Waiting is not QueryRun run)
+            {
+                var query = Parse(_catalog.Resolve(Encoding.Latin1.GetString(part[1])), part, in context);
+                run = new(_runs, context.Session, context.Time.GetTimestamp(), TimeoutOf(query)) { MayWait = true };
+                run.Start(query.Join(run, replies));
+            }
+
+            Deliver(run, ref context);
+        }
+        catch (SearchException error)
+        {
+            Refuse(error, ref context);
+        }
+    }
+
+    /// <summary>Does the periodic work. Call it ten times a second.</summary>
+    public void Tick()
+    {
+        _indexes.Tick();
+        _cursors.Tick();
+        RunTurn();
+    }
+
+    /// <summary>Does a slice of work, outside any command. Call it when the host was asked for a turn.</summary>
+    public void RunTurn()
+    {
+        // Queries come between two batches, or a steady load of writes would starve them.
+        _indexes.Collect();
+        _runs.Resume();
+        if (_indexes.Advance() || _indexes.HasWork)
+            _runs.Host.RequestTurn();
+        _parts.Views.Replica.Data.Writes.CountDerived(Figures.Bytes);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _runs.EndAll();
+        _indexes.Dispose();
+    }
+
+    private static void Deliver(QueryRun run, ref CommandContext context)
+    {
+        if (!run.IsOver)
+            context.Suspend(run);
+        else if (run.Error is { } error)
+            ExceptionDispatchInfo.Throw(error);
+        else
+            run.Reply!(context.Reply);
+    }
+
+    private static void Refuse(SearchException error, ref CommandContext context)
+    {
+        context.Reply.Rollback();
+        context.Reply.Error(error.Message);
+    }
+
+    private void RunQuery(ref CommandContext context)
+    {
+        var run = context.Session.Waiting as QueryRun;
+        if (run is null || (run.Error is null && run.IsOutdated()))
+            run = Start(run?.Began ?? context.Time.GetTimestamp(), in context);
+        Deliver(run, ref context);
+    }
+
+    private QueryRun Start(long began, ref readonly CommandContext context)
+    {
+        var (index, mapChanges) = (_indexes.Find(Encoding.Latin1.GetString(context[1])), _mapChanges);
+        var query = Parse(index.Schema, context.Arguments, in context);
+        var mayWait = !context.IsNested && context.MayRunInSlices;
+        var timeoutMs = mayWait ? TimeoutOf(query) : Math.Min(TimeoutOf(query), MaxBlockingMs);
+        var run = new QueryRun(_runs, context.Session, began, timeoutMs)
+        {
+            MayWait = mayWait,
+            IsOutdated = () => index.IsRetired || _mapChanges != mapChanges,
+        };
+        var isCommitted = context.Replica.Scope is { HasUncommittedWrites: false, IsDrafting: false };
+        var view = new IndexView(index, run, Visibility.Of(in context), isCommitted);
+        run.Start(query.Run(view, isPart: !context.Session.ExpectedRegion.IsEmpty));
+        if (!run.IsOver && index.HasWork)
+            _runs.Host.RequestTurn();
+        return run;
+    }
+
+    private long TimeoutOf(IIndexQuery query) =>
+        query.TimeoutMs > 0 ? Math.Min(query.TimeoutMs, CommandParts.MaxSearchTimeoutMs) : _parts.SearchTimeoutMs;
+
+    private IIndexQuery Parse(IndexSchema schema, RequestArguments arguments, ref readonly CommandContext context)
+    {
+        var args = new string[arguments.Count];
+        for (var i = 0; i < args.Length; i++)
+            args[i] = Encoding.Latin1.GetString(arguments[i]);
+        return context.Spec.Name switch
+        {
+            "ft.info" => new InfoQuery(schema),
+            "ft.tagvals" => new TagQuery(schema, args[2]),
+            "ft.search" => new HitsQuery(SearchRequest.Parse(schema, args)),
+            _ => new HitsQuery(AggregateRequest.Parse(schema, args, _cursors, context.Session.User.Name)),
+        };
+    }
+}
