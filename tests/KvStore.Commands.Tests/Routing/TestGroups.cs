@@ -70,9 +70,11 @@ internal sealed class TestGroups : IDisposable
     }
 
     /// <summary>Starts another node, without waiting for it.</summary>
-    public Replica Start(string name, string group)
+    public Replica Start(string name, string group) => Add(Cluster.Start(name, group));
+
+    /// <summary>Gives a replica that has just started its store.</summary>
+    public Replica Add(Replica replica)
     {
-        var replica = Cluster.Start(name, group);
         _hosts.Add(replica, new(new TestStore(replica: replica), Net));
         return replica;
     }

@@ -1,0 +1,52 @@
+using KvStore.Commands.Tests.Routing;
+
+namespace KvStore.Search.Tests.Queries;
+
+public sealed class LongQueryTests : SingleNodeSpec
+{
+    private const string FirstTwo = "FT.SEARCH i @t:{x} SORTBY n LIMIT 0 2 RETURN 1 n";
+
+    [Theory]
+    [InlineData("DEL d0", "9 d1 n 1 d2 n 2")]
+    [InlineData("HSET d0 t y", "9 d1 n 1 d2 n 2")]
+    [InlineData("HSET d0 n 99", "10 d1 n 1 d2 n 2")]
+    [InlineData("HSET d1 n -1", "10 d1 n -1 d0 n 0")]
+    public void A_page_stays_full_and_true_when_a_hit_changes_before_it_is_loaded(string write, string reply)
+    {
+        var slow = BeginSlow(FirstTwo);
+        Ask(write);
+        Host.HoldsQueries = false;
+        Cluster.Await(slow).ShouldBe(reply);
+    }
+
+    [Fact]
+    public void Other_clients_find_their_writes_while_a_long_query_reads_the_index()
+    {
+        var slow = BeginSlow(FirstTwo);
+        Ask("HSET d1 t y", "HSET d20 t x n -1", FirstTwo).ShouldBe("0 2 10 d20 n -1 d0 n 0");
+        slow.IsWaiting.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void A_query_ends_at_its_time_limit() =>
+        Cluster.Await(BeginSlow(FirstTwo + " TIMEOUT 300")).ShouldEndWith("ERR Timeout limit was reached (300 ms)");
+
+    [Fact]
+    public void A_query_fails_if_its_index_is_dropped()
+    {
+        var slow = BeginSlow(FirstTwo);
+        Ask("FT.DROPINDEX i");
+        Cluster.Await(slow).ShouldContain("Unknown index name");
+    }
+
+    private TestClient BeginSlow(string query)
+    {
+        Fill(10);
+        Ask(CountAll).ShouldBe("10");
+        var (client, runs) = (Cluster.Connect("n1"), Host.Service.Runs);
+        (var steps, runs.StepsPerSlice, Host.HoldsQueries) = (runs.StepsPerSlice, 1, true);
+        client.Begin(query).IsWaiting.ShouldBeTrue();
+        runs.StepsPerSlice = steps;
+        return client;
+    }
+}
