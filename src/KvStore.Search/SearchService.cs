@@ -116,12 +116,8 @@ public sealed class SearchService : ISearch, IDisposable
         _parts.Views.Replica.Data.Writes.CountDerived(Figures.Bytes);
     }
 
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _runs.EndAll();
-        _indexes.Dispose();
-    }
+    /// <summary>Ends the queries, so that their jobs stop.</summary>
+    public void Dispose() => _runs.EndAll();
 
     private static void Deliver(QueryRun run, ref CommandContext context)
     {

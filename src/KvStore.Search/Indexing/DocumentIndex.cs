@@ -7,9 +7,12 @@ namespace KvStore.Search.Indexing;
 /// The searchable form of a set of documents. Any number of queries may run at once, but <see cref="Apply"/> runs
 /// alone. The figures are those after the last Apply, and may be read at any time.
 /// </summary>
-internal sealed class DocumentIndex(IndexSchema schema) : IDisposable
+internal sealed class DocumentIndex(IndexSchema schema)
 {
     private readonly Corpus _corpus = new(schema);
+
+    /// <summary>Another index, whose statistics BM25 uses if it is larger, so that their scores compare.</summary>
+    public DocumentIndex? Statistics { get; init; }
 
     public long Count { get; private set; }
 
@@ -41,7 +44,8 @@ internal sealed class DocumentIndex(IndexSchema schema) : IDisposable
     /// and takes no place among the nearest, but it is part of the statistics of BM25.
     /// </summary>
     public Hits Select(Selection selection, Func<string, bool>? isVisible, Budget budget) =>
-        new Selector(_corpus, selection, isVisible, budget).Run();
+        new Selector(_corpus, selection, isVisible, budget)
+            .Run((Statistics?.Count > Count ? Statistics : this)._corpus);
 
     /// <summary>The distinct tags of the visible documents, in order.</summary>
     public List<string> TagValues(Field field, Func<string, bool>? isVisible, Budget budget)
@@ -52,6 +56,4 @@ internal sealed class DocumentIndex(IndexSchema schema) : IDisposable
         bool HasVisibleDocument(Term tag) =>
             isVisible is null || index.Postings.Any(tag.Id, tag.Id, id => isVisible(_corpus.Rows[id]!.Key), budget);
     }
-
-    public void Dispose() => _corpus.Dispose();
 }

@@ -11,11 +11,11 @@ internal sealed class Selector(Corpus corpus, Selection selection, Func<string, 
     /// <summary>Listing, sorting and fetching a candidate costs as much as scanning this many rows.</summary>
     private const int RowsPerCandidate = 4;
 
-    public Hits Run()
+    public Hits Run(Corpus statistics)
     {
         if (selection is { Query: Query.All, Nearest: null, Limit: 0 } && isVisible is null)
             return new(corpus.Rows.Count, []);
-        var planner = new Planner(corpus, budget);
+        var planner = new Planner(corpus, statistics, budget);
         var clause = planner.Plan(selection.Query);
         var top = new TopHits(selection.Order, selection.Limit, budget);
         if (selection.Nearest is { } nearest)

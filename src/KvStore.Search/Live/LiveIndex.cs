@@ -13,7 +13,7 @@ namespace KvStore.Search.Live;
 /// Keeps a <see cref="DocumentIndex"/> up to date with committed data. At any time either one batch is applied or
 /// queries read it, so it needs no lock. Used on the store's turn.
 /// </summary>
-internal sealed class LiveIndex : IDisposable
+internal sealed class LiveIndex
 {
     /// <summary>Fewer changed keys wait for a query or a tick, since each batch wakes two threads.</summary>
     public const int KeysPerBatch = 1024;
@@ -67,8 +67,6 @@ internal sealed class LiveIndex : IDisposable
     public bool IsReadable => _writer is null;
 
     public bool HasReaders => _readers.Count > 0;
-
-    public bool IsIdle => _writer is not { IsDone: false } && _readers.TrueForAll(static job => job.IsDone);
 
     /// <summary>About how many keys it is behind the data.</summary>
     public long Lag => Backlog.Changed.Added - Applied.Position + Backlog.Unscanned;
@@ -137,14 +135,6 @@ internal sealed class LiveIndex : IDisposable
     {
         _writer?.Run();
         Collect();
-    }
-
-    /// <summary>Blocks until its jobs are done, and frees it.</summary>
-    public void Dispose()
-    {
-        _writer?.Run();
-        _readers.ForEach(static job => job.Run());
-        Documents.Dispose();
     }
 
     private void StartBatch()

@@ -8,8 +8,7 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Live;
 
 /// <summary>Has one live index for each definition, and tells them of changed keys. Used on the store's turn.</summary>
-internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISearchHost host)
-    : IChangeListener, IDisposable
+internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISearchHost host) : IChangeListener
 {
     /// <summary>With this many deleted keys in its backlog, an index is cheaper to build again.</summary>
     private const int MaxDeletedKeys = 1 << 20;
@@ -18,7 +17,6 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
     private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(2);
 
     private readonly List<LiveIndex> _all = [];
-    private IReadOnlyList<IndexSchema> _schemas = [];
     private bool _isListening;
     private int _next;
 
@@ -39,22 +37,16 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
     {
         // Reading a key may expire it, which must wait until the node has its latest deadline.
         var schemas = views.Server.Loading ? [] : catalog.Schemas;
-        var defined = ReferenceEquals(schemas, _schemas) ? null : schemas.ToHashSet(ReferenceEqualityComparer.Instance);
+        var defined = schemas.ToHashSet(ReferenceEqualityComparer.Instance);
         foreach (var index in _all)
         {
-            index.IsRetired |= defined?.Contains(index.Schema) == false
+            index.IsRetired |= !defined.Contains(index.Schema)
                 || index.Backlog.Changed.Count > (2 * index.Keyspace.Count) + MaxDeletedKeys;
             index.WantAll();
         }
 
-        foreach (var index in _all.FindAll(static index => index.IsRetired && index.IsIdle))
-        {
-            _all.Remove(index);
-            host.Offload(index.Dispose, isIndexing: true);
-        }
-
-        _schemas = schemas;
-        if (_all.Count(static index => !index.IsRetired) != schemas.Count)
+        _all.RemoveAll(static index => index.IsRetired);
+        if (_all.Count != schemas.Count)
         {
             foreach (var schema in schemas)
                 Of(schema);
@@ -79,13 +71,6 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
         }
 
         return hasAdvanced;
-    }
-
-    public void Dispose()
-    {
-        Listen(false);
-        _all.ForEach(static index => index.Dispose());
-        _all.Clear();
     }
 
     // Marking a key is harmless if its change is undone, and a transaction's query must know its writes.

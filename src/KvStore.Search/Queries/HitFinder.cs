@@ -117,7 +117,8 @@ internal sealed class HitFinder(IndexView view, Selection selection)
         if (!view.HasChanged(hit.Key))
             return hit with { Values = values };
         var retested = view.AskAbout(
-            [view.Read(hit.Key, budget)], (index, shows, steps) => index.Select(WithCount(1), shows, steps), budget);
+            [view.Read(hit.Key, budget)], (index, shows, steps) => index.Select(WithCount(1), shows, steps), budget,
+            statistics: null);
         // A score depends on the other documents, so the old one is the better estimate.
         return retested.Items is [var current] ? current with { Score = hit.Score, Values = values } : null;
     }

@@ -65,7 +65,7 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
         {
             answers.Clear();
             if (overlay.Count > 0)
-                answers.Add(AskAbout(overlay, question, budget));
+                answers.Add(AskAbout(overlay, question, budget, index.Documents));
             answers.Add(question(index.Documents, shows, budget));
         });
         index.AddReader(job);
@@ -74,11 +74,11 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     }
 
     /// <summary>Asks a temporary index of some documents.</summary>
-    public T AskAbout<T>(List<Document> documents, Question<T> question, Budget budget)
+    public T AskAbout<T>(List<Document> documents, Question<T> question, Budget budget, DocumentIndex? statistics)
     {
         var fields = index.Schema.Fields
             .Select(static f => f.Vector is null ? f : f with { Vector = f.Vector with { IsHnsw = false } });
-        using var temporary = new DocumentIndex(index.Schema with { Fields = [.. fields] });
+        var temporary = new DocumentIndex(index.Schema with { Fields = [.. fields] }) { Statistics = statistics };
         foreach (var document in documents)
         {
             budget.Spend(200 + (document.Fields?.Sum(static f => f.Texts.Sum(static text => 2L * text.Length)) ?? 0));

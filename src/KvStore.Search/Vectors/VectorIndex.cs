@@ -7,7 +7,7 @@ namespace KvStore.Search.Vectors;
 /// The vectors of one field, by document id. Every search ends in an exact scan, for which an HNSW graph may narrow the
 /// candidates. A document's distance is that of its nearest vector. Searches may run at once; a change runs alone.
 /// </summary>
-internal sealed class VectorIndex : IDisposable
+internal sealed class VectorIndex
 {
     /// <summary>Up to this many vectors, a scan is about as fast as a graph.</summary>
     public const int ScanSize = 256;
@@ -91,8 +91,6 @@ internal sealed class VectorIndex : IDisposable
             : null;
         return Scan(walk.Target, ids, null, int.MaxValue, radius, budget);
     }
-
-    public void Dispose() => _graph = null;
 
     private Point[] PointsOf(int id) => id < _documents.Count ? _documents[id] : [];
 

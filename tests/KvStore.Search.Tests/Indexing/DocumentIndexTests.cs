@@ -2,7 +2,7 @@ using KvStore.Search.Indexing;
 
 namespace KvStore.Search.Tests.Indexing;
 
-public sealed class DocumentIndexTests : IDisposable
+public sealed class DocumentIndexTests
 {
     private static readonly Field Title = new(0, "title", "title", FieldType.Text) { Weight = 3 };
     private static readonly Field Body = new(1, "body", "body", FieldType.Text);
@@ -10,8 +10,6 @@ public sealed class DocumentIndexTests : IDisposable
     private static readonly Field Number = new(3, "number", "number", FieldType.Numeric);
 
     private readonly DocumentIndex _index = new(new("i", [Title, Body, Tag, Number]));
-
-    public void Dispose() => _index.Dispose();
 
     [Fact]
     public void An_optional_word_adds_to_the_score()

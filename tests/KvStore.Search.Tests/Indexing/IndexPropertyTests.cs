@@ -15,7 +15,7 @@ public sealed class IndexPropertyTests
         var documents = new RandomDocuments(random, keys: 100);
         var queries = new RandomQueries(random, documents);
         Dictionary<string, Document> stored = [];
-        using var index = new DocumentIndex(RandomDocuments.Schema);
+        var index = new DocumentIndex(RandomDocuments.Schema);
         for (var round = 0; round < FuzzRuns.Of(80); round++)
         {
             var removals = round % 3 == 2 ? 9 : 1;
@@ -24,7 +24,7 @@ public sealed class IndexPropertyTests
             index.Apply(changes);
             foreach (var change in changes)
                 stored[change.Key] = change;
-            using var fresh = new DocumentIndex(RandomDocuments.Schema);
+            var fresh = new DocumentIndex(RandomDocuments.Schema);
             fresh.Apply([.. stored.Values.Reverse()]);
             (index.Count, index.Terms).ShouldBe((fresh.Count, fresh.Terms));
 

@@ -46,6 +46,20 @@ public sealed class LiveIndexTests : SingleNodeSpec
         Ask("MULTI", "DEL d1", "HSET d2 t x", "FT.SEARCH i @t:{x} NOCONTENT", "EXEC").ShouldEndWith("1 1 1 d2");
     }
 
+    [Fact]
+    public void A_transaction_ranks_its_own_writes_among_the_other_documents()
+    {
+        Fill(20);
+        Ask("HSET d1 w \"rare and many other words\"", CountAll);
+        Ask("MULTI", "HSET d2 w rare", "FT.SEARCH i rare NOCONTENT", "EXEC").ShouldEndWith("2 d2 d1");
+        Ask("MULTI", "HSET d3 w \"rare rare\"", "FT.SEARCH i rare NOCONTENT", "EXEC").ShouldEndWith("3 d3 d2 d1");
+    }
+
+    [Fact]
+    public void A_query_without_words_is_ordered_by_key() =>
+        Ask("HSET d1 t x w \"long text\"", "HSET d2 t x", "HSET d3 t y", "FT.SEARCH i @t:{x|y} NOCONTENT")
+            .ShouldEndWith("3 d1 d2 d3");
+
     [Theory]
     [InlineData("i")]
     [InlineData("unbuilt")]

@@ -3,9 +3,9 @@ using KvStore.Search.Model;
 
 namespace KvStore.Search.Indexing.Clauses;
 
-internal sealed class AllClause(Bm25 bm25) : Clause
+internal sealed class AllClause : Clause
 {
-    public override double? Score(Row row, Budget budget) => bm25.Saturate(1, row);
+    public override double? Score(Row row, Budget budget) => 1;
 }
 
 internal sealed class AndClause(Clause[] parts) : Clause

@@ -6,11 +6,14 @@ using KvStore.Search.Text;
 namespace KvStore.Search.Indexing.Clauses;
 
 /// <summary>Binds a query to an index. Its recursion is bounded by the parser's limit on depth.</summary>
-internal sealed class Planner(Corpus corpus, Budget budget)
+/// <param name="corpus">The documents that are searched.</param>
+/// <param name="statistics">The documents whose lengths and frequencies BM25 uses.</param>
+/// <param name="budget">Bounds the expansions.</param>
+internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
 {
     private static readonly OrClause Nothing = new([]);
 
-    private readonly Bm25 _bm25 = new(corpus.Rows.Count, corpus.TotalLength);
+    private readonly Bm25 _bm25 = new(statistics.Rows.Count, statistics.TotalLength);
 
     /// <summary>By id, from the vector range that yields them.</summary>
     public Dictionary<int, double>? Distances { get; private set; }
@@ -20,7 +23,7 @@ internal sealed class Planner(Corpus corpus, Budget budget)
         budget.Spend(Costs.SeekSteps);
         return query switch
         {
-            Query.All => new AllClause(_bm25),
+            Query.All => new AllClause(),
             Query.And all => new AndClause([.. all.Parts.Select(Plan)]),
             Query.Or any => PlanOr(any.Parts),
             Query.Not negated => new NotClause(Plan(negated.Part)),
@@ -53,32 +56,33 @@ internal sealed class Planner(Corpus corpus, Budget budget)
         List<Term> terms = [];
         foreach (var (_, pattern) in tags)
             terms.AddRange(index.Vocabulary.Expand(pattern with { Text = Tags.Fold(field, pattern.Text) }, budget));
-        return new(index.Postings, terms, field, _bm25);
+        return new(index.Postings, terms, field);
     }
 
     // As in RediSearch, a word, its stem and the stem's inflections each add to the score.
     private WordClause[] Forms(Query.Word word)
     {
-        var vocabulary = corpus.Text.Vocabulary;
         var pattern = word.Pattern with { Text = Words.Fold(word.Pattern.Text) };
         List<WordClause> forms = [];
-        Add(vocabulary.Expand(pattern, budget), [.. word.Fields]);
+        Add(vocabulary => vocabulary.Expand(pattern, budget), [.. word.Fields]);
         Field[] stemmed = [.. word.Fields.Where(field => field.IsStemmed)];
         if (word.IsStemmed && pattern.Kind == PatternKind.Exact && stemmed.Length > 0)
         {
             budget.Spend(Costs.StemSteps);
             var stem = Stemmer.Stem(corpus.Language, pattern.Text);
-            Add(vocabulary.Inflections(stem, budget), stemmed);
+            Add(vocabulary => vocabulary.Inflections(stem, budget), stemmed);
             if (stem != pattern.Text)
-                Add(vocabulary.Expand(new(stem), budget), stemmed);
+                Add(vocabulary => vocabulary.Expand(new(stem), budget), stemmed);
         }
 
         return [.. forms];
 
-        void Add(List<Term> terms, Field[] fields)
+        void Add(Func<Vocabulary, List<Term>> find, Field[] fields)
         {
-            if (terms.Count > 0)
-                forms.Add(new(corpus.Text.Postings, terms, fields, _bm25));
+            if (find(corpus.Text.Vocabulary) is not [_, ..] terms)
+                return;
+            var counted = statistics == corpus ? terms : find(statistics.Text.Vocabulary);
+            forms.Add(new(corpus.Text.Postings, terms, fields, _bm25, counted.Sum(term => (long)term.Documents)));
         }
     }
 

@@ -15,29 +15,21 @@ internal abstract class TermClause(Postings postings, List<Term> terms) : Clause
     }
 }
 
-/// <summary>Tags of one field. Each scores as a word that occurs once.</summary>
-internal sealed class TagClause : TermClause
+/// <summary>
+/// Tags of one field. Each scores 1, so the pages of a query without words do not depend on other documents.
+/// </summary>
+internal sealed class TagClause(Postings postings, List<Term> wanted, Field field) : TermClause(postings, wanted)
 {
-    private readonly Dictionary<int, double> _idfs = [];
-    private readonly int _field;
-    private readonly Bm25 _bm25;
-
-    public TagClause(Postings postings, List<Term> tags, Field field, Bm25 bm25)
-        : base(postings, tags)
-    {
-        (_field, _bm25) = (field.Ordinal, bm25);
-        foreach (var tag in tags)
-            _idfs[tag.Id] = _idfs.GetValueOrDefault(tag.Id) + bm25.Idf(tag.Documents);
-    }
+    private readonly HashSet<int> _wanted = [.. wanted.Select(tag => tag.Id)];
 
     public override double? Score(Row row, Budget budget)
     {
-        var tags = row.Terms(_field);
+        var tags = row.Terms(field.Ordinal);
         budget.Spend(tags.Length / 2);
-        double sum = 0;
+        var count = 0;
         foreach (var tag in tags)
-            sum += _idfs.TryGetValue(tag, out var idf) ? idf : 0;
-        return sum > 0 ? sum * _bm25.Saturate(1, row) : null;
+            count += _wanted.Contains(tag) ? 1 : 0;
+        return count > 0 ? count : null;
     }
 }
 
@@ -50,12 +42,12 @@ internal sealed class WordClause : TermClause
     private readonly Bm25 _bm25;
     private readonly double _idf;
 
-    public WordClause(Postings postings, List<Term> words, Field[] fields, Bm25 bm25)
+    public WordClause(Postings postings, List<Term> words, Field[] fields, Bm25 bm25, long matches)
         : base(postings, words)
     {
         _words = [.. words.Select(word => word.Id)];
         _onlyWord = words is [var only] ? only.Id : null;
-        (_fields, _bm25, _idf) = (fields, bm25, bm25.Idf(Estimate));
+        (_fields, _bm25, _idf) = (fields, bm25, bm25.Idf(matches));
     }
 
     public bool Accepts(Field field, int word)

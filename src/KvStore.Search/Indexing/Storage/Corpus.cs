@@ -5,7 +5,7 @@ using KvStore.Search.Vectors;
 namespace KvStore.Search.Indexing.Storage;
 
 /// <summary>The rows of all documents, and the index of each field. Everything is updated in place.</summary>
-internal sealed class Corpus : IDisposable
+internal sealed class Corpus
 {
     private readonly Field[] _fields;
     private readonly FieldValues[] _noValues;
@@ -80,12 +80,6 @@ internal sealed class Corpus : IDisposable
         _rowBytes -= row.Bytes;
         Update(row, _noValues, exists: false);
         Rows.Remove(row.Id, key);
-    }
-
-    public void Dispose()
-    {
-        foreach (var vectors in _vectors)
-            vectors?.Dispose();
     }
 
     private static double Geohash(Location at) => new GeoPoint(at.Longitude, at.Latitude).Score;
