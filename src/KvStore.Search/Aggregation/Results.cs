@@ -33,46 +33,13 @@ internal sealed class Results
     /// <summary>An upper estimate of the memory that the rows keep.</summary>
     public long Bytes { get; }
 
-    // RESP2: [total, {[{name, value}]}]
-    // RESP3: the map of FT.SEARCH, without ids
-    public void Write(ReplyWriter reply, int start, int count)
-    {
-        var rows = _rows.AsSpan(start, count);
-        if (reply.Format != ReplyFormat.Resp3)
-        {
-            reply.Array(1 + count);
-            reply.Integer(_total);
-            foreach (var row in rows)
-                WriteRow(reply, row);
-            return;
-        }
-        reply.Map(5);
-        BeginList(reply, "attributes"u8, 0);
-        reply.Simple("format"u8);
-        reply.Simple("STRING"u8);
-        BeginList(reply, "results"u8, count);
-        foreach (var row in rows)
-        {
-            reply.Map(2);
-            reply.Simple("extra_attributes"u8);
-            WriteRow(reply, row);
-            BeginList(reply, "values"u8, 0);
-        }
-        reply.Simple("total_results"u8);
-        reply.Integer(_total);
-        BeginList(reply, "warning"u8, 0);
-    }
+    public void Write(ReplyWriter reply, int start, int count) =>
+        ResultList.Write(reply, _total, new ArraySegment<Row>(_rows, start, count), partsPerItem: 1, WriteRow);
 
     private static Value Printed(Value value, Allowance allowance) =>
         value.Items is { } items ? allowance.Keep(Array.ConvertAll(items, item => Printed(item, allowance)))
         : value.IsNumber ? allowance.Keep(value.ToString())
         : value;
-
-    private static void BeginList(ReplyWriter reply, ReadOnlySpan<byte> name, int count)
-    {
-        reply.Simple(name);
-        reply.Array(count);
-    }
 
     private static void WriteValue(ReplyWriter reply, Value value)
     {
@@ -88,7 +55,7 @@ internal sealed class Results
 
     private void WriteRow(ReplyWriter reply, Row row)
     {
-        reply.Map(row.Values.Count(value => !value.IsMissing) + row.Others.Length);
+        reply.Label("extra_attributes"u8).Map(row.Values.Count(value => !value.IsMissing) + row.Others.Length);
         for (var i = 0; i < _names.Length; i++)
         {
             if (row.Values[i].IsMissing)

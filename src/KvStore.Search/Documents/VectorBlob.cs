@@ -55,24 +55,8 @@ internal static class VectorBlob
         }
     }
 
-    private static string? CheckFinite(VectorOptions options, ReadOnlySpan<byte> blob)
-    {
-        // Infinity and NaN have all bits of the exponent set, which is in the last two bytes.
-        var exponent = options.Type switch
-        {
-            VectorType.Float64 => 0x7FF0,
-            VectorType.Float32 or VectorType.BFloat16 => 0x7F80,
-            VectorType.Float16 => 0x7C00,
-            _ => 0,
-        };
-        var width = blob.Length / options.Dimensions;
-        for (var at = width - 2; exponent != 0 && at < blob.Length; at += width)
-        {
-            if ((ReadUInt16LittleEndian(blob[at..]) & exponent) == exponent)
-                return InvalidElement(at / width);
-        }
-        return null;
-    }
+    private static string? CheckFinite(VectorOptions options, ReadOnlySpan<byte> blob) =>
+        options.FindNonFinite(blob) is { } index ? InvalidElement(index) : null;
 
     private static string InvalidElement(int index) => $"Invalid vector element at index {index}";
 }

@@ -47,7 +47,6 @@ internal static class IndexReport
         ("cursor_stats", new Pairs()),
         ("stopwords_list", schema.StopWords),
         ("total_index_memory_sz_mb", figures.Bytes / Megabyte),
-        ("total_indexing_time", 0.0),
         ("number_of_uses", figures.Uses),
         ("Index Errors", new Pairs
         {

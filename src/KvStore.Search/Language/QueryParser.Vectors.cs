@@ -62,7 +62,9 @@ internal sealed partial class QueryParser
         var blob = Encoding.Latin1.GetBytes(_scanner.Parameter());
         if (blob.Length != options.BlobBytes)
             throw new SearchException($"ERR query vector blob size ({blob.Length}) must be {options.BlobBytes} bytes");
-        return options.IsFinite(blob) ? blob : throw new SearchException("ERR the query vector has a NaN or infinity");
+        return options.FindNonFinite(blob) is null
+            ? blob
+            : throw new SearchException("ERR the query vector has a NaN or infinity");
     }
 
     private string CheckDistanceName(string name)

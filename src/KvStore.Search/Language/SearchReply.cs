@@ -20,51 +20,22 @@ internal sealed class SearchReply
 
     private int PartsPerHit => 1 + (HasScores ? 1 : 0) + (HasSortKeys ? 1 : 0) + (HasContent ? 1 : 0);
 
-    // RESP2: [total, {key, [score], [sort key], [values]}]
-    // RESP3: a map whose "results" has a map of the same parts for each hit
-    public void Write(ReplyWriter reply, Hits hits)
-    {
-        if (reply.Format != ReplyFormat.Resp3)
-        {
-            reply.Array(1 + (hits.Items.Count * PartsPerHit));
-            reply.Integer(hits.Total);
-            foreach (var hit in hits.Items)
-                WriteParts(reply, hit);
-            return;
-        }
-        reply.Map(5);
-        Label(reply, "attributes"u8).Array(0);
-        Label(reply, "format"u8).Simple("STRING"u8);
-        Label(reply, "results"u8).Array(hits.Items.Count);
-        foreach (var hit in hits.Items)
-        {
-            reply.Map(PartsPerHit + 1);
-            WriteParts(reply, hit);
-            Label(reply, "values"u8).Array(0);
-        }
-        Label(reply, "total_results"u8).Integer(hits.Total);
-        Label(reply, "warning"u8).Array(0);
-    }
+    public void Write(ReplyWriter reply, Hits hits) =>
+        ResultList.Write(reply, hits.Total, hits.Items, PartsPerHit, WriteParts);
 
-    private static ReplyWriter Label(ReplyWriter reply, ReadOnlySpan<byte> name)
-    {
-        if (reply.Format == ReplyFormat.Resp3)
-            reply.Simple(name);
-        return reply;
-    }
-
+    // key [score] [sort key] [values]
     private void WriteParts(ReplyWriter reply, Hit hit)
     {
-        Label(reply, "id"u8).Bytes(hit.Key);
+        reply.Label("id"u8).Bytes(hit.Key);
         if (HasScores)
-            Label(reply, "score"u8).Double(hit.Score);
+            reply.Label("score"u8).Double(hit.Score);
         if (HasSortKeys)
-            Label(reply, "sortkey"u8).Bytes(SortKey(hit));
+            reply.Label("sortkey"u8).Bytes(SortKey(hit));
         if (!HasContent)
             return;
         var hasDistance = DistanceName is not null && !double.IsNaN(hit.Distance);
         var values = hasDistance ? Array.FindAll(hit.Values, value => value.Name != DistanceName) : hit.Values;
-        Label(reply, "extra_attributes"u8).Map(values.Length + (hasDistance ? 1 : 0));
+        reply.Label("extra_attributes"u8).Map(values.Length + (hasDistance ? 1 : 0));
         if (hasDistance)
         {
             reply.Bytes(DistanceName);

@@ -42,16 +42,16 @@ internal sealed record VectorOptions(bool IsHnsw, VectorType Type, int Dimension
         _ => 1,
     };
 
-    /// <summary>False if an element is NaN or infinite, that is, if all bits of its exponent are set.</summary>
-    public bool IsFinite(ReadOnlySpan<byte> blob)
+    /// <summary>The first element that is NaN or infinite, that is, has all bits of its exponent set.</summary>
+    public int? FindNonFinite(ReadOnlySpan<byte> blob)
     {
         var size = BlobBytes / Dimensions;
         var exponent = Type switch { VectorType.Float64 => 0x7ff0, VectorType.Float16 => 0x7c00, _ => 0x7f80 };
         for (var end = size; size > 1 && end <= blob.Length; end += size)
         {
             if ((((blob[end - 1] << 8) | blob[end - 2]) & exponent) == exponent)
-                return false;
+                return (end / size) - 1;
         }
-        return true;
+        return null;
     }
 }

@@ -18,7 +18,7 @@ internal static class Words
     private static readonly ConditionalWeakTable<IReadOnlyList<string>, HashSet<string>> StopWordSets = [];
 
     /// <summary>True for all of ASCII except letters, digits, the underscore and the backslash.</summary>
-    public static bool IsSeparator(char c) =>
+    private static bool IsSeparator(char c) =>
         char.IsAscii(c) && !char.IsAsciiLetterOrDigit(c) && c is not ('_' or '\\');
 
     /// <summary>Converts to lower case. Bytes that are not UTF-8 are kept.</summary>
@@ -40,9 +40,6 @@ internal static class Words
     }
 
     /// <summary>The folded words, including stop words. A backslash makes the next byte part of a word.</summary>
-    public static List<string> Split(string text) => [.. Enumerate(text)];
-
-    /// <inheritdoc cref="Split"/>
     public static IEnumerable<string> Enumerate(string text)
     {
         var word = new StringBuilder();

@@ -11,7 +11,7 @@ public sealed class TextTests
     [InlineData("ÉCOLE Привет voilà", "école|привет|voilà")]
     [InlineData(" .. ", "")]
     public void Text_is_split_at_unescaped_separators_and_folded(string text, string words) =>
-        string.Join('|', Words.Split(Bytes(text))).ShouldBe(Bytes(words));
+        string.Join('|', Words.Enumerate(Bytes(text))).ShouldBe(Bytes(words));
 
     [Fact]
     public void Invalid_UTF8_is_kept_and_equals_no_character()
