@@ -32,7 +32,8 @@ public sealed class SearchService : ISearch, IDisposable
         ArgumentNullException.ThrowIfNull(parts);
         var replica = parts.Views.Replica;
         (_parts, _catalog, _runs) = (parts, new(replica), new(host, parts.Views.Time));
-        _cursors = new(parts.Views.Time, replica.Incarnation.GetHashCode());
+        _cursors = new(parts.Views.Time, replica.Incarnation.GetHashCode(),
+            schema => _catalog.Schemas.Contains(schema, ReferenceEqualityComparer.Instance));
         _indexes = new(_catalog, parts.Views, host);
         var served = replica.Groups.Served;
         replica.Groups.MapChanged += (_, _) =>
@@ -175,7 +176,7 @@ public sealed class SearchService : ISearch, IDisposable
             "ft.info" => new InfoQuery(schema),
             "ft.tagvals" => new TagQuery(schema, args[2]),
             "ft.search" => new HitsQuery(SearchRequest.Parse(schema, args)),
-            _ => new HitsQuery(AggregateRequest.Parse(schema, args, _cursors, context.Session.User.Name)),
+            _ => new HitsQuery(AggregateRequest.Parse(schema, args, _cursors, context.Session.User)),
         };
     }
 }

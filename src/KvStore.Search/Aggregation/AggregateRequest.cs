@@ -1,3 +1,4 @@
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Expressions;
 using KvStore.Search.Language;
@@ -23,7 +24,7 @@ internal sealed class AggregateRequest : IRequest
     private readonly CursorOptions? _cursor;
     private long _clauseBytes;
 
-    private AggregateRequest(IndexSchema schema, ArgumentReader reader, Cursors cursors, string user)
+    private AggregateRequest(IndexSchema schema, ArgumentReader reader, Cursors cursors, User user)
     {
         _cursors = cursors;
         var (index, text) = (reader.Next("FT.AGGREGATE"), reader.Next("FT.AGGREGATE"));
@@ -35,7 +36,7 @@ internal sealed class AggregateRequest : IRequest
             if (reader.Take("ADDSCORES"))
                 hasScores = true;
             else if (reader.Take("WITHCURSOR"))
-                _cursor = CursorOptions.Read(reader, user, [index, schema.Name]);
+                _cursor = CursorOptions.Read(reader, user, schema, index);
             else if (!_options.TryRead(reader))
                 clauses.Add(ReadClause(reader));
             if (clauses.Count > MaxClauses)
@@ -59,7 +60,7 @@ internal sealed class AggregateRequest : IRequest
 
     public long TimeoutMs => _options.TimeoutMs;
 
-    public static IRequest Parse(IndexSchema schema, string[] args, Cursors cursors, string user) =>
+    public static IRequest Parse(IndexSchema schema, string[] args, Cursors cursors, User user) =>
         new AggregateRequest(schema, new(args, 1), cursors, user);
 
     public Action<ReplyWriter> Answer(Hits hits, Budget budget)

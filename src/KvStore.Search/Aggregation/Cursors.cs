@@ -1,14 +1,16 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Protocol.Resp;
+using KvStore.Search.Model;
 
 namespace KvStore.Search.Aggregation;
 
 /// <summary>The open cursors of this node, each with its finished rows. Used on the store's thread.</summary>
 /// <param name="time">Measures idle time.</param>
 /// <param name="seed">Must differ between nodes and starts, so that an id from elsewhere is not found here.</param>
+/// <param name="isDefined">False once an index is dropped or altered.</param>
 /// <param name="maxBytes">Bounds the rows of all cursors.</param>
-internal sealed class Cursors(TimeProvider time, int seed, long maxBytes = 256 << 20)
+internal sealed class Cursors(TimeProvider time, int seed, Func<IndexSchema, bool> isDefined, long maxBytes = 256 << 20)
 {
     /// <summary>Each tick visits all cursors.</summary>
     public const int MaxCount = 1024;
@@ -69,7 +71,7 @@ internal sealed class Cursors(TimeProvider time, int seed, long maxBytes = 256 <
         context.Reply.Ok();
     }
 
-    /// <summary>Frees the cursors that were idle for too long.</summary>
+    /// <summary>Frees the cursors that were idle for too long, or have lost their index or permissions.</summary>
     public void Tick()
     {
         foreach (var (id, cursor) in _open)
@@ -80,12 +82,12 @@ internal sealed class Cursors(TimeProvider time, int seed, long maxBytes = 256 <
     }
 
     private bool HasExpired(Cursor cursor) =>
-        time.GetElapsedTime(cursor.ReadAt).TotalMilliseconds > cursor.Options.IdleMs;
+        time.GetElapsedTime(cursor.ReadAt).TotalMilliseconds > cursor.Options.IdleMs
+        || !isDefined(cursor.Options.Schema) || !cursor.Options.Admits(cursor.Options.User, cursor.Options.Alias);
 
     private Cursor? Find(ref CommandContext context, long id) =>
         _open.TryGetValue(id, out var cursor) && !HasExpired(cursor)
-        && cursor.Options.User == context.Session.User.Name
-        && cursor.Options.IndexNames.Contains(Encoding.Latin1.GetString(context[2]), StringComparer.Ordinal)
+        && cursor.Options.Admits(context.Session.User, Encoding.Latin1.GetString(context[2]))
             ? cursor
             : null;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Aggregation;
 
@@ -11,7 +11,7 @@ public sealed class CursorTests : IDisposable
     private readonly TestStore _store = new();
     private readonly Shop _shop;
 
-    public CursorTests() => _shop = new() { Cursors = new(_store.Time, seed: 1) };
+    public CursorTests() => _shop = new() { Cursors = new(_store.Time, seed: 1, _ => true) };
 
     public void Dispose() => _store.Dispose();
 
@@ -33,7 +33,7 @@ public sealed class CursorTests : IDisposable
     public void A_cursor_belongs_to_its_user_index_and_node()
     {
         var id = IdOf(_shop.Run("WITHCURSOR COUNT 1"));
-        var elsewhere = IdOf(new Shop { Cursors = new(_store.Time, seed: 2) }.Run("WITHCURSOR COUNT 1"));
+        var elsewhere = IdOf(new Shop { Cursors = new(_store.Time, seed: 2, _ => true) }.Run("WITHCURSOR COUNT 1"));
 
         Send($"READ shop {id}", user: "bob").ShouldStartWith("Cursor not found");
         Send($"DEL shop {id}", user: "bob").ShouldBe("Cursor does not exist");
@@ -81,7 +81,7 @@ public sealed class CursorTests : IDisposable
     [InlineData(1 << 20, Cursors.MaxCount)]
     public void At_a_limit_only_results_that_fit_one_reply_are_returned(int maxBytes, int fitting)
     {
-        var shop = new Shop { Cursors = new(_store.Time, seed: 1, maxBytes) };
+        var shop = new Shop { Cursors = new(_store.Time, seed: 1, _ => true, maxBytes) };
         for (var i = 0; i < fitting; i++)
             IdOf(shop.Run("LIMIT 0 2 WITHCURSOR COUNT 1")).ShouldBePositive();
 

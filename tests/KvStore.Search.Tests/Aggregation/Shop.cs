@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Aggregation;
 using KvStore.Search.Language;
@@ -20,7 +21,7 @@ internal sealed class Shop
         "kind=nut name=Pecan p=8",
     ];
 
-    public Cursors Cursors { get; init; } = new(new TestTime(), seed: 1);
+    public Cursors Cursors { get; init; } = new(new TestTime(), seed: 1, _ => true);
 
     public static string Written(Action<ReplyWriter> write, ReplyFormat format = ReplyFormat.Resp2, int limit = 1 << 24)
     {
@@ -52,7 +53,7 @@ internal sealed class Shop
     }
 
     public IRequest Parse(string clauses, string query = "*") => AggregateRequest.Parse(
-        Schema, ["FT.AGGREGATE", "alias", query, .. clauses.Split(' ')], Cursors, "ann");
+        Schema, ["FT.AGGREGATE", "alias", query, .. clauses.Split(' ')], Cursors, new User("ann", UserRules.None));
 
     public string Run(string clauses, string query = "*", ReplyFormat format = ReplyFormat.Resp2)
     {
