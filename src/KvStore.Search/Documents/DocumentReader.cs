@@ -82,7 +82,7 @@ internal sealed class DocumentReader
         var paths = filter.Properties.ToDictionary(
             static name => name, name => PathOf(_schema.Find(name)?.Path ?? name, name), StringComparer.Ordinal);
         var valueOf = (string name) => _stored.TryRender(paths[name], allMatches: false, out var value) ? value : null;
-        return () => filter.IsTrue(valueOf, _schema);
+        return () => filter.IsTrue(valueOf, _stored.Budget, _schema);
     }
 
     private double ReadScore()

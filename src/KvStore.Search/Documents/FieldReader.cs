@@ -13,6 +13,9 @@ internal sealed class FieldReader(Field field, ValuePath path, StoredKey stored)
 {
     private const int ParsedBytesPerStep = 4;
 
+    /// <summary>Queries wait while a document is indexed, and an insertion takes up to a millisecond.</summary>
+    private const int MaxGraphVectors = 4096;
+
     public string? ReadHash(out FieldValues values)
     {
         values = default;
@@ -43,6 +46,8 @@ internal sealed class FieldReader(Field field, ValuePath path, StoredKey stored)
             _ => (isBooleanTag ? JsonKind.Boolean : JsonKind.String, "strings"),
         };
         items = items.FindAll(static item => item.Kind != JsonKind.Null);
+        if (field.Vector is { IsHnsw: true } && items.Count > MaxGraphVectors)
+            return $"More than {MaxGraphVectors} vectors";
         var array = NewArray(items.Count);
         for (var i = 0; i < items.Count; i++)
         {

@@ -10,6 +10,9 @@ internal sealed class ValueLoader
     /// <summary>Bounds the time and memory of one read, which no other client can interrupt.</summary>
     public const int MaxBytes = 32 << 20;
 
+    /// <summary>Parsing cannot be interrupted, and a parsed path takes about fifty times its length.</summary>
+    private const int MaxPathBytes = 256 << 10;
+
     private readonly StoredKey _stored;
     private readonly List<(ValuePath Path, string Name)> _wanted = [];
     private readonly List<(string, string?)> _values = [];
@@ -18,6 +21,8 @@ internal sealed class ValueLoader
 
     public ValueLoader(IndexSchema schema, Load load, int maxBytes = MaxBytes)
     {
+        if (load.Values.Sum(static value => (long)value.Path.Length) > MaxPathBytes)
+            throw new SearchException($"ERR the paths of RETURN or LOAD may have at most {MaxPathBytes} bytes in all");
         _stored = new(schema.IsJson, maxBytes);
         (_isWholeHash, _allMatches) = (load.IsWhole && !schema.IsJson, load.AllMatches);
         if (load.IsWhole && schema.IsJson)

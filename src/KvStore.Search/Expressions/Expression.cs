@@ -25,8 +25,9 @@ internal sealed class Expression
 
     /// <summary>False also if a value has the wrong type, or the computation exceeds its bounds.</summary>
     /// <param name="valueOf">Returns null for a missing property.</param>
+    /// <param name="budget">Is charged afterwards, so that the result does not depend on it.</param>
     /// <param name="schema">Its numeric fields are compared with each other as numbers.</param>
-    public bool IsTrue(Func<string, string?> valueOf, IndexSchema? schema = null)
+    public bool IsTrue(Func<string, string?> valueOf, Budget budget, IndexSchema? schema = null)
     {
         var row = new Value[_properties.Count];
         for (var i = 0; i < row.Length; i++)
@@ -36,13 +37,18 @@ internal sealed class Expression
             if (schema?.Find(_properties[i])?.Type == FieldType.Numeric && row[i].AsNumber() is { } number)
                 row[i] = number;
         }
+        var own = new Budget(MaxSteps);
         try
         {
-            return _formula(row, new Allowance(new Budget(MaxSteps))).IsTrue;
+            return _formula(row, new Allowance(own)).IsTrue;
         }
         catch (Exception error) when (error is SearchException or TimeoutException)
         {
             return false;
+        }
+        finally
+        {
+            budget.Spend(own.Steps);
         }
     }
 

@@ -144,4 +144,24 @@ public sealed class DocumentReaderTests : DocumentTests
     [InlineData("$[?(@=~'a')]", "ERR the operator =~ in a JSON path is not supported")]
     public void A_bad_path_is_refused(string path, string error) =>
         Should.Throw<SearchException>(() => new DocumentReader(Schema(path: path))).Message.ShouldBe(error);
+
+    [Fact]
+    public void The_work_of_a_filter_counts_towards_the_budget()
+    {
+        Run($"HSET k a {new string('x', 2_000)}");
+
+        Read(Schema() with { Filter = "exists(@f)" }, new(1_000)).Fields.ShouldNotBeNull();
+        Should.Throw<TimeoutException>(() => Read(Schema() with { Filter = "contains(@f,@f)" }, new(1_000)));
+    }
+
+    [Theory]
+    [InlineData(4096, null)]
+    [InlineData(4097, "More than 4096 vectors in attribute 'f'")]
+    public void The_vectors_that_a_document_adds_to_a_graph_are_bounded(int count, string? failure)
+    {
+        var field = new Field(0, "$", "f", FieldType.Vector) { Vector = new(true, VectorType.Int8, 1, Metric.L2) };
+        Run($"JSON.SET k $ [{string.Join(',', Enumerable.Repeat("[1]", count))}]");
+
+        Read(new("i", [field]) { IsJson = true }).Failure.ShouldBe(failure);
+    }
 }

@@ -49,6 +49,14 @@ public sealed class ValueLoaderTests : DocumentTests
         Load("a", new(IsWhole: false, [("a", "a")])).ShouldBe([("a", "x")]);
     }
 
+    [Fact]
+    public void The_length_of_all_paths_is_bounded()
+    {
+        var load = new Load(IsWhole: false, [.. Enumerable.Repeat(("$." + new string('a', 60_000), "a"), 5)]);
+
+        Should.Throw<SearchException>(() => Load("$.a", load)).Message.ShouldContain("262144 bytes");
+    }
+
     private (string, string?)[]? Load(string indexedPath, Load load) =>
         new ValueLoader(Schema(path: indexedPath), load, maxBytes: 1_000).Read(Keyspace, "k", new());
 }

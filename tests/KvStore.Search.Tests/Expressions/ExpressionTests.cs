@@ -71,9 +71,9 @@ public sealed class ExpressionTests
         var schema = new IndexSchema("i", [new Field(0, "a", "a", FieldType.Numeric)]);
 
         filter.Properties.ShouldBe(["a", "b"]);
-        filter.IsTrue(name => name == "a" ? "9" : "10", schema).ShouldBeTrue();
-        filter.IsTrue(name => name).ShouldBeFalse();
-        filter.IsTrue(_ => null).ShouldBeFalse();
+        filter.IsTrue(name => name == "a" ? "9" : "10", new(), schema).ShouldBeTrue();
+        filter.IsTrue(name => name, new()).ShouldBeFalse();
+        filter.IsTrue(_ => null, new()).ShouldBeFalse();
     }
 
     [Trait("Category", FuzzRuns.Category)]
