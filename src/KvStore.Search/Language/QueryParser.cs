@@ -198,7 +198,7 @@ internal sealed partial class QueryParser
     {
         if (_scanner.Peek() != '=' || !_scanner.Take("=>", "{"))
             return query;
-        var (weight, slop, isOrdered) = (1.0, -1, false);
+        var (weight, slop, isOrdered) = (1.0, _options.Slop, _options.IsOrdered);
         foreach (var (name, value) in Attributes())
         {
             if (name == "WEIGHT")
@@ -216,7 +216,8 @@ internal sealed partial class QueryParser
         }
         if (query is null)
             return null;
-        query = Proximity.Apply(query, slop, isOrdered);
+        // An intersection that stayed one would be ordered by INORDER later.
+        query = Proximity.Apply(query, slop < 0 && _options.IsOrdered ? Proximity.MaxSlop : slop, isOrdered);
         return weight == 1 ? query : new Query.Weighted(query, weight);
     }
 

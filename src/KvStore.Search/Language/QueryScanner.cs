@@ -84,9 +84,7 @@ internal sealed class QueryScanner(string text, QueryOptions options)
     {
         RequireDialect2("a parameter");
         Expect("$");
-        var value = options.Parameter(Name());
-        _bytes = Bounded((long)_bytes + value.Length);
-        return value;
+        return Substitute(Name());
     }
 
     /// <summary>A number, name or parameter, as in brackets and attributes.</summary>
@@ -114,7 +112,8 @@ internal sealed class QueryScanner(string text, QueryOptions options)
         if (options.Dialect > 1 && At(Position) == 'w' && IsQuote(Position + 1))
         {
             Position++;
-            return new(Quoted(), PatternKind.Wildcard);
+            var wildcard = Quoted();
+            return new(wildcard is ['$', .. var name] ? Substitute(name) : wildcard, PatternKind.Wildcard);
         }
         var isSuffix = Take("*");
         var quoted = IsQuote(Position) ? Quoted() : null;
@@ -141,6 +140,13 @@ internal sealed class QueryScanner(string text, QueryOptions options)
         for (var i = 0; i < raw.Length; i++)
             result.Append(raw[i] == '\\' && i + 1 < raw.Length && IsEscapable(raw[i + 1]) ? raw[++i] : raw[i]);
         return result.ToString();
+    }
+
+    private string Substitute(string name)
+    {
+        var value = options.Parameter(name);
+        _bytes = Bounded((long)_bytes + value.Length);
+        return value;
     }
 
     private char At(int index) => index < text.Length ? text[index] : End;

@@ -73,6 +73,10 @@ public sealed class QueryParserTests
     [InlineData("x @c:{z} y", "SLOP 1", "and(near1(x y) {z})")]
     [InlineData("x y", "INORDER", "phrase1000000000(x y)")]
     [InlineData("x", "FILTER n 1 +inf GEOFILTER g 1 2 3 m INKEYS 2 k l", "and(x [1 ∞] circle(1 2 3) keys(k l))")]
+    [InlineData("(x y)=>{$slop: 1}", "INORDER", "phrase1(x y)")]
+    [InlineData("(x y)=>{$inorder: true}", "SLOP 2", "phrase2(x y)")]
+    [InlineData("(x y)=>{$inorder: false}", "INORDER", "near1000000000(x y)")]
+    [InlineData("@c:{w'$odd'}", "", "{Wildcard<x}|y*>}")]
     public void Options_shape_the_query(string query, string options, string expected) =>
         Parse(query, options).ShouldBe(expected);
 
