@@ -5,6 +5,8 @@ namespace KvStore.Search.Indexing;
 /// <summary>Counts hits, and keeps the first few of an order.</summary>
 internal sealed class TopHits(Order order, int limit, Budget budget) : IComparer<Hit>
 {
+    private const int ComparedBytesPerStep = 128;
+
     private readonly List<Hit> _hits = [];
 
     // Replaces the list once the limit is exceeded. Its root is the last of the kept hits.
@@ -38,7 +40,7 @@ internal sealed class TopHits(Order order, int limit, Budget budget) : IComparer
     /// <summary>The reverse of the order.</summary>
     public int Compare(Hit x, Hit y)
     {
-        budget.Spend();
+        budget.Spend(1 + ((x.Key.Length + (x.SortText?.Length ?? 0)) / ComparedBytesPerStep));
         return order.Compare(y, x);
     }
 }

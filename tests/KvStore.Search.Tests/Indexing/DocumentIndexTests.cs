@@ -82,6 +82,23 @@ public sealed class DocumentIndexTests
         (_index.Count, _index.Terms).ShouldBe((0, 0));
     }
 
+    [Fact]
+    public void Sorting_long_values_counts_their_bytes()
+    {
+        FieldValues[] values = [default, default, One(new string('x', 100_000)), default];
+        _index.Apply([new("a", values), new("b", values)]);
+        var sorted = new Selection(new Query.All()) { Order = new(OrderKind.Field, Field: Tag) };
+        Should.Throw<TimeoutException>(() => _index.Select(sorted, null, new(500)));
+    }
+
+    [Fact]
+    public void Nested_weights_do_not_overflow()
+    {
+        _index.Apply([Article("a", "foo", "") with { Score = 0 }]);
+        Find(new int[40].Aggregate((Query)Word("foo"), (part, _) => new Query.Weighted(part, 1e9)))
+            .Single().Score.ShouldBe(0);
+    }
+
     private static FieldValues One<T>(T value) => new(new[] { value });
 
     private static Document Article(string key, string title, string body) =>

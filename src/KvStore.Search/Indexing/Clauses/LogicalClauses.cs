@@ -69,5 +69,7 @@ internal sealed class WeightedClause(Clause part, double weight) : Clause
 
     public override void Collect(List<int> ids, Budget budget) => part.Collect(ids, budget);
 
-    public override double? Score(Row row, Budget budget) => part.Score(row, budget) * weight;
+    // Nested weights must not reach infinity, which a factor of 0 would turn into NaN.
+    public override double? Score(Row row, Budget budget) =>
+        part.Score(row, budget) is { } score ? Math.Min(score * weight, float.MaxValue) : null;
 }

@@ -38,7 +38,7 @@ internal sealed class PhraseClause(Query.Phrase phrase, WordClause[][] words) : 
 
     private bool IsIn(Field field, ReadOnlySpan<int> text, Budget budget)
     {
-        budget.Spend();
+        budget.Spend(words.Length);
         Array.Fill(_starts, None);
         for (var position = 0; position < text.Length; position++)
         {
