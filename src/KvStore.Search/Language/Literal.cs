@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Commands.Families.Geo;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Language;
@@ -51,7 +52,10 @@ internal static class Literal
     /// <summary>Reads <c>longitude latitude radius unit</c>.</summary>
     public static (Location Center, double RadiusMeters) Circle(ArgumentReader reader)
     {
-        var center = new Location(reader.Number("longitude", -180, 180), reader.Number("latitude", -90, 90));
+        // As in GEOSEARCH: the cells around a centre outside the map would not cover its circle.
+        var center = new Location(
+            reader.Number("longitude", -GeoPoint.MaxLongitude, GeoPoint.MaxLongitude),
+            reader.Number("latitude", -GeoPoint.MaxLatitude, GeoPoint.MaxLatitude));
         var radius = reader.Number("radius", 0, float.MaxValue);
         return (center, radius * reader.Next("unit").ToUpperInvariant() switch
         {

@@ -88,6 +88,7 @@ public sealed class QueryParserTests
     [InlineData("@c:{x|}", "expected a tag")]
     [InlineData("@n:[1 nan]", "must be numbers")]
     [InlineData("@g:[181 0 1 m]", "longitude")]
+    [InlineData("@g:[0 90 600 km]", "latitude")]
     [InlineData("@t:(@n:[1 2])", "Syntax error")]
     [InlineData("x @none:y", "Unknown field at offset 2 near none")]
     [InlineData("@t:{x}", "expected one TAG field")]
