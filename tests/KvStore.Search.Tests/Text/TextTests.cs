@@ -68,5 +68,24 @@ public sealed class TextTests
     public void An_edit_is_one_character() =>
         new TermMatcher(new("cafe", PatternKind.Fuzzy, 1), new()).IsMatch(Bytes("café")).ShouldBeTrue();
 
+    // An exception would fail the index again each time that it is rebuilt.
+    [Trait("Category", FuzzRuns.Category)]
+    [Theory]
+    [InlineData("basque catalan french italian portuguese romanian spanish", "aeiouáéíãçăşţbcdgklmnqrstz'~")]
+    [InlineData("danish dutch english german irish norwegian swedish", "aeiouyäøßbdfghlmnrst'-")]
+    [InlineData("finnish hungarian turkish", "aeiouyäöüıáéşcdjklmnrstz")]
+    [InlineData("russian", "аеиоуыяьйвлмнстш")]
+    [InlineData("armenian", "աեիոըւնրցվմք")]
+    public void Any_word_has_a_stem(string languages, string letters)
+    {
+        var (random, names) = (new Random(63), languages.Split(' '));
+        for (var i = FuzzRuns.Of(20_000) * names.Length; i > 0; i--)
+        {
+            var (language, word) = (names[i % names.Length], random.GetItems<char>(letters, random.Next(1, 9)));
+            if (Record.Exception(() => Stemmer.Stem(language, Bytes(new(word)))) is { } error)
+                Assert.Fail($"{language} {new string(word)}: {error}");
+        }
+    }
+
     private static string Bytes(string text) => Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
 }
