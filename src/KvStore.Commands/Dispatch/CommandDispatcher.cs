@@ -4,6 +4,7 @@ using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Remote;
 using KvStore.Commands.Remote.Caller;
+using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Statistics;
@@ -195,6 +196,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             : waiting is Removal removal ? RemovalRunner.Resume(removal, ref context)
             : waiting is BlockedClient client ? _blocked.Resume(client, batch, ref context)
             : waiting is DefinitionWait definition ? DefinitionChanges.Resume(definition, ref context)
+            : waiting is GatherStart start ? Remote.Router.Scatter(start, ref context)
             : null;
         var verdict = resumed ?? (_blocking is null
             ? _admission.Decide(spec, ref context, in state)

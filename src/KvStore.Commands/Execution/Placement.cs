@@ -93,7 +93,7 @@ internal sealed class Placement
     {
         var reach = ReachOf(spec);
         // The command covers all that the group owns, so not while a fence hides keys that the sender sees as moved.
-        if (reach == Reach.Database && !session.ExpectedRegion.IsEmpty)
+        if (!session.ExpectedRegion.IsEmpty)
             return session.ExpectedRegion == _groups.Served && _groups.Served == _groups.Owned;
         if (reach is Reach.None or Reach.Node or Reach.AllNodes || !_groups.IsRouting)
             return true;

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -55,15 +56,32 @@ internal sealed class IndexCatalog(Replica replica)
         {
             if (context.Spec.Name == "ft._list")
                 List(in context);
-            else if (IndexChanges.Put(in context, ChangesOf(in context)) is { } error)
-                context.ExceedLimit(error);
+            else if (!context.Session.ExpectedRegion.IsEmpty)
+                DropPart.Run(in context);
+            else if (context.Spec.Name is "ft.dropindex" or "ft.drop")
+                Drop(ref context, ArgumentsOf(in context));
             else
-                context.Reply.Ok();
+                Put(in context, ChangesOf(in context, ArgumentsOf(in context)));
         }
         catch (SearchException error)
         {
             context.Reply.Error(error.Message);
         }
+    }
+
+    /// <summary>Whether an index has been neither changed nor dropped.</summary>
+    public bool Has(IndexSchema schema) => Schemas.Contains(schema, ReferenceEqualityComparer.Instance);
+
+    /// <summary>Removes an index and its aliases, and replies.</summary>
+    public void Remove(ref readonly CommandContext context, string name) =>
+        Put(in context, [.. _entries.Keys.Where(key => TargetOf(key) == name).Select(static key => (key, ""))]);
+
+    private static void Put(ref readonly CommandContext context, List<(string Name, string Text)> changes)
+    {
+        if (IndexChanges.Put(in context, changes) is { } error)
+            context.ExceedLimit(error);
+        else
+            context.Reply.Ok();
     }
 
     private static string Shown(string word) => word[..Math.Min(word.Length, MaxNameBytes)];
@@ -120,23 +138,25 @@ internal sealed class IndexCatalog(Replica replica)
             context.Reply.Bulk(Encoding.Latin1.GetBytes(name));
     }
 
-    private List<(string Name, string Text)> ChangesOf(ref readonly CommandContext context)
+    private static string[] ArgumentsOf(ref readonly CommandContext context)
     {
         var args = new string[context.Count];
         args[0] = context.Spec.Name.ToUpperInvariant();
         for (var i = 1; i < args.Length; i++)
             args[i] = Encoding.Latin1.GetString(context[i]);
-        return args[0] switch
+        return args;
+    }
+
+    private List<(string Name, string Text)> ChangesOf(ref readonly CommandContext context, string[] args) =>
+        args[0] switch
         {
             "FT.CREATE" => [Create(in context, args)],
             "FT.ALTER" => [Alter(in context, args)],
-            "FT.DROPINDEX" or "FT.DROP" => Drop(in context, args),
             "FT.ALIASADD" => [PutAlias(in context, args[1], args[2], replaces: false)],
             "FT.ALIASUPDATE" => [PutAlias(in context, args[1], args[2], replaces: true)],
             "FT.ALIASDEL" => [DeleteAlias(in context, args[1])],
             _ => throw SearchException.Unsupported(args[0]),
         };
-    }
 
     private (string, string) Create(ref readonly CommandContext context, string[] args)
     {
@@ -161,15 +181,18 @@ internal sealed class IndexCatalog(Replica replica)
         return (args[1], text);
     }
 
-    private List<(string, string)> Drop(ref readonly CommandContext context, string[] args)
+    private void Drop(ref CommandContext context, string[] args)
     {
         var name = TargetOf(args[1]);
         var index = FindIndex(name) ?? throw new SearchException("Unknown Index name");
         var deletesDocuments = DeletesDocuments(args);
         IndexAccess.Require(in context, index.Schema, writes: deletesDocuments);
-        if (deletesDocuments)
-            throw SearchException.Unsupported(args[0] == "FT.DROP" ? "FT.DROP without KEEPDOCS" : "DD");
-        return [.. _entries.Keys.Where(key => TargetOf(key) == name).Select(static key => (key, ""))];
+        if (!deletesDocuments)
+            Remove(in context, name);
+        else if (context.IsNested)
+            throw SearchException.Unsupported("deleting an index's documents (DD) in a transaction");
+        else
+            context.Suspend(new GatherStart(new DropGather(this, Resolve(name), index.Text)));
     }
 
     private (string, string) PutAlias(ref readonly CommandContext context, string alias, string target, bool replaces)

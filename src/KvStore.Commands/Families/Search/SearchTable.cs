@@ -50,6 +50,8 @@ internal static class SearchTable
             Syntax = syntax,
             Summary = summary,
             Complexity = cost,
+            // The parts that delete an index's documents have one argument more than a client may send.
+            IsConditional = name is "dropindex" or "drop" ? static arguments => arguments.Count == 4 : null,
             Since = "0.4.0",
             SinceProtocol = ProtocolVersion.LastingFaults,
         };

@@ -71,6 +71,14 @@ internal sealed class Router(
             : ToLeader(kind, batch, ref context);
     }
 
+    /// <summary>Sends the first parts of a command that has asked to be split.</summary>
+    public Verdict Scatter(GatherStart start, ref CommandContext context)
+    {
+        var client = targets.RoutesOf(context.Session);
+        client.Gather = start.Gather;
+        return scatterer.Continue(client, ref context);
+    }
+
     private Verdict ToLeader(VerdictKind kind, CommandBatch batch, ref CommandContext context)
     {
         var (spec, session, own) = (context.Spec, context.Session, replica.Groups.Name);

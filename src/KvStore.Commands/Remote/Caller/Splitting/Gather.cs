@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
@@ -38,4 +39,13 @@ internal abstract class Gather
 
     /// <summary>Writes the reply to the whole command, or suspends it to be called again.</summary>
     public abstract void Join(ref CommandContext context);
+}
+
+/// <summary>Suspends a command to have it go on as a <see cref="Gather"/>. Its method does not run again.</summary>
+internal sealed class GatherStart(Gather gather) : SliceWait
+{
+    public Gather Gather => gather;
+
+    /// <inheritdoc/>
+    public override bool IsBlocked => false;
 }

@@ -1,0 +1,76 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Remote.Caller;
+using KvStore.Commands.Remote.Caller.Splitting;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Protocol.Resp;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Catalog;
+
+/// <summary>
+/// FT.DROPINDEX with DD, on its client's node. Each group runs one <see cref="DropPart"/> after another, until every
+/// range was scanned by its owner. The definition goes last, so a command that has failed can be repeated.
+/// </summary>
+internal sealed class DropGather(IndexCatalog catalog, IndexSchema schema, string definition) : Gather
+{
+    private const string Changed =
+        "ERR the index was changed or dropped meanwhile; some of its documents may have been deleted";
+
+    private readonly Dictionary<string, ulong> _cursors = new(StringComparer.Ordinal);
+    private KeyRegion _scanned;
+    private SlotMap? _map;
+
+    /// <inheritdoc/>
+    public override bool ExpectsRegion => true;
+
+    /// <inheritdoc/>
+    public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
+    {
+        if (RefusalOf(in context) is not null)
+            return [];
+        // A group may have gained keys before its cursor. Other pins give regions another meaning.
+        if (_map?.Epoch != map.Epoch)
+            _cursors.Clear();
+        if (_map?.Pins.HasSameKeys(map.Pins) == false)
+            _scanned = KeyRegion.None;
+        _map = map;
+        List<Part> parts = [];
+        foreach (var group in map.Groups)
+        {
+            var left = group.Owned.Within(map.Pins.RegionOf(0)).Without(_scanned).Ranges;
+            if (left.IsEmpty)
+                continue;
+            var cursor = _cursors.GetValueOrDefault(group.Name, ulong.TrailingZeroCount(left.Bits));
+            parts.Add(new(group.Name, DropPart.Of(in context, definition, cursor), group.Owned, []));
+        }
+        return parts;
+    }
+
+    /// <inheritdoc/>
+    public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply)
+    {
+        var cursor = _cursors[handle.Link.Group] = (ulong)RespValues.NumberOf(reply);
+        var passed = cursor == 0 ? RangeSet.All : new((1UL << CursorTag.RangeOf(cursor)) - 1);
+        _scanned = _scanned.With(handle.Region.InRanges(passed));
+        // It may outlast any number of moves, as long as it makes progress.
+        handle.Client.Session.Bounces = default;
+    }
+
+    /// <inheritdoc/>
+    public override void Join(ref CommandContext context)
+    {
+        if (RefusalOf(in context) is { } refusal)
+            context.Reply.Error(refusal);
+        else
+            catalog.Remove(in context, schema.Name);
+        if (context.Reply.HasError)
+            context.Statistics.CountError(context.Reply);
+    }
+
+    private string? RefusalOf(ref readonly CommandContext context) =>
+        (context.Server.Loading ? Errors.Loading : context.Server.WriteRefusal) is { } refusal
+            ? Errors.AppliedInPart(refusal)
+            : catalog.Has(schema) ? null : Changed;
+}
