@@ -18,7 +18,7 @@ internal readonly record struct Walk(Point Target, int Ef, Budget Budget)
 internal sealed partial class Graph
 {
     // After this much of a vector, the processor's own prefetcher takes over.
-    private const int PrefetchBytes = 256;
+    private const int PrefetchBytes = 4096;
     private const int CacheLineBytes = 64;
 
     /// <summary>Null if the walk used up its visits or reached too few points. The graph must not be empty.</summary>
@@ -47,10 +47,14 @@ internal sealed partial class Graph
             if (frontier.Visits > walk.MaxVisits)
                 return null;
             walk.Budget.Spend((neighbours.Length + 1L) * space.Steps);
+            // Most of a search is spent waiting for memory, so the next vector loads while one is compared.
             foreach (var node in neighbours)
-                Prefetch(_nodes[node].Point.Blob);
-            foreach (var node in neighbours)
+                Prefetch(node, CacheLineBytes);
+            for (var i = 0; i < neighbours.Length; i++)
             {
+                if (i + 1 < neighbours.Length)
+                    Prefetch(neighbours[i + 1], PrefetchBytes);
+                var node = neighbours[i];
                 var distance = space.Distance(walk.Target, _nodes[node].Point, frontier.Limit);
                 if (frontier.Admits(distance))
                     frontier.Add(node, distance, IsWanted(walk, node));
@@ -61,13 +65,14 @@ internal sealed partial class Graph
 
     private bool IsWanted(in Walk walk, int node) => walk.Accepts is null || _nodes[node].Point.HasAny(walk.Accepts);
 
-    private static unsafe void Prefetch(byte[] blob)
+    private unsafe void Prefetch(int node, int maxBytes)
     {
         if (!Sse.IsSupported)
             return;
+        var blob = _nodes[node].Point.Blob;
         fixed (byte* start = blob)
         {
-            for (var offset = 0; offset < Math.Min(blob.Length, PrefetchBytes); offset += CacheLineBytes)
+            for (var offset = 0; offset < Math.Min(blob.Length, maxBytes); offset += CacheLineBytes)
                 Sse.Prefetch0(start + offset);
         }
     }

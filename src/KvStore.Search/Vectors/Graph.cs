@@ -16,6 +16,9 @@ internal sealed partial class Graph(VectorSpace space, VectorOptions options)
     // Enough for 16 million nodes at the smallest M.
     private const int MaxLayers = 24;
 
+    // Without this bound, the work of a removal would grow with the cube of M.
+    private const int MaxRepairLinks = 16;
+
     private const int None = -1;
 
     private readonly int _m = Math.Max(2, options.M);
@@ -85,7 +88,7 @@ internal sealed partial class Graph(VectorSpace space, VectorOptions options)
         {
             int[] linked = [.. LinksOf(neighbour, layer).Outgoing.Nodes];
             var candidates = ByDistance(neighbour, [.. linked.Union(targets).Where(other => other != neighbour)]);
-            foreach (var other in Diverse(candidates, _m))
+            foreach (var other in Diverse(candidates, Math.Min(_m, MaxRepairLinks)))
             {
                 Link(neighbour, other, layer);
                 Link(other, neighbour, layer);

@@ -16,7 +16,7 @@ internal sealed class VectorSpace(VectorOptions options)
     private readonly int _chunkBytes = ChunkElements * (options.BlobBytes / options.Dimensions);
 
     /// <summary>The steps of a <see cref="Budget"/> that one distance takes, with its cache misses.</summary>
-    public int Steps { get; } = 3 + (Math.Max(options.BlobBytes, options.Dimensions * sizeof(float)) / 192);
+    public int Steps { get; } = 3 + (options.Dimensions / (options.Type == VectorType.Float32 ? 48 : 24));
 
     /// <summary>The bound below which a distance is zero, or less than the given one, despite rounding.</summary>
     public double ClearlyBelow(double distance)
