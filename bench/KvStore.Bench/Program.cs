@@ -9,7 +9,7 @@ Part[] all =
 [
     .. Throughput.Parts, .. Lifecycle.Parts, Growth.Part, .. Collections.Parts, Patterns.Part, Sharding.Part,
     Importing.Part, .. Footprint.Parts, .. Resting.Parts, Bitmaps.Part, HitRates.Part, Features.Part, Cliffs.Part,
-    .. ThreeNodes.Parts,
+    .. ThreeNodes.Parts, .. Searching.Parts,
 ];
 var names = new Argument<string[]>("PART")
 {
@@ -57,6 +57,7 @@ var root = new RootCommand(
       PATH=$PATH:~/peers/bin    # last, because Valkey's package also has a redis-server
     Valkey runs the JSON rows only if KV_JSON_MODULE is the path of valkey-json's libjson.so.
     The rows of job queues need sidekiq, and Node.js with npm for BullMQ.
+    `search` runs all search parts. Vectors need Debian's dataset-fashion-mnist, and Redis 8 as redis8-server.
     """)
 {
     names, rounds, scale, rows, commands, sizes, levels, output, other, Budget.CreateCommand(),
