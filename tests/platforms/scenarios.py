@@ -42,6 +42,23 @@ def read_samples(node, database=0):
         expect(node.ask(f"SELECT {database}", read), reply)
 
 
+def write_documents(node):
+    """Writes enough vectors for a graph, each long enough for SIMD."""
+    node.ask("FT.CREATE docs PREFIX 1 doc: SCHEMA text TEXT v VECTOR HNSW 8 TYPE UINT8 DIM 48 DISTANCE_METRIC L2 M 4",
+             *(f"HSET doc:{i} text running v {str(i) * 16}" for i in range(100, 500)))
+
+
+def search_documents(node):
+    def is_indexed():
+        info = node.ask("FT.INFO docs")
+        return int(info[info.index("indexing") + 1]) == 0
+
+    wait_until(is_indexed, "the documents are indexed")
+    options = f"PARAMS 2 v {'123' * 15}124 RETURN 1 distance DIALECT 2 TIMEOUT 60000".split()
+    expect(node.ask(["FT.SEARCH", "docs", "runs=>[KNN 1 @v $v AS distance]", *options]),
+           [1, "doc:123", ["distance", "1"]])
+
+
 def single_node(system):
     options = ("--set", 'kv.data-folder="kv data/é"', "--set", "kv.log.fsync=always")
     node = Node(system, 1, *options).start().await_serving()
@@ -62,6 +79,9 @@ def single_node(system):
     system.kv("restore", "backup", "--at", node.port)
     read_samples(node)
     yield "kv makes and restores a backup"
+    write_documents(node)
+    search_documents(node)
+    yield "search stems words and finds the nearest vector"
     node.ask("SAVE")
     write_samples(node, 1)
     node.stop(signal.SIGKILL)
@@ -73,6 +93,7 @@ def single_node(system):
     node.system = linux()
     read_samples(node.start().await_serving())
     read_samples(node, 1)
+    search_documents(node)
     expect(node.stop(signal.SIGTERM), 0)
     yield "Linux x64 opens the folder"
 
