@@ -16,7 +16,7 @@ namespace KvStore.Search;
 /// <summary>Runs the FT commands of one store, and keeps its indexes up to date. Used on the store's turn.</summary>
 public sealed class SearchService : ISearch, IDisposable
 {
-    /// <summary>All clients wait for a query in a transaction or script.</summary>
+    /// <summary>All clients wait for the queries of a transaction or script, which share this limit.</summary>
     private const long MaxBlockingMs = 1_000;
 
     private readonly CommandParts _parts;
@@ -25,6 +25,7 @@ public sealed class SearchService : ISearch, IDisposable
     private readonly QueryRuns _runs;
     private readonly Cursors _cursors;
     private long _mapChanges;
+    private (long TurnMs, double SpentMs) _blocking;
 
     /// <summary>Creates the service. Its owner calls <see cref="Tick"/> and <see cref="RunTurn"/>.</summary>
     public SearchService(CommandParts parts, ISearchHost host)
@@ -114,7 +115,7 @@ public sealed class SearchService : ISearch, IDisposable
         _runs.Resume();
         if (_indexes.Advance() || _indexes.HasWork)
             _runs.Host.RequestTurn();
-        _parts.Views.Replica.Data.Writes.CountDerived(Figures.Bytes);
+        _parts.Views.Replica.Data.Writes.CountDerived(Figures.Bytes, _indexes.SourceBytes);
     }
 
     /// <summary>Ends the queries, so that their jobs stop.</summary>
@@ -149,7 +150,10 @@ public sealed class SearchService : ISearch, IDisposable
         var (index, mapChanges) = (_indexes.Find(Encoding.Latin1.GetString(context[1])), _mapChanges);
         var query = Parse(index.Schema, context.Arguments, in context);
         var mayWait = !context.IsNested && context.MayRunInSlices;
-        var timeoutMs = mayWait ? TimeoutOf(query) : Math.Min(TimeoutOf(query), MaxBlockingMs);
+        if (_blocking.TurnMs != context.Replica.ElapsedMs)
+            _blocking = (context.Replica.ElapsedMs, 0);
+        var timeoutMs =
+            Math.Clamp(mayWait ? long.MaxValue : MaxBlockingMs - (long)_blocking.SpentMs, 0, TimeoutOf(query));
         var run = new QueryRun(_runs, context.Session, began, timeoutMs)
         {
             MayWait = mayWait,
@@ -158,6 +162,7 @@ public sealed class SearchService : ISearch, IDisposable
         var isCommitted = context.Replica.Scope is { HasUncommittedWrites: false, IsDrafting: false };
         var view = new IndexView(index, run, Visibility.Of(in context), isCommitted);
         run.Start(query.Run(view, isPart: !context.Session.ExpectedRegion.IsEmpty));
+        _blocking.SpentMs += mayWait ? 0 : run.ElapsedMs;
         if (!run.IsOver && index.HasWork)
             _runs.Host.RequestTurn();
         return run;

@@ -61,18 +61,20 @@ internal sealed class Backlog(DocumentReader reader, KeyType type, ReplicaData d
     {
         for (; _expiring.HasDue(data.NowMs); budget.Spend(10))
             Changed.Add(_expiring.Take());
-        var unscanned = new ChangedKeys();
+        var (unscanned, passed) = (new ChangedKeys(), 0L);
         for (var next = _cursor; next is { } cursor;)
-            next = Scan(cursor, unscanned, budget);
+            next = Scan(cursor, unscanned, budget, ref passed);
         return Changed.All.Concat(unscanned.All);
     }
 
     /// <summary>Collects a step of the keys with the index's prefixes and type. Returns null at the end.</summary>
-    public ulong? Scan(ulong cursor, ChangedKeys keys, Budget budget)
+    public ulong? Scan(ulong cursor, ChangedKeys keys, Budget budget, ref long passed)
     {
-        budget.Spend(10 * KeysPerStep);
         var visitor = new Visitor(reader, type, keys);
-        return Scan(cursor, KeysPerStep, ref visitor);
+        var next = Scan(cursor, KeysPerStep, ref visitor);
+        passed += visitor.Visited;
+        budget.Spend(10 * (visitor.Visited + 1));
+        return next;
     }
 
     /// <summary>Reads the key that has waited longest.</summary>

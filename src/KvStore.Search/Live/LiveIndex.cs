@@ -68,6 +68,9 @@ internal sealed class LiveIndex
 
     public bool HasReaders => _readers.Count > 0;
 
+    /// <summary>True if the current readers must stop, because they have held up other queries for too long.</summary>
+    public bool StopsReaders { get; set; }
+
     /// <summary>About how many keys it is behind the data.</summary>
     public long Lag => Backlog.Changed.Added - Applied.Position + Backlog.Unscanned;
 
@@ -116,6 +119,7 @@ internal sealed class LiveIndex
     public void Collect()
     {
         _readers.RemoveAll(static job => job.IsDone);
+        StopsReaders &= HasReaders;
         if (_writer is not { IsDone: true } writer)
             return;
         IsRetired |= writer.Error is not null;

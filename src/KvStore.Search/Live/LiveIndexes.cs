@@ -20,6 +20,12 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
     private bool _isListening;
     private int _next;
 
+    // The keyspace's size at some tick, and how far each index must get to reflect it.
+    private (long Bytes, List<(LiveIndex Index, long Position)> Positions) _sample = (0, []);
+
+    /// <summary>The size of the keyspace at a time whose changes are all indexed.</summary>
+    public long SourceBytes { get; private set; }
+
     public SearchFigures Figures => _all.Where(static index => !index.IsRetired).Aggregate(
         default(SearchFigures),
         static (sum, index) => new(
@@ -53,6 +59,11 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
         }
 
         Listen(_all.Count > 0);
+        if (_sample.Positions.TrueForAll(static at => at.Index.IsRetired || at.Index.Applied.Position >= at.Position))
+        {
+            SourceBytes = _sample.Bytes;
+            _sample = (views.Replica.Data.MemoryBytes, _all.ConvertAll(static index => (index, index.WantAll())));
+        }
     }
 
     public void Collect() => _all.ForEach(index => Guard(index, static index => index.Collect()));

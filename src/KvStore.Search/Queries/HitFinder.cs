@@ -58,6 +58,7 @@ internal sealed class HitFinder(IndexView view, Selection selection)
             var end = Math.Min(items.Count, count);
             if (end > MaxHits)
                 throw new SearchException($"ERR the query needs more than {MaxHits} documents; narrow it");
+            view.Run.Keep((long)end * BytesPerHit);
 
             // Nothing is known about the matches beyond the last one that was selected.
             Hit? last = end == 0 || end < count ? null : selection.Nearest is null ? items[end - 1] : items.Max(_rank);
@@ -99,7 +100,7 @@ internal sealed class HitFinder(IndexView view, Selection selection)
             else if (last is null || _rank.Compare(hit, last.Value) <= 0)
             {
                 _loaded.Add(hit);
-                bytes += SizeOf(hit);
+                bytes += SizeOf(hit) - BytesPerHit;
             }
         }
 

@@ -14,16 +14,20 @@ internal delegate T Question<out T>(DocumentIndex documents, Func<string, bool>?
 /// <param name="isCommitted">False if the keyspace has writes that may be undone.</param>
 internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool>? isVisible, bool isCommitted)
 {
-    /// <summary>A query that cannot wait for the index reads this many changed keys itself.</summary>
-    private const int MaxOverlayKeys = 10_000;
+    /// <summary>A query in a transaction or script reads the backlog itself, if it has at most so many keys.</summary>
+    private const int MaxOverlayKeys = 50_000;
 
-    /// <summary>After this, a query stops waiting for a long one that keeps the index from changing.</summary>
-    private const int PatienceMs = 50;
+    /// <summary>After this, so does a query behind a long one that keeps the index from changing.</summary>
+    private const int OverlayAfterMs = 50;
+
+    /// <summary>After this, the long query is stopped.</summary>
+    private const int StopOthersAfterMs = 1_000;
 
     private readonly long _beganAtMs = index.Keyspace.NowMs;
     private HashSet<string>? _reindexed;
     private Batch? _seen;
     private long? _position;
+    private (Batch? Batch, double SinceMs) _heldUp;
 
     public LiveIndex Index => index;
 
@@ -44,11 +48,11 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     {
         if (!run.MayWait)
             index.FinishBatch();
-        if (!HasCaughtUp() && isCommitted)
+        if (!HasCaughtUp() && isCommitted && !run.IsTimeUp)
             index.Advance();
         if (!run.MayWait)
             index.FinishBatch();
-        return () => (HasCaughtUp() || !run.MayWait || IsBehindLongQuery()) && index.IsReadable;
+        return () => (HasCaughtUp() || !run.MayWait || HeldUpMs() >= OverlayAfterMs) && index.IsReadable;
     }
 
     /// <summary>Asks the index once it is up to date. The answers are about different documents.</summary>
@@ -57,7 +61,9 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
         run.Delay = DescribeLag;
         yield return CatchUp();
         var overlay = HasCaughtUp() ? [] : ReadUnindexed();
-        run.Delay = null;
+        if (overlay is null)
+            yield return run.MayWait ? HasOvertaken : throw new SearchException(DescribeLag());
+        (overlay, run.Delay) = (overlay ?? [], null);
         (_seen, _reindexed) = (index.Applied, null);
         var replaced = overlay.Count == 0 ? null : overlay.Select(static d => d.Key).ToHashSet(StringComparer.Ordinal);
         var shows = replaced is null ? isVisible : key => !replaced.Contains(key) && IsVisible(key);
@@ -69,7 +75,9 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
             answers.Add(question(index.Documents, shows, budget));
         });
         index.AddReader(job);
-        yield return () => job.IsDone;
+        yield return () => job.IsDone || index.StopsReaders;
+        if (!job.IsDone)
+            throw new SearchException($"ERR the query was stopped, as it held up others for {StopOthersAfterMs} ms");
         job.ThrowIfFailed();
     }
 
@@ -98,16 +106,35 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
 
     public Document Read(string key, Budget budget) => index.Reader.Read(index.Keyspace, key, budget);
 
-    private bool IsBehindLongQuery() =>
-        index.HasReaders && _position is not null && index.Lag <= LiveIndex.KeysPerBatch && run.ElapsedMs >= PatienceMs;
-
-    private List<Document> ReadUnindexed()
+    // For how long readers have kept the next batch waiting.
+    private double HeldUpMs()
     {
-        var budget = run.NewBudget();
-        var keys = index.Backlog.ListUnread(budget).Distinct(StringComparer.Ordinal).Take(MaxOverlayKeys + 1).ToList();
-        return keys.Count <= MaxOverlayKeys
-            ? keys.ConvertAll(key => Read(key, budget))
-            : throw new SearchException(DescribeLag());
+        if (_heldUp.Batch != index.Applied || !index.HasReaders)
+            _heldUp = (index.Applied, run.ElapsedMs);
+        return run.ElapsedMs - _heldUp.SinceMs;
+    }
+
+    private bool HasOvertaken()
+    {
+        index.StopsReaders |= HeldUpMs() >= StopOthersAfterMs;
+        return HasCaughtUp() && index.IsReadable;
+    }
+
+    // Null if that would keep the store for too long.
+    private List<Document>? ReadUnindexed()
+    {
+        if (index.Lag > (run.MayWait ? LiveIndex.KeysPerBatch : MaxOverlayKeys))
+            return null;
+        try
+        {
+            var budget = run.MayWait ? new Budget(2 * run.StepsPerSlice) : run.NewBudget();
+            var keys = index.Backlog.ListUnread(budget).Distinct(StringComparer.Ordinal).ToList();
+            return keys.ConvertAll(key => Read(key, budget));
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
     }
 
     private string DescribeLag() =>

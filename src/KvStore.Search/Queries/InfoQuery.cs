@@ -60,12 +60,19 @@ internal sealed class InfoQuery(IndexSchema schema) : IndexQuery<IndexFigures>
     // The count must not lag behind the writes: LangChain numbers new keys from it, and would overwrite documents.
     private IEnumerable<Until> CountKeys(IndexView view, List<long> counts)
     {
-        var keys = new ChangedKeys();
+        var (keys, passed) = (new ChangedKeys(), 0L);
         for (ulong? cursor = 0; cursor is not null || keys.Count > 0;)
         {
+            // With tens of millions of keys, an estimate is better than no reply.
+            if (view.Run.ElapsedMs > view.Run.TimeoutMs / 2d)
+            {
+                counts.Add(counts.Sum() * Math.Max(0, view.Index.Keyspace.Count - passed) / Math.Max(passed, 1));
+                yield break;
+            }
+
             var (budget, count) = (view.Run.NewBudget(), 0);
             if (keys.Count == 0)
-                cursor = view.Index.Backlog.Scan(cursor!.Value, keys, budget);
+                cursor = view.Index.Backlog.Scan(cursor!.Value, keys, budget, ref passed);
             while (keys.Count > 0 && budget.Steps < view.Run.StepsPerSlice)
             {
                 var key = keys.Take();

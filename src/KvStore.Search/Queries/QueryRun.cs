@@ -18,6 +18,9 @@ internal delegate bool Until();
 /// <param name="timeoutMs">Its time limit.</param>
 internal sealed class QueryRun(QueryRuns all, ClientSession session, long began, long timeoutMs) : ISuspension
 {
+    /// <summary>A client that has closed only its own direction, as <c>nc</c> does, may still read the reply.</summary>
+    private const int MaxMsWhenGone = 10_000;
+
     private IEnumerator<Until>? _steps;
 
     // Jobs read it, to stop early.
@@ -47,9 +50,11 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     /// <summary>The memory that its results take.</summary>
     public long Bytes { get; private set; }
 
+    public long TimeoutMs => timeoutMs;
+
     public double ElapsedMs => all.Time.GetElapsedTime(began).TotalMilliseconds;
 
-    private bool IsTimeUp => _isOver || ElapsedMs >= timeoutMs;
+    public bool IsTimeUp => _isOver || ElapsedMs >= timeoutMs;
 
     public void Start(IEnumerable<Until> steps)
     {
@@ -61,7 +66,7 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
 
     public void Resume()
     {
-        if (session.Waiting != this || session.Closing || session.IsGone)
+        if (session.Waiting != this || session.Closing || (session.IsGone && ElapsedMs > MaxMsWhenGone))
             End(new SearchException("ERR the query was cancelled"));
         else if (IsOutdated())
             End(error: null);

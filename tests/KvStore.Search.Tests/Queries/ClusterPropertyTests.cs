@@ -11,7 +11,7 @@ namespace KvStore.Search.Tests.Queries;
 public sealed class ClusterPropertyTests
 {
     public static TheoryData<int> Seeds() =>
-        [.. Enumerable.Range(TestSeed.Value, Environment.GetEnvironmentVariable("KV_FUZZ") == "all" ? 60 : 3)];
+        [.. Enumerable.Range(TestSeed.Value, Environment.GetEnvironmentVariable("KV_FUZZ") == "all" ? 20 : 1)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

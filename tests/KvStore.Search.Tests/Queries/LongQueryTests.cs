@@ -28,6 +28,25 @@ public sealed class LongQueryTests : SingleNodeSpec
     }
 
     [Fact]
+    public void A_long_query_is_stopped_if_others_cannot_get_past_it()
+    {
+        var slow = BeginSlow(FirstTwo + " TIMEOUT 60000");
+        Fill(2_000);
+        Client.Begin(CountAll);
+        Cluster.Await(slow).ShouldContain("held up others");
+        Host.HoldsQueries = false;
+        Cluster.Await(Client).ShouldBe("2000");
+    }
+
+    [Fact]
+    public void A_client_that_has_closed_its_direction_gets_its_reply()
+    {
+        var slow = BeginSlow(FirstTwo);
+        (slow.Session.IsGone, Host.HoldsQueries) = (true, false);
+        Cluster.Await(slow).ShouldBe("10 d0 n 0 d1 n 1");
+    }
+
+    [Fact]
     public void A_query_ends_at_its_time_limit() =>
         Cluster.Await(BeginSlow(FirstTwo + " TIMEOUT 300")).ShouldEndWith("ERR Timeout limit was reached (300 ms)");
 

@@ -42,8 +42,13 @@ public sealed partial class ClientWrites
         : Math.Max(limit - _derivedBytes, (long)Math.Ceiling(limit * _keyspaceShare));
 
     /// <summary>Counts the current size of the data that is derived from the keys towards the memory limit.</summary>
-    public void CountDerived(long bytes) =>
-        (_derivedBytes, _keyspaceShare) = (bytes, 1 - ((double)bytes / (bytes + _contents.Keyspace.MemoryBytes)));
+    /// <param name="bytes">Its size.</param>
+    /// <param name="sourceBytes">The size of the keyspace that it reflects, which may have shrunk since.</param>
+    public void CountDerived(long bytes, long sourceBytes)
+    {
+        double keyspace = Math.Max(sourceBytes, _contents.Keyspace.MemoryBytes);
+        (_derivedBytes, _keyspaceShare) = (bytes, keyspace / (keyspace + bytes));
+    }
 
     /// <summary>
     /// Call before a command that may grow the data. False if the memory limit is exceeded and eviction did not free
