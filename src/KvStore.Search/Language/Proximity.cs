@@ -10,26 +10,36 @@ internal static class Proximity
 
     /// <summary>A negative slop allows any distance.</summary>
     public static Query Apply(Query query, int slop, bool isOrdered) =>
-        slop < 0 && !isOrdered ? query : Rewrite(query, slop < 0 ? MaxSlop : slop, isOrdered);
+        slop < 0 && !isOrdered ? query : Rewrite(query, slop < 0 ? MaxSlop : slop, isOrdered, out _);
 
-    private static Query Rewrite(Query query, int slop, bool isOrdered)
+    // One pass, since each level of a query may apply its own attributes to everything below it.
+    private static Query Rewrite(Query query, int slop, bool isOrdered, out bool hasPositions)
     {
-        return query switch
+        var positioned = 0;
+        var rewritten = query switch
         {
-            Query.And all => Join([.. all.Parts.Select(Visit)], slop, isOrdered),
+            Query.And all => Join([.. all.Parts.Select(Visit)], positioned, slop, isOrdered),
             Query.Or any => new Query.Or([.. any.Parts.Select(Visit)]),
             Query.Not negated => new Query.Not(Visit(negated.Part)),
             Query.Optional optional => new Query.Optional(Visit(optional.Part)),
             Query.Weighted weighted => weighted with { Part = Visit(weighted.Part) },
             _ => query,
         };
+        hasPositions = query is Query.Word or Query.Phrase
+            || (positioned > 0 && query is not (Query.Not or Query.Optional));
+        return rewritten;
 
-        Query Visit(Query part) => Rewrite(part, slop, isOrdered);
+        Query Visit(Query part)
+        {
+            part = Rewrite(part, slop, isOrdered, out var isPositioned);
+            positioned += isPositioned ? 1 : 0;
+            return part;
+        }
     }
 
-    private static Query Join(Query[] parts, int slop, bool isOrdered)
+    // The count is that of the parts with positions.
+    private static Query Join(Query[] parts, int count, int slop, bool isOrdered)
     {
-        var count = parts.Count(HasPositions);
         if (count < 2)
             return new Query.And(parts);
         Query.Word[] words = [.. parts.OfType<Query.Word>()];
@@ -38,12 +48,4 @@ internal static class Proximity
         var phrase = new Query.Phrase(words, slop, isOrdered);
         return count == parts.Length ? phrase : new Query.And([phrase, .. parts.Where(part => part is not Query.Word)]);
     }
-
-    private static bool HasPositions(Query query) => query switch
-    {
-        Query.And all => all.Parts.Any(HasPositions),
-        Query.Or any => any.Parts.Any(HasPositions),
-        Query.Weighted weighted => HasPositions(weighted.Part),
-        _ => query is Query.Word or Query.Phrase,
-    };
 }

@@ -77,6 +77,7 @@ public sealed class QueryParserTests
     [InlineData("(x y)=>{$inorder: true}", "SLOP 2", "phrase2(x y)")]
     [InlineData("(x y)=>{$inorder: false}", "INORDER", "near1000000000(x y)")]
     [InlineData("@c:{w'$odd'}", "", "{Wildcard<x}|y*>}")]
+    [InlineData("x -z ~z y", "SLOP 1", "and(near1(x y) not(z) optional(z))")]
     public void Options_shape_the_query(string query, string options, string expected) =>
         Parse(query, options).ShouldBe(expected);
 
