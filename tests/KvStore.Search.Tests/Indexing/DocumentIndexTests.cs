@@ -61,7 +61,7 @@ public sealed class DocumentIndexTests
     }
 
     [Fact]
-    public void A_prefix_has_no_cap_but_the_budget_can_end_it_at_any_stage()
+    public void A_prefix_is_not_cut_off_but_the_budget_can_end_it_at_any_stage()
     {
         Fill(1000);
         var query = new Query.Tag(Tag, new("t", PatternKind.Prefix));
@@ -97,6 +97,15 @@ public sealed class DocumentIndexTests
         _index.Apply([Article("a", "foo", "") with { Score = 0 }]);
         Find(new int[40].Aggregate((Query)Word("foo"), (part, _) => new Query.Weighted(part, 1e9)))
             .Single().Score.ShouldBe(0);
+    }
+
+    [Fact]
+    public void The_expansions_of_all_clauses_are_bounded_together()
+    {
+        Fill(1000);
+        var tags = Enumerable.Repeat(new Query.Tag(Tag, new("t", PatternKind.Prefix)), 4000);
+        Should.Throw<SearchException>(() => Find(new Query.Or([.. tags, Word("w1")])))
+            .Message.ShouldContain("more than 4000000 terms");
     }
 
     private static FieldValues One<T>(T value) => new(new[] { value });

@@ -11,9 +11,13 @@ namespace KvStore.Search.Indexing.Clauses;
 /// <param name="budget">Bounds the expansions.</param>
 internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
 {
+    /// <summary>About 100 MB. Each of thousands of clauses could otherwise keep a list of all terms.</summary>
+    private const int MaxKeptItems = 4_000_000;
+
     private static readonly OrClause Nothing = new([]);
 
     private readonly Bm25 _bm25 = new(statistics.Rows.Count, statistics.TotalLength);
+    private long _keptItems;
 
     /// <summary>By id, from the vector range that yields them.</summary>
     public Dictionary<int, double>? Distances { get; private set; }
@@ -55,7 +59,12 @@ internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
         var index = corpus.TermsOf(field);
         List<Term> terms = [];
         foreach (var (_, pattern) in tags)
-            terms.AddRange(index.Vocabulary.Expand(pattern with { Text = Tags.Fold(field, pattern.Text) }, budget));
+        {
+            var matches = index.Vocabulary.Expand(pattern with { Text = Tags.Fold(field, pattern.Text) }, budget);
+            Keep(matches.Count);
+            terms.AddRange(matches);
+        }
+
         return new(index.Postings, terms, field);
     }
 
@@ -63,6 +72,7 @@ internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
     private WordClause[] Forms(Query.Word word)
     {
         var pattern = word.Pattern with { Text = Words.Fold(word.Pattern.Text) };
+        Keep(word.Fields.Count);
         List<WordClause> forms = [];
         Add(vocabulary => vocabulary.Expand(pattern, budget), [.. word.Fields]);
         Field[] stemmed = [.. word.Fields.Where(field => field.IsStemmed)];
@@ -81,6 +91,7 @@ internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
         {
             if (find(corpus.Text.Vocabulary) is not [_, ..] terms)
                 return;
+            Keep(terms.Count);
             var counted = statistics == corpus ? terms : find(statistics.Text.Vocabulary);
             forms.Add(new(corpus.Text.Postings, terms, fields, _bm25, counted.Sum(term => (long)term.Documents)));
         }
@@ -89,7 +100,7 @@ internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
     private IdClause PlanVectorRange(Query.VectorRange range)
     {
         var matches = corpus.VectorsOf(range.Field).Within(range.Vector, range.Radius, range.Epsilon, budget);
-        budget.Spend(matches.Count);
+        Keep(matches.Count);
         var distances = matches.ToDictionary();
         if (range.YieldsDistance)
             Distances = distances;
@@ -100,5 +111,12 @@ internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
     {
         budget.Spend((long)keys.Count * Costs.SeekSteps);
         return new(keys.Select(corpus.Rows.Find).OfType<Row>().Select(row => row.Id).ToHashSet());
+    }
+
+    private void Keep(int items)
+    {
+        budget.Spend(items);
+        if ((_keptItems += items) > MaxKeptItems)
+            throw new SearchException($"ERR the query expands to more than {MaxKeptItems} terms or vectors; narrow it");
     }
 }
