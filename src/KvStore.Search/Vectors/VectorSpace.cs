@@ -50,6 +50,9 @@ internal sealed class VectorSpace(VectorOptions options)
 
     private double Sum(byte[] x, byte[] y, double limit = double.PositiveInfinity)
     {
+        // Chunks only serve to bound the buffers, and to give up early on a distant vector under L2.
+        if (options is { Type: VectorType.Float32, Metric: not Metric.L2 })
+            return TensorPrimitives.Dot(As<float>(x), As<float>(y));
         var sum = 0d;
         for (var start = 0; start < x.Length && sum <= limit; start += _chunkBytes)
         {
