@@ -37,6 +37,9 @@ public sealed class BackupReader : IDisposable
     /// <summary>The code of the function libraries that this pass has read.</summary>
     public IReadOnlyList<byte[]> Libraries => _decoder?.Libraries ?? [];
 
+    /// <summary>The search indexes and aliases that this pass has read.</summary>
+    public IReadOnlyList<byte[]> Indexes => _decoder?.Indexes ?? [];
+
     /// <summary>The users that this pass has read.</summary>
     public IReadOnlyList<byte[]> Users => _decoder?.Users ?? [];
 

@@ -54,7 +54,8 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     public long Length => Encoder.Length;
 
     // The oldest format that can hold the contents, so that earlier releases read as many files as possible.
-    private uint Format => !_sources.Pins.IsEmpty ? BackupFormat.PinsVersion
+    private uint Format => _sources.Indexes.Count > 0 ? BackupFormat.IndexesVersion
+        : !_sources.Pins.IsEmpty ? BackupFormat.PinsVersion
         : IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion
         : BackupFormat.Version;
 
@@ -181,6 +182,8 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
             Encoder.AddSetting(setting.Bytes.Span);
         if (!_sources.Pins.IsEmpty)
             Encoder.AddPins(_sources.Pins.Span);
+        foreach (var index in _sources.Indexes)
+            Encoder.AddIndex(index.Bytes.Span);
     }
 
     private async Task AddLibrariesAsync()

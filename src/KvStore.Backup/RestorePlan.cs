@@ -63,6 +63,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
             if (++entries % KeysPerUpdate == 0)
                 report(counter.Count);
         }
+        CheckIndexes(file);
         KeyEncoding? given = hasPlainKeys switch { true => KeyEncoding.Plain, false => keys.Encoded, null => null };
         var encoding = keys.Encoding ?? given ?? keys.Encoded;
         if (given is not null && given != encoding && (!keys.IsIrrelevant || version > BackupFormat.OldestVersion))
@@ -129,5 +130,20 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         if (full.Find(static target => !target.Evicts) is { } refusing)
             throw new BackupException($"nothing was changed: {refusing.Excess}");
         return full.Count > 0 ? $"{full[0].Excess}: the node will evict some of the keys" : null;
+    }
+
+    private static void CheckIndexes(BackupReader file)
+    {
+        try
+        {
+            // A restore sends these commands with its user's rights.
+            if (!file.Indexes.SelectMany(static bytes => StoredCommands.Decode(bytes))
+                .All(static words => words[0] is "FT.CREATE" or "FT.ALTER" or "FT.ALIASADD"))
+                throw new FormatException("It has a command that defines none.");
+        }
+        catch (FormatException error)
+        {
+            throw new BackupException($"{file.FileName} has a damaged search index. {error.Message}");
+        }
     }
 }

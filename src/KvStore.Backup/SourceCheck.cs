@@ -21,6 +21,9 @@ internal sealed class SourceCheck(BackupCluster cluster)
     /// <summary>The encoded pins; empty if there are none.</summary>
     public ReadOnlyMemory<byte> Pins { get; private set; }
 
+    /// <summary>The definitions of the search indexes and aliases.</summary>
+    public IReadOnlyList<Reply> Indexes { get; private set; } = [];
+
     /// <summary>Why the nodes may lack acknowledged writes; null if there is no sign of that.</summary>
     public string? Staleness => _cutOffNodes.Count == 0
         ? null
@@ -65,6 +68,7 @@ internal sealed class SourceCheck(BackupCluster cluster)
         var startMs = Field(source, "uptime-ms").Integer;
         for (var waitedMs = 0; ; waitedMs += PollMs)
         {
+            Indexes = source?.Find("indexes")?.Items ?? [];
             var silentMs = Field(source, "majority-silent-ms").Integer;
             if (silentMs is < 0 or > MaxSilentMs || waitedMs > MaxSilentMs + SecondStatusMs)
                 return false;

@@ -67,17 +67,19 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         using var file = new BackupReader(_data.Words[0]);
         var keys = RestorePlan.Verify(file, hasPlainKeys: null, count => progress.Show($"{count} keys")).Keys;
         var (libraries, users, settings) = (file.Libraries.Count, file.Users.Count, file.Settings.Count);
-        var (deletions, pins) = (file.Deletions.Count, file.Pins.All.Count);
+        var (deletions, pins, indexes) = (file.Deletions.Count, file.Pins.All.Count, file.Indexes.Count);
         if (line.Json)
         {
             return $$"""{"created_ms":{{file.CreatedAtMs}},"keys":{{keys}},"libraries":{{libraries}},"""
                 + $"\"users\":{users},\"settings\":{settings},\"deletions\":{deletions}"
+                + (indexes > 0 ? $",\"indexes\":{indexes}" : "")
                 + (pins > 0 ? $",\"pins\":{pins}}}" : "}");
         }
         var createdAtMs = Math.Clamp(file.CreatedAtMs, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
         return $"{file.FileName} is intact. Taken {DateTimeOffset.FromUnixTimeMilliseconds(createdAtMs):u}; "
             + $"keys: {keys}, function libraries: {libraries}, users: {users}, settings: {settings}"
             + (deletions > 0 ? $", deletions: {deletions}" : "")
+            + (indexes > 0 ? $", indexes and aliases: {indexes}" : "")
             + (pins > 0 ? $", pins: {pins}" : "");
     }
 }

@@ -49,7 +49,8 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             {
                 // In cluster mode FLUSHALL would cover one group. An older node refuses this, and has only one.
                 await connection.SendAsync("KVCLUSTER", "FORWARD");
-                await connection.AskAsync("FLUSHALL");
+                if (await connection.FlushKeysAsync() is { IsError: true } refusal)
+                    throw new RefusedException(refusal);
             }
             // Pins come first, so that no restored key has to move. But a move gives new versions to the present
             // keys, which --newer would then prefer.
@@ -67,6 +68,8 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         }
         terminal.WriteLine(Summary(restorer, plan.Deletions.Count));
         var exitCode = await LoadLibrariesAsync(connection, file.Libraries);
+        if (!await new IndexRestore(line, terminal, connection).RunAsync(file.Indexes, replaces: !_onlyNewer))
+            exitCode = ExitCode.ErrorReply;
         return await configuration.RunAsync(connection) ? exitCode : ExitCode.ErrorReply;
     }
 

@@ -1,4 +1,7 @@
+using System.Buffers;
+using System.Text;
 using KvStore.Cli.Errors;
+using KvStore.Core.Backup;
 
 namespace KvStore.Cli.Tests.Backup;
 
@@ -48,6 +51,33 @@ public sealed class BackupFixtureTests : IDisposable
         await RunAsync("restore", PathOf(5), "--merge", "--users");
 
         (await AskAsync("ACL", "LIST")).ShouldContain("~a:* resetchannels -@all +get (~b:* resetchannels -@all +set)");
+    }
+
+    [Fact]
+    public async Task An_index_that_the_node_refuses_is_named_and_the_keys_are_restored()
+    {
+        (await RunAsync("backup", "--check", PathOf(7))).ShouldEndWith("indexes and aliases: 2");
+
+        (await _kv.RunAsync(["restore", PathOf(7), "--at", _node.Port])).ShouldBe(ExitCode.ErrorReply);
+
+        _kv.Error.ShouldContain("index books was not restored");
+        (await AskAsync("HGET", "book:1", "year")).ShouldContain("1965");
+    }
+
+    [Fact]
+    public async Task A_backup_cannot_have_other_commands_run_in_place_of_an_index()
+    {
+        var (path, file) = (Path.GetTempFileName(), new ArrayBufferWriter<byte>());
+        var encoder = new BackupEncoder(file, createdAtMs: 0, BackupFormat.IndexesVersion);
+        encoder.AddIndex(Encoding.Latin1.GetBytes(StoredCommands.Encode("SET", "k", "v")));
+        encoder.Complete();
+        await File.WriteAllBytesAsync(path, file.WrittenMemory);
+
+        await _kv.RunAsync(["restore", path, "--at", _node.Port]);
+        File.Delete(path);
+
+        _kv.Error.ShouldContain("has a damaged search index");
+        _node.Requests.ShouldBeEmpty();
     }
 
     private static string PathOf(int format) =>

@@ -239,7 +239,7 @@ public sealed class UpgradeTests : IAsyncLifetime
     private static async Task<(string Folder, ExpectedContents Expected)> UnpackAsync(string release) =>
         (await ExtractAsync(release), ExpectedContents.Read(Path.Combine(FixtureOf(release), "expected.json")));
 
-    private static async Task<string> ExtractAsync(string release)
+    internal static async Task<string> ExtractAsync(string release)
     {
         var folder = DataFolders.Next();
         await using var archive = new GZipStream(

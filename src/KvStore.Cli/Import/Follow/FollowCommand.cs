@@ -129,9 +129,9 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
             await RequireEmptyAsync(target);
         else if (!await target.TryMoveAsync(old, start))
             throw Overtaken();
-        KvValue[][] flush = old is null ? [] : [["FUNCTION", "FLUSH"], ["FLUSHALL"]];
-        var replies = await target.AskAllAsync([.. flush, ["SETNX", Checkpoint.Key, $"{start}"]]);
-        if (replies[^1].Integer == 0)
+        if (old is not null)
+            await target.EmptyAsync();
+        if ((await target.AskAsync("SETNX", Checkpoint.Key, $"{start}")).Integer == 0)
             throw new FailedException("another kv import --follow is copying into this target");
         await LoadAsync(file, target);
     }

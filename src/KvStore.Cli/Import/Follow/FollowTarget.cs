@@ -75,6 +75,14 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
         return replies;
     }
 
+    /// <summary>Removes the libraries and keys, which a copy brings again. It brings no indexes.</summary>
+    public async Task EmptyAsync()
+    {
+        await AskAsync("FUNCTION", "FLUSH");
+        if (await connection.FlushKeysAsync() is { IsError: true } reply)
+            throw Refusal(["FLUSHALL"], $"{reply}");
+    }
+
     /// <summary>Overwrites whole keys. Their deadlines must be held already.</summary>
     public async Task<ImportReport> WriteAsync(Func<IRecordSink, Task> read, Action? onProgress = null)
     {

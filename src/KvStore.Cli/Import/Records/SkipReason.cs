@@ -20,7 +20,10 @@ internal static class SkipReason
     /// <summary>Not a key. Modules save such a record even if they were never used.</summary>
     public const string ModuleState = "internal state of a module";
 
+    /// <summary>Not a key either. One record of an RDB file has all indexes.</summary>
+    public const string SearchIndexes = "search indexes are not imported (create them again with FT.CREATE)";
+
     /// <summary>Whether skipping a key for this reason is normal, so that the import still succeeds.</summary>
     public static bool IsExpected(string reason) =>
-        reason is Exists or Expired or Empty or Deleted or Superseded or ModuleState;
+        reason is Exists or Expired or Empty or Deleted or Superseded or ModuleState or SearchIndexes;
 }

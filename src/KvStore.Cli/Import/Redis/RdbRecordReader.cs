@@ -129,7 +129,8 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
             case ModuleData:
                 var id = RdbText.ReadLength(ref input);
                 var module = Encoding.ASCII.GetBytes(ForeignValues.SkipModule(id, ref input));
-                sink.Skip(new RecordKey(0, module), SkipReason.ModuleState);
+                var isSearch = module.AsSpan().SequenceEqual("ft_index0"u8);
+                sink.Skip(new RecordKey(0, module), isSearch ? SkipReason.SearchIndexes : SkipReason.ModuleState);
                 break;
             case KeyData when !format.IsValkey:
                 ForeignValues.SkipKeyData(ref input);

@@ -33,6 +33,8 @@ internal sealed class ServerSource(SourceUrl url, Endpoint? target, TimeSpan tim
         (Position, Total) = (0, parts.Sum(static part => part.Keys));
         foreach (var library in (await first.TryAsync("FUNCTION", "LIST", "WITHCODE"))?.Items ?? [])
             sink.Library(library.Field("library_name").Bytes.Span, library.Field("library_code").Bytes.Span);
+        foreach (var index in (await first.TryAsync("FT._LIST"))?.Items ?? [])
+            sink.Skip(new RecordKey(0, index.Bytes.Span), SkipReason.SearchIndexes);
         foreach (var (node, database, _) in parts)
             await ScanAsync(node, database, sink);
     }

@@ -45,6 +45,11 @@ public sealed class RdbRecordTests
     }
 
     [Fact]
+    public async Task Search_indexes_are_reported_as_not_imported() =>
+        (await RecordedKeys.OfFileAsync(FileOf("\u00F7\u0081\u007E\u00DF\u00E2\u009D\u00D7\u00B1\u00D0\u0000\0")))
+            .ShouldBe([$"0/ft_index0 skipped: {SkipReason.SearchIndexes}"]);
+
+    [Fact]
     public async Task Data_of_modules_is_skipped_and_an_expiry_in_seconds_applies_to_one_key()
     {
         const string data = "\u0001\u0007\u0002\u0007\u0003four\u0004eight123\u0005\u0002xy\0";
