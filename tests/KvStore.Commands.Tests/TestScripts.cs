@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 
@@ -11,6 +12,8 @@ namespace KvStore.Commands.Tests;
 /// </summary>
 internal sealed class TestScripts : IScripts
 {
+    public ISuspension? RoundTrip { get; init; }
+
     private readonly Dictionary<string, Script> _scripts = new(StringComparer.OrdinalIgnoreCase);
 
     public int Count => _scripts.Count;
@@ -53,6 +56,8 @@ internal sealed class TestScripts : IScripts
     }
 
     public void Keep(IScript script) => ((Script)script).IsKept = true;
+
+    public ISuspension? AwaitRoundTrip() => RoundTrip;
 
     public void Flush() => _scripts.Clear();
 

@@ -30,6 +30,7 @@ internal sealed class IndexCatalog(Replica replica)
         }
     }
 
+    /// <summary>The index that a query names.</summary>
     /// <exception cref="SearchException">There is no such index, or this build cannot read it.</exception>
     public IndexSchema Resolve(string nameOrAlias)
     {

@@ -1,3 +1,4 @@
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Tests.Consensus;
 using KvStore.Commands.Tests.Routing;
 
@@ -39,7 +40,7 @@ public sealed class IndexFlushTests : RoundSpec
     public void A_flush_that_is_rolled_back_keeps_them(string level)
     {
         Connect("n3", level).Lines("MULTI", "FLUSHALL", $"KEYS {new string('x', 2_000)}", "EXEC")
-            .ShouldContain("QUEUED QUEUED EXECABORT");
+            .ShouldContain("QUEUED QUEUED ERR EXECABORT");
 
         ShouldHaveIndexes(Nodes, true);
     }
@@ -67,6 +68,27 @@ public sealed class IndexFlushTests : RoundSpec
         ShouldHaveIndexes(groups, false);
     }
 
+    [Theory]
+    [InlineData("FLUSHALL")]
+    [InlineData("MULTI\nFLUSHALL\nEXEC")]
+    public void The_reply_waits_until_the_other_nodes_have_heard(string commands)
+    {
+        var trip = new RoundTrip();
+        using var nodes = TestGroups.OfDefaultGroup(["n1", "n2"], null, () => new TestScripts { RoundTrip = trip });
+        nodes.Run(2_000);
+        Define(nodes);
+        var client = nodes.Connect("n2");
+        client.Lines("CONSISTENCY linearizable");
+
+        client.Begin(commands);
+        nodes.Run(500);
+        client.IsWaiting.ShouldBeTrue();
+        trip.IsOver = true;
+
+        client.AwaitLines().ShouldContain("OK");
+        ShouldHaveIndexes(nodes, false);
+    }
+
     private static void Define(TestGroups nodes)
     {
         var host = nodes.Hosts.First();
@@ -79,5 +101,12 @@ public sealed class IndexFlushTests : RoundSpec
         nodes.Run(100);
         nodes.Hosts.Select(static host => host.Replica.Definitions.Current.Indexes.Count()).Distinct()
             .ShouldBe([hasIndexes ? 2 : 0]);
+    }
+
+    private sealed class RoundTrip : ISuspension
+    {
+        public bool IsOver { get; set; }
+
+        public bool IsBlocked => false;
     }
 }

@@ -7,7 +7,7 @@ internal static class CommandPage
 {
     private const string Later = "Not implemented.";
     private const string Peers = "Not planned: nodes are peers and have their own replication protocol.";
-    private const string NoModules = "Not planned: there are no modules.";
+    private const string NoModules = "Not planned: search and JSON are built in.";
     private const string NoClusterMode = "Has no effect, and returns an error unless `kv.gateway.cluster-mode` is on.";
 
     private static readonly Dictionary<string, CommandSpec> Specs =
@@ -121,7 +121,7 @@ internal static class CommandPage
         page.Row("TRIMSLOTS, and CLUSTER's subcommands that migrate or flush slots", "`kv rebalance`");
         page.Row("CLIENT IMPORT-SOURCE", "`kv import`");
         page.Row("BGSAVE CANCEL, SHUTDOWN SAFE and FAILOVER, ACL rules for databases", "");
-        page.Row("Arrays, vector sets, search, time series and the probabilistic types of modules", "");
+        page.Row("Arrays, vector sets, time series and the probabilistic types of modules", "");
     }
 
     private static void Introduce(ReferencePage page, List<string> names)

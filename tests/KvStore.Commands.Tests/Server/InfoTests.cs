@@ -2,7 +2,7 @@ namespace KvStore.Commands.Tests.Server;
 
 public sealed class InfoTests
 {
-    private const string First = "Server Clients Memory Persistence Stats Replication CPU Modules";
+    private const string First = "Server Clients Memory Persistence Stats Replication CPU Modules Search";
     private const string Default = First + " Errorstats Cluster Keyspace";
     private const string All = First + " Commandstats Errorstats Latencystats Cluster Keyspace";
 

@@ -131,6 +131,7 @@ public sealed class PeerCodecTests
         new KillScript(new(1), 2),
         new ForkNotice(new(1), new(2), Number: 3),
         new KeysRead([[1, 2], []]),
+        new UsersUpdate(new(1), DefinitionSet.Empty.With(DefinitionKind.Index, 2, ("i", "x\xff"))),
         new DefinitionsQuestion(new(1), Registry: 2, Number: 3, Definitions: 4),
         new DefinitionsStored(new(1), Registry: 2, Number: 3),
         new ForgetVote(new(1), Registry: 2, [new(3), new(4)]),

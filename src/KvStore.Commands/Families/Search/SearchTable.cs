@@ -17,9 +17,9 @@ internal static class SearchTable
     public static CommandSpec[] Commands { get; } =
     [
         Of("create", -2, Changes | DenyOom,
-            "index [ON HASH | JSON] [PREFIX count prefix [prefix ...]] [option ...] SCHEMA field type [field type ...]",
+            "index [ON <HASH | JSON>] [option [option ...]] SCHEMA field [field ...]",
             "Create an index on all nodes"),
-        Of("alter", -2, Changes | DenyOom, "index SCHEMA ADD field type [field type ...]", "Add fields to an index"),
+        Of("alter", -2, Changes | DenyOom, "index SCHEMA ADD field [field ...]", "Add fields to an index"),
         Of("dropindex", -2, Changes, "index [DD]", "Delete an index, and with DD its documents"),
         Of("drop", -2, Changes, "index [KEEPDOCS]", "Delete an index and its documents"),
         Of("aliasadd", 3, Changes, "alias index", "Give an index another name"),
@@ -28,8 +28,9 @@ internal static class SearchTable
         Of("_list", 1, ReadOnly | OwnReplica, "", "List the indexes"),
         Of("info", 2, ReadOnly | Query, "index", "Get the schema, size and progress of an index", Matches),
         Of("tagvals", 3, ReadOnly | Query, "index field", "List the values of a tag field", Matches),
-        Of("search", -3, ReadOnly | Query, "index query [option ...]", "Find documents", Matches),
-        Of("aggregate", -3, ReadOnly | Query, "index query [step ...]", "Group and transform documents", Matches),
+        Of("search", -3, ReadOnly | Query, "index query [option [option ...]]", "Find documents", Matches),
+        Of("aggregate", -3, ReadOnly | Query, "index query [step [step ...]]",
+            "Group and transform documents", Matches),
         new(Group, "ft.cursor", -2, Extension, KeyPositions.NoKey, ContainerCommands.Container)
         {
             Summary = "A container for commands on the cursors of FT.AGGREGATE",

@@ -188,12 +188,13 @@ public sealed class ReturningReplicaTests
     }
 
     [Fact]
-    public void Its_libraries_are_merged_too()
+    public void Its_libraries_and_indexes_are_merged_too()
     {
         using var stage = new AbsenceStage();
         stage.Outvote(2);
         stage.Cluster.Turn(stage.Nodes[2], static r => r.Definitions.PutLibraries(("own", "code")));
         stage.Cluster.Turn(stage.Nodes[0], static r => r.Definitions.PutLibraries(("theirs", "code")));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Definitions.PutIndexes(("own", "text")));
         stage.Cluster.Run(1_000);
         var forgotten = stage.Nodes[2].Incarnation;
 
@@ -201,6 +202,7 @@ public sealed class ReturningReplicaTests
         stage.Cluster.Run(15_000);
 
         stage.Cluster.Replicas.ShouldAllBe(static r => r.Definitions.Current.Libraries.Count() == 2);
+        stage.Cluster.Replicas.ShouldAllBe(static r => r.Definitions.Current.HasIndexes);
     }
 
     [Theory]
