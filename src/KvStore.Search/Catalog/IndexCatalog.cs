@@ -35,9 +35,9 @@ internal sealed class IndexCatalog(Replica replica)
     public IndexSchema Resolve(string nameOrAlias)
     {
         Follow();
-        // RediSearch has used both phrases, and libraries look for either.
+        // RediSearch has used both phrases, and libraries look for either. Redis.OM needs the capital I.
         var entry = FindIndex(TargetOf(nameOrAlias))
-            ?? throw new SearchException($"Unknown index name: no such index '{Shown(nameOrAlias)}'");
+            ?? throw new SearchException($"Unknown Index name: no such index '{Shown(nameOrAlias)}'");
         return entry.Schema ?? throw new SearchException(
             $"ERR this node cannot read the index's definition ({entry.Error}); upgrade it, or drop the index");
     }

@@ -31,7 +31,7 @@ public sealed class IndexCatalogTests : IDisposable
     [InlineData("SELECT 1;FT.CREATE j SCHEMA t TEXT", "-Cannot create index on db != 0")]
     [InlineData("FT.DROPINDEX j", "-Unknown Index name")]
     [InlineData("FT.DROPINDEX i KEEPDOCS", "-Unknown argument `KEEPDOCS`")]
-    [InlineData("FT.ALTER j SCHEMA ADD n NUMERIC", "-Unknown index name: no such index 'j'")]
+    [InlineData("FT.ALTER j SCHEMA ADD n NUMERIC", "-Unknown Index name: no such index 'j'")]
     [InlineData("FT.ALIASADD al i", "-Alias already exists")]
     [InlineData("FT.ALIASADD other al", "-Unknown index name (or name is an alias itself)")]
     [InlineData("FT.ALIASUPDATE i i", "-Alias conflicts with an existing index name")]
