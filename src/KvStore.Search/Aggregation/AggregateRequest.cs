@@ -43,6 +43,9 @@ internal sealed class AggregateRequest : IRequest
                 throw new SearchException($"ERR a pipeline may have at most {MaxClauses} steps");
         }
 
+        // redis-py names TFIDF in every aggregation.
+        if (hasScores)
+            _options.CheckScorer();
         var query = QueryParser.Parse(schema, text, _options);
         _pipeline = new(new HitColumns(schema, query.DistanceName, hasScores), cursors.NextSeed());
         clauses.ForEach(bind => bind(_pipeline));

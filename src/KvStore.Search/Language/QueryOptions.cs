@@ -6,6 +6,7 @@ namespace KvStore.Search.Language;
 internal sealed class QueryOptions
 {
     private Dictionary<string, string>? _parameters;
+    private string? _otherScorer;
 
     public int Dialect { get; private set; } = 1;
 
@@ -51,18 +52,21 @@ internal sealed class QueryOptions
         else if (reader.Take("INFIELDS"))
             InFields = reader.List("INFIELDS", SchemaParser.MaxFields) is [_, ..] names ? [.. names] : null;
         else if (reader.Take("SCORER"))
-            Require(reader, "SCORER", reader.Take("BM25STD") || reader.Take("BM25"));
+            _otherScorer = reader.Take("BM25STD") || reader.Take("BM25") ? null : reader.Next("SCORER");
         else if (reader.Take("FORMAT"))
-            Require(reader, "FORMAT", reader.Take("STRING"));
+            Refuse("FORMAT", reader.Take("STRING") ? null : reader.Next("FORMAT"));
         else
             return reader.Take("WITHCOUNT") || reader.Take("WITHOUTCOUNT"); // The count is always exact.
         return true;
     }
 
-    private static void Require(ArgumentReader reader, string option, bool isSupported)
+    /// <summary>Refuses a scorer that is not built. Only a request that can use scores needs this.</summary>
+    public void CheckScorer() => Refuse("SCORER", _otherScorer);
+
+    private static void Refuse(string option, string? value)
     {
-        if (!isSupported)
-            throw SearchException.Unsupported($"{option} {Literal.Excerpt(reader.Next(option))}");
+        if (value is not null)
+            throw SearchException.Unsupported($"{option} {Literal.Excerpt(value)}");
     }
 
     private void ReadParameters(string[] pairs)

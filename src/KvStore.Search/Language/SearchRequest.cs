@@ -23,6 +23,7 @@ internal sealed class SearchRequest : IRequest
         var text = reader.Next("FT.SEARCH");
         while (!reader.IsAtEnd)
             ReadOption(reader);
+        _options.CheckScorer();
         if ((long)_page.Offset + _page.Count > MaxResults)
             throw new SearchException($"LIMIT exceeds maximum of {MaxResults}");
 

@@ -20,6 +20,7 @@ public sealed class AggregateTests
     [InlineData("LOAD 1 name SORTBY 1 @name MAX 1", "[4 [name Pear]]")]
     [InlineData("SORTBY 2 @kind @price LIMIT 1 2147483647", "[4 [kind fruit price 10] [kind nut price 8] []]")]
     [InlineData("SORTBY 2 @__score DESC MAX 1 ADDSCORES", "[4 [__score 3]]")]
+    [InlineData("SCORER TFIDF GROUPBY 0 REDUCE COUNT 0 AS n", "[1 [n 4]]")]
     [InlineData("GROUPBY 1 @kind REDUCE COUNT 0 AS n", "[3 [kind fruit n 2] [kind null n 1] [kind nut n 1]]")]
     [InlineData("GROUPBY 1 @kind GROUPBY 0 REDUCE count 0", "[1 [__generated_aliascount 3]]")]
     [InlineData("GROUPBY 0 REDUCE QUANTILE 2 @price 0.5", "[1 [__generated_aliasquantileprice,0.5 8]]")]
@@ -87,6 +88,7 @@ public sealed class AggregateTests
     [InlineData("GROUPBY 0 REDUCE COUNT 1 @kind", "too many arguments")]
     [InlineData("GROUPBY 0 REDUCE QUANTILE 2 @price 2", "QUANTILE")]
     [InlineData("SORTBY 1 @kind SORTBY 1 @name", "Multiple SORTBY")]
+    [InlineData("SCORER TFIDF ADDSCORES", "SCORER TFIDF is not supported")]
     [InlineData("WITHSCHEMA", "WITHSCHEMA is not supported")]
     public void A_bad_request_is_refused(string clauses, string error) =>
         Should.Throw<SearchException>(() => _shop.Parse(clauses)).Message.ShouldContain(error);
