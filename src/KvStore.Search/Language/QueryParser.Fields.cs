@@ -12,7 +12,7 @@ internal sealed partial class QueryParser
 
     private static Field[] IndexingEmpty(Field[] fields) => fields.Any(field => field.IndexesEmpty)
         ? fields
-        : throw new SearchException("ERR searching for an empty string needs a field with `INDEXEMPTY`");
+        : throw new SearchException("Use `INDEXEMPTY` in field creation to search for an empty string");
 
     // field clause = "@" name {"|" name} (":" (tags | brackets | expression) | comparison value)
     private Query? FieldClause()
@@ -35,7 +35,7 @@ internal sealed partial class QueryParser
         do
         {
             var start = _scanner.Position;
-            var name = Count(_scanner.Name());
+            var name = Count(_scanner.FieldName());
             if (_schema.Find(name) is { } field)
                 fields.Add(field);
             else if (!IsDialect1)

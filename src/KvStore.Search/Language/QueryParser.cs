@@ -120,6 +120,8 @@ internal sealed partial class QueryParser
                 _scanner.Expect(")");
                 return inner;
             case '-' when !_scanner.IsAtPlainWord && _scanner.Take("-"):
+                // Redis.OM writes "-(a) (b)" in dialect 1 for "!a && b", so a negated group takes nothing after it.
+                rank = _scanner.IsAt('(') ? Rank.Dialect1Union : rank;
                 return Expression(rank, scope) is { } negated ? new Query.Not(Count(negated)) : null;
             case '~' when _scanner.Take("~"):
                 return Expression(rank, scope) is { } optional ? new Query.Optional(Count(optional)) : null;

@@ -80,6 +80,13 @@ internal sealed class QueryScanner(string text, QueryOptions options)
         return Unescape(Cut(NameEnd(), "a name"));
     }
 
+    /// <summary>A name that may have dots, which LangChain does not escape.</summary>
+    public string FieldName()
+    {
+        SkipSpaces();
+        return Unescape(Cut(NameEnd(punctuation: "."), "a name"));
+    }
+
     public string Parameter()
     {
         RequireDialect2("a parameter");
@@ -97,10 +104,7 @@ internal sealed class QueryScanner(string text, QueryOptions options)
             var value = Parameter();
             return sign == "" ? value : value.StartsWith('-') ? value[1..] : sign + value.TrimStart('+');
         }
-        var end = Position;
-        while (IsInWord(end) || At(end) is '.' or '+' or '-')
-            end = After(end);
-        return sign + Unescape(Cut(end, "a value"));
+        return sign + Unescape(Cut(NameEnd(punctuation: ".+-"), "a value"));
     }
 
     // pattern = "w" quoted | ["*"] (quoted | "$" name | word | tag) ["*"]
@@ -181,10 +185,10 @@ internal sealed class QueryScanner(string text, QueryOptions options)
         return token;
     }
 
-    private int NameEnd()
+    private int NameEnd(string punctuation = "")
     {
         var end = Position;
-        while (IsInWord(end))
+        while (IsInWord(end) || punctuation.Contains(At(end)))
             end = After(end);
         return end;
     }

@@ -1,4 +1,5 @@
 using KvStore.Search.Language;
+using KvStore.Search.Model;
 using static KvStore.Search.Tests.Language.Sample;
 
 namespace KvStore.Search.Tests.Language;
@@ -25,6 +26,8 @@ public sealed class QueryParserTests
     [InlineData("@n:[(inf inf]", "[1 0]")]
     [InlineData("@g:[-1.5 2 3 KM]", "circle(-1.5 2 3000)")]
     [InlineData("( (-@c:{x}) ((@n:[1 2]) | (@t:y)) )", "and(not({x}) or([1 2] t:y))")]
+    [InlineData("(-(@t:x) (@u:y))", "and(not(t:x) u:y)")]
+    [InlineData("(-(@t:x) | (@u:y))", "or(not(t:x) u:y)")]
     [InlineData("@t:(x y) => { $weight: 0.5; $slop: 2; $inorder: true; } z", "and(phrase2(t:x t:y)^0.5 z)")]
     public void All_dialects_agree_on_the_basic_syntax(string query, string expected)
     {
@@ -94,7 +97,7 @@ public sealed class QueryParserTests
     [InlineData("x @none:y", "Unknown field at offset 2 near none")]
     [InlineData("@t:{x}", "expected one TAG field")]
     [InlineData("@c:x", "expected a TEXT field")]
-    [InlineData("@u:\"\"", "INDEXEMPTY")]
+    [InlineData("@u:\"\"", "Use `INDEXEMPTY` in field creation")]
     [InlineData("ismissing(@t)", "INDEXMISSING")]
     [InlineData("$none", "No such parameter `none`")]
     [InlineData("x=>{$phonetic: true}", "PHONETIC on this clause is not supported")]
@@ -117,6 +120,13 @@ public sealed class QueryParserTests
     [InlineData("x", QueryScanner.MaxBytes, "longer than 1048576")]
     public void A_query_is_bounded(string part, int count, string reason) =>
         Refusal(() => Parse(string.Concat(Enumerable.Repeat(part, count)) + "x", "DIALECT 1")).ShouldContain(reason);
+
+    [Theory]
+    [InlineData("@a.b:{x}")]
+    [InlineData("@a\\.b:{x}")]
+    public void A_dot_in_a_field_name_needs_no_escape(string query) =>
+        Request(query, "", Create("SCHEMA a TAG a.b TAG")).Selection.Query
+            .ShouldBeOfType<Query.Tag>().Field.Name.ShouldBe("a.b");
 
     [Fact]
     public void A_parameter_counts_towards_the_length_each_time_it_is_used()
