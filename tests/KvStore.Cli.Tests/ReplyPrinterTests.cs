@@ -41,6 +41,23 @@ public sealed class ReplyPrinterTests
     }
 
     [Fact]
+    public void Only_the_maps_of_search_commands_print_as_an_outline()
+    {
+        var reader = new ReplyReader();
+        reader.Append("%3\r\n+results\r\n*1\r\n%2\r\n+id\r\n+é\r\n+fields\r\n%1\r\n+v\r\n$2\r\n\e\n\r\n"u8);
+        reader.Append("+warning\r\n*0\r\n+total\r\n:1\r\n"u8);
+        reader.TryRead(out var reply).ShouldBeTrue();
+        var output = new ArrayBufferWriter<byte>();
+
+        OutlinePrinter.Write(output, reply);
+
+        Encoding.UTF8.GetString(output.WrittenSpan)
+            .ShouldBe("results:\n  - id: é\n    fields:\n      v: \"\\x1b\\n\"\ntotal: 1\n");
+        OutlinePrinter.Suits([[.. "ft.search"u8]], reply).ShouldBeTrue();
+        OutlinePrinter.Suits([[.. "XINFO"u8]], reply).ShouldBeFalse();
+    }
+
+    [Fact]
     public void Reports_escape_control_characters()
     {
         using var output = new MemoryStream();

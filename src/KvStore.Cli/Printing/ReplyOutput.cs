@@ -10,11 +10,13 @@ namespace KvStore.Cli.Printing;
 internal static class ReplyOutput
 {
     /// <summary>Prints a reply, and returns its exit code. An error goes to stderr, except as JSON.</summary>
-    public static int Print(Reply reply, CommandLine line, Terminal terminal)
+    public static int Print(Reply reply, CommandLine line, Terminal terminal, bool asOutline = false)
     {
         var text = new ArrayBufferWriter<byte>();
         if (line.Json)
             JsonPrinter.Write(text, reply);
+        else if (asOutline)
+            OutlinePrinter.Write(text, reply);
         else
             ReplyPrinter.Write(text, reply);
         if (reply.IsError && !line.Json)
@@ -27,7 +29,7 @@ internal static class ReplyOutput
     /// <summary>Prints a reply, and after an error a hint if <paramref name="command"/> looks mistyped.</summary>
     public static int Print(Reply reply, IReadOnlyList<byte[]> command, CommandLine line, Terminal terminal)
     {
-        var exitCode = Print(reply, line, terminal);
+        var exitCode = Print(reply, line, terminal, OutlinePrinter.Suits(command, reply));
         if (reply.IsError && !line.Json && HintFor(reply.ToString(), command) is { } hint)
             terminal.WriteError($"kv: {hint}");
         return exitCode;
