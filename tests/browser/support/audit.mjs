@@ -39,6 +39,7 @@ export async function audit(page) {
 export async function auditTour(test, look) {
   const node = await securedNode();
   const long = "long".repeat(40);
+  await node.createIndex(test, long, `SCHEMA ${long} TEXT`);
   await node.redis.pipeline()
     .config("SET", "slowlog-log-slower-than", 0)
     .set(long, `{"${long}":1}`, "EX", 9000).hset("hash", long, long).xadd("stream", "1-1", long, long)
@@ -62,7 +63,7 @@ export async function auditTour(test, look) {
   await logIn(page, "default", password);
   await see(page, "Execution time");
   await check("overview");
-  for (const tour of [tourKeys, tourCommands, tourOperations])
+  for (const tour of [tourKeys, tourSearch, tourCommands, tourOperations])
     await tour(page, { check, checkDialog, long });
   assert.deepEqual(faults, []);
 }
@@ -81,6 +82,12 @@ async function tourKeys(page, { check, checkDialog, long }) {
     if (await button(page, /All keys/).isVisible())
       await button(page, /All keys/).click();
   }
+}
+
+async function tourSearch(page, { check }) {
+  await link(page, "Search").click();
+  await see(page, "1 hit");
+  await check("search");
 }
 
 async function tourCommands(page, { check, long }) {

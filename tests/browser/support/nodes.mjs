@@ -66,6 +66,12 @@ class Node {
     return (await promisify(execFile)(path, [...words, "--at", this.gateway], options)).stdout;
   }
 
+  /** Creates an index for one test. */
+  async createIndex(test, name, definition) {
+    await this.redis.call("FT.CREATE", name, ...definition.split(" "));
+    test.after(() => this.redis.call("FT.DROPINDEX", name));
+  }
+
   async stop() {
     this.#process.kill("SIGTERM");
     await this.exited;

@@ -9,11 +9,13 @@ import { keysView } from "./keys/view.js";
 import { loginView, refusalView } from "./login.js";
 import { operationsView } from "./operations/view.js";
 import { overviewView } from "./overview/view.js";
+import { searchView } from "./search/view.js";
 
 // A view takes the fragment's parameters and a signal that aborts when it is left, and returns its element.
 const views = new Map([
   ["overview", overviewView],
   ["keys", keysView],
+  ["search", searchView],
   ["commands", commandsView],
   ["activity", activityView],
   ["operations", operationsView],

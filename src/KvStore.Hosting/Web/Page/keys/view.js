@@ -10,6 +10,10 @@ import { types } from "./types.js";
 
 const pageSize = 50;
 
+/** A link that opens a key of database 0. */
+export const keyLink = key =>
+  h("a", { href: `#keys?${new URLSearchParams({ key: name(key) })}` }, name(key).slice(0, 300));
+
 export function keysView(parameters, signal) {
   const match = h("input", {
     type: "search",
@@ -60,6 +64,7 @@ export function keysView(parameters, signal) {
 
   type.onchange = db.onchange = search;
   search();
+  if (parameters.has("key")) open(fromName(parameters.get("key")), db.value);
   const controls = form(
     search,
     field("Pattern", match),
