@@ -64,6 +64,23 @@ public sealed class DiscoveryTests : IDisposable
         ]);
     }
 
+    [Theory]
+    [InlineData("FT.SEARCH")]
+    [InlineData("FT.AGGREGATE")]
+    [InlineData("FT.TAGVALS")]
+    public async Task A_query_waits_for_the_writes_to_every_group(string command)
+    {
+        await using var client = await DiscoverAsync();
+        var (home, other) = client.Endpoint == _lower.Endpoint ? ("lower", "upper") : ("upper", "lower");
+        await Task.WhenAll(client.SetAsync(Low, 1), client.SetAsync(High, 1));
+        TakeLog();
+
+        await client.ExecuteAsync(command, "index", "x");
+
+        TakeLog().Take(3)
+            .ShouldBe([$"{other}: SESSION", $"{home}: SESSION {other} 1000", $"{home}: {command} index x"]);
+    }
+
     [Fact]
     public async Task Slots_that_have_moved_are_used_at_their_new_node_once_it_has_the_session()
     {

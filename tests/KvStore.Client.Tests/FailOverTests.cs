@@ -47,6 +47,16 @@ public sealed class FailOverTests
     }
 
     [Fact]
+    public async Task A_search_whose_reply_is_lost_is_asked_again_elsewhere()
+    {
+        using var first = new FakeNode(static _ => FakeNode.Hangup);
+        using var second = new FakeNode(static _ => "%2\r\n+total_results\r\n:7\r\n+results\r\n*0\r\n");
+        await using var client = Client(first, second);
+        (await client.SearchAsync("index", new() { Count = 0 })).Total.ShouldBe(7);
+        first.Received.ShouldBe(second.Received);
+    }
+
+    [Fact]
     public async Task A_read_that_ends_every_connection_is_given_up()
     {
         using var node = new FakeNode(static _ => "$99999999999\r\n");

@@ -31,7 +31,8 @@ public sealed partial class ManualTests
         }
         """;
 
-    private static readonly string[] ClientPages = ["src/KvStore.Client/README.md", "docs/guide/clients.md"];
+    private static readonly string[] ClientPages =
+        ["src/KvStore.Client/README.md", "docs/guide/clients.md", "docs/guide/search.md"];
 
     private static readonly MetadataReference[] References =
     [

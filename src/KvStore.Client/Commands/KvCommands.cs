@@ -65,13 +65,18 @@ public abstract partial class KvCommands
     internal static Reply Item(Reply reply, int index) =>
         index < reply.Items.Count ? reply.Items[index] : throw Unexpected(reply);
 
-    private static Dictionary<KvValue, KvValue> Fields(Reply reply)
+    /// <summary>A value that the map must have.</summary>
+    internal static Reply Item(Reply reply, string name) => reply.Find(name) ?? throw Unexpected(reply);
+
+    internal static Dictionary<KvValue, T> Map<T>(Reply reply, Func<Reply, T> convert)
     {
-        var fields = new Dictionary<KvValue, KvValue>(reply.Items.Count / 2);
+        var fields = new Dictionary<KvValue, T>(reply.Items.Count / 2);
         for (var i = 0; i + 1 < reply.Items.Count; i += 2)
-            fields[reply.Items[i].Value] = reply.Items[i + 1].Value;
+            fields[reply.Items[i].Value] = convert(reply.Items[i + 1]);
         return fields;
     }
+
+    private static Dictionary<KvValue, KvValue> Fields(Reply reply) => Map(reply, Value);
 
     private static KvUnexpectedReplyException Unexpected(Reply reply) =>
         new($"unexpected reply from the node: {reply.Kind}, {reply}");
