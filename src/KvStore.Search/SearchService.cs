@@ -181,7 +181,16 @@ public sealed class SearchService : ISearch, IDisposable
             "ft.info" => new InfoQuery(schema),
             "ft.tagvals" => new TagQuery(schema, args[2]),
             "ft.search" => new HitsQuery(SearchRequest.Parse(schema, args)),
-            _ => new HitsQuery(AggregateRequest.Parse(schema, args, _cursors, context.Session.User)),
+            _ => new HitsQuery(ParseAggregate(schema, args, in context)),
         };
+    }
+
+    private AggregateRequest ParseAggregate(IndexSchema schema, string[] args, ref readonly CommandContext context)
+    {
+        // A transaction may run on another node than the later reads of its cursor.
+        var request = AggregateRequest.Parse(schema, args, _cursors, context.Session.User);
+        return request.HasCursor && context.IsNested
+            ? throw SearchException.Unsupported("WITHCURSOR in a transaction or script")
+            : request;
     }
 }

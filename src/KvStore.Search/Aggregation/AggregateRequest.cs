@@ -63,8 +63,10 @@ internal sealed class AggregateRequest : IRequest
 
     public long TimeoutMs => _options.TimeoutMs;
 
-    public static IRequest Parse(IndexSchema schema, string[] args, Cursors cursors, User user) =>
-        new AggregateRequest(schema, new(args, 1), cursors, user);
+    public bool HasCursor => _cursor is not null;
+
+    public static AggregateRequest Parse(IndexSchema schema, string[] args, Cursors cursors, User user) =>
+        new(schema, new(args, 1), cursors, user);
 
     public Action<ReplyWriter> Answer(Hits hits, Budget budget)
     {

@@ -13,6 +13,7 @@ public sealed class RollingUpgradeTests
 {
     private const int New = ProtocolVersion.Newest;
     private const int Old = New - 1;
+    private const string CreateIndex = "FT.CREATE i SCHEMA t TAG";
 
     // Level all needs every voter, so it runs only between the restarts.
     private static readonly string[] Levels = ["one", "leader", "quorum", "linearizable"];
@@ -39,10 +40,13 @@ public sealed class RollingUpgradeTests
         await ReplaceAsync(cluster, leader, previous);
         (await cluster.Nodes[leader].AskAsync("CONFIG UNSET protocol-limit")).ShouldBe("OK");
         await UntilActiveAsync(cluster, Old);
+        (await cluster.Nodes[(leader + 1) % 3].AskAsync(CreateIndex)).ShouldContain("needs protocol");
         await ReplaceAsync(cluster, leader, build: null);
         await _load.DuringAsync(cluster.Nodes, [.. Levels, "all"], () => UntilActiveAsync(cluster, New));
 
         await _load.ShouldBeStoredAsync(cluster);
+        (await cluster.Nodes[0].AskAsync(CreateIndex)).ShouldBe("OK");
+        (await cluster.Nodes[1].AskAsync("FT._LIST")).ShouldBe("i");
     }
 
     [Fact]

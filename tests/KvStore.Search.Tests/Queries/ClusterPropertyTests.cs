@@ -1,6 +1,5 @@
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication.Messages;
-using KvStore.Tests;
 
 namespace KvStore.Search.Tests.Queries;
 

@@ -56,6 +56,7 @@ public sealed class LevelTests : IDisposable
     {
         var first = Ask("n3", "linearizable", "HSET b t y", "FT.AGGREGATE i * SORTBY 1 @t WITHCURSOR COUNT 1");
         Ask("n3", "linearizable", $"FT.CURSOR READ i {first.Split(' ')[^1]}").ShouldContain("t y");
+        Ask("n3", "linearizable", "MULTI", "FT.AGGREGATE i * WITHCURSOR", "EXEC").ShouldContain("not supported");
     }
 
     public void Dispose() => _cluster.Dispose();
