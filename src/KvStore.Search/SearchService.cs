@@ -87,7 +87,11 @@ public sealed class SearchService : ISearch, IDisposable
             if (context.Session.Waiting is not QueryRun run)
             {
                 var query = Parse(_catalog.Resolve(Encoding.Latin1.GetString(part[1])), part, in context);
-                run = new(_runs, context.Session, context.Time.GetTimestamp(), TimeoutOf(query)) { MayWait = true };
+                run = new(_runs, context.Session, context.Time.GetTimestamp(), TimeoutOf(query))
+                {
+                    MayWait = true,
+                    Output = (context.Reply.Format, context.Limits.MaxReplyBytes),
+                };
                 run.Start(query.Join(run, replies));
             }
 
@@ -157,6 +161,7 @@ public sealed class SearchService : ISearch, IDisposable
         var run = new QueryRun(_runs, context.Session, began, timeoutMs)
         {
             MayWait = mayWait,
+            Output = (context.Reply.Format, context.Limits.MaxReplyBytes),
             IsOutdated = () => index.IsRetired || _mapChanges != mapChanges,
         };
         var isCommitted = context.Replica.Scope is { HasUncommittedWrites: false, IsDrafting: false };

@@ -55,9 +55,10 @@ internal static partial class Cases
         new("UNLINK m:N/2", "SET m:N/2 v"), new("FLUSHDB", Before: "FILL"), new("FLUSHALL", Before: "FILL"),
     ]);
 
-    /// <summary>The commands of the table that read or write keys, and have no case.</summary>
+    /// <summary>The commands of the table that read or write keys, and have no case. Search has its own.</summary>
     public static IEnumerable<string> Missing() => StoreCommands.Table.WithSubcommands
-        .Where(static spec => spec.Has(CommandFlags.Write | CommandFlags.ReadOnly) && spec.Group != "scripting"
+        .Where(static spec => spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
+            && spec.Group is not ("scripting" or "search")
             && !spec.Name.StartsWith("kvdata|", StringComparison.Ordinal) && spec.Name != "lolwut")
         .Except(All.SelectMany(static fixture => fixture.Cases).Select(SpecOf))
         .Select(static spec => spec.Name);

@@ -56,7 +56,7 @@ internal sealed class MemoryTrimmer : IDisposable
         status.Commands.Commands.Sum(static command => command.Calls)
             + status.Replication.Received + status.Replication.EntriesRepaired,
         GC.GetTotalAllocatedBytes() - _ownAllocatedBytes,
-        status.Data.Bytes + status.Data.BacklogBytes);
+        status.Data.Bytes + status.Data.BacklogBytes + status.Search.Bytes);
 
     private void Check()
     {

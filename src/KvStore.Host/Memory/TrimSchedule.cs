@@ -3,7 +3,7 @@ namespace KvStore.Host.Memory;
 /// <summary>A node's counters at one moment.</summary>
 /// <param name="Operations">Commands and replicated entries since the start.</param>
 /// <param name="AllocatedBytes">Managed allocations since the start.</param>
-/// <param name="HeldBytes">The size of the data and the backlog.</param>
+/// <param name="HeldBytes">The size of the data, the backlog and the indexes.</param>
 internal readonly record struct Activity(long Operations, long AllocatedBytes, long HeldBytes);
 
 /// <summary>

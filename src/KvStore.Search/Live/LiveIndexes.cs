@@ -35,6 +35,7 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
 
     public bool HasWork => !views.Server.Loading && _all.Exists(static index => !index.IsRetired && index.HasWork);
 
+    /// <summary>The index that a query names.</summary>
     /// <exception cref="SearchException">There is no such index or alias.</exception>
     public LiveIndex Find(string name) => Of(catalog.Resolve(name));
 

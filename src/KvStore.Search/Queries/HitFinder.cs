@@ -42,8 +42,13 @@ internal sealed class HitFinder(IndexView view, Selection selection)
         return new(total, items);
     }
 
-    public static long SizeOf(Hit hit) => BytesPerHit
-        + hit.Values.Sum(static pair => BytesPerValue + (2L * (pair.Name.Length + (pair.Value?.Length ?? 0))));
+    public static long SizeOf(Hit hit)
+    {
+        long bytes = BytesPerHit + hit.Key.Length + (hit.SortText?.Length ?? 0);
+        foreach (var (name, value) in hit.Values)
+            bytes += BytesPerValue + name.Length + (2L * (value?.Length ?? 0));
+        return bytes;
+    }
 
     /// <summary>Adds the hits from the offset to at least the limit, or all of the nearest, in any order.</summary>
     public IEnumerable<Until> Find(List<Hits> results)

@@ -19,20 +19,24 @@ internal interface IIndexQuery
 /// <typeparam name="T">The result for some of the documents.</typeparam>
 internal abstract class IndexQuery<T> : IIndexQuery
 {
+    private const int BytesPerStep = 64;
+
     public virtual long TimeoutMs => 0;
+
+    protected virtual bool HasCursor => false;
 
     public IEnumerable<Until> Run(IndexView view, bool isPart)
     {
-        var results = new List<T>();
+        var (run, results) = (view.Run, new List<T>());
         return Find(view, isPart, results)
-            .Concat(Finish(view.Run, budget => isPart ? Encode(results, budget) : Answer(results, budget)));
+            .Concat(Finish(run, budget => isPart ? Encode(results, budget) : Reply(run, results, budget)));
     }
 
     public IEnumerable<Until> Join(QueryRun run, IReadOnlyList<ReadOnlyMemory<byte>> replies)
     {
         // Decoded strings and rows take several times their bytes.
         run.Keep(4 * replies.Sum(static reply => (long)reply.Length));
-        return Finish(run, budget => Answer([.. replies.SelectMany(reply => Decode(reply.Span, budget))], budget));
+        return Finish(run, budget => Reply(run, [.. replies.SelectMany(reply => Decode(reply.Span, budget))], budget));
     }
 
     protected static void WriteOptional(BinaryWriter to, string? text)
@@ -59,6 +63,20 @@ internal abstract class IndexQuery<T> : IIndexQuery
         yield return () => job.IsDone;
         job.ThrowIfFailed();
         run.Reply = reply;
+    }
+
+    // A long reply is written in advance, so that the store only copies it.
+    private Action<ReplyWriter> Reply(QueryRun run, List<T> results, Budget budget)
+    {
+        budget.Spend(run.Bytes / BytesPerStep);
+        var write = Answer(results, budget);
+        if (HasCursor || !run.MayWait || budget.Steps <= run.StepsPerSlice)
+            return write;
+        var buffer = new ReplyBuffer(run.Output.MaxBytes);
+        var writer = new ReplyWriter(buffer);
+        writer.Begin(run.Output.Format);
+        write(writer);
+        return reply => reply.Replay(buffer.Written);
     }
 
     private Action<ReplyWriter> Encode(List<T> results, Budget budget)

@@ -29,6 +29,8 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     /// <summary>False within a transaction or script, which must end in the turn in which it began.</summary>
     public required bool MayWait { get; init; }
 
+    public required (ReplyFormat Format, int MaxBytes) Output { get; init; }
+
     /// <summary>If this becomes true, the run ends without a reply, and its command is admitted again.</summary>
     public Func<bool> IsOutdated { get; init; } = static () => false;
 
@@ -110,7 +112,7 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
         if (Bytes > all.MaxBytesOf(this))
         {
             throw new SearchException(
-                $"ERR the results of running queries exceed {QueryRuns.MaxBytes} bytes; load fewer documents or fields");
+                $"ERR the results of running queries exceed {QueryRuns.MaxBytes} bytes; load fewer values");
         }
     }
 

@@ -1,5 +1,4 @@
 using KvStore.Search.Language;
-using KvStore.Search.Model;
 using static KvStore.Search.Tests.Language.Sample;
 
 namespace KvStore.Search.Tests.Language;

@@ -1,4 +1,3 @@
-using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Search.Tests.Queries;
@@ -150,7 +149,7 @@ public sealed class ClusterPropertyTests
                 .. from pair in Keys.Zip(values.Chunk(4))
                    let fields = pair.Second
                    where fields[1] != "(nil)"
-                   select new Item(pair.First, fields[0], int.Parse(fields[1], provider: null), fields[2], fields[3][0]),
+                   select new Item(pair.First, fields[0], int.Parse(fields[1], null), fields[2], fields[3][0]),
             ];
         }
     }

@@ -1,6 +1,5 @@
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 using KvStore.Core.Tests.Replication.Forgetting;
 using static KvStore.Core.Tests.Replication.Forgetting.AbsenceStage;
