@@ -26,6 +26,9 @@ internal static class ModuleList
 
     public static void WriteInfo(ref readonly CommandContext context, InfoText info)
     {
+        // The name repeats, which would break the programs that read all of INFO into a dictionary.
+        if (context.Count != 2 || !context.Is(1, "modules"u8))
+            return;
         foreach (var name in NamesIn(in context))
             info.Field("module", $"name={name},ver={Version},api=1,filters=0,usedby=[],using=[],options=[]");
     }

@@ -79,6 +79,11 @@ public sealed class LiveIndexTests : SingleNodeSpec
     }
 
     [Fact]
+    public void No_name_repeats_in_INFO() => Client.Begin("INFO everything").AwaitRaw().Split('\n')
+        .Select(static line => line.Split(':')).Where(static parts => parts.Length > 1)
+        .Select(static parts => parts[0]).ShouldBeUnique();
+
+    [Fact]
     public void Keys_of_other_databases_are_indexed_once_they_are_swapped_in() =>
         Ask("SELECT 1", "HSET d1 t x", CountAll, "SWAPDB 0 1", CountAll).ShouldBe("OK 1 0 OK 1");
 
