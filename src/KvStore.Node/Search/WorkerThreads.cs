@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace KvStore.Node.Search;
 
@@ -6,8 +7,11 @@ namespace KvStore.Node.Search;
 /// Threads for long computations, which would delay the cluster's heartbeats in the thread pool. They start when they
 /// are needed. Each connection and each index queues one item at a time.
 /// </summary>
-internal sealed class WorkerThreads(string name, int maxThreads) : IDisposable
+internal sealed partial class WorkerThreads(string name, int maxThreads) : IDisposable
 {
+    /// <summary>A third of a normal thread's share of a busy processor, so that clients' commands go first.</summary>
+    private const int Niceness = 5;
+
     // Its monitor guards all fields.
     private readonly Queue<Action> _queue = new();
     private int _threads;
@@ -25,7 +29,8 @@ internal sealed class WorkerThreads(string name, int maxThreads) : IDisposable
             _threads++;
         }
 
-        new Thread(Work) { Name = name, IsBackground = true }.UnsafeStart();
+        new Thread(Work) { Name = name, IsBackground = true, Priority = ThreadPriority.BelowNormal }
+            .UnsafeStart();
     }
 
     /// <summary>Has the threads end once the queue is empty.</summary>
@@ -38,8 +43,14 @@ internal sealed class WorkerThreads(string name, int maxThreads) : IDisposable
         }
     }
 
+    [LibraryImport("libc", EntryPoint = "nice")]
+    private static partial int Nice(int increment);
+
     private void Work()
     {
+        // Linux ignores Thread.Priority, but has a nice value for each thread.
+        if (OperatingSystem.IsLinux())
+            _ = Nice(Niceness);
         CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
         while (RunNext())
         {

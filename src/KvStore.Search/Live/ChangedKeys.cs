@@ -15,6 +15,9 @@ internal sealed class ChangedKeys
     private readonly Queue<string> _order = new();
     private char[] _text = [];
 
+    // Of the key in _text, while it is known to be in the set: a command reports each of its fields.
+    private int _lastLength = -1;
+
     public int Count => _order.Count;
 
     /// <summary>How many keys were ever added. It is the position of the last one.</summary>
@@ -28,6 +31,9 @@ internal sealed class ChangedKeys
 
     public void Add(ReadOnlySpan<byte> key)
     {
+        if (key.Length == _lastLength && Ascii.Equals(key, _text.AsSpan(0, key.Length)))
+            return;
+        _lastLength = key.Length;
         if (_text.Length < key.Length)
             _text = new char[key.Length];
         var text = _text.AsSpan(0, Encoding.Latin1.GetChars(key, _text));
@@ -48,6 +54,7 @@ internal sealed class ChangedKeys
     {
         var key = _order.Dequeue();
         _keys.Remove(key);
+        _lastLength = -1;
         Bytes -= SizeOf(key);
         if (Count == 0 && _order.Capacity > RetainedKeys)
         {

@@ -54,6 +54,9 @@ internal sealed class Row(int id, string key, int fields)
         ref var cell = ref _cells[field];
         if (values is [var one])
             Unsafe.As<long, T>(ref cell.One) = one;
+        // Even an unchanged reference would make the garbage collector scan this row.
+        if (values.Length == 1 && cell.Many == Inline)
+            return;
         cell.Many = values.Length switch
         {
             0 => null,
