@@ -27,7 +27,7 @@ internal static class Spans
     // A list, because a script's error can begin with any text.
     private static readonly FrozenSet<string> ErrorCodes = FrozenSet.Create(
         StringComparer.Ordinal,
-        "ASK", "BUSY", "BUSYGROUP", "BUSYKEY", "CLUSTERDOWN", "CROSSSLOT", "ERR", "EXECABORT", "IDONTKNOW",
+        "ASK", "BUSY", "BUSYGROUP", "BUSYKEY", "CLUSTERDOWN", "CROSSSLOT", "ERR", "EXECABORT", "IDONTKNOW", "INDEXING",
         "INVALIDOBJ", "LOADING", "MISCONF", "MOVED", "NOAUTH", "NOGROUP", "NOLEADER", "NOPERM", "NOPROTO", "NOQUORUM",
         "NOSCRIPT", "NOTBUSY", "OOM", "READONLY", "SESSIONLOST", "TIMEOUT", "TRYAGAIN", "UNBLOCKED", "WRONGPASS",
         "WRONGTYPE");

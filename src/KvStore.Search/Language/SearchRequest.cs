@@ -25,7 +25,7 @@ internal sealed class SearchRequest : IRequest
             ReadOption(reader);
         _options.CheckScorer();
         if ((long)_page.Offset + _page.Count > MaxResults)
-            throw new SearchException($"LIMIT exceeds maximum of {MaxResults}");
+            throw new SearchException($"ERR LIMIT exceeds maximum of {MaxResults}");
 
         var query = QueryParser.Parse(schema, text, _options);
         var order = OrderOf(query);

@@ -1,6 +1,6 @@
 namespace KvStore.Search.Live;
 
-/// <summary>The times at which documents must be read again. The feed reports an expiry only once it is found.</summary>
+/// <summary>When documents must be read again. The feed reports an expiry only once it is found.</summary>
 internal sealed class ExpiringKeys
 {
     /// <summary>Two entries, and a copy of a short key.</summary>

@@ -137,6 +137,7 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
         }
     }
 
+    // Not TRYAGAIN, for which some clients repeat a whole pipeline with its writes.
     private string DescribeLag() =>
-        $"TRYAGAIN index '{index.Schema.Name}' has yet to read about {index.Lag} keys; FT.INFO shows its progress";
+        $"INDEXING index '{index.Schema.Name}' has yet to read about {index.Lag} keys; FT.INFO shows its progress";
 }

@@ -23,6 +23,8 @@ public sealed partial class ErrorPageTests
             + "of its writes was applied. The message gives any reason that arose at EXEC.", "Yes, from MULTI on"),
         ("IDONTKNOW", "As a [sentinel](../guide/clients.md#failing-over), this node knows no leader with a majority.",
             NotApplied + ", on another sentinel"),
+        ("INDEXING", "A query's time ran out while its [index](../guide/search.md) was being built or catching up.",
+            NotApplied + ", later or on another node"),
         ("INVALIDOBJ", "The string is a corrupt HyperLogLog.", Permanent),
         ("LOADING", "The node is loading its data, waiting for its cluster, or stopping.",
             NotApplied + ", later or on another node"),
@@ -73,7 +75,7 @@ public sealed partial class ErrorPageTests
         page.Paragraph(
             "The first word of an error reply is its code. Programs should use the code, because the rest of the "
             + "message can change. A retry is safe if the failed command changed nothing, so that sending it again "
-            + "cannot apply it twice.");
+            + "cannot apply it twice. As in Redis, some errors of `FT` commands have no code, and change nothing.");
         page.Table("Code", "Meaning", "Safe to retry?");
         foreach (var (code, meaning, safeToRetry) in Codes)
             page.Row($"`{code}`", meaning, safeToRetry);
@@ -111,7 +113,7 @@ public sealed partial class ErrorPageTests
     [GeneratedRegex("""(?:"|err = ')-?(?<word>[A-Z]{3,}) """, RegexOptions.None, 1000)]
     private static partial Regex FirstWord();
 
-    // A comment, or the documentation in a command's table entry.
-    [GeneratedRegex(@"^\s*(?://|(?:Syntax|Summary|Difference) =)", RegexOptions.None, 1000)]
+    // A comment, the documentation in a command's table entry, or the name of an option within an ERR reply.
+    [GeneratedRegex(@"^\s*(?://|(?:Syntax|Summary|Difference) =)|\.Unsupported\(", RegexOptions.None, 1000)]
     private static partial Regex NotAReply();
 }

@@ -63,7 +63,7 @@ public sealed class SearchRequestTests
     [InlineData("SCORER TFIDF", "ERR SCORER TFIDF is not supported")]
     [InlineData("LANGUAGE german", "ERR LANGUAGE german")]
     [InlineData("WHAT", "Unknown argument `WHAT`")]
-    [InlineData("LIMIT 2147483647 1", "LIMIT exceeds maximum of 1000000")]
+    [InlineData("LIMIT 2147483647 1", "ERR LIMIT exceeds maximum of 1000000")]
     [InlineData("LIMIT -1 1", "Bad arguments for LIMIT")]
     [InlineData("RETURN 2 t", "Bad arguments for RETURN")]
     [InlineData("DIALECT 5", "Bad arguments for DIALECT")]

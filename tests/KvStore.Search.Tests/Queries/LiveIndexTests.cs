@@ -23,7 +23,7 @@ public sealed class LiveIndexTests : SingleNodeSpec
     {
         Host.HoldsIndexing = true;
         Fill(3_000);
-        Ask(CountAll).ShouldContain("TRYAGAIN index 'i' has yet to read about 3000 keys");
+        Ask(CountAll).ShouldContain("INDEXING index 'i' has yet to read about 3000 keys");
         Ask("FT.INFO i").ShouldMatch("num_docs 3000 .* indexing 1 percent_indexed 0 ");
         Host.HoldsIndexing = false;
         Ask("FT.INFO i").ShouldMatch("num_docs 3000 .* indexing 0 percent_indexed 1 ");

@@ -38,7 +38,9 @@ public sealed class MovingSlotTests : IDisposable
     public void A_client_of_Redis_Cluster_gets_the_documents_of_all_groups()
     {
         _cluster.Groups["g1-1"].Store.ServerInfo.IsClusterMode = true;
-        _cluster.Ask(_client, Create, "FT.SEARCH i * SORTBY n LIMIT 98 3 NOCONTENT").ShouldBe("OK 200 d98 d99 d100");
+        _cluster.Ask(_client, Create).ShouldBe("OK");
+        _cluster.RunUntil(() => _cluster.Hosts.All(static host => host.Service.Figures.Indexes == 1));
+        _cluster.Ask(_client, "FT.SEARCH i * SORTBY n LIMIT 98 3 NOCONTENT").ShouldBe("200 d98 d99 d100");
     }
 
     public void Dispose() => _cluster.Dispose();
