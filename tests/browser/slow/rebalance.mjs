@@ -111,6 +111,6 @@ test("A downloaded backup has every key although pins divide the slots", async t
   const folder = temporaryFolder();
   await download.saveAs(join(folder, download.suggestedFilename()));
   const single = await startNode(t, "single");
-  assert.match(await single.kv("restore", folder), /^600 keys restored/);
+  assert.match(await single.kv("restore", folder), /^pinned 'a:' to g1\npinned 'b:' to g1\n600 keys restored/);
   assert.deepEqual(await single.redis.mget(keys), keys);
 });
