@@ -56,9 +56,16 @@ internal static class TestEntries
 
     private readonly struct DigestVisitor(UInt128[] digests) : IEntryVisitor
     {
+        private readonly HashSet<UInt128> _deadlines = [];
+
         public UInt128[] Digests => digests;
 
-        public void Visit(ReadOnlySpan<byte> key, in EntryView entry) =>
-            digests[Slot.Of(key)] += ContentHash.DigestTerm(key, entry);
+        public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
+        {
+            // A walk repeats a deadline before the members that it applies to.
+            var term = ContentHash.DigestTerm(key, entry);
+            if (StorageKey.Parse(key) is { IsExpiry: false, IsFieldDeadline: false } || _deadlines.Add(term))
+                digests[Slot.Of(key)] += term;
+        }
     }
 }

@@ -12,6 +12,7 @@ public sealed class PlainCollectionTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [InlineData(60_004)]
     public void The_shortcut_gives_the_results_entries_and_mutations_of_the_general_way(int seed)
     {
         using Writer quick = new(seed, takesShortcut: true), general = new(seed, takesShortcut: false);
