@@ -11,6 +11,11 @@ internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdM
 
     private const long Never = long.MinValue / 2;
 
+    /// <summary>Far more gaps than a link which only reorders has open at once.</summary>
+    private const int MaxGaps = 16;
+
+    // The last missing report of each recent gap, oldest first.
+    private readonly List<(long Sequence, long AtMs)> _gaps = [];
     private readonly long _createdMs = createdMs;
     private long _heardMs = Never;
     private long _confirmedMs = Never;
@@ -18,7 +23,6 @@ internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdM
     private long _brokenMs = Never;
     private long _flappedMs = Never;
     private long _suspendedMs = Never;
-    private long _gapMs = Never;
     private long _lossyMs = Never;
     private long _upSinceMs;
 
@@ -84,10 +88,12 @@ internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdM
     public bool Receive(ReachReport report, long nowMs, long elapsedMs)
     {
         if (report.Sequence <= Report?.Sequence)
+        {
+            CloseGap(report.Sequence);
             return false;
-        // One gap may only be a report that has overtaken another.
+        }
         if (IsUp && report.Sequence > Report?.Sequence + 1)
-            (_lossyMs, _gapMs) = (nowMs - _gapMs < 2 * timeoutMs ? nowMs : _lossyMs, nowMs);
+            OpenGap(report.Sequence - 1, nowMs);
         var isDue = nowMs - _heardMs >= timeoutMs;
         (Report, _heardMs, _arrivedMs) = (report, nowMs, elapsedMs);
         _confirmedMs = report.EchoMs == 0 ? Never : Math.Clamp(report.EchoMs, _confirmedMs, nowMs);
@@ -114,5 +120,31 @@ internal sealed class NodeLink(IncarnationId node, long timeoutMs, long createdM
         if (!isUp && nowMs - _createdMs >= timeoutMs)
             _downMs = nowMs;
         (IsUp, _nowMs) = (isUp, nowMs);
+    }
+
+    private void OpenGap(long sequence, long nowMs)
+    {
+        if (_gaps.Count == MaxGaps)
+            _gaps.RemoveAt(0);
+        _gaps.Add((sequence, nowMs));
+        JudgeGaps();
+    }
+
+    // The report was overtaken, and not lost.
+    private void CloseGap(long sequence)
+    {
+        _gaps.RemoveAll(gap => gap.Sequence == sequence);
+        JudgeGaps();
+    }
+
+    // Two gaps in close succession make a link lossy.
+    private void JudgeGaps()
+    {
+        _lossyMs = Never;
+        for (var i = 1; i < _gaps.Count; i++)
+        {
+            if (_gaps[i].AtMs - _gaps[i - 1].AtMs < 2 * timeoutMs)
+                _lossyMs = _gaps[i].AtMs;
+        }
     }
 }
