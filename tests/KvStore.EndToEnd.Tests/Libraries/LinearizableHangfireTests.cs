@@ -56,8 +56,10 @@ public sealed class LinearizableHangfireTests(ITestOutputHelper output)
     private static async Task CutLeaderAsync(RoutedCluster cluster, HangfireLoad load, bool isolates)
     {
         var victim = cluster.Nodes[0];
+        // The leader declines a successor whose link has only just come back.
         await Eventually.AreTrueAsync(
-            async () => await victim.AskAsync("CONSISTENCY all\nDEL nothing\nKVCLUSTER LEADER n1") == "OK\n0\nOK",
+            async () => await victim.AskAsync("CONSISTENCY all\nDEL nothing\nKVCLUSTER LEADER n1") == "OK\n0\nOK"
+                && (await victim.AskAsync("INFO replication")).Contains("\nleader:n1", StringComparison.Ordinal),
             () => $"n1 does not vote and lead:\n{victim.Output}");
         foreach (var node in cluster.Nodes)
             await node.UntilInfoAsync("leader:n1");
