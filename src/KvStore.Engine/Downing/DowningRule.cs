@@ -26,6 +26,7 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
     private long _brokenLinkMs;
     private long _strandedMs;
     private long _calledAtMs;
+    private long _graceUntilMs = long.MinValue;
 
     /// <summary>True while another call with the same view would do nothing.</summary>
     public bool IsIdle { get; private set; }
@@ -85,8 +86,10 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
         _heardAgain.IntersectWith(_silentMs.Keys);
         foreach (var node in silent.Where(static m => !m.IsUnheard).Select(static m => m.Node).Intersect(_unheard))
         {
-            if (_heardAgain.Add(node))
-                _silentMs[node] = Math.Min(_silentMs[node], Math.Max(SilenceMs, policy.StableAfterMs / 2));
+            if (!_heardAgain.Add(node))
+                continue;
+            _silentMs[node] = Math.Min(_silentMs[node], Math.Max(SilenceMs, policy.StableAfterMs / 2));
+            _graceUntilMs = _calledAtMs + SilenceMs;
         }
         _unheard = [.. silent.Where(static m => m.IsUnheard).Select(static m => m.Node)];
     }
@@ -116,6 +119,9 @@ internal sealed class DowningRule(UniqueAddress self, DowningPolicy policy)
         List<UniqueAddress> nodes = [.. silent.Select(static m => m.Node)];
         if (isStable)
             return new(nodes, "no contact with this majority for stable-after");
+        // Downing a member whose link has just healed would cost it a rejoin, and the majority may need it.
+        if (_calledAtMs < _graceUntilMs)
+            return null;
         return sides.IsUrgent ? new(nodes, "no contact with this majority, and a node waits to join or leave") : null;
     }
 

@@ -70,6 +70,16 @@ public sealed class DowningRuleTests
     }
 
     [Fact]
+    public void A_join_waits_a_moment_for_a_member_that_the_store_hears_again()
+    {
+        var rule = new DowningRule(Node(0), _policy);
+        var cutOff = Array.ConvertAll(View("UUx"), static member => member with { IsUnheard = member.IsSuspected });
+        Run(rule, cutOff, 2 * DowningRule.SilenceMs).ShouldBe("");
+        Run(rule, View("UUxJ", "aaaa"), DowningRule.SilenceMs).ShouldBe("");
+        Run(rule, View("UUxJ", "aaaa"), TickMs).ShouldBe("2");
+    }
+
+    [Fact]
     public void A_pause_of_this_node_is_not_the_silence_of_others()
     {
         var rule = new DowningRule(Node(0), _policy);
