@@ -56,13 +56,12 @@ public sealed class LinearizableHangfireTests(ITestOutputHelper output)
     private static async Task CutLeaderAsync(RoutedCluster cluster, HangfireLoad load, bool isolates)
     {
         var victim = cluster.Nodes[0];
-        // The leader declines a successor whose link has only just come back.
+        // Its peers decline to follow a node whose link has only just come back, or has been flapping.
         await Eventually.AreTrueAsync(
             async () => await victim.AskAsync("CONSISTENCY all\nDEL nothing\nKVCLUSTER LEADER n1") == "OK\n0\nOK"
-                && (await victim.AskAsync("INFO replication")).Contains("\nleader:n1", StringComparison.Ordinal),
+                && (await Task.WhenAll(cluster.Nodes.Select(static node => node.AskAsync("INFO replication"))))
+                    .All(static info => info.Contains("\nleader:n1", StringComparison.Ordinal)),
             () => $"n1 does not vote and lead:\n{victim.Output}");
-        foreach (var node in cluster.Nodes)
-            await node.UntilInfoAsync("leader:n1");
         var enqueued = load.EnqueueAsync(JobsPerFault);
         await load.UntilMoreHaveRunAsync(JobsPerFault / 10);
         // Alone, this loses only the packets that go to the leader.
