@@ -77,9 +77,12 @@ internal sealed partial class FaultInjector(
         Period.IsOver = true;
         cluster.Network.MendAll();
         cluster.Network.Faults = Network.LinkFaults.None;
+        // Correcting a skew steps the clock, which would be a second fault during the last failover.
+        var keepsSkews = plan.Workload.UsesLeader && LeaderPlan.HasFailoversAndMovesOnly(plan);
         foreach (var machine in cluster.Machines)
         {
-            machine.Clock.Ahead = TimeSpan.Zero;
+            if (!keepsSkews)
+                machine.Clock.Ahead = TimeSpan.Zero;
             if (machine.Disk is { } disk)
                 (disk.Faults, disk.Capacity) = (disks, long.MaxValue);
             if (machine.IsRunning)

@@ -75,6 +75,17 @@ internal static class LeaderPlan
         && plan.Disks.IsNone()
         && plan.Schedule.All(static fault => fault.Kind == FaultKind.FailOver);
 
+    /// <summary>The same, but an operator may also move slots.</summary>
+    public static bool HasFailoversAndMovesOnly(RunPlan plan) => HasFailoversOnly(plan with
+    {
+        Schedule =
+        [
+            .. plan.Schedule.Where(
+                static f => f.Kind is not (
+                    FaultKind.Rebalance or FaultKind.Drain or FaultKind.CancelRebalance or FaultKind.Pin)),
+        ],
+    });
+
     /// <summary>The operations of a calm run: the leader is moved, and nodes are restarted one at a time.</summary>
     public static IEnumerable<Fault> Maintenance(RunPlan plan)
     {

@@ -21,15 +21,7 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     /// <summary>Two seconds to notice a silent node, three to wait for its group, and one to spare.</summary>
     private static readonly TimeSpan RoutedLimit = TimeSpan.FromSeconds(6);
 
-    private readonly bool _hasFailoversOnly = LeaderPlan.HasFailoversOnly(view.Plan with
-    {
-        Schedule =
-        [
-            .. view.Plan.Schedule.Where(
-                static f => f.Kind is not (
-                    FaultKind.Rebalance or FaultKind.Drain or FaultKind.CancelRebalance or FaultKind.Pin)),
-        ],
-    });
+    private readonly bool _hasFailoversOnly = LeaderPlan.HasFailoversAndMovesOnly(view.Plan);
 
     private readonly bool _hasSlowDisks = view.Plan.Disks.StallProbability > 0
         || view.Plan.Liveness?.Faults.Any(
