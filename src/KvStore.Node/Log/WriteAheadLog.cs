@@ -145,13 +145,18 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     }
 
     /// <summary>Returns the log's state for this tick; null before it is open.</summary>
-    public DiskReading? TakeReading() => Writer is not { } writer ? null : new(writer.Counters.Syncs, writer.IsSyncing)
+    public DiskReading? TakeReading()
     {
-        UnsyncedBytes = writer.Written.Offset - writer.Synced.Offset,
-        BlockedMs = Calls.TakeLongestMs(),
-        IsFull = writer.IsBlocked,
-        HasUnwritten = HasBuffered,
-    };
+        var (longestMs, slowTotalMs) = Calls.Take();
+        return Writer is not { } writer ? null : new(writer.Counters.Syncs, writer.IsSyncing)
+        {
+            UnsyncedBytes = writer.Written.Offset - writer.Synced.Offset,
+            BlockedMs = longestMs,
+            BlockedTotalMs = slowTotalMs,
+            IsFull = writer.IsBlocked,
+            HasUnwritten = HasBuffered,
+        };
+    }
 
     /// <inheritdoc cref="IStoreLog.SyncIfDue"/>
     public void SyncIfDue(bool mayBlock)

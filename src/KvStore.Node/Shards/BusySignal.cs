@@ -34,6 +34,9 @@ internal sealed class BusySignal(
     /// <summary>Still true when the store stops if it failed during a turn.</summary>
     public bool IsInTurn => _turnStartedAt != NoTurn;
 
+    /// <summary>True if the disk has blocked the store since its last tick.</summary>
+    public bool WasBlocked => disk is { WasSlow: true };
+
     public void Start()
     {
         // In virtual time a turn takes none.

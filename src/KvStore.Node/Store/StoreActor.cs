@@ -81,6 +81,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
 
     private void RunTurn(object message)
     {
+        // Each message ahead of the next tick may block as long, and the tick sends the status and judges the disk.
+        if (_busy.WasBlocked && message is not Tick)
+            RunTurn(Tick.Instance);
         var timestamp = _time.GetTimestamp();
         _busy.BeginTurn(timestamp, _shard.Replica.Incarnation);
         StoreParts.Advance(_shard.Replica, _time, timestamp);

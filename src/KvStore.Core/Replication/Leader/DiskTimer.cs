@@ -5,6 +5,9 @@ namespace KvStore.Core.Replication.Leader;
 /// <param name="IsSyncing">True while one is in flight.</param>
 public sealed record DiskReading(long Syncs, bool IsSyncing)
 {
+    /// <summary>A call or sync that takes this long is slow: half of what a clock reservation covers.</summary>
+    public const long SlowMs = 500;
+
     /// <summary>The throughput that is expected of any disk. A large write is not slow for taking that long.</summary>
     public const long BytesPerMs = 50_000;
 
@@ -17,6 +20,9 @@ public sealed record DiskReading(long Syncs, bool IsSyncing)
     /// <summary>The longest that a call of the disk has blocked the owner since the last reading.</summary>
     public long BlockedMs { get; init; }
 
+    /// <summary>The total of the slow calls among them.</summary>
+    public long BlockedTotalMs { get; init; }
+
     /// <summary>True while there is no space for the log.</summary>
     public bool IsFull { get; init; }
 
@@ -27,8 +33,7 @@ public sealed record DiskReading(long Syncs, bool IsSyncing)
 /// <summary>Times the log's syncs in ticks, so that a long command or a pause is not blamed on the disk.</summary>
 internal sealed class DiskTimer
 {
-    /// <summary>Far above a working disk's sync, and half of what a clock reservation covers.</summary>
-    public const long SlowMs = 500;
+    public const long SlowMs = DiskReading.SlowMs;
 
     /// <summary>The most that one tick counts.</summary>
     private const long MaxTickMs = 200;
@@ -40,6 +45,7 @@ internal sealed class DiskTimer
     private long _syncs;
     private long? _dueMs;
     private long _blockedMs;
+    private long _blockedTotalMs;
     private long _slowRunMs;
     private (long TookMs, long UntilMs) _lastSlow;
 
@@ -58,8 +64,8 @@ internal sealed class DiskTimer
     /// <summary>The longest of that, the last one, and a recent slow one.</summary>
     public long DelayMs => Math.Max(PendingMs, Math.Max(LastMs, NowMs < _lastSlow.UntilMs ? _lastSlow.TookMs : 0));
 
-    /// <summary>The total of the slow syncs since the last quick one.</summary>
-    public long SlowForMs => _slowRunMs + (PendingMs >= SlowMs ? PendingMs : 0);
+    /// <summary>The total of the slow syncs and writes since the last quick sync.</summary>
+    public long SlowForMs => _slowRunMs + (PendingMs >= SlowMs ? Math.Max(PendingMs, _blockedTotalMs) : 0);
 
     /// <summary>Takes in a tick's reading, and returns true if a sync has ended since the last.</summary>
     public bool Note(DiskReading reading, long elapsedMs)
@@ -69,14 +75,15 @@ internal sealed class DiskTimer
         if (reading.HasUnreadSync)
             _dueMs += passedMs;
         (_tickedMs, _blockedMs) = (elapsedMs, Math.Max(_blockedMs, reading.BlockedMs));
+        _blockedTotalMs += reading.BlockedTotalMs;
         var hasSynced = reading.Syncs != _syncs;
         if (hasSynced)
         {
             LastMs = PendingMs;
             if (LastMs >= SlowMs)
                 _lastSlow = (LastMs, NowMs + MemoryMs);
-            _slowRunMs = LastMs >= SlowMs ? _slowRunMs + LastMs : 0;
-            (_syncs, SyncedAtMs, _dueMs, _blockedMs) = (reading.Syncs, NowMs, null, 0);
+            _slowRunMs = LastMs >= SlowMs ? SlowForMs : 0;
+            (_syncs, SyncedAtMs, _dueMs, _blockedMs, _blockedTotalMs) = (reading.Syncs, NowMs, null, 0, 0);
         }
         if (reading.IsSyncing)
             _dueMs ??= NowMs + (reading.UnsyncedBytes / DiskReading.BytesPerMs);

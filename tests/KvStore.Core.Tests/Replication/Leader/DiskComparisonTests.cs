@@ -40,6 +40,21 @@ public sealed class DiskComparisonTests : IDisposable
         Own.IsFault.ShouldBeFalse();
     }
 
+    [Theory]
+    [InlineData(700, DiskCondition.Slow)]
+    [InlineData(2_100, DiskCondition.Lagging)]
+    public void All_slow_writes_between_two_ticks_count(long totalMs, DiskCondition expected)
+    {
+        var reading = new DiskReading(_cluster.NowMs / Quick, IsSyncing: false);
+        var blocked = reading with { BlockedMs = 700, BlockedTotalMs = totalMs };
+        _cluster.Turn(_cluster.Replicas[0], r => r.Disks.Observe(blocked));
+        _cluster.Run(100);
+        Observe(_cluster.Replicas[1], Quick);
+        _cluster.Run(100);
+        _cluster.Turn(_cluster.Replicas[0], r => r.Disks.Observe(reading));
+        Own.Condition.ShouldBe(expected);
+    }
+
     [Fact]
     public void A_pause_of_the_process_is_not_blamed_on_the_disk()
     {

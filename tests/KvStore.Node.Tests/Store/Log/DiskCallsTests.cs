@@ -17,7 +17,23 @@ public sealed class DiskCallsTests
         calls.OverdueMs.ShouldBe(overdueMs);
 
         calls.End();
-        (calls.OverdueMs, calls.TakeLongestMs(), calls.TakeLongestMs()).ShouldBe((0, overdueMs, 0));
+        (calls.OverdueMs, calls.Take().LongestMs, calls.Take().LongestMs).ShouldBe((0, overdueMs, 0));
+    }
+
+    [Fact]
+    public void Slow_calls_add_up_and_quick_ones_do_not()
+    {
+        var clock = new ManualClock();
+        var calls = new DiskCalls(clock);
+        foreach (var (ms, wasSlow) in new[] { (400, false), (400, false), (700, true), (600, true) })
+        {
+            calls.Begin();
+            clock.Ms += ms;
+            calls.End();
+            calls.WasSlow.ShouldBe(wasSlow);
+        }
+
+        (calls.Take(), calls.WasSlow).ShouldBe(((700, 1_300), false));
     }
 
     private sealed class ManualClock : TimeProvider
