@@ -53,7 +53,6 @@ internal sealed class DocumentIndex(IndexSchema schema)
         var index = _corpus.TermsOf(field);
         return [.. index.Vocabulary.All(budget).Where(HasVisibleDocument).Select(tag => tag.Text)];
 
-        bool HasVisibleDocument(Term tag) =>
-            isVisible is null || index.Postings.Any(tag.Id, tag.Id, id => isVisible(_corpus.Rows[id]!.Key), budget);
+        bool HasVisibleDocument(Term tag) => isVisible is null || tag.Any(id => isVisible(_corpus.Rows[id]!.Key), budget);
     }
 }

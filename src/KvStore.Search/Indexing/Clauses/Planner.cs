@@ -65,7 +65,7 @@ internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
             terms.AddRange(matches);
         }
 
-        return new(index.Postings, terms, field);
+        return new(terms, field);
     }
 
     // As in RediSearch, a word, its stem and the stem's inflections each add to the score.
@@ -93,7 +93,7 @@ internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
                 return;
             Keep(terms.Count);
             var counted = statistics == corpus ? terms : find(statistics.Text.Vocabulary);
-            forms.Add(new(corpus.Text.Postings, terms, fields, _bm25, counted.Sum(term => (long)term.Documents)));
+            forms.Add(new(terms, fields, _bm25, counted.Sum(term => (long)term.Documents)));
         }
     }
 

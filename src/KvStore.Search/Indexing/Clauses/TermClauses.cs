@@ -4,21 +4,21 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Indexing.Clauses;
 
 /// <summary>Matches any of some terms.</summary>
-internal abstract class TermClause(Postings postings, List<Term> terms) : Clause
+internal abstract class TermClause(List<Term> terms) : Clause
 {
     public override long Estimate { get; } = terms.Sum(term => (long)term.Documents);
 
     public override void Collect(List<int> ids, Budget budget)
     {
         foreach (var term in terms)
-            postings.Collect(term.Id, term.Id, ids, budget);
+            term.Collect(ids, budget);
     }
 }
 
 /// <summary>
 /// Tags of one field. Each scores 1, so the pages of a query without words do not depend on other documents.
 /// </summary>
-internal sealed class TagClause(Postings postings, List<Term> wanted, Field field) : TermClause(postings, wanted)
+internal sealed class TagClause(List<Term> wanted, Field field) : TermClause(wanted)
 {
     private readonly HashSet<int> _wanted = [.. wanted.Select(tag => tag.Id)];
 
@@ -42,8 +42,7 @@ internal sealed class WordClause : TermClause
     private readonly Bm25 _bm25;
     private readonly double _idf;
 
-    public WordClause(Postings postings, List<Term> words, Field[] fields, Bm25 bm25, long matches)
-        : base(postings, words)
+    public WordClause(List<Term> words, Field[] fields, Bm25 bm25, long matches) : base(words)
     {
         _words = [.. words.Select(word => word.Id)];
         _onlyWord = words is [var only] ? only.Id : null;

@@ -3,45 +3,33 @@ using KvStore.Search.Model;
 
 namespace KvStore.Search.Indexing.Storage;
 
-/// <summary>An inverted index from values to document ids. A value is a number, a geohash or a term's id.</summary>
+/// <summary>An inverted index from values to document ids. A value is a number, a geohash or a field's ordinal.</summary>
 internal sealed class Postings
 {
     private readonly BTree<Posting> _tree = new();
 
     public long Bytes => _tree.Bytes;
 
-    /// <summary>False if the document had the value.</summary>
-    public bool Add(double value, int id) => _tree.Add(new(value, id));
+    public void Add(double value, int id) => _tree.Add(new(value, id));
 
-    /// <summary>False if the document did not have the value.</summary>
-    public bool Remove(double value, int id) => _tree.Remove(new(value, id));
+    public void Remove(double value, int id) => _tree.Remove(new(value, id));
 
     public bool Contains(double value, int id) => _tree.Contains(new(value, id));
 
     public long Estimate(double min, double max) => _tree.Estimate(new(min, 0), new(max, int.MaxValue));
 
-    /// <summary>Visits the documents with a value in an inclusive range, until one satisfies the condition.</summary>
-    public bool Any(double min, double max, Func<int, bool> condition, Budget budget)
+    /// <summary>Adds a document's id for each of its values in an inclusive range.</summary>
+    public void Collect(double min, double max, List<int> ids, Budget budget)
     {
         budget.Spend(Costs.SeekSteps);
-        var isFound = false;
         _tree.Visit(new(min, 0), posting =>
         {
             budget.Spend();
-            if (posting.Value > max)
-                return false;
-            isFound = condition(posting.Id);
-            return !isFound;
+            if (posting.Value <= max)
+                ids.Add(posting.Id);
+            return posting.Value <= max;
         });
-        return isFound;
     }
-
-    /// <summary>Adds a document's id for each of its values in an inclusive range.</summary>
-    public void Collect(double min, double max, List<int> ids, Budget budget) => Any(min, max, id =>
-    {
-        ids.Add(id);
-        return false;
-    }, budget);
 
     [StructLayout(LayoutKind.Sequential, Pack = 4)]
     private readonly record struct Posting(double Value, int Id) : IComparable<Posting>

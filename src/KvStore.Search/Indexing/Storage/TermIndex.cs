@@ -27,9 +27,7 @@ internal sealed class TermIndex(IndexSchema schema, Field[] fields)
     public Vocabulary Vocabulary { get; } =
         new(fields.Any(f => f is { Type: FieldType.Text, IsStemmed: true }) ? schema.Language : null);
 
-    public Postings Postings { get; } = new();
-
-    public long Bytes => Vocabulary.Bytes + Postings.Bytes;
+    public long Bytes => Vocabulary.Bytes;
 
     public string? SortText(Row row, Field field) => row.SortText(field.Ordinal) ?? FirstTerm(row, field);
 
@@ -112,23 +110,27 @@ internal sealed class TermIndex(IndexSchema schema, Field[] fields)
         return count;
     }
 
-    // Only the terms that came or went cost a change of the tree.
+    // Only the terms that came or went cost a change.
     private void Repost(int document, Span<int> before, Span<int> after)
     {
         if (before.SequenceEqual(after))
             return;
         before.Sort();
         after.Sort();
-        foreach (var id in after.TrimStart(Gap))
+        for (var i = 0; i < after.Length; i++)
         {
-            if (before.BinarySearch(id) < 0 && Postings.Add(id, document))
-                Vocabulary[id].Documents++;
+            if (IsOnlyIn(after, i, before))
+                Vocabulary.Post(after[i], document);
         }
 
-        foreach (var id in before.TrimStart(Gap))
+        for (var i = 0; i < before.Length; i++)
         {
-            if (after.BinarySearch(id) < 0 && Postings.Remove(id, document) && --Vocabulary[id].Documents == 0)
-                Vocabulary.Remove(Vocabulary[id]);
+            if (IsOnlyIn(before, i, after))
+                Vocabulary.Unpost(before[i], document);
         }
     }
+
+    // True for the first occurrence of a term that the other sorted list lacks.
+    private static bool IsOnlyIn(ReadOnlySpan<int> terms, int at, ReadOnlySpan<int> others) =>
+        terms[at] != (at == 0 ? Gap : terms[at - 1]) && others.BinarySearch(terms[at]) < 0;
 }

@@ -3,24 +3,6 @@ using KvStore.Search.Text;
 
 namespace KvStore.Search.Indexing.Storage;
 
-/// <summary>A word or a tag.</summary>
-internal sealed class Term(int id, string text, string? stem)
-{
-    private const int ObjectBytes = 40;
-
-    public int Id => id;
-
-    public string Text => text;
-
-    /// <summary>Null unless it differs from the text.</summary>
-    public string? Stem => stem;
-
-    /// <summary>The number of documents that contain it.</summary>
-    public int Documents { get; set; }
-
-    public long Bytes => ObjectBytes + Costs.StringBytes(text) + Costs.StringBytes(stem);
-}
-
 /// <summary>Terms by id, text, pattern and stem.</summary>
 /// <param name="language">Null if terms are not stemmed.</param>
 internal sealed class Vocabulary(string? language)
@@ -53,8 +35,24 @@ internal sealed class Vocabulary(string? language)
         return term;
     }
 
-    public void Remove(Term term)
+    /// <summary>Adds a document to a term.</summary>
+    public void Post(int id, int document)
     {
+        var term = this[id];
+        _termBytes -= term.PostingBytes;
+        term.Add(document);
+        _termBytes += term.PostingBytes;
+    }
+
+    /// <summary>Removes a document from a term, and the term with its last one.</summary>
+    public void Unpost(int id, int document)
+    {
+        var term = this[id];
+        _termBytes -= term.PostingBytes;
+        term.Remove(document);
+        _termBytes += term.PostingBytes;
+        if (term.Documents > 0)
+            return;
         _terms.Remove(term.Id, term.Text);
         _byText.Remove(new(term.Text, term.Id));
         if (term.Stem is not null)
@@ -96,9 +94,30 @@ internal sealed class Vocabulary(string? language)
         return terms;
     }
 
-    private readonly record struct Spelling(string Text, int Id) : IComparable<Spelling>
+    /// <summary>Has a copy of its first twelve bytes, so that most comparisons need not load the string.</summary>
+    private readonly struct Spelling : IComparable<Spelling>
     {
+        private readonly ulong _head;
+        private readonly uint _next;
+
+        public Spelling(string text, int id)
+        {
+            // Each character is one byte of the stored value.
+            for (var i = 0; i < sizeof(ulong); i++)
+                _head = (_head << 8) | (i < text.Length ? (byte)text[i] : 0u);
+            for (var i = sizeof(ulong); i < sizeof(ulong) + sizeof(uint); i++)
+                _next = (_next << 8) | (i < text.Length ? (byte)text[i] : 0u);
+            (Text, Id) = (text, id);
+        }
+
+        public string Text { get; }
+
+        public int Id { get; }
+
         public int CompareTo(Spelling other) =>
-            string.CompareOrdinal(Text, other.Text) is var order and not 0 ? order : Id - other.Id;
+            _head != other._head ? (_head < other._head ? -1 : 1)
+            : _next != other._next ? (_next < other._next ? -1 : 1)
+            : string.CompareOrdinal(Text, other.Text) is var order and not 0 ? order
+            : Id - other.Id;
     }
 }
