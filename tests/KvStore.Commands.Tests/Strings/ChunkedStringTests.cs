@@ -172,12 +172,14 @@ public sealed class ChunkedStringTests : IDisposable
         Lines($"CAS w_1 {text}b c", "GET w_1").ShouldBe("1 c");
     }
 
-    [Fact]
-    public void A_write_invalidates_a_cached_read_and_breaks_a_watch()
+    [Theory]
+    [InlineData("SETBIT k 1 1")]
+    [InlineData("APPEND k \"\"")]
+    public void A_write_invalidates_a_cached_read_and_breaks_a_watch(string write)
     {
         _store.Send("SETRANGE k 5000 x\r\nHELLO 3\r\nCLIENT TRACKING ON\r\nWATCH k\r\nGETBIT k 1\r\n");
 
-        _store.SendAs(TestStore.Connect(4), "SETBIT k 1 1\n");
+        _store.SendAs(TestStore.Connect(4), write + "\n");
 
         ((TestPushes)_store.Session.Pushes!).Take().ShouldBe(TrackingFixture.Invalidate("k"));
         _store.Send("MULTI\r\nPING\r\nEXEC\r\n").ShouldEndWith("_\r\n");

@@ -39,12 +39,8 @@ internal static class RangeCommands
 
     public static void Append(ref CommandContext context)
     {
-        var found = context.Keyspace.TryGet(context[1], out var entry);
-        var part = context[2];
-        if (found && part.IsEmpty && entry.IsChunked)
-            context.Reply.Integer(entry.Length);
-        else
-            Write(ref context, entry, entry.Length, part);
+        context.Keyspace.TryGet(context[1], out var entry);
+        Write(ref context, entry, entry.Length, context[2]);
     }
 
     /// <summary>

@@ -83,8 +83,8 @@ internal readonly ref struct StringEdit
         }
         for (var offset = 0; !_old.IsChunked && offset < _old.Length; offset += Chunks.Bytes)
             CopyFrom(offset);
-        // The last chunk carries the length.
-        if (Length > _old.Length)
+        // The last chunk carries the length. An edit that changes nothing is still a write, as in Redis.
+        if (Length > _old.Length || _chunks.Count == 0)
             CopyFrom(Length - 1);
         _keyspace.SetChunks(_key, _chunks, Length, _old.ExpiresAtMs, replaces: !_old.IsChunked);
     }
