@@ -47,6 +47,9 @@ public sealed class SearchService : ISearch, IDisposable
     /// <inheritdoc/>
     public SearchFigures Figures => _indexes.Figures;
 
+    /// <inheritdoc/>
+    public bool IsBuilding => _indexes.IsBuilding;
+
     internal QueryRuns Runs => _runs;
 
     /// <inheritdoc/>

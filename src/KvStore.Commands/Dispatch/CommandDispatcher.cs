@@ -85,7 +85,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             return false;
         session.UpdateLevels();
         (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
-        (session.DeletesOnLeader, session.DeletesHere) = (false, false);
+        (session.DeletesOnLeader, session.QueriesOnLeader, session.DeletesHere) = (false, false, false);
         return true;
     }
 

@@ -19,6 +19,7 @@ namespace KvStore.Commands.Execution;
 internal sealed partial class Admission(
     CommandViews views,
     Func<RequestLimits> limits,
+    Func<bool> isRebuildingIndexes,
     ClientPause pause,
     RemovalQueue removals,
     WaitQueues waiters,
@@ -87,9 +88,14 @@ internal sealed partial class Admission(
     /// <summary>The level of a command on this node's data: that of a delete depends on what it finds.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ConsistencyLevel LevelOf(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        spec.IsDelete && DeletesOnLeader(spec, arguments, session, isOptional: !session.DeletesHere)
+        (spec.IsDelete && DeletesOnLeader(spec, arguments, session, isOptional: !session.DeletesHere))
+        || (QueriesOnLeader(spec) && CommandLevels.Of(spec, arguments, session) == ConsistencyLevel.One)
             ? ConsistencyLevel.Leader
             : CommandLevels.Of(spec, arguments, session);
+
+    /// <summary>Whether a command is a query that would wait here for indexes which the leader may have.</summary>
+    public bool QueriesOnLeader(CommandSpec spec) =>
+        spec.Has(CommandFlags.Query) && isRebuildingIndexes() && _leadership.Followed is not null;
 
     /// <summary>Whether a command can run on this node's data when there is no leader.</summary>
     public bool MayRunWithoutLeader(CommandSpec spec, RequestArguments arguments, ClientSession session) =>

@@ -19,6 +19,8 @@ public sealed class CommandParts
     /// <summary>No query keeps a thread and its hits for longer.</summary>
     internal const long MaxSearchTimeoutMs = 600_000;
 
+    private bool _hasBuiltIndexes;
+
     /// <summary>Creates the parts.</summary>
     /// <param name="table">The commands. Batches come from parsers that look names up in the same table.</param>
     /// <param name="views">The process as commands see it.</param>
@@ -41,7 +43,8 @@ public sealed class CommandParts
         Placement = new(table, views.Replica, views.Server);
         Budget = new(views.Replica);
         Admission = new(
-            views, () => Limits, Pause, Removals, Waiters, Placement, Statistics.Counters, Running, Budget);
+            views, () => Limits, () => IsRebuildingIndexes, Pause, Removals, Waiters, Placement, Statistics.Counters,
+            Running, Budget);
         Sentinel = new(views.Replica);
         LongScripts = new(views.Replica);
         Settings = new(
@@ -91,6 +94,9 @@ public sealed class CommandParts
     /// <summary>The totals of the indexes.</summary>
     public SearchFigures SearchFigures => Search is { IsValueCreated: true } ? Search.Value.Figures : default;
 
+    /// <summary>True until the node has built the indexes for the data that it loaded.</summary>
+    public bool IsRebuildingIndexes => !_hasBuiltIndexes && Views.Replica.Definitions.Current.HasIndexes;
+
     /// <summary>Writes the slices of large removals.</summary>
     public RemovalRunner Slices { get; }
 
@@ -135,6 +141,10 @@ public sealed class CommandParts
     internal ScriptCaller ScriptCaller { get; }
 
     internal FunctionLibraries Libraries { get; }
+
+    /// <summary>Updates <see cref="IsRebuildingIndexes"/>. Call it after each tick of search.</summary>
+    public void ObserveIndexes() => _hasBuiltIndexes = !Views.Server.Loading
+        && (_hasBuiltIndexes || Search is not { IsValueCreated: true, Value.IsBuilding: true });
 
     /// <summary>Has CONFIG SET apply to the cluster. Call it once every setting can be read.</summary>
     public SharedSettings ShareSettings() => SharedSettings = new(Settings, Views.Replica.Definitions);

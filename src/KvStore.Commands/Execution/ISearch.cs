@@ -9,6 +9,9 @@ public interface ISearch
     /// <summary>The totals of all indexes.</summary>
     SearchFigures Figures { get; }
 
+    /// <summary>True while an index has yet to read keys that existed before it.</summary>
+    bool IsBuilding { get; }
+
     /// <summary>Runs an FT command. A query that another node has split replies in the form that it joins.</summary>
     void Execute(ref CommandContext context);
 

@@ -234,6 +234,9 @@ public sealed class ClientSession
     /// <summary>True once a replica has handed back a DEL of the current batch, because it needs the leader.</summary>
     internal bool DeletesOnLeader { get; set; }
 
+    /// <summary>The same for a query, because that replica is rebuilding its indexes.</summary>
+    internal bool QueriesOnLeader { get; set; }
+
     /// <summary>True once the leader has failed a delete of the current batch that can do without it.</summary>
     internal bool DeletesHere { get; set; }
 

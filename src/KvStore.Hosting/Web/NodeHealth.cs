@@ -53,6 +53,8 @@ internal static class NodeHealth
             return reasons;
         if (status is { AwaitsVote: true, IsLoading: false })
             reasons.Add("the node does not vote yet; 'kv voters' shows what it waits for");
+        if (status is { IsRebuildingIndexes: true, IsLoading: false })
+            reasons.Add($"the node is building its indexes, and has yet to read about {status.Search.Backlog} keys");
         if (status.LeaderOutOfReach is { } cause)
             reasons.Add(cause);
         if (status.Membership != "up")

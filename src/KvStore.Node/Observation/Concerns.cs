@@ -42,6 +42,8 @@ public static class Concerns
             yield return new("ready", "the node is loading", "wait; 'session' in INFO shows the progress");
         else if (status is { AwaitsVote: true, IsLoading: false })
             yield return new("ready", "the node does not vote yet", "stop no other voter; kv voters shows the reason");
+        else if (status is { IsRebuildingIndexes: true, IsLoading: false })
+            yield return new("ready", "the node is building its indexes", "wait; 'INFO search' shows the backlog");
         if (status.WriteRefusal is { } refusal)
             yield return new("ready", $"writes are refused: {refusal}", "resolve that; until then, use other nodes");
     }

@@ -64,6 +64,9 @@ public sealed record NodeStatus
     /// <summary>The indexes.</summary>
     public SearchFigures Search { get; init; }
 
+    /// <summary>True until the node has built the indexes for the data that it loaded.</summary>
+    public bool IsRebuildingIndexes { get; init; }
+
     /// <summary>The scheduled backups.</summary>
     public BackupFigures Backups { get; init; } = BackupFigures.None;
 

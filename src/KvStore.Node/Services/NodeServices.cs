@@ -121,6 +121,7 @@ internal sealed class NodeServices : IDisposable
         if (_replica.Definitions.Current.HasIndexes)
             _ = Commands.Search!.Value;
         _search?.Tick();
+        Commands.ObserveIndexes();
         _links.Refresh();
         Commands.Statistics.SampleRate(_cluster.ElapsedMs);
         _info.ObserveMemory();

@@ -45,6 +45,7 @@ internal sealed class StatusReporter(
             WriteRefusal = views.Server.WriteRefusal,
             Commands = commands.Statistics.Figures(),
             Search = commands.SearchFigures,
+            IsRebuildingIndexes = commands.IsRebuildingIndexes,
             Clients = Clients(),
             Data = Data(),
             Log = views.Snapshots.Persistence,

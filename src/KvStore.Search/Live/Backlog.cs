@@ -27,6 +27,9 @@ internal sealed class Backlog(DocumentReader reader, KeyType type, ReplicaData d
 
     public ChangedKeys Changed { get; } = new();
 
+    /// <summary>The position of the last key that the scan has found; null until it has ended.</summary>
+    public long? ScannedUpTo { get; private set; }
+
     /// <summary>About how many keys the scan has yet to pass.</summary>
     public long Unscanned => _cursor is null ? 0 : Math.Max(1, keyspace.Count - _scanned);
 
@@ -49,6 +52,7 @@ internal sealed class Backlog(DocumentReader reader, KeyType type, ReplicaData d
             var visitor = new Visitor(reader, type, Changed);
             _cursor = Scan(cursor, count, ref visitor);
             _scanned += visitor.Visited;
+            ScannedUpTo = _cursor is null ? Changed.Added : null;
         }
 
         for (; count > 0 && _expiring.HasDue(data.NowMs); count--)

@@ -74,6 +74,9 @@ internal sealed class LiveIndex
     /// <summary>About how many keys it is behind the data.</summary>
     public long Lag => Backlog.Changed.Added - Applied.Position + Backlog.Unscanned;
 
+    /// <summary>True until it has the keys that existed before it.</summary>
+    public bool IsBuilding => Applied.Position < (Backlog.ScannedUpTo ?? long.MaxValue);
+
     /// <summary>The share of its keys that are indexed, from 0 to 1.</summary>
     public double Progress => Lag == 0 ? 1 : (double)Figures.Documents / (Figures.Documents + Lag);
 

@@ -18,6 +18,7 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
 
     private readonly List<LiveIndex> _all = [];
     private bool _isListening;
+    private bool _hasFailed;
     private int _next;
 
     // The keyspace's size at some tick, and how far each index must get to reflect it.
@@ -32,6 +33,9 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
             sum.Indexes + 1, sum.Documents + index.Figures.Documents,
             sum.Bytes + index.Figures.Bytes + index.Backlog.Bytes, sum.Backlog + index.Lag,
             sum.Failures + index.Figures.Failures));
+
+    /// <summary>False after a failure, which may repeat, so that nothing waits for ever.</summary>
+    public bool IsBuilding => !_hasFailed && _all.Exists(static index => index.IsBuilding);
 
     public bool HasWork => !views.Server.Loading && _all.Exists(static index => !index.IsRetired && index.HasWork);
 
@@ -130,6 +134,7 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
         }
         catch (Exception error) when (error is not CorruptStateException)
         {
+            _hasFailed = true;
             views.Server.OnExecutorFailure("indexing", error);
         }
     }

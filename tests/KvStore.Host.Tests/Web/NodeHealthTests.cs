@@ -19,6 +19,7 @@ public sealed class NodeHealthTests
         Reasons(Well with { Membership = "joining" }).ShouldBe(["the node is joining in its cluster, and not up"]);
         Reasons(Well with { IsLoading = true }).ShouldBe(["the node is loading: its data is incomplete"]);
         Reasons(Well with { IsLoading = true, IsSpare = true }).ShouldHaveSingleItem().ShouldContain("is a spare");
+        Reasons(Well with { IsRebuildingIndexes = true }).ShouldHaveSingleItem().ShouldContain("building its indexes");
         Reasons(Well with { WriteRefusal = "MISCONF the log can't be written: no space." })
             .ShouldBe(["writes are refused: the log can't be written: no space."]);
         Reasons(Well with { IsLoading = true, Membership = "joining" }).Count.ShouldBe(2);

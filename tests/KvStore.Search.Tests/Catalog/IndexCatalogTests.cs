@@ -132,6 +132,8 @@ public sealed class IndexCatalogTests : IDisposable
 
     private sealed class OnlyCatalog(IndexCatalog catalog) : ISearch
     {
+        public bool IsBuilding => false;
+
         public SearchFigures Figures => default;
 
         public void Execute(ref CommandContext context) => catalog.Execute(ref context);

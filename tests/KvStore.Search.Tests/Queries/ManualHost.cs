@@ -30,6 +30,7 @@ internal sealed class ManualHost : ISearchHost
         _node.Store.Time.Advance(TimeSpan.FromMilliseconds(passedMs));
         _node.Store.ServerInfo.Loading = !_node.Replica.Ready;
         _node.Turn(Service.Tick);
+        _node.Store.Parts.ObserveIndexes();
     }
 
     /// <summary>Runs one job or turn; false if there is none.</summary>

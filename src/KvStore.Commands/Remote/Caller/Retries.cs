@@ -90,6 +90,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
             return Refuse(needsLeader ? NoLeader(handle.Target) : Errors.SlotMoving, ref context);
 
         session.DeletesOnLeader |= needsLeader && context.Spec.IsDelete;
+        session.QueriesOnLeader |= needsLeader && context.Spec.Has(CommandFlags.Query);
         var epoch = handle.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : handle.Epoch;
         if (epoch > _groups.Map.Epoch)
             _groups.FetchMap(node);

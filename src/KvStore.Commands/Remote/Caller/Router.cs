@@ -67,6 +67,7 @@ internal sealed class Router(
 
         // A query's reply is made here, where its cursor stays.
         return kind == VerdictKind.ToGroups || (kind == VerdictKind.ToRound && context.Spec.Has(CommandFlags.Query))
+            || admission.QueriesOnLeader(context.Spec)
             ? ToGroups(batch, ref context)
             : ToLeader(kind, batch, ref context);
     }
