@@ -210,6 +210,11 @@ class Sessions(Client):
         # For each key, until when it must exist and from when it must not.
         self.bounds = {}
         self.logged_in, self.ending = collections.deque(), collections.deque()
+        self.wall_origin = time.time() - time.monotonic()
+
+    def stepped_seconds(self):
+        """The steps of this machine's wall clock, as after a suspension. They shift an expiry by at most as much."""
+        return abs(time.time() - time.monotonic() - self.wall_origin)
 
     @staticmethod
     def value_of(key):
@@ -243,9 +248,10 @@ class Sessions(Client):
         values = connection.ask(["MGET", *self.bounds]) if self.bounds else []
         for (key, (exists_until, gone_from)), value in zip(self.bounds.items(), values):
             if value is None:
-                require(exists_until < time.monotonic(), f"{key} is lost")
+                require(exists_until < time.monotonic() + self.stepped_seconds(), f"{key} is lost")
             else:
-                require(sent < gone_from, f"{key} exists after its {'expiry' if gone_from else 'deletion'}")
+                require(gone_from, f"{key} exists after its deletion")
+                require(sent < gone_from + self.stepped_seconds(), f"{key} exists after its expiry")
                 require(value == self.value_of(key), f"{key} has the value {value}")
 
 
