@@ -1,4 +1,3 @@
-using System.Text;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
@@ -86,22 +85,10 @@ internal sealed class Backlog(DocumentReader reader, KeyType type, ReplicaData d
     public Document ReadNext(Budget budget)
     {
         if ((Changed.Added - Changed.Count) % Keyspace.MaxAhead == 0)
-            FetchAhead();
+            Changed.FetchAhead(keyspace);
         var document = reader.Read(keyspace, Changed.Take(), budget);
         _expiring.Set(document.Key, document.ChangesAtMs == 0 ? 0 : Math.Max(document.ChangesAtMs, data.NowMs + 1));
         return document;
-    }
-
-    private void FetchAhead()
-    {
-        Span<byte> bytes = stackalloc byte[256];
-        foreach (var key in Changed.All.Take(Keyspace.MaxAhead))
-        {
-            if (Encoding.Latin1.TryGetBytes(key, bytes, out var length))
-                keyspace.FetchAhead(bytes[..length]);
-        }
-
-        keyspace.FetchRecordsAhead();
     }
 
     private ulong? Scan(ulong cursor, int count, ref Visitor visitor) =>

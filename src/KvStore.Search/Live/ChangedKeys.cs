@@ -1,22 +1,28 @@
 using System.Text;
+using KvStore.Commands.Views;
+using KvStore.Core.Storage;
 
 namespace KvStore.Search.Live;
 
 /// <summary>The keys that an index has yet to read, each once, oldest first.</summary>
 internal sealed class ChangedKeys
 {
-    /// <summary>A string's header and its two entries.</summary>
-    private const int BytesPerKey = 56;
+    /// <summary>A key's entries in the set and the queue.</summary>
+    private const int BytesPerKey = 40;
 
     /// <summary>Larger tables are given back once they are empty.</summary>
     private const int RetainedKeys = 16 * 1024;
 
-    private readonly HashSet<string> _keys = new(StringComparer.Ordinal);
-    private readonly Queue<string> _order = new();
-    private char[] _text = [];
+    private readonly HashSet<PackedKey> _keys;
+    private readonly HashSet<PackedKey>.AlternateLookup<ReadOnlySpan<byte>> _byBytes;
+    private readonly Queue<PackedKey> _order = new();
+    private readonly KeyBlocks _blocks = new();
 
-    // Of the key in _text, while it is known to be in the set: a command reports each of its fields.
-    private int _lastLength = -1;
+    public ChangedKeys()
+    {
+        _keys = new(_blocks);
+        _byBytes = _keys.GetAlternateLookup<ReadOnlySpan<byte>>();
+    }
 
     public int Count => _order.Count;
 
@@ -25,45 +31,44 @@ internal sealed class ChangedKeys
 
     public long Bytes { get; private set; }
 
-    public IEnumerable<string> All => _order;
+    public IEnumerable<string> All => _order.Select(key => Encoding.Latin1.GetString(_blocks.BytesOf(key)));
 
-    public bool Contains(string key) => _keys.Contains(key);
+    public bool Contains(string key) => Count > 0 && _byBytes.Contains(Encoding.Latin1.GetBytes(key));
 
     public void Add(ReadOnlySpan<byte> key)
     {
-        if (key.Length == _lastLength && Ascii.Equals(key, _text.AsSpan(0, key.Length)))
+        // A command reports each of its fields.
+        if ((Count > 0 && key.SequenceEqual(_blocks.BytesOf(_blocks.Last))) || !_byBytes.Add(key))
             return;
-        _lastLength = key.Length;
-        if (_text.Length < key.Length)
-            _text = new char[key.Length];
-        var text = _text.AsSpan(0, Encoding.Latin1.GetChars(key, _text));
-        if (!_keys.GetAlternateLookup<ReadOnlySpan<char>>().Contains(text))
-            Add(new string(text));
+        _order.Enqueue(_blocks.Last);
+        Added++;
+        Bytes += BytesPerKey + key.Length;
     }
 
-    public void Add(string key)
+    public void Add(string key) => Add(Encoding.Latin1.GetBytes(key));
+
+    /// <summary>Starts to load the first keys' entries into the processor's cache.</summary>
+    public void FetchAhead(IKeyspace keyspace)
     {
-        if (!_keys.Add(key))
-            return;
-        _order.Enqueue(key);
-        Added++;
-        Bytes += SizeOf(key);
+        var left = Keyspace.MaxAhead;
+        for (var keys = _order.GetEnumerator(); left-- > 0 && keys.MoveNext();)
+            keyspace.FetchAhead(_blocks.BytesOf(keys.Current));
+        keyspace.FetchRecordsAhead();
     }
 
     public string Take()
     {
         var key = _order.Dequeue();
+        var text = Encoding.Latin1.GetString(_blocks.BytesOf(key));
         _keys.Remove(key);
-        _lastLength = -1;
-        Bytes -= SizeOf(key);
+        _blocks.ReleaseBefore(key);
+        Bytes -= BytesPerKey + key.Length;
         if (Count == 0 && _order.Capacity > RetainedKeys)
         {
             _order.TrimExcess();
             _keys.TrimExcess();
         }
 
-        return key;
+        return text;
     }
-
-    private static int SizeOf(string key) => BytesPerKey + (key.Length * sizeof(char));
 }

@@ -1,0 +1,39 @@
+using KvStore.Search.Indexing.Storage;
+
+namespace KvStore.Search.Tests.Indexing;
+
+public sealed class VocabularyTests
+{
+    [Fact]
+    public void A_term_keeps_its_documents_as_it_becomes_common_and_rare_again()
+    {
+        var (random, term, set) = (new Random(1), new Term(0, "t", null), new SortedSet<int>());
+        foreach (var target in (int[])[3, 0, 400, 100, 20, 200, 1, 0])
+        {
+            while (set.Count != target)
+            {
+                var document = random.Next(1_000);
+                if (set.Count < target && set.Add(document))
+                    term.Add(document);
+                else if (set.Count > target && set.Remove(document = set.ElementAt(document % set.Count)))
+                    term.Remove(document);
+                List<int> ids = [];
+                term.Collect(ids, new());
+                Assert.True(ids.Order().SequenceEqual(set) && term.Documents == set.Count);
+            }
+        }
+
+        term.PostingBytes.ShouldBe(0);
+    }
+
+    [Fact]
+    public void Terms_are_ordered_by_all_of_their_bytes()
+    {
+        var (random, vocabulary) = (new Random(1), new Vocabulary(language: null));
+        var texts = Enumerable.Range(0, 2_000)
+            .Select(_ => new string('a', random.Next(14)) + random.GetString("\0a\u00ff", random.Next(5))).ToList();
+        texts.ForEach(text => vocabulary.FindOrAdd(text));
+
+        vocabulary.All(new()).Select(static term => term.Text).ShouldBe(texts.Distinct().Order(StringComparer.Ordinal));
+    }
+}
