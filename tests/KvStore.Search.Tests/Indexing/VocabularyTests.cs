@@ -27,12 +27,29 @@ public sealed class VocabularyTests
     }
 
     [Fact]
+    public void Unused_terms_are_not_found_and_do_not_pile_up()
+    {
+        var vocabulary = new Vocabulary(language: null);
+        vocabulary.Post(vocabulary.FindOrAdd("kept").Id, 0);
+        for (var i = 0; i < 10_000; i++)
+        {
+            var id = vocabulary.FindOrAdd($"t{i}").Id;
+            vocabulary.Post(id, 1);
+            vocabulary.Unpost(id, 1);
+        }
+
+        vocabulary.Expand(new("t9999"), new()).ShouldBeEmpty();
+        vocabulary.All(new()).ShouldHaveSingleItem().Text.ShouldBe("kept");
+        vocabulary.Bytes.ShouldBeLessThan(4_000);
+    }
+
+    [Fact]
     public void Terms_are_ordered_by_all_of_their_bytes()
     {
-        var (random, vocabulary) = (new Random(1), new Vocabulary(language: null));
+        var (random, vocabulary, document) = (new Random(1), new Vocabulary(language: null), 0);
         var texts = Enumerable.Range(0, 2_000)
             .Select(_ => new string('a', random.Next(14)) + random.GetString("\0a\u00ff", random.Next(5))).ToList();
-        texts.ForEach(text => vocabulary.FindOrAdd(text));
+        texts.ForEach(text => vocabulary.Post(vocabulary.FindOrAdd(text).Id, document++));
 
         vocabulary.All(new()).Select(static term => term.Text).ShouldBe(texts.Distinct().Order(StringComparer.Ordinal));
     }

@@ -29,6 +29,9 @@ internal sealed class Term(int id, string text, string? stem)
     /// <summary>The number of documents that contain it.</summary>
     public int Documents { get; private set; }
 
+    /// <summary>True while it is in its vocabulary's queue of unused terms.</summary>
+    public bool IsQueued { get; set; }
+
     /// <summary>Its memory without <see cref="PostingBytes"/>.</summary>
     public long Bytes => ObjectBytes + Costs.StringBytes(text) + Costs.StringBytes(stem);
 

@@ -3,7 +3,10 @@ using KvStore.Search.Text;
 
 namespace KvStore.Search.Indexing.Storage;
 
-/// <summary>Terms by id, text, pattern and stem.</summary>
+/// <summary>
+/// Terms by id, text, pattern and stem. A term that has lost its last document often gets another, and adding it again
+/// would cost more than the rest of an update. So up to half of the terms may be unused, and no query finds those.
+/// </summary>
 /// <param name="language">Null if terms are not stemmed.</param>
 internal sealed class Vocabulary(string? language)
 {
@@ -13,11 +16,16 @@ internal sealed class Vocabulary(string? language)
     private readonly IdTable<Term> _terms = new();
     private readonly BTree<Spelling> _byText = new();
     private readonly BTree<Spelling> _byStem = new();
+
+    // The ids of the unused terms, oldest first. Some have been used again since.
+    private readonly Queue<int> _unused = new();
     private long _termBytes;
 
-    public int Count => _terms.Count;
+    /// <summary>The number of terms that have a document.</summary>
+    public int Count { get; private set; }
 
-    public long Bytes => _termBytes + _terms.Bytes + _byText.Bytes + _byStem.Bytes;
+    public long Bytes =>
+        _termBytes + _terms.Bytes + _byText.Bytes + _byStem.Bytes + ((long)_unused.Capacity * sizeof(int));
 
     public Term this[int id] => _terms[id]!;
 
@@ -39,12 +47,13 @@ internal sealed class Vocabulary(string? language)
     public void Post(int id, int document)
     {
         var term = this[id];
+        Count += term.Documents == 0 ? 1 : 0;
         _termBytes -= term.PostingBytes;
         term.Add(document);
         _termBytes += term.PostingBytes;
     }
 
-    /// <summary>Removes a document from a term, and the term with its last one.</summary>
+    /// <summary>Removes a document from a term. Every term that was added must have been posted.</summary>
     public void Unpost(int id, int document)
     {
         var term = this[id];
@@ -53,11 +62,14 @@ internal sealed class Vocabulary(string? language)
         _termBytes += term.PostingBytes;
         if (term.Documents > 0)
             return;
-        _terms.Remove(term.Id, term.Text);
-        _byText.Remove(new(term.Text, term.Id));
-        if (term.Stem is not null)
-            _byStem.Remove(new(term.Stem, term.Id));
-        _termBytes -= term.Bytes;
+        Count--;
+        if (!term.IsQueued)
+            _unused.Enqueue(id);
+        term.IsQueued = true;
+        while (_terms.Count > 2 * Count)
+            RemoveIfUnused(this[_unused.Dequeue()]);
+        if (_unused.Count < _unused.Capacity / 8)
+            _unused.TrimExcess();
     }
 
     /// <summary>The matches of a folded pattern, in order.</summary>
@@ -65,7 +77,7 @@ internal sealed class Vocabulary(string? language)
     {
         budget.Spend(Costs.SeekSteps + (pattern.Text.Length / 8));
         if (pattern.Kind == PatternKind.Exact)
-            return _terms.Find(pattern.Text) is { } term ? [term] : [];
+            return _terms.Find(pattern.Text) is { Documents: > 0 } term ? [term] : [];
         var matcher = new TermMatcher(pattern, budget);
         return Scan(
             _byText, matcher.Prefix, text => text.StartsWith(matcher.Prefix, StringComparison.Ordinal),
@@ -78,6 +90,18 @@ internal sealed class Vocabulary(string? language)
 
     public List<Term> All(Budget budget) => Scan(_byText, "", _ => true, _ => true, budget);
 
+    private void RemoveIfUnused(Term term)
+    {
+        term.IsQueued = false;
+        if (term.Documents > 0)
+            return;
+        _terms.Remove(term.Id, term.Text);
+        _byText.Remove(new(term.Text, term.Id));
+        if (term.Stem is not null)
+            _byStem.Remove(new(term.Stem, term.Id));
+        _termBytes -= term.Bytes;
+    }
+
     private List<Term> Scan(
         BTree<Spelling> tree, string from, Func<string, bool> isInRange, Func<string, bool> isMatch, Budget budget)
     {
@@ -87,8 +111,8 @@ internal sealed class Vocabulary(string? language)
             budget.Spend(2);
             if (!isInRange(spelling.Text))
                 return false;
-            if (isMatch(spelling.Text))
-                terms.Add(this[spelling.Id]);
+            if (isMatch(spelling.Text) && this[spelling.Id] is { Documents: > 0 } term)
+                terms.Add(term);
             return true;
         });
         return terms;
