@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Search.Indexing.Storage;
 using KvStore.Search.Model;
 
@@ -25,10 +26,14 @@ internal sealed class DocumentIndex(IndexSchema schema)
     public long VectorBytes { get; private set; }
 
     /// <summary>Adds or replaces each document, or removes it if it has no fields.</summary>
-    public void Apply(IReadOnlyList<Document> documents)
+    public void Apply(List<Document> documents)
     {
-        foreach (var document in documents)
+        var all = CollectionsMarshal.AsSpan(documents);
+        for (var i = 0; i < all.Length; i++)
         {
+            if (i % Corpus.MaxAhead == 0)
+                _corpus.Prefetch(all[i..Math.Min(i + Corpus.MaxAhead, all.Length)]);
+            var document = all[i];
             if (document.Fields is null)
                 _corpus.Remove(document.Key);
             else

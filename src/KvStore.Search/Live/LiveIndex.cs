@@ -30,6 +30,7 @@ internal sealed class LiveIndex
     private readonly ISearchHost _host;
     private readonly bool _hasGraph;
     private readonly List<Job> _readers = [];
+    private readonly List<ReindexedKeys> _watches = [];
     private Job? _writer;
     private long _wanted;
 
@@ -52,10 +53,10 @@ internal sealed class LiveIndex
     /// <summary>Read it only while <see cref="IsReadable"/>, or in a job that <see cref="AddReader"/> has.</summary>
     public DocumentIndex Documents { get; }
 
-    /// <summary>The last batch that is in <see cref="Documents"/>.</summary>
-    public Batch Applied { get; private set; } = new([], 0);
+    /// <summary>The position in <see cref="ChangedKeys"/> of the last key that is in <see cref="Documents"/>.</summary>
+    public long Applied { get; private set; }
 
-    /// <summary>The sizes and failures as of that batch.</summary>
+    /// <summary>The sizes and failures as of that key.</summary>
     public IndexFigures Figures { get; private set; } = new(0, 0, 0, 0, 0, 0, null, null, 0);
 
     /// <summary>The number of queries.</summary>
@@ -72,10 +73,10 @@ internal sealed class LiveIndex
     public bool StopsReaders { get; set; }
 
     /// <summary>About how many keys it is behind the data.</summary>
-    public long Lag => Backlog.Changed.Added - Applied.Position + Backlog.Unscanned;
+    public long Lag => Backlog.Changed.Added - Applied + Backlog.Unscanned;
 
     /// <summary>True until it has the keys that existed before it.</summary>
-    public bool IsBuilding => Applied.Position < (Backlog.ScannedUpTo ?? long.MaxValue);
+    public bool IsBuilding => Applied < (Backlog.ScannedUpTo ?? long.MaxValue);
 
     /// <summary>The share of its keys that are indexed, from 0 to 1.</summary>
     public double Progress => Lag == 0 ? 1 : (double)Figures.Documents / (Figures.Documents + Lag);
@@ -84,7 +85,7 @@ internal sealed class LiveIndex
     public bool HasWork => Backlog.NeedsStep || MayStartBatch;
 
     private bool MayStartBatch =>
-        IsReadable && !HasReaders && (Applied.Position < _wanted || Backlog.Changed.Count >= KeysPerBatch);
+        IsReadable && !HasReaders && (Applied < _wanted || Backlog.Changed.Count >= KeysPerBatch);
 
     /// <summary>Has the keys that have changed so far indexed without delay. Returns their last position.</summary>
     public long WantAll() => _wanted = Backlog.Changed.Added;
@@ -94,6 +95,14 @@ internal sealed class LiveIndex
     {
         if (!job.IsDone)
             _readers.Add(job);
+    }
+
+    /// <summary>Collects the keys of all later batches, until a query is over.</summary>
+    public ReindexedKeys Watch(Func<bool> isOver)
+    {
+        _watches.RemoveAll(static watch => watch.IsOver);
+        _watches.Add(new(isOver));
+        return _watches[^1];
     }
 
     /// <summary>Does a slice of work. The keyspace must have no uncommitted write.</summary>
@@ -122,12 +131,13 @@ internal sealed class LiveIndex
     public void Collect()
     {
         _readers.RemoveAll(static job => job.IsDone);
+        _watches.RemoveAll(static watch => watch.IsOver);
         StopsReaders &= HasReaders;
         if (_writer is not { IsDone: true } writer)
             return;
         IsRetired |= writer.Error is not null;
         writer.ThrowIfFailed();
-        (_writer, Applied) = (null, Applied.Next!);
+        (_writer, Applied) = (null, Backlog.Changed.Added - Backlog.Changed.Count);
         Figures = Figures with
         {
             Documents = Documents.Count,
@@ -155,7 +165,9 @@ internal sealed class LiveIndex
                 Figures = Figures with { Failures = Figures.Failures + 1, LastFailure = failure, LastFailedKey = key };
         }
 
-        Applied.Next = new(documents.ConvertAll(static document => document.Key), Applied.Position + documents.Count);
+        List<string>? keys = null;
+        foreach (var watch in _watches)
+            watch.Add(keys ??= documents.ConvertAll(static document => document.Key));
         _writer = new(() => Documents.Apply(documents));
         if (budget.Steps <= InlineSteps && !_hasGraph)
             FinishBatch();

@@ -64,7 +64,7 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
         }
 
         Listen(_all.Count > 0);
-        if (_sample.Positions.TrueForAll(static at => at.Index.IsRetired || at.Index.Applied.Position >= at.Position))
+        if (_sample.Positions.TrueForAll(static at => at.Index.IsRetired || at.Index.Applied >= at.Position))
         {
             SourceBytes = _sample.Bytes;
             _sample = (views.Replica.Data.MemoryBytes, _all.ConvertAll(static index => (index, index.WantAll())));

@@ -24,10 +24,9 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     private const int StopOthersAfterMs = 1_000;
 
     private readonly long _beganAtMs = index.Keyspace.NowMs;
-    private HashSet<string>? _reindexed;
-    private Batch? _seen;
+    private ReindexedKeys? _reindexed;
     private long? _position;
-    private (Batch? Batch, double SinceMs) _heldUp;
+    private (long? Applied, double SinceMs) _heldUp;
 
     public LiveIndex Index => index;
 
@@ -40,7 +39,7 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     {
         if (_position is null && index.Backlog.IsComplete(_beganAtMs))
             _position = index.WantAll();
-        return index.Applied.Position >= _position;
+        return index.Applied >= _position;
     }
 
     /// <summary>Starts to bring the index up to date. The result says whether it may be asked.</summary>
@@ -64,7 +63,7 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
         if (overlay is null)
             yield return run.MayWait ? HasOvertaken : throw new SearchException(DescribeLag());
         (overlay, run.Delay) = (overlay ?? [], null);
-        (_seen, _reindexed) = (index.Applied, null);
+        (_reindexed ??= index.Watch(() => run.IsOver)).Clear();
         var replaced = overlay.Count == 0 ? null : overlay.Select(static d => d.Key).ToHashSet(StringComparer.Ordinal);
         var shows = replaced is null ? isVisible : key => !replaced.Contains(key) && IsVisible(key);
         var job = run.Compute(budget =>
@@ -97,19 +96,15 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     }
 
     /// <summary>Whether a key may differ from the document that the last question saw.</summary>
-    public bool HasChanged(string key)
-    {
-        for (; _seen!.Next is { } next; _seen = next)
-            (_reindexed ??= new(StringComparer.Ordinal)).UnionWith(next.Keys);
-        return run.MayWait && (_reindexed?.Contains(key) == true || index.Backlog.Changed.Contains(key));
-    }
+    public bool HasChanged(string key) =>
+        run.MayWait && (_reindexed!.Contains(key) || index.Backlog.Changed.Contains(key));
 
     public Document Read(string key, Budget budget) => index.Reader.Read(index.Keyspace, key, budget);
 
     // For how long readers have kept the next batch waiting.
     private double HeldUpMs()
     {
-        if (_heldUp.Batch != index.Applied || !index.HasReaders)
+        if (_heldUp.Applied != index.Applied || !index.HasReaders)
             _heldUp = (index.Applied, run.ElapsedMs);
         return run.ElapsedMs - _heldUp.SinceMs;
     }

@@ -1,4 +1,4 @@
-using System.Runtime.Intrinsics.X86;
+using System.Runtime.InteropServices;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Vectors;
@@ -19,7 +19,6 @@ internal sealed partial class Graph
 {
     // After this much of a vector, the processor's own prefetcher takes over.
     private const int PrefetchBytes = 4096;
-    private const int CacheLineBytes = 64;
 
     /// <summary>Null if the walk used up its visits or reached too few points. The graph must not be empty.</summary>
     public Point[]? Search(in Walk walk) =>
@@ -49,7 +48,7 @@ internal sealed partial class Graph
             walk.Budget.Spend((neighbours.Length + 1L) * space.Steps);
             // Most of a search is spent waiting for memory, so the next vector loads while one is compared.
             foreach (var node in neighbours)
-                Prefetch(node, CacheLineBytes);
+                Prefetch(node, CpuCache.LineBytes);
             for (var i = 0; i < neighbours.Length; i++)
             {
                 if (i + 1 < neighbours.Length)
@@ -65,15 +64,9 @@ internal sealed partial class Graph
 
     private bool IsWanted(in Walk walk, int node) => walk.Accepts is null || _nodes[node].Point.HasAny(walk.Accepts);
 
-    private unsafe void Prefetch(int node, int maxBytes)
+    private void Prefetch(int node, int maxBytes)
     {
-        if (!Sse.IsSupported)
-            return;
         var blob = _nodes[node].Point.Blob;
-        fixed (byte* start = blob)
-        {
-            for (var offset = 0; offset < Math.Min(blob.Length, maxBytes); offset += CacheLineBytes)
-                Sse.Prefetch0(start + offset);
-        }
+        CpuCache.Load(ref MemoryMarshal.GetArrayDataReference(blob), Math.Min(blob.Length, maxBytes));
     }
 }

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics.X86;
+using KvStore.Search.Model;
 
 namespace KvStore.Search.Indexing.Storage;
 
@@ -15,8 +15,6 @@ internal sealed class BTree<T>
 
     /// <summary>A node's header and fields, and its parent's reference to it.</summary>
     private const int NodeBytes = 52;
-
-    private const int CacheLineBytes = 64;
 
     // Null while the tree is empty.
     private Node? _root;
@@ -185,11 +183,9 @@ internal sealed class BTree<T>
         public Span<T> Items => _slots[..Count];
 
         /// <summary>Loads all items at once. A binary search would wait for one cache line after another.</summary>
-        public unsafe Node Prefetched()
+        public Node Prefetched()
         {
-            var start = (byte*)Unsafe.AsPointer(ref _slots);
-            for (var offset = 0; Sse.IsSupported && offset < Unsafe.SizeOf<Slots>(); offset += CacheLineBytes)
-                Sse.Prefetch0(start + offset);
+            CpuCache.Load(ref _slots, Unsafe.SizeOf<Slots>());
             return this;
         }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using KvStore.Commands.Families.Geo;
 using KvStore.Search.Model;
 using KvStore.Search.Vectors;
@@ -7,6 +8,12 @@ namespace KvStore.Search.Indexing.Storage;
 /// <summary>The rows of all documents, and the index of each field. Everything is updated in place.</summary>
 internal sealed class Corpus
 {
+    /// <summary>A processor has about this many loads in flight.</summary>
+    public const int MaxAhead = 16;
+
+    /// <summary>A smaller vocabulary stays in the processor's cache.</summary>
+    private const int MaxCachedTerms = 1_000;
+
     private readonly Field[] _fields;
     private readonly FieldValues[] _noValues;
 
@@ -58,6 +65,31 @@ internal sealed class Corpus
         return (bytes + vectors, vectors);
     }
 
+    /// <summary>
+    /// Loads what the updates of some documents will need into the processor's cache. An update is a chain of a dozen
+    /// cache misses, and this takes each step for all of them at once.
+    /// </summary>
+    public void Prefetch(ReadOnlySpan<Document> documents)
+    {
+        var (names, rows, terms) = (default(Ahead<string>), default(Ahead<Row?>), default(Ahead<Term?>));
+        for (var i = 0; i < documents.Length; i++)
+            names[i] = documents[i].Key;
+        Rows.Prefetch(names[..documents.Length], rows);
+        foreach (var row in rows)
+            row?.PrefetchCells();
+        for (var field = 0; field < _tags.Length; field++)
+        {
+            if (_tags[field]?.Vocabulary is not { Count: > MaxCachedTerms } vocabulary)
+                continue;
+            // Most values are one tag, which folding does not change.
+            for (var i = 0; i < documents.Length; i++)
+                names[i] = documents[i].Fields?[field].Texts is [var text, ..] ? text : "";
+            vocabulary.Prefetch(names[..documents.Length], terms);
+            foreach (var row in rows)
+                CpuCache.Load(row is not null && row.Terms(field) is [var id, ..] ? vocabulary[id] : null);
+        }
+    }
+
     public void Set(string key, FieldValues[] values, double score)
     {
         var row = Rows.Find(key);
@@ -65,7 +97,7 @@ internal sealed class Corpus
         if (row is null)
         {
             row = new(Rows.Reserve(), key, _fields.Length);
-            Rows.Add(row.Id, key, row);
+            Rows.Add(row);
         }
 
         row.Score = score;
@@ -79,7 +111,7 @@ internal sealed class Corpus
             return;
         _rowBytes -= row.Bytes;
         Update(row, _noValues, exists: false);
-        Rows.Remove(row.Id, key);
+        Rows.Remove(row);
     }
 
     private static double Geohash(Location at) => new GeoPoint(at.Longitude, at.Latitude).Score;
@@ -122,5 +154,11 @@ internal sealed class Corpus
         }
 
         row.Set(field.Ordinal, numbers);
+    }
+
+    [InlineArray(MaxAhead)]
+    private struct Ahead<T>
+    {
+        private T _first;
     }
 }

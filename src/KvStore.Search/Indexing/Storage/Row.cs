@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using KvStore.Search.Model;
 
 namespace KvStore.Search.Indexing.Storage;
 
@@ -7,7 +8,7 @@ namespace KvStore.Search.Indexing.Storage;
 /// The forward index of a document: the numbers, geohashes or term ids of each field. Queries are tested against it,
 /// and it tells an update which postings to remove.
 /// </summary>
-internal sealed class Row(int id, string key, int fields)
+internal sealed class Row(int id, string key, int fields) : Named(id, key)
 {
     private const int ObjectBytes = 56;
 
@@ -16,9 +17,7 @@ internal sealed class Row(int id, string key, int fields)
 
     private readonly Cell[] _cells = new Cell[fields];
 
-    public int Id => id;
-
-    public string Key => key;
+    public string Key => Name;
 
     public double Score { get; set; }
 
@@ -29,7 +28,7 @@ internal sealed class Row(int id, string key, int fields)
     {
         get
         {
-            var bytes = ObjectBytes + Costs.StringBytes(key) + Costs.ArrayBytes(_cells.Length * Unsafe.SizeOf<Cell>());
+            var bytes = ObjectBytes + Costs.StringBytes(Key) + Costs.ArrayBytes(_cells.Length * Unsafe.SizeOf<Cell>());
             foreach (ref var cell in _cells.AsSpan())
             {
                 bytes += Costs.StringBytes(cell.SortText);
@@ -40,6 +39,8 @@ internal sealed class Row(int id, string key, int fields)
             return bytes;
         }
     }
+
+    public void PrefetchCells() => CpuCache.Load(_cells);
 
     public ReadOnlySpan<double> Numbers(int field) => Values<double>(field);
 

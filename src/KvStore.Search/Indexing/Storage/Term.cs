@@ -6,7 +6,7 @@ namespace KvStore.Search.Indexing.Storage;
 /// A word or a tag, with the ids of its documents. Most terms are rare, so the first id is a field, the next ones are
 /// in an unsorted array, and only a common term has a tree.
 /// </summary>
-internal sealed class Term(int id, string text, string? stem)
+internal sealed class Term(int id, string text, string? stem) : Named(id, text)
 {
     /// <summary>Up to this many ids, a linear search is as fast as a tree.</summary>
     private const int MaxListed = 128;
@@ -19,9 +19,7 @@ internal sealed class Term(int id, string text, string? stem)
     private int[] _others = [];
     private BTree<int>? _tree;
 
-    public int Id => id;
-
-    public string Text => text;
+    public string Text => Name;
 
     /// <summary>Null unless it differs from the text.</summary>
     public string? Stem => stem;
@@ -33,7 +31,7 @@ internal sealed class Term(int id, string text, string? stem)
     public bool IsQueued { get; set; }
 
     /// <summary>Its memory without <see cref="PostingBytes"/>.</summary>
-    public long Bytes => ObjectBytes + Costs.StringBytes(text) + Costs.StringBytes(stem);
+    public long Bytes => ObjectBytes + Costs.StringBytes(Text) + Costs.StringBytes(stem);
 
     public long PostingBytes => _tree is not null ? TreeBytes + _tree.Bytes
         : Documents > 1 ? Costs.ArrayBytes(_others.Length * sizeof(int))

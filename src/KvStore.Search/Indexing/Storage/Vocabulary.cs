@@ -29,13 +29,16 @@ internal sealed class Vocabulary(string? language)
 
     public Term this[int id] => _terms[id]!;
 
+    /// <inheritdoc cref="IdTable{T}.Prefetch"/>
+    public void Prefetch(ReadOnlySpan<string> texts, Span<Term?> terms) => _terms.Prefetch(texts, terms);
+
     public Term FindOrAdd(string text)
     {
         if (_terms.Find(text) is { } found)
             return found;
         var stem = language is null || text.Length < MinStemmedBytes ? text : Stemmer.Stem(language, text);
         var term = new Term(_terms.Reserve(), text, stem == text ? null : stem);
-        _terms.Add(term.Id, text, term);
+        _terms.Add(term);
         _byText.Add(new(text, term.Id));
         if (term.Stem is not null)
             _byStem.Add(new(term.Stem, term.Id));
@@ -95,7 +98,7 @@ internal sealed class Vocabulary(string? language)
         term.IsQueued = false;
         if (term.Documents > 0)
             return;
-        _terms.Remove(term.Id, term.Text);
+        _terms.Remove(term);
         _byText.Remove(new(term.Text, term.Id));
         if (term.Stem is not null)
             _byStem.Remove(new(term.Stem, term.Id));

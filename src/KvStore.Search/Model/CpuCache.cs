@@ -1,0 +1,21 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
+
+namespace KvStore.Search.Model;
+
+/// <summary>Starts to load memory without waiting for it. A prefetch never faults, so nothing is pinned.</summary>
+internal static unsafe class CpuCache
+{
+    public const int LineBytes = 64;
+
+    /// <summary>The line of an object's header, and the next one.</summary>
+    public static void Load(object? item) => Load(Unsafe.As<object?, nint>(ref item), 2 * LineBytes);
+
+    public static void Load<T>(ref T start, int bytes = 1) => Load((nint)Unsafe.AsPointer(ref start), bytes);
+
+    private static void Load(nint address, int bytes)
+    {
+        for (var offset = 0; Sse.IsSupported && offset < bytes; offset += LineBytes)
+            Sse.Prefetch0((byte*)address + offset);
+    }
+}
