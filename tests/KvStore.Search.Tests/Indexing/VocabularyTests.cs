@@ -27,6 +27,28 @@ public sealed class VocabularyTests
     }
 
     [Fact]
+    public void A_table_finds_its_items_by_name_as_it_grows_and_shrinks()
+    {
+        var (random, table, known) = (new Random(1), new IdTable<Term>(), new Dictionary<string, Term>());
+        foreach (var additions in (int[])[9, 1, 5, 0])
+        {
+            for (var i = 0; i < 20_000; i++)
+            {
+                var name = $"t{random.Next(1_000)}";
+                var found = table.Find(name);
+                Assert.Same(known.GetValueOrDefault(name), found);
+                if (found is null && random.Next(10) < additions)
+                    table.Add(known[name] = new(table.Reserve(), name, null));
+                else if (found is not null && random.Next(10) >= additions && known.Remove(name))
+                    table.Remove(found);
+            }
+        }
+
+        (table.Count, table.End).ShouldBe((0, 0));
+        table.Bytes.ShouldBeLessThan(1_000);
+    }
+
+    [Fact]
     public void Unused_terms_are_not_found_and_do_not_pile_up()
     {
         var vocabulary = new Vocabulary(language: null);
