@@ -109,7 +109,7 @@ internal sealed class IdTable<T>
     }
 
     // Its seed is random, so a client cannot choose names that collide.
-    private static int HashOf(string name) => string.GetHashCode(name.AsSpan());
+    private static int HashOf(string name) => name.GetHashCode(StringComparison.Ordinal);
 
     // The next slot that has this hash or is empty.
     private int Probe(int hash, int at)
