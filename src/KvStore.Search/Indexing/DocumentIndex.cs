@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using KvStore.Search.Indexing.Storage;
 using KvStore.Search.Model;
 
@@ -26,14 +25,13 @@ internal sealed class DocumentIndex(IndexSchema schema)
     public long VectorBytes { get; private set; }
 
     /// <summary>Adds or replaces each document, or removes it if it has no fields.</summary>
-    public void Apply(List<Document> documents)
+    public void Apply(ReadOnlySpan<Document> documents)
     {
-        var all = CollectionsMarshal.AsSpan(documents);
-        for (var i = 0; i < all.Length; i++)
+        for (var i = 0; i < documents.Length; i++)
         {
             if (i % Corpus.MaxAhead == 0)
-                _corpus.Prefetch(all[i..Math.Min(i + Corpus.MaxAhead, all.Length)]);
-            var document = all[i];
+                _corpus.Prefetch(documents[i..Math.Min(i + Corpus.MaxAhead, documents.Length)]);
+            var document = documents[i];
             if (document.Fields is null)
                 _corpus.Remove(document.Key);
             else

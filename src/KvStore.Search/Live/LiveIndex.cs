@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
@@ -168,7 +169,7 @@ internal sealed class LiveIndex
         List<string>? keys = null;
         foreach (var watch in _watches)
             watch.Add(keys ??= documents.ConvertAll(static document => document.Key));
-        _writer = new(() => Documents.Apply(documents));
+        _writer = new(() => Documents.Apply(CollectionsMarshal.AsSpan(documents)));
         if (budget.Steps <= InlineSteps && !_hasGraph)
             FinishBatch();
         else
