@@ -56,6 +56,7 @@ internal sealed class DocumentIndex(IndexSchema schema)
         var index = _corpus.TermsOf(field);
         return [.. index.Vocabulary.All(budget).Where(HasVisibleDocument).Select(tag => tag.Text)];
 
-        bool HasVisibleDocument(Term tag) => isVisible is null || tag.Any(id => isVisible(_corpus.Rows[id]!.Key), budget);
+        bool HasVisibleDocument(Term tag) =>
+            isVisible is null || tag.Any(id => isVisible(_corpus.Rows[id]!.Key), budget);
     }
 }

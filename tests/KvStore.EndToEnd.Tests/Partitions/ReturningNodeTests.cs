@@ -64,6 +64,7 @@ public sealed class ReturningNodeTests
             cluster.Network.LauncherOf(1), "kv", ["restore", "--newer", backup, "--at", "6100"]);
 
         (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
+        kv.Output.ShouldContain("function library own restored");
         await ShouldBeWholeAsync(cluster);
     }
 

@@ -17,6 +17,14 @@ public sealed class SearchFailoverTests
         await cluster.WaitUntilIdenticalAsync(Documents);
         (await leader.AskAsync("FT.CREATE i SCHEMA n NUMERIC w TEXT")).ShouldBe("OK");
 
+        // A cluster that is still adding its voters needs its first one.
+        foreach (var node in cluster.Nodes)
+        {
+            await Eventually.AreTrueAsync(
+                async () => await node.TalkAsync("KVDATA VOTERS\nKVDATA VOTERS PENDING\n") == "n1\nn2\nn3\n\n(nil)\n",
+                () => node.Output);
+        }
+
         await leader.KillAsync();
         foreach (var node in cluster.Nodes.Where(node => node != leader))
             (await node.AskAsync(Count)).ShouldBe($"{Documents}");

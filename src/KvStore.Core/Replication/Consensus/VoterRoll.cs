@@ -9,6 +9,10 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
 {
     private ReplicaRegistry Registry => registrations.Registry;
 
+    // A node that is loading may be about to take its own vote back.
+    private IEnumerable<RegisteredReplica> Unclaimed => Registry.ReservedVotes
+        .Where(e => !peers.All.Any(peer => peer.Name == e.Name && !peer.Ready && peers.IsHeard(peer)));
+
     /// <summary>Whether this replica, which has loaded, may become an additional voter.</summary>
     public bool MayTake()
     {
@@ -29,14 +33,10 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
     {
         if (Registry.Find(context.Identity.ReplicaId) is not { VoteChanges: 0 } self)
             return null;
-        var hasMajority =
-            2 * electorate.Voters.Count(e => IsPresent(e) && electorate.HasInstalled(e)) > electorate.Size;
+        var hasMajority = HasMajority(electorate);
         if (MayTake() || (hasMajority && electorate.AwaitsVote && RefillsGroup(self)))
             return Registry.With(self with { VoteChanges = 1 });
-        // A node that is loading may be about to take its own vote back.
-        var reserved = Registry.ReservedVotes
-            .Where(e => !peers.All.Any(peer => peer.Name == e.Name && !peer.Ready && peers.IsHeard(peer)))
-            .MinBy(e => e.Name != self.Name);
+        var reserved = Unclaimed.MinBy(e => e.Name != self.Name);
         // If its own predecessor still votes, that vote is the one to take.
         if (reserved is null || !context.Settings.TakesVote || HasPredecessor(self))
             return null;
@@ -45,6 +45,17 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
             ? Registry.Release([reserved]).With(self with { VoteChanges = 1 })
             : null;
     }
+
+    /// <summary>
+    /// A registry without a reserved vote that only enlarges the majority; null if there is none. Every majority of an
+    /// even number of voters has a majority of the rest, so that vote could never complete one.
+    /// </summary>
+    public ReplicaRegistry? DropSurplusVote(Electorate electorate) =>
+        electorate.Size % 2 == 0 && electorate.Size > context.Settings.LeastVoters && electorate.IsVoting
+        && Unclaimed.FirstOrDefault() is { } reserved && !Registry.Current.Any(e => e.Name == reserved.Name)
+        && HasMajority(electorate) && FindAbsent(Registry) is null
+            ? Registry.Release([reserved])
+            : null;
 
     /// <summary>Gives a replica the vote, or takes it from one, or both in one step.</summary>
     /// <param name="added">The name of the one that is to vote; null for none.</param>
@@ -87,6 +98,9 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
         !Registry.ReservedVotes.Any()
         && !HasPredecessor(self)
         && Registry.Current.Count(static e => e.Votes) % 2 == 0;
+
+    private bool HasMajority(Electorate electorate) => electorate.Size < 2 * electorate.Voters.Count(
+        e => (e.ReplicaId == context.Identity.ReplicaId || IsPresent(e)) && electorate.HasInstalled(e));
 
     private bool HasPredecessor(RegisteredReplica self) => Registry.Current.Any(e => e.Votes && e.Name == self.Name);
 

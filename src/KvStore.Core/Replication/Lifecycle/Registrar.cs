@@ -50,12 +50,13 @@ internal sealed class Registrar(
         return null;
     }
 
-    /// <summary>Takes the vote for this replica if it could not when it registered, and can now.</summary>
+    /// <summary>Takes the vote for this replica if it can now, or drops a reserved one that is of no use.</summary>
     public void TakeVote(Electorate electorate, ReservedVote own)
     {
         if (context.Stage.IsServing
             && peers.Registrations.IsRegistered
-            && (own.TryResume() ?? (own.AwaitsSync ? null : voters.Take(electorate))) is { } registry)
+            && (own.TryResume() ?? (own.AwaitsSync ? null : voters.Take(electorate))
+                ?? voters.DropSurplusVote(electorate)) is { } registry)
             Announce(registry);
     }
 

@@ -3,7 +3,7 @@ using KvStore.Search.Model;
 
 namespace KvStore.Search.Indexing.Storage;
 
-/// <summary>An inverted index from values to document ids. A value is a number, a geohash or a field's ordinal.</summary>
+/// <summary>An inverted index from numbers, geohashes or fields' ordinals to document ids.</summary>
 internal sealed class Postings
 {
     private readonly BTree<Posting> _tree = new();

@@ -227,6 +227,34 @@ public sealed class ReservedVoteTests
         stage.Nodes[1].Quorum.IsVoting.ShouldBeTrue();
     }
 
+    [Theory]
+    [InlineData(4, 0)]
+    [InlineData(5, 1)]
+    public void Without_one_forgotten_voter_the_rest_survive_another_death(int size, int reserved)
+    {
+        using var stage = new AbsenceStage(size);
+        stage.Outvote(size - 1);
+        stage.Cluster.Run(3_000);
+        Reserved(stage.Nodes[0]).Count().ShouldBe(reserved);
+
+        stage.Cluster.Kill(stage.Nodes[1]);
+        new QuorumClient(stage.Cluster).Set(stage.Nodes[0], "k", "v").ShouldBe("OK");
+        stage.Heal();
+        stage.Nodes[^1].Ready.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void A_fourth_voter_whose_vote_was_dropped_gets_another_when_it_returns()
+    {
+        using var stage = new AbsenceStage(replicas: 4);
+        stage.Outvote(3);
+        stage.Cluster.Run(3_000);
+
+        stage.Heal();
+
+        stage.Nodes.ShouldAllBe(static node => node.Quorum.IsVoting && Voters(node) == 4);
+    }
+
     [Fact]
     public void Level_all_does_not_wait_for_a_forgotten_voter()
     {

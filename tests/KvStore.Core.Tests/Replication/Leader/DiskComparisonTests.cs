@@ -48,9 +48,8 @@ public sealed class DiskComparisonTests : IDisposable
         var reading = new DiskReading(_cluster.NowMs / Quick, IsSyncing: false);
         var blocked = reading with { BlockedMs = 700, BlockedTotalMs = totalMs };
         _cluster.Turn(_cluster.Replicas[0], r => r.Disks.Observe(blocked));
-        _cluster.Run(100);
-        Observe(_cluster.Replicas[1], Quick);
-        _cluster.Run(100);
+        for (var tick = 0; tick < 5; tick++, _cluster.Run(100))
+            Observe(_cluster.Replicas[1], Quick);
         _cluster.Turn(_cluster.Replicas[0], r => r.Disks.Observe(reading));
         Own.Condition.ShouldBe(expected);
     }
