@@ -36,6 +36,9 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
         else if (machine.RottenBits <= 1 && !Covers(machine.Process!.Replica!.Status.Vector(), Known(machine)))
             Fail(
                 $"{machine} has started from a damaged disk without what it is known to have synced, {Known(machine)}: it holds {machine.Process.Replica.Status.Vector()}");
+
+        // The loss of the last record has now been judged, and must not look like an older one at the next start.
+        machine.ReportedSynced = VersionVector.Min(machine.ReportedSynced, machine.Process!.Replica!.Status.Vector());
         machine.MayRefuseStart = machine.IsDamaged;
     }
 
