@@ -19,6 +19,9 @@ internal static class LeaderPlan
 
     private const int MaxFaultyMs = 45_000;
 
+    /// <summary>In mean delays of a message. A handover with a new term takes up to about 24.</summary>
+    private const int DelaysOfThreeHandovers = 70;
+
     private static readonly FaultKind[] Kinds =
         [FaultKind.MoveLeader, FaultKind.KillLeader, FaultKind.IsolateLeader, FaultKind.WrongMembership];
 
@@ -91,8 +94,17 @@ internal static class LeaderPlan
     {
         var random = new Streams(plan.Seed).Leader;
         var gapMs = random.Next(500, 6_000);
+        var (beforeLast, last) = (0, 0);
         for (var at = FormedMs; at < plan.Faulty.TotalMilliseconds; at += random.Next(gapMs))
-            yield return Draw(at, random.Next(3) == 0 ? FaultKind.RollingRestart : FaultKind.MoveLeader, 0, random);
+        {
+            var fault = Draw(at, random.Next(3) == 0 ? FaultKind.RollingRestart : FaultKind.MoveLeader, 0, random);
+
+            // Two handovers may overlap. An unbroken series of them would be an outage that the operator asked for.
+            if (at - beforeLast < DelaysOfThreeHandovers * plan.Links.MeanDelay.TotalMilliseconds)
+                continue;
+            (beforeLast, last) = (last, at);
+            yield return fault;
+        }
     }
 
     private static RunPlan WithFailoversOnly(RunPlan plan, Random random)
