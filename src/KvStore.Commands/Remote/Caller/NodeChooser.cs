@@ -47,6 +47,15 @@ internal sealed class NodeChooser(Replica replica)
         return replicas[turn % replicas.Length];
     }
 
+    /// <summary>
+    /// The replica of another group for a connection that also uses its leader: the chosen one if it is known to reach
+    /// that leader, and otherwise the leader. A replica does not wait for the writes of a node that it does not hear.
+    /// </summary>
+    public IncarnationId BesideLeader(IncarnationId chosen, IncarnationId leader, string group) =>
+        replica.Leadership.AreLinked(chosen, leader) || Array.IndexOf(NodesOf(group).Replicas, leader) < 0
+            ? chosen
+            : leader;
+
     /// <summary>The live node of a group that made a cursor; null if there is none.</summary>
     public IncarnationId? MakerOf(ulong cursor, string group) =>
         Array.Find(NodesOf(group).Replicas, node => CursorTag.IsFrom(cursor, node)) is var maker

@@ -46,6 +46,9 @@ internal sealed class Targets(
         var node = target is Target.Leader or Target.Round
             ? nodes.LeaderOf(group, target)
             : nodes.ReplicaOf(group, last is { IsClosed: false } ? last.Link.Node : null);
+        if (target == Target.Replica && group != replica.Groups.Name && node is { } chosen
+            && client.Find(group, Target.Leader) is { } led)
+            node = nodes.BesideLeader(chosen, led.Link.Node, group);
         return node is null ? null : Keep(last, node.Value) ?? client.Open(links.To(node.Value, group), target);
     }
 

@@ -69,6 +69,11 @@ internal sealed class Connectivity(ReplicaContext context, Peers peers)
         _links.GetValueOrDefault(peer) is { IsUp: true, Report: { } report } && !report.Voters.Contains(node)
         && (_voters.Contains(node) || report.Reach.Coverage.Nodes < _sent.Reach.Coverage.Nodes);
 
+    /// <summary>Whether the report of a node of any group shows that it reaches its group's leader.</summary>
+    public bool AreLinked(IncarnationId node, IncarnationId leader) =>
+        _links.GetValueOrDefault(node) is { IsUp: true, Report: { } report }
+        && (report.Reach.MajorityLeader == leader || report.Voters.Contains(leader));
+
     /// <summary>Whether a peer seems to reach more nodes only because it still counts some that have stopped.</summary>
     public bool CountsStopped(IncarnationId peer, IEnumerable<Peer> stopped) =>
         _links.GetValueOrDefault(peer)?.Report is { } report

@@ -114,6 +114,9 @@ public sealed class Leadership
     public LinkState PathTo(IncarnationId node) =>
         Connectivity.Of(node) is { } reach && reach.Majority < LinkTo(node) ? reach.Majority : LinkTo(node);
 
+    /// <inheritdoc cref="Connectivity.AreLinked"/>
+    public bool AreLinked(IncarnationId node, IncarnationId leader) => Connectivity.AreLinked(node, leader);
+
     /// <summary>Whether this replica reaches a majority, and follows or awaits another leader than that peer.</summary>
     public bool HasLeft(IncarnationId peer) => Followed != peer && Connectivity.Majority > LinkState.Down;
 
