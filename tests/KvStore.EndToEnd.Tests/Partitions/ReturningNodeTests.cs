@@ -57,7 +57,7 @@ public sealed class ReturningNodeTests
         await using var cluster = await DivergeAsync([.. Forgetting, "--set", "kv.replication.merge-on-return=off"]);
         await HealOnceForgottenAsync(cluster);
         await cluster.Nodes[2].UntilInfoAsync("set_aside_backups:1", "loading:0");
-        // Its library spreads by itself, and must have arrived for the flush to remove it.
+        // Its library is merged all the same, and must have arrived for the flush to remove it.
         await Eventually.AreTrueAsync(
             async () => await cluster.Nodes[0].AskAsync("FCALL f 0") == "7"
                 && (await cluster.Nodes[0].AskAsync("FUNCTION LIST")).Contains("own", StringComparison.Ordinal),

@@ -51,6 +51,9 @@ internal sealed class ReplicaStage
     /// <summary>True while a return has not reached <see cref="ReturnPhase.Saving"/>.</summary>
     public bool HasUnmergedWrites { get; set; }
 
+    /// <summary>True if the last rebuild kept only the writes that the majority lacks.</summary>
+    public bool IsRestOnPeers { get; set; }
+
     /// <inheritdoc cref="Persistence.NeedsDonor"/>
     public bool NeedsDonor { get; private set; }
 

@@ -78,7 +78,8 @@ public sealed class Definitions
         // The set-aside backup needs this replica's own libraries.
         if (_context.Stage.IsSettingAside)
             return;
-        var keepsOwn = _context.Stage.IsComplete || _context.Stage.HasUnmergedWrites;
+        // A returning replica makes no such backup, also if its writes are not merged.
+        var keepsOwn = _context.Stage is { IsComplete: true } or { HasUnmergedWrites: true } or { IsRestOnPeers: true };
         if (_peers.Find(update.Replica) is { } peer && !_peers.HasDivergentHistory(peer))
             Set(keepsOwn ? Current.Merge(update.Definitions) : update.Definitions);
     }

@@ -23,8 +23,12 @@ internal sealed class Rebuild(
     TombstoneCollector collector,
     Definitions definitions)
 {
-    /// <summary>True if the last rebuild kept only the writes that the majority lacks.</summary>
-    public bool IsOnPeers { get; private set; }
+    /// <inheritdoc cref="ReplicaStage.IsRestOnPeers"/>
+    public bool IsOnPeers
+    {
+        get => context.Stage.IsRestOnPeers;
+        private set => context.Stage.IsRestOnPeers = value;
+    }
 
     /// <summary>A keyspace may be empty because all was deleted: then there are claims.</summary>
     public bool HasContents =>

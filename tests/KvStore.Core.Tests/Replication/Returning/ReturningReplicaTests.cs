@@ -111,11 +111,16 @@ public sealed class ReturningReplicaTests
             .ShouldBe((1, isReplaced ? 0 : deadlineMs));
     }
 
-    [Fact]
-    public void Its_libraries_and_indexes_are_merged_too()
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    public void Its_libraries_and_indexes_are_merged_too(bool mergesWrites, bool hasWritten)
     {
-        using var stage = new AbsenceStage();
+        using var stage = new AbsenceStage(with: s => s with { MergesOnReturn = mergesWrites });
         stage.Outvote(2);
+        if (hasWritten)
+            stage.Write(2, "k", "v");
         stage.Cluster.Turn(stage.Nodes[2], static r => r.Definitions.PutLibraries(("own", "code")));
         stage.Cluster.Turn(stage.Nodes[0], static r => r.Definitions.PutLibraries(("theirs", "code")));
         stage.Cluster.Turn(stage.Nodes[2], static r => r.Definitions.PutIndexes(("own", "text")));
