@@ -24,7 +24,7 @@ internal static class ExposedApi
     /// <summary>One line for each exposed type, base type and member of the assemblies in a folder.</summary>
     public static List<string> Read(string folder)
     {
-        var types = PublicTypes(folder);
+        var types = PublicTypes(folder, "KvStore.*.dll");
         var pending = new Queue<string>(Roots);
         var lines = new List<string>();
         while (pending.TryDequeue(out var name))
@@ -35,8 +35,14 @@ internal static class ExposedApi
         return [.. lines.Order(StringComparer.Ordinal)];
     }
 
-    private static Dictionary<string, TypeDefinition> PublicTypes(string folder) =>
-        Directory.GetFiles(folder, "KvStore.*.dll")
+    /// <summary>The same for all public types of one project.</summary>
+    public static IEnumerable<string> ReadWhole(Project project) =>
+        PublicTypes(project.Output, project.Name + ".dll").Values
+            .SelectMany(static type => Describe(type, reach: static _ => { }))
+            .Order(StringComparer.Ordinal);
+
+    private static Dictionary<string, TypeDefinition> PublicTypes(string folder, string pattern) =>
+        Directory.GetFiles(folder, pattern)
             .SelectMany(static file => ModuleDefinition.ReadModule(file, new() { InMemory = true }).GetTypes())
             .Where(static type => type.IsPublic || type is { IsNestedPublic: true, DeclaringType.IsPublic: true })
             .ToDictionary(static type => type.FullName, StringComparer.Ordinal);

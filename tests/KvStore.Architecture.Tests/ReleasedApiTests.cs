@@ -2,16 +2,14 @@ namespace KvStore.Architecture.Tests;
 
 public sealed class ReleasedApiTests
 {
+    private static readonly string[] Packages =
+        ["KvStore.Hosting", "KvStore.AkkaHosting", "KvStore.Aspire", "KvStore.Testing"];
+
     [Fact]
-    public void Every_released_member_that_StoreNode_exposes_keeps_its_signature()
-    {
-        var exposed = ExposedApi.Read(Project.Named("KvStore.Node").Output);
-        if (Environment.GetEnvironmentVariable("KV_RELEASE") is { Length: > 0 } release)
-        {
-            File.AppendAllLines(
-                Path.Combine(Repository.Root, "tests", "Released", "store-node.txt"),
-                ["", $"# Released in {release}", .. exposed.Except(ReleasedList.Read("store-node.txt"))]);
-        }
-        ReleasedList.ShouldBeKept("store-node.txt", exposed);
-    }
+    public void Every_released_member_that_StoreNode_exposes_keeps_its_signature() =>
+        ReleasedList.ShouldBeKept("store-node.txt", ExposedApi.Read(Project.Named("KvStore.Node").Output));
+
+    [Fact]
+    public void Every_released_member_of_the_hosting_packages_keeps_its_signature() =>
+        ReleasedList.ShouldBeKept("hosting.txt", Packages.Select(Project.Named).SelectMany(ExposedApi.ReadWhole));
 }

@@ -113,8 +113,9 @@ class Soak:
             self.await_whole()
             self.audit()
             self.pause()
-        self.eventually(lambda: require(min(self.protocols()) > old, f"protocol {old} is still active"))
-        say(f"the active protocol has risen from {old} to {min(self.eventually(self.protocols))}")
+        new = int(self.eventually(self.cluster.running()[0].info)["protocol_newest"])
+        self.eventually(lambda: require(self.protocols() == {new}, f"protocol {new} is not active"))
+        say(f"the active protocol was {old}, and is {new}")
 
     def grow(self):
         for _ in range(GROUP_SIZE):
@@ -292,7 +293,7 @@ def parse_arguments():
     add("--faults", type=list_of(FAULTS), default=FAULTS, help=",".join(FAULTS))
     add("--rate", type=int, default=8, help="writes per second, of all clients together")
     add("--host", default=NODE_FOLDER, help="the folder of KvStore.Host")
-    add("--previous", help="the folder of a build with the previous protocol; without it, there is no upgrade")
+    add("--previous", help="the folder of an earlier release; without it, there is no upgrade")
     add("--kv", default=os.path.join(ROOT, "src/KvStore.Cli/bin/Release/net10.0/kv"))
     add("--backup-seconds", type=int, default=180, help="the interval of each node's backups; 0 turns them off")
     add("--port", type=int, default=23200, help=f"the first of {PORTS} free ports")

@@ -11,7 +11,8 @@ internal sealed record ExpectedContents(
     IReadOnlyList<ExpectedContents.AbsentKey> Absent,
     IReadOnlyList<string>? AclList,
     IReadOnlyDictionary<string, string> Passwords,
-    string? Function = null)
+    string? Function = null,
+    string? Index = null)
 {
     private const int Databases = 16;
 
@@ -26,12 +27,17 @@ internal sealed record ExpectedContents(
             : root.Deserialize<ExpectedContents>(Json)!;
     }
 
-    /// <summary>Asserts that a node has exactly these keys, in every database, and the function.</summary>
+    /// <summary>Asserts that a node has exactly these keys, in every database, the function and the index.</summary>
     public async Task ShouldMatchKeysAsync(int port)
     {
         await using var connection = await ConnectAsync(port);
         if (Function is not null)
             (await connection.ExecuteAsync("FCALL", Function, 0)).Integer.ShouldBe(7);
+        if (Index is not null)
+        {
+            var found = await connection.ExecuteAsync("FT.SEARCH", Index, "run @price:[5 5]", "NOCONTENT");
+            (found.Find("total_results") ?? found.Items[0]).Integer.ShouldBe(3);
+        }
         for (var db = 0; db < Databases; db++)
         {
             await connection.ExecuteAsync("SELECT", db);

@@ -11,7 +11,8 @@ internal static class KeyListing
         Absent: [],
         AclList: null,
         root.GetProperty("passwords").Deserialize<Dictionary<string, string>>()!,
-        root.TryGetProperty("function", out var function) ? function.GetString() : null);
+        root.TryGetProperty("function", out var function) ? function.GetString() : null,
+        root.TryGetProperty("index", out var index) ? index.GetString() : null);
 
     private static Entry EntryOf(JsonProperty listed)
     {

@@ -49,6 +49,7 @@ public sealed class ReleasedNodeTests
         [
             .. from path in paths.EnumerateObject()
                from method in path.Value.EnumerateObject()
+               where method.Value.ValueKind == JsonValueKind.Object
                select $"{method.Name.ToUpperInvariant()} {path.Name}",
         ];
         foreach (var route in ReleasedList.Read("routes.txt").Where(static route => route.StartsWith('/')))

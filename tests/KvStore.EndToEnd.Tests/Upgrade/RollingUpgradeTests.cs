@@ -5,8 +5,8 @@ using KvStore.EndToEnd.Tests.Processes;
 namespace KvStore.EndToEnd.Tests.Upgrade;
 
 /// <summary>
-/// This build beside the last one with the previous protocol. That one is built from the git history, unless
-/// <c>KV_PREVIOUS_BUILD</c> names its folder.
+/// This build beside the last release, and beside the last one with the previous protocol. They are built from the git
+/// history, unless <c>KV_PREVIOUS_BUILD</c> names a folder.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class RollingUpgradeTests
@@ -21,9 +21,23 @@ public sealed class RollingUpgradeTests
     private readonly LevelLoad _load = new();
 
     [Fact]
+    public async Task A_cluster_of_the_last_release_is_upgraded_under_load_without_an_error_or_a_loss()
+    {
+        await using var cluster =
+            await ClusterUnderTest.StartOfAsync(await BuildAsync(New), 3, "--set", "kv.consistency.voters=3");
+        var leader = cluster.Nodes.ToList().IndexOf(await cluster.UntilOneLeaderAsync());
+
+        for (var i = 0; i < 3; i++)
+            await ReplaceAsync(cluster, (leader + i) % 3, build: null);
+        await _load.DuringAsync(cluster.Nodes, [.. Levels, "all"], () => UntilActiveAsync(cluster, New));
+
+        await _load.ShouldBeStoredAsync(cluster);
+    }
+
+    [Fact]
     public async Task Three_nodes_are_upgraded_under_load_and_one_goes_back_without_an_error_or_a_loss()
     {
-        var previous = await PreviousBuildAsync();
+        var previous = await BuildAsync(Old);
         await using var cluster = await ClusterUnderTest.StartOfAsync(previous, 3, "--set", "kv.consistency.voters=3");
         await UntilActiveAsync(cluster, Old);
         var leader = cluster.Nodes.ToList().IndexOf(await cluster.UntilOneLeaderAsync());
@@ -52,7 +66,7 @@ public sealed class RollingUpgradeTests
     [Fact]
     public async Task The_previous_build_neither_joins_an_upgraded_cluster_nor_opens_its_folder()
     {
-        var previous = await PreviousBuildAsync();
+        var previous = await BuildAsync(Old);
         await using var cluster = await ClusterUnderTest.StartAsync(1);
         await UntilActiveAsync(cluster, New);
         var node = cluster.Nodes[0];
@@ -69,12 +83,12 @@ public sealed class RollingUpgradeTests
         (joiner.Output + opener.Output).ShouldNotContain("ready:");
     }
 
-    private static async Task<string> PreviousBuildAsync()
+    private static async Task<string> BuildAsync(int protocol)
     {
         if (Environment.GetEnvironmentVariable("KV_PREVIOUS_BUILD") is { Length: > 0 } ready)
             return ready;
         var script = Path.Combine(Repository.Root, "tests", "upgrade", "build-previous");
-        using var build = Process.Start(new ProcessStartInfo(script)
+        using var build = Process.Start(new ProcessStartInfo(script, [$"{protocol}"])
         {
             UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true,
         })!;

@@ -9,7 +9,7 @@ public sealed class StoredIndexTests
     [Fact]
     public async Task The_indexes_of_a_folder_open_and_are_backed_up_and_restored_in_each_mode()
     {
-        var folder = await UpgradeTests.ExtractAsync("protocol16-indexes");
+        var folder = await FixtureSpec.ExtractAsync("protocol16-indexes");
         var data = Path.Combine(folder, "data");
         await using var node = await NodeUnderTest.StartAsync("n1", seeds: [], dataFolder: data);
         await node.WaitUntilWritableAsync();

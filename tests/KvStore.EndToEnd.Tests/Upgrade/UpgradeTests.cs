@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using KvStore.Core.Backup;
 using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
@@ -8,89 +6,13 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.EndToEnd.Tests.Processes;
 using KvStore.Node.Disk;
-using Entry = KvStore.EndToEnd.Tests.Upgrade.ExpectedContents.Entry;
 
 namespace KvStore.EndToEnd.Tests.Upgrade;
 
-/// <summary>This build reads the data folders and backups of released builds, which are in <c>Fixtures</c>.</summary>
-public sealed class UpgradeTests : IAsyncLifetime
+/// <summary>This build reads each stored item of earlier builds, from the folders in <c>Fixtures</c>.</summary>
+[Trait("Category", "Gate")]
+public sealed class UpgradeTests : FixtureSpec
 {
-    private const int GroupSize = 3;
-    private const string OldGroups = "307deecd-groups";
-
-    private readonly List<NodeUnderTest> _nodes = [];
-
-    public static TheoryData<string> Releases =>
-        ["9f5f7db", "934514a", "format3", "format4", "307deecd", OldGroups, "2706f0e6", "2706f0e6-groups"];
-
-    // The old groups need six processes, and the other fixtures have both their format and groups.
-    public static TheoryData<string> FolderFormats => [.. Releases.Where<string>(static r => r != OldGroups)];
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync() => KillAllAsync();
-
-    [Theory]
-    [MemberData(nameof(FolderFormats))]
-    public async Task A_cluster_starts_on_the_folders_of_a_release_and_keeps_new_writes_over_a_restart(string release)
-    {
-        var (folder, expected) = await UnpackAsync(release);
-        await StartAllAsync(Path.Combine(folder, "data"));
-        await ShouldAllMatchAsync(expected);
-
-        foreach (var node in _nodes)
-        {
-            await node.WaitUntilWritableAsync();
-            (await node.AskAsync($"SET new:{node.Name} upgraded")).ShouldBe("OK");
-        }
-        (await _nodes[2].AskAsync("SET snap:plain overwritten")).ShouldBe("OK");
-        (await _nodes[2].AskAsync("DEL tail:hash")).ShouldBe("1");
-        await KillAllAsync();
-
-        await StartAllAsync(Path.Combine(folder, "data"));
-        await ShouldAllMatchAsync(expected with
-        {
-            Keys =
-            [
-                .. expected.Keys.Where(static entry => entry is not { Db: 0, Key: "snap:plain" or "tail:hash" }),
-                .. _nodes.Select(static node => new Entry(0, $"new:{node.Name}", "string", Value: "upgraded")),
-                new(0, "snap:plain", "string", Value: "overwritten"),
-            ],
-        });
-    }
-
-    [Fact]
-    [Trait("Category", "Slow")]
-    public Task Two_groups_start_on_the_folders_of_an_older_release() =>
-        A_cluster_starts_on_the_folders_of_a_release_and_keeps_new_writes_over_a_restart(OldGroups);
-
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public async Task A_backup_of_a_release_is_restored_into_an_empty_node(string release)
-    {
-        var (folder, expected) = await UnpackAsync(release);
-        await using var node = await NodeUnderTest.StartAsync("n1");
-        await node.WaitUntilWritableAsync();
-
-        await using var kv = ProductProcess.Start(
-            "kv", "restore", Path.Combine(folder, "backup"), "--at", $"{node.GatewayPort}");
-
-        (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
-        await expected.ShouldMatchKeysAsync(node.GatewayPort);
-    }
-
-    [Fact]
-    [Trait("Category", "Slow")]
-    public async Task The_folders_of_a_release_keep_its_settings_and_pins()
-    {
-        await StartAllAsync(Path.Combine(await ExtractAsync("2706f0e6-groups"), "data"));
-
-        (await _nodes[^1].TalkAsync("CONFIG GET notify-keyspace-events\n")).ShouldContain("xE", Case.Sensitive);
-        await using var kv = ProductProcess.Start("kv", "shards", "--at", $"{_nodes[^1].GatewayPort}");
-        (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
-        kv.Output.ShouldContain("also:");
-    }
-
     /// <summary>The first node lacks an acknowledged write, and the node that acknowledged it stays down.</summary>
     [Theory]
     [InlineData("307deecd-majority", "n1", "n3")]
@@ -101,9 +23,9 @@ public sealed class UpgradeTests : IAsyncLifetime
         var data = Path.Combine(await ExtractAsync(release), "data");
         foreach (var name in (string[])[first, second])
             await StartAsync(name, data);
-        await _nodes[0].WaitUntilReadyAsync(members: 2);
+        await Nodes[0].WaitUntilReadyAsync(members: 2);
 
-        var replies = await _nodes[0].AskAllAsync(
+        var replies = await Nodes[0].AskAllAsync(
             ["CONSISTENCY linearizable", "GET register", "EXISTS deleted", "HGET hash field", "INCR counter"]);
 
         replies.ShouldBe(["OK", "new", "0", "new", "4"]);
@@ -113,9 +35,9 @@ public sealed class UpgradeTests : IAsyncLifetime
     public async Task A_folder_with_final_expiries_opens()
     {
         await StartAsync("n1", Path.Combine(await ExtractAsync("format6"), "data"));
-        await _nodes[0].WaitUntilWritableAsync();
+        await Nodes[0].WaitUntilWritableAsync();
 
-        var replies = await _nodes[0].AskAllAsync(["GET c", "PEXPIRETIME c", "GET d", "EXISTS early late"]);
+        var replies = await Nodes[0].AskAllAsync(["GET c", "PEXPIRETIME c", "GET d", "EXISTS early late"]);
 
         replies.ShouldBe(["headmore", "9000000000000", "plain", "0"]);
     }
@@ -124,9 +46,9 @@ public sealed class UpgradeTests : IAsyncLifetime
     public async Task A_folder_with_chunked_strings_opens()
     {
         await StartAsync("n1", Path.Combine(await ExtractAsync("format7"), "data"));
-        await _nodes[0].WaitUntilWritableAsync();
+        await Nodes[0].WaitUntilWritableAsync();
 
-        var replies = await _nodes[0].AskAllAsync(
+        var replies = await Nodes[0].AskAllAsync(
             ["GETRANGE c 0 3", "GETRANGE c 5120 -1", "PEXPIRETIME c", "STRLEN big", "BITCOUNT big", "GET d"]);
 
         replies.ShouldBe(["head", "tailmore", "9000000000000", "536870912", "1", "plain"]);
@@ -136,9 +58,9 @@ public sealed class UpgradeTests : IAsyncLifetime
     public async Task A_folder_with_backdated_tombstones_opens()
     {
         await StartAsync("n1", Path.Combine(await ExtractAsync("format8"), "data"));
-        await _nodes[0].WaitUntilWritableAsync();
+        await Nodes[0].WaitUntilWritableAsync();
 
-        var replies = await _nodes[0].AskAllAsync(["GET kept", "EXISTS evicted:snapshot evicted:log", "GET last"]);
+        var replies = await Nodes[0].AskAllAsync(["GET kept", "EXISTS evicted:snapshot evicted:log", "GET last"]);
 
         replies.ShouldBe(["plain", "0", "written"]);
     }
@@ -147,17 +69,17 @@ public sealed class UpgradeTests : IAsyncLifetime
     public async Task A_folder_with_a_replica_that_the_voters_forgot_opens()
     {
         await StartAsync("n1", Path.Combine(await ExtractAsync("protocol15"), "data"));
-        await _nodes[0].WaitUntilWritableAsync();
+        await Nodes[0].WaitUntilWritableAsync();
 
-        (await _nodes[0].TalkAsync("GET kept\nEXISTS gone\nKVDATA VOTERS\n")).ShouldBe("v\n0\nn1\nn2\n\n");
-        (await _nodes[0].InfoAsync())["protocol_active"].ShouldBe("15");
+        (await Nodes[0].TalkAsync("GET kept\nEXISTS gone\nKVDATA VOTERS\n")).ShouldBe("v\n0\nn1\nn2\n\n");
+        (await Nodes[0].InfoAsync())["protocol_active"].ShouldBe("15");
     }
 
     [Fact]
     public async Task A_folder_with_an_unfinished_return_opens_with_its_held_writes()
     {
         await StartAsync("n3", Path.Combine(await ExtractAsync("protocol16"), "data"));
-        var node = _nodes[0];
+        var node = Nodes[0];
         await node.WaitUntilWritableAsync();
         await Eventually.AreTrueAsync(
             async () => (await node.InfoAsync())["set_aside_backups"] == "1", () => "no backup was written");
@@ -179,7 +101,6 @@ public sealed class UpgradeTests : IAsyncLifetime
         ShouldVoteAgainAsync("protocol16-votes");
 
     [Fact]
-    [Trait("Category", "Slow")]
     public Task A_folder_of_a_voter_that_was_killed_while_loading_again_takes_its_vote_back() =>
         ShouldVoteAgainAsync("protocol16-acknowledged");
 
@@ -203,7 +124,6 @@ public sealed class UpgradeTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
     public async Task A_folder_with_runs_and_patches_opens_whole()
     {
         var data = Path.Combine(await ExtractAsync("protocol16-runs"), "data");
@@ -225,64 +145,12 @@ public sealed class UpgradeTests : IAsyncLifetime
         await StartAsync("n1", data);
         await StartAsync("n3", data);
         await Eventually.AreTrueAsync(
-            async () => (await _nodes[0].TalkAsync("KVDATA VOTERS\n")).Contains("n3", StringComparison.Ordinal),
+            async () => (await Nodes[0].TalkAsync("KVDATA VOTERS\n")).Contains("n3", StringComparison.Ordinal),
             () => "n3 has not got its vote back");
 
-        var replies = await _nodes[0].AskAllAsync(["CONSISTENCY linearizable", "INCR counter", "EXISTS gone"]);
+        var replies = await Nodes[0].AskAllAsync(["CONSISTENCY linearizable", "INCR counter", "EXISTS gone"]);
 
         replies.ShouldBe(["OK", "3", "0"]);
-    }
-
-    private static string FixtureOf(string release) =>
-        Path.Combine(AppContext.BaseDirectory, "Upgrade", "Fixtures", release);
-
-    private static async Task<(string Folder, ExpectedContents Expected)> UnpackAsync(string release) =>
-        (await ExtractAsync(release), ExpectedContents.Read(Path.Combine(FixtureOf(release), "expected.json")));
-
-    internal static async Task<string> ExtractAsync(string release)
-    {
-        var folder = DataFolders.Next();
-        await using var archive = new GZipStream(
-            File.OpenRead(Path.Combine(FixtureOf(release), "fixture.tar.gz")), CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
-        return folder;
-    }
-
-    private async Task StartAllAsync(string data)
-    {
-        var count = Directory.GetDirectories(data).Length;
-        for (var i = 0; i < count; i++)
-        {
-            string[] group = count > GroupSize ? ["--group", $"g{(i / GroupSize) + 1}"] : [];
-            await StartAsync($"n{i + 1}", data, group);
-        }
-        foreach (var node in _nodes)
-            await node.WaitUntilReadyAsync(count);
-    }
-
-    private async Task StartAsync(string name, string data, params string[] more) =>
-        _nodes.Add(await NodeUnderTest.StartAsync(
-            name,
-            seeds: [.. _nodes.Take(1).Select(static first => first.Remoting)],
-            dataFolder: data,
-            more: ["--set", $"kv.consistency.voters={GroupSize}", .. more]));
-
-    private async Task ShouldAllMatchAsync(ExpectedContents expected)
-    {
-        // A node serves what its folder has while it fetches the writes that it missed.
-        await _nodes[0].ShouldBeIdenticalAsync(_nodes.Count, groups: _nodes.Count / GroupSize);
-        foreach (var node in _nodes)
-        {
-            await expected.ShouldMatchKeysAsync(node.GatewayPort);
-            await expected.ShouldMatchUsersAsync(node.GatewayPort);
-        }
-    }
-
-    private async Task KillAllAsync()
-    {
-        foreach (var node in _nodes)
-            await node.DisposeAsync();
-        _nodes.Clear();
     }
 
     private sealed class ReplicaSink(Replica replica) : LogItemSink

@@ -11,7 +11,11 @@ public sealed class ReleasedHostTests
         var file = Path.Combine(ReferencePage.Root, "hocon", "kvstore.conf");
         var arguments = new NodeArguments(file, null, null, null, [], []);
         var lines = SettingsReport.Lines(arguments, new Hashtable());
-        ReleasedList.ShouldBeKept("settings.txt", lines.Select(static line => line.Split(' ')[0]));
+        var listed = ReleasedList.Read("settings.txt");
+        // Most settings of Akka.NET only wire the node together, so a release does not add them.
+        var offered = lines.Select(static line => line.Split(' ')[0])
+            .Where(name => name.StartsWith("kv.", StringComparison.Ordinal) || listed.Contains(name));
+        ReleasedList.ShouldBeKept("settings.txt", offered);
     }
 
     [Fact]

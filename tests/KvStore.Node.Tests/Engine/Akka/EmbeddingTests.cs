@@ -18,6 +18,11 @@ public sealed class EmbeddingTests : NodeSpec
     public async Task A_program_for_2706f0e6_runs() => await ShouldRunAsync(
         await Release2706f0e6.StartAsync(NodeFixture.Configuration(), _folder), Release2706f0e6.Describe);
 
+    // A constant is compiled into its users, so its value is released too.
+    [Fact]
+    public void The_topic_of_mutations_keeps_its_name() =>
+        KvStore.Node.Store.StoreActor.MutationsTopic.ShouldBe("kv.mutations");
+
     [Fact]
     public void The_manual_prints_the_sample_that_is_tested() =>
         File.ReadAllText(Path.Combine(Repository.Root, "docs/internals/akka.md")).ShouldContain(

@@ -1,0 +1,113 @@
+using KvStore.EndToEnd.Tests.Processes;
+using Entry = KvStore.EndToEnd.Tests.Upgrade.ExpectedContents.Entry;
+
+namespace KvStore.EndToEnd.Tests.Upgrade;
+
+/// <summary>This build reads the data folders and backups of released builds. The two sizes run in parallel.</summary>
+public abstract class ReleaseFixtureTests : FixtureSpec
+{
+    private async Task ShouldStartAndKeepNewWritesAsync(string release)
+    {
+        var (folder, expected) = await UnpackAsync(release);
+        await StartAllAsync(Path.Combine(folder, "data"));
+        await ShouldAllMatchAsync(expected);
+        if (release is "2706f0e6-groups" or "c8c52c8c-groups")
+            await ShouldHaveSettingsAndPinsAsync();
+
+        foreach (var node in Nodes)
+        {
+            await node.WaitUntilWritableAsync();
+            (await node.AskAsync($"SET new:{node.Name} upgraded")).ShouldBe("OK");
+        }
+        (await Nodes[2].AskAsync("SET snap:plain overwritten")).ShouldBe("OK");
+        (await Nodes[2].AskAsync("DEL tail:hash")).ShouldBe("1");
+        await KillAllAsync();
+
+        await StartAllAsync(Path.Combine(folder, "data"));
+        await ShouldAllMatchAsync(expected with
+        {
+            Keys =
+            [
+                .. expected.Keys.Where(static entry => entry is not { Db: 0, Key: "snap:plain" or "tail:hash" }),
+                .. Nodes.Select(static node => new Entry(0, $"new:{node.Name}", "string", Value: "upgraded")),
+                new(0, "snap:plain", "string", Value: "overwritten"),
+            ],
+        });
+    }
+
+    private static async Task ShouldRestoreAsync(string release)
+    {
+        var (folder, expected) = await UnpackAsync(release);
+        await using var node = await NodeUnderTest.StartAsync("n1");
+        await node.WaitUntilWritableAsync();
+
+        await using var kv = ProductProcess.Start(
+            "kv", "restore", Path.Combine(folder, "backup"), "--at", $"{node.GatewayPort}");
+
+        (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
+        await expected.ShouldMatchKeysAsync(node.GatewayPort);
+    }
+
+    private async Task ShouldHaveSettingsAndPinsAsync()
+    {
+        (await Nodes[^1].TalkAsync("CONFIG GET notify-keyspace-events\n")).ShouldContain("xE", Case.Sensitive);
+        await using var kv = ProductProcess.Start("kv", "shards", "--at", $"{Nodes[^1].GatewayPort}");
+        (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
+        kv.Output.ShouldContain("also:");
+    }
+
+    private async Task StartAllAsync(string data)
+    {
+        var count = Directory.GetDirectories(data).Length;
+        for (var i = 0; i < count; i++)
+        {
+            string[] group = count > GroupSize ? ["--group", $"g{(i / GroupSize) + 1}"] : [];
+            await StartAsync($"n{i + 1}", data, group);
+        }
+        foreach (var node in Nodes)
+            await node.WaitUntilReadyAsync(count);
+    }
+
+    private async Task ShouldAllMatchAsync(ExpectedContents expected)
+    {
+        // A node serves what its folder has while it fetches the writes that it missed.
+        await Nodes[0].ShouldBeIdenticalAsync(Nodes.Count, groups: Nodes.Count / GroupSize);
+        foreach (var node in Nodes)
+        {
+            await expected.ShouldMatchKeysAsync(node.GatewayPort);
+            await expected.ShouldMatchUsersAsync(node.GatewayPort);
+        }
+    }
+
+    [Trait("Category", "Gate")]
+    public sealed class ThreeNodes : ReleaseFixtureTests
+    {
+        public static TheoryData<string> Releases =>
+            ["9f5f7db", "934514a", "format3", "format4", "307deecd", "2706f0e6", "c8c52c8c"];
+
+        [Theory]
+        [MemberData(nameof(Releases))]
+        public Task A_cluster_starts_on_its_folders_and_keeps_new_writes_over_a_restart(string release) =>
+            ShouldStartAndKeepNewWritesAsync(release);
+
+        [Theory]
+        [MemberData(nameof(Releases))]
+        public Task A_backup_is_restored_into_an_empty_node(string release) => ShouldRestoreAsync(release);
+    }
+
+    [Trait("Category", "Gate")]
+    public sealed class SixNodes : ReleaseFixtureTests
+    {
+        public static TheoryData<string> Releases =>
+            ["307deecd-groups", "2706f0e6-groups", "c8c52c8c-groups"];
+
+        [Theory]
+        [MemberData(nameof(Releases))]
+        public Task A_cluster_starts_on_its_folders_and_keeps_new_writes_over_a_restart(string release) =>
+            ShouldStartAndKeepNewWritesAsync(release);
+
+        [Theory]
+        [MemberData(nameof(Releases))]
+        public Task A_backup_is_restored_into_an_empty_node(string release) => ShouldRestoreAsync(release);
+    }
+}
