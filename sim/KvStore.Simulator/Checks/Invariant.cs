@@ -12,8 +12,15 @@ namespace KvStore.Simulator.Checks;
 /// </summary>
 internal abstract class Invariant(RunView view)
 {
+    /// <summary>The omission of a check that counts each write once. "Returns are whole" judges the copies.</summary>
+    protected const string MergedWrites = "writes that a merge repeats";
+
+    /// <summary>The omission of a check that relies on a node's disk.</summary>
+    protected const string DamagedDisks = "nodes with a damaged disk";
+
+    private readonly HashSet<string> _excuses = [];
+    private readonly HashSet<string> _omissions = [];
     private bool _hasChecked;
-    private string? _excuse;
 
     /// <summary>What it is called in a violation.</summary>
     public abstract string Name { get; }
@@ -29,8 +36,11 @@ internal abstract class Invariant(RunView view)
 
     /// <summary>How far it has judged the run.</summary>
     public Judgement Judgement => !Applies ? new(Name, Standing.NotApplicable)
-        : _excuse is not null ? new(Name, Standing.Excused, _excuse)
-        : new(Name, _hasChecked ? Standing.Judged : Standing.Idle);
+        : new(Name, _excuses.Count > 0 ? Standing.Excused : _hasChecked ? Standing.Judged : Standing.Idle)
+        {
+            Excuses = [.. _excuses],
+            Omissions = [.. _omissions],
+        };
 
     /// <summary>A mutation was accepted somewhere; called once for each.</summary>
     public virtual void OnAccepted(Written written)
@@ -123,8 +133,21 @@ internal abstract class Invariant(RunView view)
     {
     }
 
-    /// <summary>Records why a part of the run is not checked. The first reason counts, and null is none.</summary>
-    public void Excuse(string? reason) => _excuse ??= reason;
+    /// <summary>Records why the promise is waived for a part of the run. Null is no reason.</summary>
+    public void Excuse(string? reason)
+    {
+        if (reason is not null)
+            _excuses.Add(reason);
+    }
+
+    /// <summary>Records a kind of key or write that the model does not cover. Null is none.</summary>
+    /// <returns>Whether there is an omission.</returns>
+    public bool Omit(string? kind)
+    {
+        if (kind is not null)
+            _omissions.Add(kind);
+        return kind is not null;
+    }
 
     /// <summary>Records that something was checked which could have failed.</summary>
     protected void Checked() => _hasChecked = true;
@@ -133,12 +156,22 @@ internal abstract class Invariant(RunView view)
     [DoesNotReturn]
     protected void Fail(string message) => throw new InvariantViolationException(new Violation(Name, message));
 
+    /// <summary>Ends the run, unless there is an excuse, which is then counted.</summary>
+    protected void FailUnless(string? excuse, string message)
+    {
+        if (excuse is null)
+            Fail(message);
+        Excuse(excuse);
+    }
+
+    /// <summary>Whether a machine's disk is intact. A damaged one is counted as omitted.</summary>
+    protected bool IsIntact(Machine machine) => !Omit(machine.IsDamaged ? DamagedDisks : null);
+
     /// <summary>Ends the run, unless a fork affects one of these groups (<see cref="ForkWatch"/>).</summary>
     protected void FailUnlessForked(string message, params IEnumerable<string> groups)
     {
         view.Forks.Look();
-        if (!groups.Any(view.Forks.Affects))
-            Fail(message);
+        FailUnless(groups.Any(view.Forks.Affects) ? view.Forks.Cause : null, message);
     }
 
     /// <summary>Checks that the history of a key is linearizable.</summary>

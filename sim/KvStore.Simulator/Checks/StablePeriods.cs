@@ -12,11 +12,16 @@ namespace KvStore.Simulator.Checks;
 /// </summary>
 internal sealed class StablePeriods(RunView view)
 {
+    public const string EndedByMerge = "a merge ended a stable period";
+
+    public const string Gaps = "commands between stable periods";
+
     private readonly List<StablePeriod> _all = IsOnePeriod(view.Plan) ? [new(TimeSpan.Zero, IsFirst: true)] : [];
 
     // The greatest clock that each group has stamped.
     private readonly Dictionary<string, ulong> _clocks = [];
     private readonly List<Leader> _leaders = [];
+    private bool _hasMergeEndedOne;
 
     public IReadOnlyList<StablePeriod> All => _all;
 
@@ -29,9 +34,18 @@ internal sealed class StablePeriods(RunView view)
         // It is the write of another leader, and wins over a deletion whose tombstone is gone.
         if (written.IsMerged && !IsOnePeriod(view.Plan))
         {
+            _hasMergeEndedOne |= Current is not null;
             Current?.Until = view.Now;
             FindLeaders();
         }
+    }
+
+    /// <summary>Counts the parts of the run that an invariant has missed by judging only these periods.</summary>
+    public void ReportGapsTo(Invariant judge)
+    {
+        judge.Excuse(view.Forks.Cause);
+        judge.Excuse(_hasMergeEndedOne ? EndedByMerge : null);
+        judge.Omit(Current is { IsFirst: true } ? null : Gaps);
     }
 
     /// <summary>Called after every event, since a second leader may last for only a few.</summary>

@@ -71,8 +71,13 @@ internal static class ReplayCommand
             $"seed {plan.Seed} hash {result.Hash:x16}: {result.Simulated.TotalSeconds:F0} s, {result.Events} events, {result.Operations} operations, {result.Coverage.Faults} faults, {(result.Violation is null ? "all invariants hold" : "a violation:")}"));
         if (result.Violation is not { } violation)
         {
-            foreach (var judgement in result.Judgements.Where(static j => j.Excuse is not null))
-                output.WriteLine($"excused: {judgement.Invariant}: {judgement.Excuse}");
+            foreach (var judgement in result.Judgements)
+            {
+                foreach (var excuse in judgement.Excuses)
+                    output.WriteLine($"excused: {judgement.Invariant}: {excuse}");
+                foreach (var kind in judgement.Omissions)
+                    output.WriteLine($"omitted: {judgement.Invariant}: {kind}");
+            }
             return 0;
         }
         output.WriteLine($"{violation.Invariant}: {violation.Message}");

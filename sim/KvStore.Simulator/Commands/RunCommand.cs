@@ -29,11 +29,18 @@ internal static class RunCommand
             DefaultValueFactory = static _ => SavedPlans.DefaultFolder,
             HelpName = "FOLDER",
         };
+        var minShare = new Option<int>("--min-share")
+        {
+            Description = "Fail if excuses leave an invariant a smaller share of its runs.",
+            DefaultValueFactory = static _ => JudgementTable.DefaultMinPercent,
+            HelpName = "PERCENT",
+        };
         var plans = new PlanOptions();
         var command = new Command("run", "Runs seeds, and says what failed.");
         sweeps.AddTo(command);
         command.Options.Add(coverage);
         command.Options.Add(folder);
+        command.Options.Add(minShare);
         plans.AddTo(command);
         command.SetAction(parsed =>
         {
@@ -58,7 +65,9 @@ internal static class RunCommand
             if (parsed.GetValue(coverage))
                 CoverageReport.WriteAll(summary.Coverage, targets, output);
             CoverageReport.WriteMissing(summary.Coverage, targets, summary.Seeds, output);
-            return summary.Failed == 0 ? 0 : 1;
+            var shortfalls = summary.Judgements.Shortfalls(parsed.GetValue(minShare));
+            shortfalls.ForEach(shortfall => output.WriteLine($"FAIL  {shortfall}"));
+            return summary.Failed == 0 && shortfalls.Count == 0 ? 0 : 1;
         });
         return command;
     }

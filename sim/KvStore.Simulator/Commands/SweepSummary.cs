@@ -7,7 +7,8 @@ namespace KvStore.Simulator.Commands;
 /// <summary>The sum of many runs.</summary>
 internal sealed class SweepSummary
 {
-    private readonly JudgementTable _judgements = new();
+    /// <summary>How far each invariant has judged them.</summary>
+    public JudgementTable Judgements { get; } = new();
 
     /// <summary>Threads that ran them.</summary>
     public int Jobs { get; set; } = 1;
@@ -54,7 +55,7 @@ internal sealed class SweepSummary
         Events += result.Events;
         Operations += result.Operations;
         Coverage.Add(result.Coverage);
-        _judgements.Add(result);
+        Judgements.Add(result);
     }
 
     /// <summary>Prints it.</summary>
@@ -77,6 +78,6 @@ internal sealed class SweepSummary
             string.Create(
                 culture,
                 $"operations  {Operations:N0}, {Operations / Wall.TotalSeconds:N0} a second: {Coverage.Of("operation Ok"):N0} answered, {Coverage.Of("operation Failed"):N0} refused, {Coverage.Of("operation Unknown"):N0} unknown"));
-        _judgements.Write(output);
+        Judgements.Write(output);
     }
 }

@@ -8,8 +8,14 @@ namespace KvStore.Simulator.Ledgers;
 internal static class ElementCalls
 {
     /// <summary>Whether the elements of a key are unique.</summary>
-    public static bool IsFollowed(string key) =>
-        !CompoundCommands.Uses(key) && !key.StartsWith(CollectionCommands.Mixed, StringComparison.Ordinal);
+    public static bool IsFollowed(string key) => OmissionOf(key) is null;
+
+    /// <summary>The kind of a key whose elements are not unique; null for any other.</summary>
+    public static string? OmissionOf(string key) =>
+        DocumentCommands.Uses(key) ? "JSON documents"
+        : CompoundCommands.Uses(key) ? "keys of compound commands"
+        : key.StartsWith(CollectionCommands.Mixed, StringComparison.Ordinal) ? "keys that change their type"
+        : null;
 
     /// <summary>The elements that an operation adds if it runs.</summary>
     public static string[] Pushed(ClientOperation operation) => operation.Arguments switch

@@ -32,7 +32,8 @@ internal sealed class Promises
     /// <param name="replica">The replica.</param>
     /// <param name="isGone">Whether a key can be absent since something no older than a version took it away.</param>
     /// <param name="keys">All writes. One that a return has merged may take the place of a collected key.</param>
-    public string? WhatIsMissing(Replica replica, Func<Written, bool> isGone, KeyHistories keys)
+    /// <param name="excuse">Called when that has happened.</param>
+    public string? WhatIsMissing(Replica replica, Func<Written, bool> isGone, KeyHistories keys, Action<string> excuse)
     {
         if (replica.Data.FlushVersion < _flushVersion)
             return $"the FLUSHALL {_flushVersion}: its flush version is {replica.Data.FlushVersion}";
@@ -45,9 +46,11 @@ internal sealed class Promises
                 if (!IsCollected(written))
                     return $"{written}: it has nothing of that key, its flush version is {replica.Data.FlushVersion}, collected up to {replica.Status.CollectedClock >> 16}";
             }
-            else if (entry.Version < written.Version && !(IsCollected(written) && IsMerged(written, entry.Version)))
+            else if (entry.Version < written.Version)
             {
-                return $"{written}: it has {entry.Kind} {entry.Version}";
+                if (!IsCollected(written) || !IsMerged(written, entry.Version))
+                    return $"{written}: it has {entry.Kind} {entry.Version}";
+                excuse("a merged write replaced a collected key");
             }
         }
         return null;

@@ -99,7 +99,7 @@ internal sealed class Invariants
         [
             .. _all.Select(static i => i.Judgement)
                 .GroupBy(static judgement => judgement.Invariant, StringComparer.Ordinal)
-                .Select(static groups => groups.MaxBy(static judgement => judgement.Standing)!),
+                .Select(Judgement.Of),
         ];
     }
 

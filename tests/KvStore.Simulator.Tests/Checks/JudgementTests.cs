@@ -23,7 +23,7 @@ public sealed class JudgementTests
         result.Violation.ShouldBeNull();
         Of(result, NeverSettles.Called).Standing.ShouldBe(Standing.Judged);
         Of(result, "progress").Standing.ShouldBe(Standing.Judged);
-        Of(result, "rebalances end").Excuse.ShouldBe("fork: a group was founded again");
+        Of(result, "rebalances end").Excuses.ShouldBe(["fork: a group was founded again"]);
         Of(result, "waiters are served").Standing.ShouldBe(Standing.NotApplicable);
         result.GotEveryCheck.ShouldBeFalse();
     }
@@ -46,6 +46,7 @@ public sealed class JudgementTests
 
         result.Violation.ShouldBeNull();
         Of(result, "the leader is linearizable").Standing.ShouldBe(Standing.Judged);
+        Of(result, "the leader is linearizable").Omissions.ShouldContain(StablePeriods.Gaps);
         var periods = run!.Periods.All;
         int[] seconds = [3, 7, 11];
         seconds.Select(static s => TimeSpan.FromSeconds(s))

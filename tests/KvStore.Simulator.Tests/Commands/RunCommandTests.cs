@@ -35,11 +35,25 @@ public sealed class RunCommandTests : IDisposable
     {
         var output = (await Run("--seeds", "6")).Output;
         output.ShouldContain("""
-            invariant                        judged  share   idle    n/a  excused
-            expiry                                2   33 %      2      1        1  (1 a fork)
+            invariant                        judged  excused  share   idle    n/a
+            expiry                                2        1   66 %      2      1
+                 1 excused: a fork
+                 1 excused: a jump
+                 2 omitted: hashes
             not in this mode: one leader
             every check 5 of 6 runs, 83 %
             """);
+    }
+
+    [Theory]
+    [InlineData("40", "51", true)]
+    [InlineData("40", "50", false)]
+    [InlineData("4", "51", false)]
+    public async Task A_sweep_fails_if_many_excuses_leave_too_small_a_share(string seeds, string share, bool fails)
+    {
+        var (code, output) = await Run("--seeds", seeds, "--min-share", share);
+        code.ShouldBe(fails ? 1 : 0);
+        output.Contains("FAIL  'expiry' has judged 50 % of its runs, and must judge 51 %").ShouldBe(fails);
     }
 
     [Fact]
@@ -168,7 +182,11 @@ public sealed class RunCommandTests : IDisposable
             Judgements =
             [
                 new("one leader", Standing.NotApplicable),
-                new("expiry", (Standing)(plan.Seed % 4), plan.Seed % 4 == 3 ? "a fork" : null),
+                new("expiry", (Standing)(plan.Seed % 4))
+                {
+                    Excuses = plan.Seed % 4 == 3 ? ["a fork", "a jump"] : [],
+                    Omissions = plan.Seed % 4 == 2 ? ["hashes"] : [],
+                },
             ],
         };
     }

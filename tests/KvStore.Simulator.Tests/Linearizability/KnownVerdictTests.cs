@@ -10,6 +10,7 @@ namespace KvStore.Simulator.Tests.Linearizability;
 public sealed class KnownVerdictTests
 {
     [HistoriesFact]
+    [Trait("Category", "OptIn")]
     public void Every_history_of_a_folder_comes_out_as_its_list_of_verdicts_says()
     {
         var folder = HistoriesFactAttribute.Folder!;

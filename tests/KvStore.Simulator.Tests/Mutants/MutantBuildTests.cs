@@ -6,6 +6,7 @@ namespace KvStore.Simulator.Tests.Mutants;
 public sealed class MutantBuildTests
 {
     [MutantsTheory]
+    [Trait("Category", "OptIn")]
     [InlineData("no-such-bug")]
     public async Task A_mutant_that_is_not_known_is_an_error_that_names_those_that_are(string mutant)
     {
@@ -18,6 +19,7 @@ public sealed class MutantBuildTests
     }
 
     [MutantsTheory]
+    [Trait("Category", "OptIn")]
     [InlineData(0)]
     public async Task A_mutant_that_is_known_lets_the_simulator_start(int number)
     {

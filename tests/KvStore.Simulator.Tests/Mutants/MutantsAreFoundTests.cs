@@ -8,6 +8,7 @@ public sealed class MutantsAreFoundTests(MutantHunt hunt, ITestOutputHelper log)
     public static TheoryData<string> Hunted => [.. MutantHunt.Hunted.Select(static m => m.Name)];
 
     [MutantsTheory]
+    [Trait("Category", "OptIn")]
     [MemberData(nameof(Hunted))]
     public async Task A_deliberate_bug_is_found(string mutant)
     {

@@ -5,6 +5,7 @@ using KvStore.Simulator.Runs;
 namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary>Only a plan with disasters may destroy more than the slot map survives.</summary>
+[Trait("Category", "Gate")]
 public sealed class FaultModelTests
 {
     [Theory]

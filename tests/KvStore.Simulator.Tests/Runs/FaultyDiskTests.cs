@@ -5,6 +5,7 @@ using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
 namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary>One node's disk does not stop the others, and a slow disk that nobody can replace only delays.</summary>
+[Trait("Category", "Gate")]
 public sealed class FaultyDiskTests
 {
     private const double MaxPauseSeconds = 5;

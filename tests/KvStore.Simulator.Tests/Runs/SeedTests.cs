@@ -8,7 +8,7 @@ namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary>
 /// Whole clusters from fixed seeds. <c>KV_SIM_SEEDS</c> asks for more of them and <c>KV_SIM_FIRST</c> for others, as
-/// <c>.ci/run</c> and <c>.ci/long</c> do.
+/// <c>.ci/run</c> does.
 /// </summary>
 public sealed class SeedTests
 {
@@ -16,9 +16,11 @@ public sealed class SeedTests
         new(Number("KV_SIM_FIRST") ?? 1, Number("KV_SIM_SEEDS") ?? 1, Limit: null, Jobs: 2, StopsAtFirst: false);
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Seeds_at_level_one_pass() => Pass(Sweep);
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Seeds_at_quorum_pass() =>
         Pass(Sweep, static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Quorum), " --quorum");
 
@@ -39,24 +41,29 @@ public sealed class SeedTests
     public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Seeds_at_level_leader_without_faults_are_linearizable() =>
         Pass(Sweep, static seed => CalmPlan.Of(WithLeader(seed)), " --leader --calm");
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Chunked_strings_without_faults_are_linearizable() => Pass(
         Sweep, static seed => PlanGenerator.WithChunks(CalmPlan.Of(WithLeader(seed))), " --leader --chunks --calm");
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Seeds_with_runs_and_patches_pass() =>
         Pass(Sweep, static seed => BulkPlan.Of(WithLeader(seed)), " --leader --bulk");
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Slots_move_between_groups_under_faults() => Pass(
         new SweepSettings(2, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
         static seed => WithGroups(seed, static plan => plan),
         " --groups");
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Seeds_with_lasting_faults_pass() =>
         Pass(Sweep, static seed => LivenessGenerator.Draw(seed), " --liveness");
 
@@ -96,6 +103,7 @@ public sealed class SeedTests
             return false;
         });
         failed.ToString().ShouldBeEmpty();
+        summary.Judgements.Shortfalls(JudgementTable.DefaultMinPercent).ShouldBeEmpty();
         ((long?)summary.Seeds).ShouldBe(settings.Count);
         summary.Operations.ShouldBeGreaterThan(0);
     }

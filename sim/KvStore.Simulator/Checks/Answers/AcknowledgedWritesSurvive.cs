@@ -110,7 +110,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
 
     public override void OnRecovered(Machine machine)
     {
-        if (machine.Disk is null || machine.IsDamaged)
+        if (machine.Disk is null || !IsIntact(machine))
             return;
         View.Coverage.Hit("check promised keys looked for after a recovery", _holdings[machine].Promises.Count);
         Look(
@@ -127,10 +127,15 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Recovered.Where(static m => !m.IsDamaged))
+        foreach (var machine in View.Recovered.Where(IsIntact))
             Look(machine, machine.Process!.Replica!, $"{machine} lacks in the end");
-        if (_committed.Count == 0 || !View.IsAtRest)
+        if (_committed.Count == 0)
             return;
+        if (!View.IsAtRest)
+        {
+            Excuse("a fork kept the group from settling");
+            return;
+        }
         if (View.Plan.HasDisasters && View.Majority.SoundUntil < TimeSpan.MaxValue)
         {
             Excuse("a majority lost its data");
@@ -140,7 +145,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
         Checked();
         foreach (var machine in View.Recovered)
         {
-            if (_committed.WhatIsMissing(machine.Process!.Replica!, IsGone, View.Keys) is { } missing)
+            if (_committed.WhatIsMissing(machine.Process!.Replica!, IsGone, View.Keys, Excuse) is { } missing)
                 Fail($"{machine} lacks in the end {missing}");
         }
     }
@@ -175,7 +180,7 @@ internal sealed class AcknowledgedWritesSurvive(RunView view) : Invariant(view)
     {
         if (_holdings[machine].Promises.Count > 0)
             Checked();
-        if (_holdings[machine].Promises.WhatIsMissing(replica, IsGone, View.Keys) is { } missing)
+        if (_holdings[machine].Promises.WhatIsMissing(replica, IsGone, View.Keys, Excuse) is { } missing)
             Fail($"{how} {missing}");
     }
 

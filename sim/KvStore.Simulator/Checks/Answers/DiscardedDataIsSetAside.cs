@@ -47,21 +47,24 @@ internal sealed class DiscardedDataIsSetAside(RunView view) : Invariant(view)
     }
 
     /// <summary>Describes the entries that a power cut would leave in no backup, unless the disk has failed.</summary>
-    public static string? FindLost(RunView view, Machine machine, DiscardedEntries entries, DiskPast? since)
+    public static string? FindLost(Invariant judge, Machine machine, DiscardedEntries entries, DiskPast? since)
     {
         if (machine.IsDamaged || DiskPast.Of(machine)?.HasKeptAllSince(since, isAlwaysSynced: true) != true)
+        {
+            judge.Omit(DamagedDisks);
             return null;
-        var left = machine.Disk!.AfterPowerCut(view.Random, PowerLoss.All);
+        }
+        var left = machine.Disk!.AfterPowerCut(judge.View.Random, PowerLoss.All);
         foreach (var name in left.Files.Where(SetAsideBackups.IsBackup))
             Read(left, name, entries);
-        return entries.FindLost(view.LatestClockMs);
+        return entries.FindLost(judge.View.LatestClockMs);
     }
 
     private void Check(Machine machine)
     {
         if (!_discarded.Remove(machine, out var discarded))
             return;
-        if (FindLost(View, machine, discarded.Entries, discarded.Disk) is { } lost)
+        if (FindLost(this, machine, discarded.Entries, discarded.Disk) is { } lost)
             Fail($"{machine} has discarded {lost}");
         Checked();
     }

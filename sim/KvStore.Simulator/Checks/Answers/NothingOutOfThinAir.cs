@@ -26,7 +26,7 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
             Look(key, value, operation);
         foreach (var key in Reads.KeysOf(operation))
         {
-            if (!View.Values.IsKey(key) && !CompoundCommands.Uses(key))
+            if (!View.Values.IsKey(key) && !IsOmitted(key))
                 Fail($"{operation} lists {key}, which no client has written");
         }
     }
@@ -47,14 +47,19 @@ internal sealed class NothingOutOfThinAir(RunView view) : Invariant(view)
         }
     }
 
+    private bool IsOmitted(string key) => CompoundCommands.Uses(key) && Omit(ElementCalls.OmissionOf(key));
+
     private void Look(string key, string value, object where)
     {
-        if (CompoundCommands.Uses(Covering.KeyOf(key)))
+        if (IsOmitted(Covering.KeyOf(key)))
             return;
         // ElementsAreDeliveredOnce checks the other collections, and linearizability the chunked strings.
         if (ChunkCommands.Uses(Covering.KeyOf(key)) || StorageKey.Parse(Encoding.Latin1.GetBytes(key)).Collection
             is KeyType.Set or KeyType.SortedSet or KeyType.List or KeyType.Stream)
+        {
+            Omit("elements and chunks");
             return;
+        }
         Checked();
         var rest = value.AsSpan();
         var count = ValueText.TakeCount(ref rest);

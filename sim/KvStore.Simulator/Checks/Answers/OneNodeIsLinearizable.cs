@@ -55,6 +55,8 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
     public override void OnMerged(Written written)
     {
         OnAccepted(written);
+        if (_periods[^1].Until > View.Now)
+            Excuse(StablePeriods.EndedByMerge);
         End();
     }
 
@@ -88,6 +90,7 @@ internal sealed class OneNodeIsLinearizable(RunView view) : Invariant(view)
 
     private void End()
     {
+        Omit(StablePeriods.Gaps);
         if (_periods[^1].Until > View.Now)
             _periods[^1].Until = View.Now;
     }

@@ -17,6 +17,8 @@ namespace KvStore.Simulator.Checks.Answers;
 /// </summary>
 internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
 {
+    private const string Interrupted = "a crash or a second rebuild interrupted a return";
+
     private readonly Dictionary<Machine, Return> _returns = [];
     private readonly Dictionary<Machine, VersionVector> _applied = [];
     private readonly Dictionary<string, List<Written>> _byKey = [];
@@ -45,7 +47,8 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         }
         if (!machine.Process.WasComplete)
             return;
-        _returns.Remove(machine);
+        if (_returns.Remove(machine))
+            Excuse(Interrupted);
         if (replica.Returns.KnowsUnreplicated)
             _returns[machine] = Begin(machine, replica);
     }
@@ -57,15 +60,23 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             && (machine.IsDamaged
                 || DiskPast.Of(machine)?.HasKeptAllSince(open.Disk, isAlwaysSynced: true) != true
                 || machine.Process!.Replica!.Status.ReplicaId != open.Successor))
+        {
             _returns.Remove(machine);
+            Excuse(Interrupted);
+        }
     }
 
     public override void OnMerged(Written written)
     {
         OnAccepted(written);
         var (machine, process) = View.Origins[written.Origin];
-        if (!_returns.TryGetValue(machine, out var open) || !open.IsOnly || IsDeadline(written))
+        if (Omit(IsDeadline(written) ? "merged deadlines" : null))
             return;
+        if (!_returns.TryGetValue(machine, out var open) || !open.IsOnly)
+        {
+            Excuse(Interrupted);
+            return;
+        }
         Checked();
         View.Coverage.Hit("write merged on a return");
         var shown = open.Shown[Covering.KeyOf(written.Key)];
@@ -76,14 +87,17 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             if (removed is not null)
                 Fail($"{machine} showed {removed}, and its return removes that: {written}");
         }
-        else if (TypeOf(written) != KeyType.Chunks)
+        else if (!Omit(TypeOf(written) == KeyType.Chunks ? "merged chunks" : null))
         {
             var original = open.Stored.GetValueOrDefault(written.Key);
             if (original?.ValueHash != written.ValueHash)
                 Fail($"{machine} has merged {written}, but had {original}");
-            if (process.LastReplica!.Status.Vector()[original.Origin].Number >= original.Number
-                && !WritesOf(written).Exists(IsDeadline))
-                Fail($"{machine} has brought back {original}, which the majority had received");
+            if (process.LastReplica!.Status.Vector()[original.Origin].Number >= original.Number)
+            {
+                FailUnless(
+                    WritesOf(written).Exists(IsDeadline) ? "a merge brought back a renewed key" : null,
+                    $"{machine} has brought back {original}, which the majority had received");
+            }
         }
     }
 
@@ -98,12 +112,9 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         Checked();
         if (FindUnmerged(machine, replica, open) is not { } unmerged)
             return;
-        var map = replica.Groups.Map;
-        if (!open.IsUndecidable && !map.HasMoved && map.Plan.Number == 0
-            && replica.Status.Registry.Generation == open.Generation)
-            Fail($"{machine} has returned without {unmerged}");
+        FailUnless(open.Obstacle ?? LaterObstacle(replica, open), $"{machine} has returned without {unmerged}");
         View.Coverage.Hit("return set aside");
-        if (DiscardedDataIsSetAside.FindLost(View, machine, open.Values, open.Disk) is { } lost)
+        if (DiscardedDataIsSetAside.FindLost(this, machine, open.Values, open.Disk) is { } lost)
             Fail($"{machine} has not merged {unmerged}, and has discarded {lost}");
     }
 
@@ -111,6 +122,11 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         View.Recovered.FirstOrDefault(static m => m.Process!.Replica!.Returns.Held.All.Count > 0) is { } machine
             ? $"{machine} still holds the writes that it returned with"
             : null;
+
+    private static string? LaterObstacle(Replica replica, Return open) =>
+        replica.Groups.Map is { HasMoved: true } or { Plan.Number: > 0 } ? "a return was set aside after a rebalance"
+        : replica.Status.Registry.Generation != open.Generation ? "a return was set aside in another database"
+        : null;
 
     private static KeyType TypeOf(Written written) =>
         StorageKey.Parse(Encoding.Latin1.GetBytes(written.Key)).Collection;
@@ -148,11 +164,13 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             shown.ToLookup(static w => Covering.KeyOf(w.Key), StringComparer.Ordinal), owed, values)
         {
             IsOnly = replica.Returns.Held.All.Count == 1,
-            IsUndecidable = held.Obstacle switch
+            Obstacle = held.Obstacle switch
             {
-                MergeObstacle.Flush => replica.Data.FlushVersion != default,
-                MergeObstacle.OldProtocol => replica.Upgrades.Active < ProtocolVersion.LastingFaults,
-                _ => held.Obstacle == MergeObstacle.UnknownCutoff,
+                MergeObstacle.Flush when replica.Data.FlushVersion != default => "a return was set aside after a flush",
+                MergeObstacle.OldProtocol when replica.Upgrades.Active < ProtocolVersion.LastingFaults =>
+                    "a return was set aside during an upgrade",
+                MergeObstacle.UnknownCutoff => "a return was set aside for lack of a cutoff",
+                _ => null,
             },
         };
     }
@@ -199,6 +217,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         /// <summary>False if the replica merges the writes of another return too.</summary>
         public bool IsOnly { get; set; }
 
-        public bool IsUndecidable { get; init; }
+        /// <summary>The excuse for a file instead of a merge, if versions cannot decide.</summary>
+        public string? Obstacle { get; init; }
     }
 }

@@ -61,7 +61,7 @@ internal sealed class CollectionsAtRest(RunView view) : Invariant(view)
             }
             if (question[0] == "ZRANGE")
                 CheckOrder(question, expected[i]);
-            if (question[0] != "XPENDING" && ElementCalls.IsFollowed(question[1]))
+            if (question[0] != "XPENDING" && !Omit(ElementCalls.OmissionOf(question[1])))
                 present.UnionWith(expected[i].Items.Select(item => NumberOf(question, item)).OfType<long>());
         }
         if (View.Elements.Last.Values.Any(last => LostElements.IsForked(View, last)))

@@ -25,10 +25,7 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
 
     public override bool Applies => View.Plan.Workload.Collections;
 
-    public override void OnMerged(Written written)
-    {
-        // It copies an earlier mutation, as ReturnsAreWhole checks.
-    }
+    public override void OnMerged(Written written) => Omit(MergedWrites);
 
     public override void OnAccepted(Written written)
     {
@@ -37,6 +34,7 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
             var (consumer, generation) = GroupMember.OwnerOf(written);
             _pendingIn[(Covering.KeyOf(written.Key), id, consumer)] = generation;
         }
+        Omit(ElementCalls.OmissionOf(Covering.KeyOf(written.Key)));
         var earlier = View.Elements.At(written.Key);
         if (written.Kind == RecordKind.Deleted && earlier is not null)
             earlier.RemovedAt ??= View.Now;
@@ -73,7 +71,7 @@ internal sealed class ElementsAreDeliveredOnce(RunView view) : Invariant(view)
         }
     }
 
-    public override void AtEnd() => Excuse(View.Forks.Cause);
+    public override void AtEnd() => View.Periods.ReportGapsTo(this);
 
     // Returns the earlier delivery that this one repeats, if any.
     private ClientOperation? NoteDelivery(string key, string element, ClientOperation operation)

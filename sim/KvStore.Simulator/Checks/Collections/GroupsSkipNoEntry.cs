@@ -26,10 +26,7 @@ internal sealed class GroupsSkipNoEntry(RunView view) : Invariant(view)
 
     public override bool NeedsRest => true;
 
-    public override void OnMerged(Written written)
-    {
-        // It copies an earlier mutation, as ReturnsAreWhole checks.
-    }
+    public override void OnMerged(Written written) => Omit(MergedWrites);
 
     public override void OnAccepted(Written written)
     {
@@ -89,7 +86,7 @@ internal sealed class GroupsSkipNoEntry(RunView view) : Invariant(view)
     {
         var streams = View.History.Operations.Where(static operation => operation.Command == "XADD")
             .Select(static operation => operation.Arguments[1])
-            .Where(ElementCalls.IsFollowed)
+            .Where(key => !Omit(ElementCalls.OmissionOf(key)))
             .Distinct(StringComparer.Ordinal)
             .ToArray();
         var requests = new ArrayBufferWriter<byte>();

@@ -22,7 +22,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
 
     public override void AtEnd()
     {
-        foreach (var (key, calls) in Split(View))
+        foreach (var (key, calls) in Split(this))
         {
             var end = EndOf(key);
             List<KeyCall> judged = [.. calls.Where(c => c.Call < end).Select(c => c.Until(end))];
@@ -32,17 +32,21 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
 
     private static long MachineMs => MachineClock.Beginning.ToUnixTimeMilliseconds();
 
-    /// <summary>The calls on each key and field.</summary>
-    public static IEnumerable<(string Key, List<KeyCall> Calls)> Split(RunView view)
+    /// <summary>The calls on each key and field that the model covers.</summary>
+    public static IEnumerable<(string Key, List<KeyCall> Calls)> Split(Invariant judge)
     {
+        var view = judge.View;
         var operations = view.History.Operations;
         // A group that gains a range during a flush is flushed again.
         var flushes = operations.Where(static o => o.Command is "FLUSHALL" or "FLUSHDB")
             .SelectMany(flush => Enumerable.Repeat(flush, view.Plan.Groups > 1 ? RepeatedFlushes : 1))
             .ToList();
+        // Most commands on keys without a model yield no call.
+        foreach (var key in view.Keys.All)
+            judge.Omit(OmissionOf(Covering.KeyOf(key.Text)));
         return operations.Where(static o => !o.IsWeak)
             .SelectMany(static o => IsOnHash(o.Arguments) ? KeyCall.OfFields(o) : KeyCall.Of(o))
-            .Where(static c => IsModelled(c.Key))
+            .Where(static c => OmissionOf(c.Key) is null)
             .GroupBy(static c => c.Key, StringComparer.Ordinal)
             .Select(group => (group.Key, Calls: group
                 .Concat(flushes.SelectMany(flush => KeyCall.OfFlush(flush, group.Key)))
@@ -51,9 +55,10 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
     }
 
     // Transfers of unknown outcome would make the search too expensive. The model has no deadlines of hashes.
-    private static bool IsModelled(string key) =>
-        ElementCalls.IsFollowed(key) && !key.StartsWith(MultiKeyCommands.Account, StringComparison.Ordinal)
-        && !RenewalCommands.Uses(key) && !DocumentCommands.Uses(key);
+    private static string? OmissionOf(string key) =>
+        key.StartsWith(MultiKeyCommands.Account, StringComparison.Ordinal) ? "accounts"
+        : RenewalCommands.Uses(key) ? "renewed hashes"
+        : ElementCalls.OmissionOf(key);
 
     private static bool IsOnHash(string[] command) =>
         command is [_, var key, ..] && key.StartsWith("hash:", StringComparison.Ordinal);

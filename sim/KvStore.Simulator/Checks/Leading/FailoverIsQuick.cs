@@ -42,16 +42,20 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     {
         if (CollectionCommands.Blocks(operation.Arguments) || (!_hasFailoversOnly && !WasCutOff(operation)))
             return;
-        if (_mapChangedAt >= operation.Call
-            || View.Running.Any(static m => m.Process!.Replica?.Groups.Map.Move is not null))
-            return;
-        var waited = View.Now - operation.Call;
-        Checked();
+        var (waited, excuse) = (View.Now - operation.Call, ExcuseOf(operation));
         if (waited > Limit && waited > Limit + WaitForVoters(operation) + (RoutedLimit * CountRouted(operation)))
-            Fail($"a command waited for {waited.TotalMilliseconds:0} ms: {operation}");
+            FailUnless(excuse, $"a command waited for {waited.TotalMilliseconds:0} ms: {operation}");
+        if (excuse is not null)
+            return;
+        Checked();
         if (waited > Limit / 3)
             View.Coverage.Hit("check commands that waited for a failover");
     }
+
+    private string? ExcuseOf(ClientOperation late) =>
+        _mapChangedAt >= late.Call || View.Running.Any(static m => m.Process!.Replica?.Groups.Map.Move is not null)
+            ? "a command was late during a move"
+            : _hasSlowDisks && !_hasFailoversOnly ? "a command was late in a run with disk faults" : null;
 
     // Without enough voters, each command of a pipeline may wait for them in turn.
     private TimeSpan WaitForVoters(ClientOperation operation) =>
@@ -82,8 +86,7 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     private bool WasCutOff(ClientOperation operation)
     {
         var (cluster, machine) = (View.Cluster, View.Cluster.Machines[operation.Machine]);
-        return !_hasSlowDisks
-            && machine.Process!.Lifetime.PausedUntil < operation.Call
+        return machine.Process!.Lifetime.PausedUntil < operation.Call
             && machine.EarlierPauseEnd < operation.Call
             && cluster.Machines.All(
                 other => other == machine || cluster.Network.CutSince(other.Name, machine.Name) <= operation.Call);

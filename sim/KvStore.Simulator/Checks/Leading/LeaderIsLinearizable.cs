@@ -56,14 +56,17 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
     {
         if (View.Plan.Workload.Collections)
             return;
-        Excuse(View.Forks.Cause);
+        View.Periods.ReportGapsTo(this);
         var (beginningMs, earlyMs) =
             (MachineClock.Beginning.ToUnixTimeMilliseconds(), View.EarlyMs);
-        foreach (var (key, calls) in QuorumIsLinearizable.Split(View))
+        foreach (var (key, calls) in QuorumIsLinearizable.Split(this))
         {
             // Each node expires a key by its own clock.
             if (!View.Plan.IsCalm && key.StartsWith(LeaderCommands.Lease, StringComparison.Ordinal))
+            {
+                Omit("keys that expire, under faults");
                 continue;
+            }
             foreach (var period in View.Periods.All)
                 Check(new KeySegments(key, period.HistoryOf(calls), beginningMs, earlyMs));
         }

@@ -18,10 +18,7 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
 
     public override bool Applies => View.Plan is { Workload.UsesLeader: true, Durability.Fsync: FsyncPolicy.Always };
 
-    public override void OnMerged(Written written)
-    {
-        // It copies an earlier mutation, as ReturnsAreWhole checks.
-    }
+    public override void OnMerged(Written written) => Omit(MergedWrites);
 
     public override void OnAccepted(Written written)
     {

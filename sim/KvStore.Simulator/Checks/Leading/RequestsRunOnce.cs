@@ -31,10 +31,7 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
             _renewals.Remove(operation);
     }
 
-    public override void OnMerged(Written written)
-    {
-        // It copies an earlier mutation, as ReturnsAreWhole checks.
-    }
+    public override void OnMerged(Written written) => Omit(MergedWrites);
 
     public override void OnAccepted(Written written)
     {
@@ -45,9 +42,11 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
         Checked();
         if (writer.Command == "APPEND" && HasTwice(written.Value, number))
             Fail($"{writer} ran twice: {written}");
-        if (View.Values.MutationOf(number) is { } first
-            && first.Version != written.Version
-            && !_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
+        if (View.Values.MutationOf(number) is not { } first || first.Version == written.Version)
+            return;
+        if (_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
+            Omit("writes that a renewal may have repeated");
+        else
             Fail($"{writer} ran twice: {first} and {written}");
     }
 

@@ -28,7 +28,7 @@ internal sealed class WatchedKeysAreUnchanged(RunView view) : Invariant(view)
             Check(_watched[operation.Client], View.History.Operations[operation.Id - 1]);
     }
 
-    public override void AtEnd() => Excuse(View.Forks.Cause);
+    public override void AtEnd() => View.Periods.ReportGapsTo(this);
 
     private void Check(ClientOperation afterWatch, ClientOperation inTransaction)
     {
@@ -40,7 +40,10 @@ internal sealed class WatchedKeysAreUnchanged(RunView view) : Invariant(view)
         // At the default levels any node flushes, and the leader may hear of it late.
         if (View.Plan.Workload is { HasDefaultLevels: true, FlushRarity: > 0 }
             && (WriterOf(afterWatch) is null || WriterOf(inTransaction) is null))
+        {
+            Omit("absent keys, where any node may flush");
             return;
+        }
         Checked();
         if (afterWatch.Reply!.ToString() != inTransaction.Reply!.ToString())
             Fail($"a transaction committed although its watched key had changed: {afterWatch}, then {inTransaction}");

@@ -32,16 +32,19 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
             Fail($"{written} is committed after {last}");
         if (!_machines.TryGetValue(written.Origin, out var machine)
             || machine.Disk is null
-            || machine.IsDamaged
+            || !IsIntact(machine)
             || machine.Process!.Replica is not { } replica)
             return;
         var key = (machine.Index, replica.Status.ReplicaId);
         var isFirst = !_last.TryGetValue(key, out var before);
         if (!isFirst)
             Checked();
-        // A merge that is repeated after a crash begins at the watermark again.
-        if (!isFirst && written is not { IsMerged: true, Number: 1 } && written.WrittenClock <= before!.WrittenClock)
-            Fail($"{machine} stamps {written} after {before}");
+        if (!isFirst && written.WrittenClock <= before!.WrittenClock)
+        {
+            FailUnless(
+                written is { IsMerged: true, Number: 1 } ? "a repeated merge began at the watermark again" : null,
+                $"{machine} stamps {written} after {before}");
+        }
         _last[key] = written;
     }
 }

@@ -31,7 +31,7 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
     {
         if (machine.Disk is null)
             return;
-        if (!machine.IsDamaged)
+        if (IsIntact(machine))
             Look(machine.ToString(), machine, machine.Process!.Replica!);
         else if (machine.RottenBits <= 1 && !Covers(machine.Process!.Replica!.Status.Vector(), Known(machine)))
             Fail(
@@ -50,7 +50,7 @@ internal sealed class SyncedHonesty(RunView view) : Invariant(view)
 
     public override void AtEnd()
     {
-        foreach (var machine in View.Recovered.Where(static m => !m.IsDamaged))
+        foreach (var machine in View.Recovered.Where(IsIntact))
             Look(machine.ToString(), machine, machine.Process!.Replica!);
     }
 

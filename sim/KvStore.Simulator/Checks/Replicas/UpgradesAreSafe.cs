@@ -57,7 +57,7 @@ internal sealed class UpgradesAreSafe(RunView view) : Invariant(view)
         if (new RegistryUpdate(left.Incarnation, left.Status.Registry).SinceProtocol > required)
             Fail($"{what}: the folder is open to protocol {required}, which cannot read its registry");
         var key = (left.Status.ReplicaId, own.Cluster);
-        if (own.Active < New && _using.Contains(key) && !machine.IsDamaged)
+        if (own.Active < New && _using.Contains(key) && IsIntact(machine))
             Fail($"{what}: the active protocol has fallen to {own.Active}");
         if (own.Active == New && left == machine.Process!.Replica)
             _using.Add(key);
@@ -86,7 +86,7 @@ internal sealed class UpgradesAreSafe(RunView view) : Invariant(view)
             if (peers.Count > 0
                 && peers.TrueForAll(p => p.Status.Registry.Find(replica.Status.ReplicaId) is { Forgotten: false })
                 && replica.Upgrades.Own.Required < New
-                && !machine.IsDamaged)
+                && IsIntact(machine))
                 FailUnlessForked($"{first} activated protocol {New} while {machine} could go back", machine.Group);
         }
     }

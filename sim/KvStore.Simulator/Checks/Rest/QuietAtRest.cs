@@ -10,6 +10,7 @@ namespace KvStore.Simulator.Checks.Rest;
 internal sealed class QuietAtRest(RunView view) : Invariant(view)
 {
     private const string SegmentManifest = "x";
+    private const string ReachManifest = "h";
 
     private readonly RestWatch _watch = new();
     private long _expiring;
@@ -58,8 +59,10 @@ internal sealed class QuietAtRest(RunView view) : Invariant(view)
         var settings = View.Plan.Replica;
         var durationMs = (long)traffic.Duration.TotalMilliseconds;
         var bound = Bound(nodes, durationMs, settings.StatusIntervalMs, settings.AntiEntropyIntervalMs);
-        // A node sends its reach report to all.
-        bound += Bound(nodes, durationMs, settings.StatusIntervalMs, antiEntropyIntervalMs: 0);
+        // A node sends its reach report to all. Other messages may not use what is left of that allowance.
+        bound += Math.Min(
+            traffic.Sent.GetValueOrDefault(ReachManifest),
+            Bound(nodes, durationMs, settings.StatusIntervalMs, antiEntropyIntervalMs: 0));
         // With groups, a node sends its heartbeat to all.
         if (View.Plan.Groups > 1)
             bound += Bound(nodes, durationMs, settings.StatusIntervalMs, antiEntropyIntervalMs: 0);
