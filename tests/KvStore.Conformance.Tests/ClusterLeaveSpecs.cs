@@ -31,6 +31,7 @@ public sealed class ClusterLeaveSpecs : ClusterNetwork
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_node_that_was_downed_is_removed()
     {
         var nodes = await Join(2);

@@ -1,5 +1,6 @@
 namespace KvStore.MultiNode.Tests;
 
+[Trait("Category", "Gate")]
 public sealed class LoadSpecs : ClusterSpec
 {
     // A node delivers to the store and the cluster's own actors only, unless it is told otherwise.

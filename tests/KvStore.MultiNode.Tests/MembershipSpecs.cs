@@ -42,6 +42,7 @@ public sealed class MembershipSpecs : ClusterSpec
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
+    [Trait("Category", "Gate")]
     public async Task A_node_that_crashes_is_unreachable_and_its_next_incarnation_takes_its_place(int index)
     {
         var nodes = await StartClusterAsync(3);
@@ -59,6 +60,7 @@ public sealed class MembershipSpecs : ClusterSpec
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_rolling_restart_leaves_the_cluster_whole()
     {
         var nodes = await StartClusterAsync(3);

@@ -1,6 +1,7 @@
 namespace KvStore.MultiNode.Tests;
 
 /// <summary>What a cut network does to membership, and what it must not do.</summary>
+[Trait("Category", "Gate")]
 public sealed class PartitionSpecs : ClusterSpec
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace KvStore.MultiNode.Tests;
 
 /// <summary>A node that the resolver downs keeps its store and comes back by itself.</summary>
+[Trait("Category", "Gate")]
 public sealed class RejoinSpecs : StoreSpec
 {
     [Fact]

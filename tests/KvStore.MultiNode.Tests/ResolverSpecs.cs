@@ -3,6 +3,7 @@ namespace KvStore.MultiNode.Tests;
 /// <summary>
 /// What a lasting partition does where a split-brain resolver decides. Without one these stories do not end.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class ResolverSpecs : ClusterSpec
 {
     [Theory]

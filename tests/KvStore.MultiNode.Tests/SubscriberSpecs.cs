@@ -7,6 +7,7 @@ namespace KvStore.MultiNode.Tests;
 /// Publish/subscribe, scripts and keyspace events across nodes. Starting a cluster takes seconds, so each test checks
 /// several things in turn.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class SubscriberSpecs : StoreSpec
 {
     private const int Count = 500;

@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Commands.Tests.Consensus;
 
 /// <summary>The deadlines of fields in rounds.</summary>
+[Trait("Category", "Gate")]
 public sealed class FieldRoundTests : RoundSpec
 {
     [Theory]

@@ -22,6 +22,7 @@ public sealed class DifferentialTests
 
     [ProgramsTheory(RedisProcess.Program8)]
     [MemberData(nameof(Redis8GeneratorNames))]
+    [Trait("Category", "Gate")]
     public async Task Newer_commands_get_the_replies_and_events_of_Redis_8(string generator)
     {
         await RunAsync(generator, seeds: 6);
@@ -30,6 +31,7 @@ public sealed class DifferentialTests
     }
 
     [JsonModuleFact]
+    [Trait("Category", "OptIn")]
     public async Task JSON_commands_get_the_replies_of_valkey_json_where_it_agrees_with_RedisJSON()
     {
         await RunAsync(nameof(JsonGenerator), seeds: 20);
@@ -38,6 +40,7 @@ public sealed class DifferentialTests
 
     [ProgramsTheory(RedisProcess.Program)]
     [MemberData(nameof(GeneratorNames))]
+    [Trait("Category", "Gate")]
     public Task Random_commands_get_the_replies_of_Redis(string generator) => RunAsync(generator, seeds: 2);
 
     [ProgramsTheory(RedisProcess.Program)]
@@ -53,6 +56,7 @@ public sealed class DifferentialTests
 
     [ProgramsTheory(RedisProcess.Program)]
     [MemberData(nameof(GeneratorNames))]
+    [Trait("Category", "Gate")]
     public async Task Random_commands_get_the_replies_of_Redis_through_a_follower_at_linearizable(string generator)
     {
         using var redis = await StartPeerAsync(generator);

@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests.Forwarding;
 
+[Trait("Category", "Gate")]
 public sealed class FullCacheTests
 {
     private const long Limit = 1 << 20;

@@ -64,6 +64,7 @@ public sealed class JsonPatchTests
     [InlineData(1, "leader", 600)]
     [InlineData(2, "linearizable", 600)]
     [InlineData(3, "linearizable", 150)]
+    [Trait("Category", "Gate")]
     public void Patches_give_the_replies_contents_and_digests_of_whole_writes(int seed, string level, int children)
     {
         var random = new Random(seed);

@@ -1,5 +1,6 @@
 namespace KvStore.Commands.Tests.Keys;
 
+[Trait("Category", "Gate")]
 public sealed class NewCollectionTests
 {
     // A transaction writes member by member, so that it can be undone.

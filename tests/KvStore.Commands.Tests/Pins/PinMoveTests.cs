@@ -1,5 +1,6 @@
 namespace KvStore.Commands.Tests.Pins;
 
+[Trait("Category", "Gate")]
 public sealed class PinMoveTests : PinSpec
 {
     [Fact]

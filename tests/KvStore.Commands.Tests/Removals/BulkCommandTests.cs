@@ -5,6 +5,7 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Commands.Tests.Removals;
 
 /// <summary>Commands that copy or remove many members, on three nodes. The leader is n1.</summary>
+[Trait("Category", "Gate")]
 public sealed class BulkCommandTests
 {
     private const int Length = 600;

@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Context;
 namespace KvStore.Commands.Tests.Routing;
 
 /// <summary>Random pipelines. A batch may write so little that the callee hands many of them back.</summary>
+[Trait("Category", "Gate")]
 public sealed class PipelinePropertyTests() : PipelinedTransactionSpec(new ReplicaSettings { BatchBytes = 1024 })
 {
     private static readonly string[] Simple =

@@ -5,6 +5,7 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Tests.Transactions;
 
 /// <summary>Random transactions of all families, half of which exceed a limit at a random place.</summary>
+[Trait("Category", "Gate")]
 public sealed class RollbackPropertyTests
 {
     private const int Transactions = 250;

@@ -10,6 +10,7 @@ namespace KvStore.Core.Tests.Collections;
 /// A keyspace shows what a plain dictionary has, while a collection grows from one packed page to a tree and shrinks
 /// again, in any order of writes, deletions, expiries, rollbacks and walks.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class PackingPropertyTests
 {
     private static readonly KeyType[] Types =

@@ -11,6 +11,7 @@ public sealed class DamageTests
     private readonly MemoryDisk _disk = new();
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void A_flipped_bit_never_changes_what_is_recovered_without_a_word()
     {
         var log = TestLog.Open(_disk);

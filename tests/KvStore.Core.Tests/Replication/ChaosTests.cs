@@ -3,6 +3,7 @@ using KvStore.Core.TestKit.Chaos;
 namespace KvStore.Core.Tests.Replication;
 
 /// <summary>A little of what <c>kv-sim replicas</c> does for as long as it is asked to.</summary>
+[Trait("Category", "Gate")]
 public sealed class ChaosTests
 {
     /// <summary>

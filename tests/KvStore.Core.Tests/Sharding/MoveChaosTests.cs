@@ -16,6 +16,7 @@ public sealed class MoveChaosTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait("Category", "Gate")]
     public void One_group_serves_a_slot_and_no_write_is_lost_or_brought_back(int seed) => Run(seed);
 
     [Fact]

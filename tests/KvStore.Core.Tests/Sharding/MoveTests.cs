@@ -7,6 +7,7 @@ using static KvStore.Core.Tests.Sharding.GroupCluster;
 
 namespace KvStore.Core.Tests.Sharding;
 
+[Trait("Category", "Gate")]
 public sealed class MoveTests
 {
     [Fact]

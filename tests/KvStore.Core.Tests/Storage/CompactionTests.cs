@@ -5,6 +5,7 @@ using KvStore.Core.Tests.Collections;
 namespace KvStore.Core.Tests.Storage;
 
 /// <summary>Memory that deletions have freed goes back to the system, and the entries stay as they are.</summary>
+[Trait("Category", "Gate")]
 public sealed class CompactionTests : IDisposable
 {
     private const int Keys = 100_000;

@@ -16,6 +16,7 @@ public sealed class ScrubTests : IDisposable
     public void Dispose() => _keyspace.Dispose();
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void No_change_between_two_steps_of_the_scrub_is_taken_for_a_corruption()
     {
         // Keys of one slot, so that one partition grows from 16 buckets to 256 and is emptied, while it is scrubbed.

@@ -5,7 +5,8 @@ using KvStore.EndToEnd.Tests.Processes;
 namespace KvStore.EndToEnd.Tests.Clients;
 
 /// <summary>The store's own client, on the nodes of one cluster.</summary>
-public sealed partial class KvClientTests : IClassFixture<SharedCluster>, IAsyncLifetime
+[Collection(nameof(SharedCluster))]
+public sealed partial class KvClientTests : IAsyncLifetime
 {
     private readonly SharedCluster _cluster;
 
@@ -39,17 +40,17 @@ public sealed partial class KvClientTests : IClassFixture<SharedCluster>, IAsync
     [Fact]
     public async Task Strings_expire_and_are_set_where_they_are_absent()
     {
-        (await _one.SetAsync("string", "value", TimeSpan.FromMinutes(1), SetWhen.Absent)).ShouldBeTrue();
-        (await _one.SetAsync("string", "other", when: SetWhen.Absent)).ShouldBeFalse();
-        (await _one.GetTimeToLiveAsync("string")).ShouldNotBeNull()
+        (await _one.SetAsync("own:string", "value", TimeSpan.FromMinutes(1), SetWhen.Absent)).ShouldBeTrue();
+        (await _one.SetAsync("own:string", "other", when: SetWhen.Absent)).ShouldBeFalse();
+        (await _one.GetTimeToLiveAsync("own:string")).ShouldNotBeNull()
             .ShouldBeInRange(TimeSpan.FromSeconds(50), TimeSpan.FromMinutes(1));
         await Eventually.AreTrueAsync(
-            async () => await _two.GetAsync("string") == "value", static () => "the other node did not learn of it");
+            async () => await _two.GetAsync("own:string") == "value", static () => "the other node did not learn of it");
         await _one.SetAsync(new Dictionary<KvValue, KvValue> { ["a"] = 1, ["b"] = 2.5 });
         (await _one.GetAsync(["a", "b", "none"])).ShouldBe([1, 2.5, default]);
         (await _one.IncrementAsync("a", 41)).ShouldBe(42);
-        (await _one.PersistAsync("string")).ShouldBeTrue();
-        (await _one.GetTimeToLiveAsync("string")).ShouldBeNull();
+        (await _one.PersistAsync("own:string")).ShouldBeTrue();
+        (await _one.GetTimeToLiveAsync("own:string")).ShouldBeNull();
         (await _one.DeleteAsync(["a", "b", "none"])).ShouldBe(2);
         (await _one.ExistsAsync("a")).ShouldBeFalse();
     }
@@ -57,13 +58,13 @@ public sealed partial class KvClientTests : IClassFixture<SharedCluster>, IAsync
     [Fact]
     public async Task Hashes_scripts_and_any_other_command()
     {
-        (await _one.HashSetAsync("hash", new() { ["name"] = "john", ["age"] = 25 })).ShouldBe(2);
-        (await _one.HashIncrementAsync("hash", "age")).ShouldBe(26);
-        var all = await _one.HashGetAllAsync("hash");
+        (await _one.HashSetAsync("own:hash", new() { ["name"] = "john", ["age"] = 25 })).ShouldBe(2);
+        (await _one.HashIncrementAsync("own:hash", "age")).ShouldBe(26);
+        var all = await _one.HashGetAllAsync("own:hash");
         ((string?)all["name"]).ShouldBe("john");
-        (await _one.EvaluateAsync(Add, ["scripted"], [40])).Integer.ShouldBe(40);
-        (await _one.EvaluateAsync(Add, ["scripted"], [2])).Integer.ShouldBe(42);
-        (await _one.ExecuteAsync("STRLEN", "scripted")).Integer.ShouldBe(2);
+        (await _one.EvaluateAsync(Add, ["own:scripted"], [40])).Integer.ShouldBe(40);
+        (await _one.EvaluateAsync(Add, ["own:scripted"], [2])).Integer.ShouldBe(42);
+        (await _one.ExecuteAsync("STRLEN", "own:scripted")).Integer.ShouldBe(2);
     }
 
     [Fact]
@@ -125,14 +126,14 @@ public sealed partial class KvClientTests : IClassFixture<SharedCluster>, IAsync
     [Fact]
     public async Task Messages_come_from_other_nodes()
     {
-        await using var news = await _two.SubscribeAsync("news");
+        await using var news = await _two.SubscribeAsync("own:news");
         using var patience = new CancellationTokenSource(ProductProcess.Patience);
         var first = news.GetAsyncEnumerator(patience.Token).MoveNextAsync().AsTask();
         // A node learns a moment later that another has a subscriber.
         await Eventually.AreTrueAsync(
             async () =>
             {
-                await _one.PublishAsync("news", "hello");
+                await _one.PublishAsync("own:news", "hello");
                 return first.IsCompleted;
             },
             static () => "no message came");

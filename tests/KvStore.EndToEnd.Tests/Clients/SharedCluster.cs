@@ -17,6 +17,8 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public IReadOnlyList<ConnectionMultiplexer> Connections => _connections;
 
+    internal IReadOnlyList<NodeUnderTest> Nodes => _cluster!.Nodes;
+
     /// <summary>Has a client wait as long as tests do: its own five seconds are too few on a busy machine.</summary>
     public static ConfigurationOptions Patient(ConfigurationOptions options)
     {

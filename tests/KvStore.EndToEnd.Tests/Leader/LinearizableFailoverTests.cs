@@ -6,11 +6,9 @@ using Xunit.Abstractions;
 namespace KvStore.EndToEnd.Tests.Leader;
 
 /// <summary>The leader fails at level linearizable. tests/chaos/failover has more faults, clients and rounds.</summary>
-[Trait("Category", "Slow")]
 public sealed class LinearizableFailoverTests(ITestOutputHelper output)
 {
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task When_the_leader_is_killed_the_other_nodes_see_no_error_and_each_increment_counts_once()
     {
         // The timeout is long, because a busy machine must not look like a lost majority.

@@ -7,6 +7,7 @@ namespace KvStore.EndToEnd.Tests.Libraries;
 
 /// <summary>A change of expiry on one node that races a write on another. The nodes take turns in both roles.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait("Category", "Gate")]
 public sealed class ExpiryRaceTests(SharedCluster cluster)
 {
     private static readonly int Sessions = Races.UpTo(500);

@@ -8,6 +8,7 @@ namespace KvStore.EndToEnd.Tests.Libraries;
 
 /// <summary>Lock libraries with one instance on each node. Each instance takes its node for a single Redis.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait("Category", "Gate")]
 public sealed class LockTests(SharedCluster cluster)
 {
     private static readonly int Rounds = Races.UpTo(200);

@@ -5,6 +5,7 @@ namespace KvStore.EndToEnd.Tests.Libraries;
 
 /// <summary>Commands that read before they write, sent to three nodes at once by StackExchange.Redis.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait("Category", "Gate")]
 public sealed class ReadModifyWriteTests(SharedCluster cluster)
 {
     [Fact]

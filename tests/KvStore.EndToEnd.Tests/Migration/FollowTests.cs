@@ -146,6 +146,7 @@ public sealed class FollowTests(ITestOutputHelper output)
     }
 
     [JsonModuleFact]
+    [Trait("Category", "OptIn")]
     public async Task Documents_arrive_equal_although_valkey_json_gives_commands_another_meaning()
     {
         const string writes = """

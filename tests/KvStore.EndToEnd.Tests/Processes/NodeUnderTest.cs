@@ -117,10 +117,13 @@ internal sealed class NodeUnderTest : ProductProcess
     }
 
     /// <summary>What <c>nc</c> would print: sends the text, and reads until the node closes.</summary>
-    public async Task<string> TalkAsync(string text)
+    public Task<string> TalkAsync(string text) => TalkAsync(GatewayPort, text);
+
+    /// <summary>The same with the node at a port.</summary>
+    public static async Task<string> TalkAsync(int port, string text)
     {
         using var client = new TcpClient();
-        await client.ConnectAsync("127.0.0.1", GatewayPort).WaitAsync(Patience);
+        await client.ConnectAsync("127.0.0.1", port).WaitAsync(Patience);
         var stream = client.GetStream();
         await stream.WriteAsync(Encoding.UTF8.GetBytes(text));
         client.Client.Shutdown(SocketShutdown.Send);

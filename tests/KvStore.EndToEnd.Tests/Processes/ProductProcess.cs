@@ -30,6 +30,9 @@ internal class ProductProcess : IAsyncDisposable
         start.Environment["DOTNET_TC_CallCountThreshold"] = "0x1000";
         // The gate names a precompiled node here. Otherwise most of a node's short life is spent in the JIT compiler.
         var folder = program == "KvStore.Host" ? Environment.GetEnvironmentVariable("KV_NODE_FOLDER") : null;
+        // Precompiled code can wait for the optimizer.
+        if (build is null && folder is not null)
+            start.Environment["DOTNET_TC_CallCountingDelayMs"] = "0x64";
         start.ArgumentList.Add(Path.Combine(build ?? folder ?? AppContext.BaseDirectory, program + ".dll"));
         foreach (var argument in arguments)
             start.ArgumentList.Add(argument);

@@ -1,13 +1,15 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Text;
+using KvStore.EndToEnd.Tests.Clients;
 using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Scenarios;
 
-public sealed class BadInputTests(BadInputTests.TwoNodes two) : IClassFixture<BadInputTests.TwoNodes>
+[Collection(nameof(SharedCluster))]
+public sealed class BadInputTests(SharedCluster shared)
 {
-    private NodeUnderTest Node => two.Cluster.Nodes[0];
+    private NodeUnderTest Node => shared.Nodes[0];
 
     [Theory]
     [InlineData("NOSUCH a b", "ERR unknown command 'NOSUCH', with args beginning with: 'a' 'b' ")]
@@ -65,7 +67,7 @@ public sealed class BadInputTests(BadInputTests.TwoNodes two) : IClassFixture<Ba
             (await CountAsync()).ShouldBeGreaterThanOrEqualTo(before + nonsense.Length);
         (await Node.AskAsync("SET after nonsense")).ShouldBe("OK");
         await Eventually.AreTrueAsync(
-            async () => await two.Cluster.Nodes[1].AskAsync("GET after") == "nonsense",
+            async () => await shared.Nodes[1].AskAsync("GET after") == "nonsense",
             () => $"replication stopped:\n{Node.Output}");
     }
 
@@ -75,14 +77,5 @@ public sealed class BadInputTests(BadInputTests.TwoNodes two) : IClassFixture<Ba
         return long.Parse(
             info.GetValueOrDefault(
                 "remoting_malformed_peers", "0")) + long.Parse(info.GetValueOrDefault("remoting_refused_peers", "0"));
-    }
-
-    public sealed class TwoNodes : IAsyncLifetime
-    {
-        internal ClusterUnderTest Cluster { get; private set; } = null!;
-
-        public async Task InitializeAsync() => Cluster = await ClusterUnderTest.StartAsync(2);
-
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
     }
 }

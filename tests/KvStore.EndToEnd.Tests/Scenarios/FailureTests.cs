@@ -5,6 +5,7 @@ namespace KvStore.EndToEnd.Tests.Scenarios;
 public sealed class FailureTests
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task The_very_first_writes_after_a_start_reach_every_node()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(3);
@@ -63,6 +64,7 @@ public sealed class FailureTests
     [Theory]
     [InlineData("SIGTERM")]
     [InlineData("SHUTDOWN")]
+    [Trait("Category", "Gate")]
     public async Task A_node_told_to_stop_leaves_and_the_others_forget_it(string how)
     {
         await using var cluster = await ClusterUnderTest.StartAsync(3);

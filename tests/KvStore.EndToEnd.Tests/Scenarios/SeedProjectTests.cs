@@ -1,13 +1,16 @@
+using KvStore.EndToEnd.Tests.Clients;
 using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Scenarios;
 
 /// <summary>What the five teaching projects showed that they could do, each against real processes.</summary>
-public sealed class SeedProjectTests(SeedProjectTests.ThreeNodes three) : IClassFixture<SeedProjectTests.ThreeNodes>
+[Collection(nameof(SharedCluster))]
+public sealed class SeedProjectTests(SharedCluster shared)
 {
-    private IReadOnlyList<NodeUnderTest> Nodes => three.Cluster.Nodes;
+    private IReadOnlyList<NodeUnderTest> Nodes => shared.Nodes;
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task One_server_runs_on_the_port_it_was_given()
     {
         await using var first = await NodeUnderTest.StartAsync("only");
@@ -20,6 +23,7 @@ public sealed class SeedProjectTests(SeedProjectTests.ThreeNodes three) : IClass
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Of_two_servers_each_reads_what_the_other_was_told()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(2);
@@ -40,6 +44,7 @@ public sealed class SeedProjectTests(SeedProjectTests.ThreeNodes three) : IClass
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task What_a_node_got_from_a_peer_it_does_not_send_on()
     {
         await using var cluster = await ClusterUnderTest.StartAsync(3);
@@ -119,14 +124,5 @@ public sealed class SeedProjectTests(SeedProjectTests.ThreeNodes three) : IClass
                 async () => await node.AskAsync(command) == expected,
                 () => $"{node.Name} did not answer '{expected}' to {command}");
         }
-    }
-
-    public sealed class ThreeNodes : IAsyncLifetime
-    {
-        internal ClusterUnderTest Cluster { get; private set; } = null!;
-
-        public async Task InitializeAsync() => Cluster = await ClusterUnderTest.StartAsync(3);
-
-        public async Task DisposeAsync() => await Cluster.DisposeAsync();
     }
 }

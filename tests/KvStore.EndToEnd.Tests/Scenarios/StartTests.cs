@@ -5,6 +5,7 @@ using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Scenarios;
 
+[Trait("Category", "Gate")]
 public sealed class StartTests
 {
     [Fact]

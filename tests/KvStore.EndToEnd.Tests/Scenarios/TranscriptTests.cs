@@ -13,10 +13,6 @@ namespace KvStore.EndToEnd.Tests.Scenarios;
 [Collection("Alone")]
 public sealed class TranscriptTests
 {
-    private const int Nodes = 3;
-    private const int FirstGateway = 6100;
-    private const int FirstRemoting = 4053;
-
     /// <summary>What .NET tells a terminal before it prints; a person does not see it.</summary>
     private const string TerminalMode = "\u001b[?1h\u001b=";
 
@@ -28,37 +24,11 @@ public sealed class TranscriptTests
     {
         for (var start = 0; start < Starts; start++)
         {
-            var gateway = ReservedPorts.NextRange(2 * Nodes);
-            var remoting = gateway + Nodes;
-            var folder = DataFolders.Next();
-            await using var local = ProductProcess.Start(
-                "KvStore.Host",
-                "local",
-                "--set",
-                $"kv.data-folder=\"{folder}\"",
-                "--gateway-port",
-                $"{gateway}",
-                "--remoting-port",
-                $"{remoting}");
-            await local.WaitForLineAsync(static l => l.StartsWith("Try:", StringComparison.Ordinal));
-            var (commands, shown) = Read(gateway, remoting);
-            (await RunAsync(commands)).ShouldBe(shown, $"start {start + 1}\n{local.Output}");
-            local.Terminate();
-            (await local.WaitForExitAsync()).ShouldBe(0);
-            Directory.Delete(folder, recursive: true);
+            await using var local = new ReadmeCluster();
+            await local.WaitUntilReadyAsync();
+            (await RunAsync([.. local.Commands])).ShouldBe(local.Transcript, $"start {start + 1}\n{local.Output}");
+            await local.StopAsync();
         }
-    }
-
-    // The transcript, with the ports that were reserved here.
-    private static (List<string> Commands, string Shown) Read(int gateway, int remoting)
-    {
-        var text = File.ReadAllText(Path.Combine(Repository.Root, "README.md"));
-        text = text.Split("```console\n")[1].Split("```")[0];
-        for (var i = 0; i < Nodes; i++)
-            text = text.Replace($"{FirstGateway + i}", $"{gateway + i}", StringComparison.Ordinal)
-                .Replace($"{FirstRemoting + i}", $"{remoting + i}", StringComparison.Ordinal);
-        var commands = text.Split('\n').Where(static l => l.StartsWith("$ ", StringComparison.Ordinal));
-        return ([.. commands.Select(static l => l[2..])], text);
     }
 
     // On a terminal of its own, where redis-cli prints what it prints to people.

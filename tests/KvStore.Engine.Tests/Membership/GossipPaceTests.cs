@@ -4,6 +4,7 @@ using KvStore.Hocon;
 
 namespace KvStore.Engine.Tests.Membership;
 
+[Trait("Category", "Gate")]
 public sealed class GossipPaceTests() : TestKit(ActorEngine.Defaults(HoconObject.Empty).Render() + Settings)
 {
     private const string Settings = """

@@ -18,6 +18,7 @@ public sealed class SuspectSlotTests
     private const int Keys = 300;
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Whichever_replica_rots_and_wherever_after_scrub_and_session_all_hold_what_was_written()
     {
         // Of the 32 bytes of a record's head the clock, which says when it was written; then the key, then the value.

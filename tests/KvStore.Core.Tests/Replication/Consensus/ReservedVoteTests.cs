@@ -7,6 +7,7 @@ using static KvStore.Core.Tests.Replication.Forgetting.AbsenceStage;
 namespace KvStore.Core.Tests.Replication.Consensus;
 
 /// <summary>Forgetting a voter never leaves fewer working majorities than waiting for it.</summary>
+[Trait("Category", "Gate")]
 public sealed class ReservedVoteTests
 {
     [Theory]

@@ -13,6 +13,7 @@ public sealed class FieldChaosTests
 
     [Theory]
     [InlineData(0, 12)]
+    [Trait("Category", "Gate")]
     public void Every_replica_ends_with_the_fields_that_were_renewed_in_time(int firstSeed, int seeds)
     {
         for (var seed = firstSeed; seed < firstSeed + seeds; seed++)

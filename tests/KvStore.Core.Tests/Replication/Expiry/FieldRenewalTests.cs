@@ -6,6 +6,7 @@ namespace KvStore.Core.Tests.Replication.Expiry;
 public sealed class FieldRenewalTests
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public void A_renewal_never_undoes_a_write()
     {
         for (var seed = 0; seed < 40; seed++)

@@ -10,6 +10,7 @@ public sealed class RenewalConvergenceTests
     [Theory]
     [InlineData(0, 40)]
     [InlineData(0, 40, true)]
+    [Trait("Category", "Gate")]
     public void Replicas_end_with_the_same_digest_contents_and_deadline(
         int firstSeed, int seeds, bool expiresFields = false)
     {

@@ -8,6 +8,7 @@ using static KvStore.Core.Tests.Replication.Expiry.RenewalStage;
 namespace KvStore.Core.Tests.Replication.Expiry;
 
 /// <summary>The key "k" has six seconds to live, and its renewal is committed after seven.</summary>
+[Trait("Category", "Gate")]
 public sealed class UndecidedRenewalTests
 {
     private const long TimeToLiveMs = 6_000;

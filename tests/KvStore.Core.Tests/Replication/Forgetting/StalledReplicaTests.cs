@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Core.Tests.Replication.Forgetting;
 
 /// <summary>A replica sends statuses, but syncs nothing.</summary>
+[Trait("Category", "Gate")]
 public sealed class StalledReplicaTests
 {
     [Theory]

@@ -217,6 +217,7 @@ public sealed class PartialPartitionTests
     [Theory]
     [InlineData(3, 4)]
     [InlineData(5, 5)]
+    [Trait("Category", "Gate")]
     public void A_connected_majority_is_served_under_random_faults_of_the_other_links(int nodes, int seeds)
     {
         var failures = Enumerable.Range(0, seeds).Select(seed => RunRandom(nodes, seed)).OfType<string>();

@@ -56,6 +56,7 @@ public sealed class JoinTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void A_joiner_ends_identical_though_writes_go_on_and_every_fifth_message_is_lost()
     {
         for (var seed = 1; seed <= 40; seed++)

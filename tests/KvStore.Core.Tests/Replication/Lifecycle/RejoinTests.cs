@@ -8,6 +8,7 @@ namespace KvStore.Core.Tests.Replication.Lifecycle;
 /// A replica whose member was removed while its process lived: it goes on alone, and comes back under another member
 /// with the same incarnation id.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class RejoinTests
 {
     [Theory]

@@ -11,6 +11,7 @@ namespace KvStore.Core.Tests.Replication.Messages;
 /// A message that has a wrong byte and still decodes may do harm to the data, since a member is believed. It must not
 /// make a replica throw: that ends its node, and a registry, which spreads, would end all of them.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class DamagedMessageTests
 {
     private const int Ticks = 120;

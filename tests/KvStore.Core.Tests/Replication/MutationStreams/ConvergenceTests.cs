@@ -6,6 +6,7 @@ using KvStore.Core.TestKit;
 
 namespace KvStore.Core.Tests.Replication.MutationStreams;
 
+[Trait("Category", "Gate")]
 public sealed class ConvergenceTests
 {
     public enum Write

@@ -9,6 +9,7 @@ using static KvStore.Core.Tests.Replication.Forgetting.AbsenceStage;
 namespace KvStore.Core.Tests.Replication.Returning;
 
 /// <summary>A return meets a crash, another partition, or the clients of the majority.</summary>
+[Trait("Category", "Gate")]
 public sealed class InterruptedReturnTests : IDisposable
 {
     // Enough for several slices.

@@ -5,6 +5,7 @@ using KvStore.Core.Tests.Replication.Forgetting;
 namespace KvStore.Core.Tests.Replication.Returning;
 
 /// <summary>Compares the return of a forgotten replica with the end of a partition that forgets none.</summary>
+[Trait("Category", "Gate")]
 public sealed class MergePropertyTests
 {
     private const int Keys = 1_500;

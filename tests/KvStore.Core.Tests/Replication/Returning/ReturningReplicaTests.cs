@@ -14,6 +14,7 @@ public sealed class ReturningReplicaTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Gate")]
     public void Its_writes_are_merged_and_deleted_keys_stay_deleted(bool durable)
     {
         for (var seed = 0; seed < 8; seed++)

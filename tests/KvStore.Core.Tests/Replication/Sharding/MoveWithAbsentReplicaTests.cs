@@ -5,6 +5,7 @@ using KvStore.Core.Tests.Sharding;
 namespace KvStore.Core.Tests.Replication.Sharding;
 
 /// <summary>Slots move while a minority of a group is cut off.</summary>
+[Trait("Category", "Gate")]
 public sealed class MoveWithAbsentReplicaTests
 {
     private static readonly ReplicaSettings Forgetting = new() { ForgetAfterMs = 3_600_000, SilenceMs = 10_000 };

@@ -88,6 +88,7 @@ public sealed class VolatileEvictionTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Replicas_converge_and_keep_a_last_write_without_an_expiry()
     {
         for (var seed = 0; seed < 40; seed++)

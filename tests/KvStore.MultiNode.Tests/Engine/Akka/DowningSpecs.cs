@@ -34,6 +34,7 @@ public sealed class DowningSpecs : StoreSpec
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public Task One_of_three_voters_restarts_while_another_is_dead() => RestartBesideDeadAsync(3);
 
     [Fact]
@@ -46,6 +47,7 @@ public sealed class DowningSpecs : StoreSpec
         RestartBesideDeadAsync(3, ReserveAddresses(1)[0]);
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_broken_link_downs_nobody_and_nodes_still_join_and_leave()
     {
         var nodes = await StartClusterAsync(3, KeepMajority);

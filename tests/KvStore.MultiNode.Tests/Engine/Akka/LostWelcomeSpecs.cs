@@ -1,6 +1,7 @@
 namespace KvStore.MultiNode.Tests;
 
 /// <summary>A member that does not know that it was admitted keeps the gossip of the others from converging.</summary>
+[Trait("Category", "Gate")]
 public sealed class LostWelcomeSpecs : StoreSpec
 {
     [Fact]
