@@ -1,4 +1,4 @@
-# Commands that both .ci/run and .ci/long use. Source it after runner.sh.
+# Commands that the scripts in this folder share. Source it after runner.sh.
 
 kv_sim=(dotnet sim/KvStore.Simulator/bin/Release/net10.0/kv-sim.dll)
 
@@ -13,6 +13,21 @@ install_packages() {
   quiet "${as_root[@]}" apt-get update -qq \
     && quiet "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
       apt-get install -y -qq --no-install-recommends "${missing[@]}"
+}
+
+# install_redis8: Debian has Redis 7.0. Without Redis 8, the differential tests of newer commands are skipped.
+install_redis8() {
+  command -v redis8-server >/dev/null || ! command -v micromamba >/dev/null || {
+    quiet micromamba create -y -q -p "$work/redis8" -c conda-forge --override-channels redis-server=8.8 \
+      && mkdir "$work/bin" && ln -s "$work/redis8/bin/redis-server" "$work/bin/redis8-server"
+  }
+}
+PATH=$PATH:$work/bin
+
+# clear_overrides: unsets the variables that change what a test checks, so that a commit always gets the same verdict.
+clear_overrides() {
+  unset KV_SEED KV_SIM_FIRST KV_SIM_SEEDS KV_SIM_MUTANTS KV_FUZZ KV_KILL_ROUNDS KV_RACES KV_NODE_FOLDER KV_COLD_STARTS \
+    KV_PREVIOUS_BUILD KV_PREVIOUS_FOLDER KV_RELEASE KV_WRITE_PAGES KV_WRITE_BUDGET
 }
 
 # Building the solution turns the analyzers on: see build/Analyzers.props.

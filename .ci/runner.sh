@@ -6,16 +6,21 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 130' HUP INT TERM
 
 step_names=()
-declare -A step_summaries=() step_companions=()
+declare -A step_summaries=()
+
+# A script may set these before run_steps.
+background_steps=()   # run at low priority, beside the steps that are declared after the first of them
+skips_fail=''         # if set, a step that skips a check fails
+passed_folder=''      # keeps the results of passed steps, which are then not repeated, except for install and build
+failed_folder=''      # keeps the output of failed steps
+repeat_with=''        # the variables that repeat this run
+check_inputs() { :; } # runs after each step, and fails it if what was to be tested has changed
 
 # step NAME SUMMARY: declares a step. The function step_NAME runs it.
 step() {
   step_names+=("$1")
   step_summaries[$1]=$2
 }
-
-# overlap NAME COMPANION: when both steps are chosen, the later one, COMPANION, runs at the same time as NAME.
-overlap() { step_companions[$1]=$2; }
 
 # quiet COMMAND...: shows the command's output only if it fails.
 quiet() { "$@" > "$work/quiet.$step" 2>&1 || { tail -20 "$work/quiet.$step"; return 1; }; }
@@ -49,17 +54,45 @@ count_skipped() {
 
 # execute NAME: runs a step, and leaves its output, exit status and duration in files.
 execute() {
-  local step=$1 since=$SECONDS
+  local step=$1 since=$SECONDS log=$work/$1.log status failures
+  if [[ -n $passed_folder && -s $passed_folder/$step.result && $step != install && $step != build ]]; then
+    echo "== $step: has already passed"
+    cp "$passed_folder/$step".{log,result} "$work"
+    return
+  fi
   echo "== $step: ${step_summaries[$step]}"
-  "step_$step" < /dev/null 2>&1 | tee "$work/$step.log"
-  echo "${PIPESTATUS[0]} $((SECONDS - since))" > "$work/$step.result"
+  "step_$step" < /dev/null 2>&1 | tee "$log"
+  status=${PIPESTATUS[0]}
+  check_inputs | tee -a "$log" || status=1
+  read -r _ failures < <(count_results "$log")
+  [ "$failures" -eq 0 ] || status=1
+  if [[ -n $skips_fail && $(count_skipped "$log") -gt 0 ]]; then
+    echo "FAIL  $step has skipped a check" | tee -a "$log"
+    status=1
+  fi
+  echo "$status $((SECONDS - since))" > "$work/$step.result"
+  if [ "$status" -eq 0 ]; then
+    keep "$passed_folder" "$log" "$work/$step.result"
+  else
+    keep "$failed_folder" "$log"
+  fi
+  return "$status"
 }
 
-# execute_both NAME COMPANION: the companion's output is shown afterwards.
-execute_both() {
+# keep FOLDER FILE...: does nothing without a folder.
+keep() { [ -z "$1" ] || { mkdir -p "$1" && cp "${@:2}" "$1"; }; }
+
+is_background() { [[ " ${background_steps[*]} " == *" $1 "* ]]; }
+
+# execute_in_lanes NAME...: the output of the background steps is shown afterwards.
+execute_in_lanes() {
+  local name
   # A pipeline rather than a background job, which would ignore Ctrl-C.
-  execute "$2" > "$work/companion" | execute "$1"
-  cat "$work/companion"
+  {
+    renice -n 10 -p "$BASHPID" > /dev/null
+    for name in "$@"; do ! is_background "$name" || execute "$name"; done > "$work/background"
+  } | for name in "$@"; do is_background "$name" || execute "$name"; done
+  cat "$work/background"
 }
 
 # record NAME: adds to passed, failed, failed_steps, skips and times. A step that reports no counts is one check.
@@ -69,7 +102,7 @@ record() {
   read -r step_passed step_failed < <(count_results "$work/$name.log")
   step_skipped=$(count_skipped "$work/$name.log")
   [ "$step_skipped" -eq 0 ] || skips+=("$step_skipped skipped in $name")
-  if [ "$status" -ne 0 ] || [ "$step_failed" -gt 0 ]; then
+  if [ "$status" -ne 0 ]; then
     failed_steps+=("$name")
     failed=$((failed + (step_failed > 0 ? step_failed : 1)))
   elif ! grep -aqE '^[0-9]+ passed, [0-9]+ failed$|Passed: +[0-9]+|^skipped: ' "$work/$name.log"; then
@@ -81,17 +114,19 @@ record() {
 
 # The names come last, because a reader may see only the end of the output.
 report_failures() {
-  local name logs=() failure='^ *Failed [A-Za-z_]+\.|^FAIL |: error [A-Z]+[0-9]+'
+  local name logs=() failure='^ *Failed [A-Za-z_]+\.|^FAIL |^seed [0-9]+: |: error [A-Z]+[0-9]+'
   for name in "${failed_steps[@]}"; do logs+=("$work/$name.log"); done
   grep -ahE -A 12 "$failure" "${logs[@]}" | cut -c1-300 | head -150
   grep -ahE "$failure" "${logs[@]}" | cut -c1-300 | awk '!seen[$0]++' | head -30
   printf 'failed: %s\n' "${failed_steps[@]}"
+  [ -z "$failed_folder" ] || echo "their output is in $failed_folder"
   echo "to repeat: ${repeat_with:+$repeat_with }$0 ${failed_steps[*]}"
 }
 
-# run_steps [--list | NAME...]: runs the named steps, or all of them, in the order of their declaration.
+# run_steps [--list | NAME...]: runs the named steps, or all of them, in the order of their declaration. A step
+# finds itself and those after it in `pending`.
 run_steps() {
-  local name companion chosen=" ${*:-${step_names[*]}} " passed=0 failed=0 failed_steps=() skips=() times=()
+  local name pending=() passed=0 failed=0 failed_steps=() skips=() times=()
   for name in "$@"; do
     case $name in
       --list) list_steps; return 0 ;;
@@ -103,16 +138,17 @@ run_steps() {
     fi
   done
   for name in "${step_names[@]}"; do
-    [[ $chosen == *" $name "* && ! -e $work/$name.result ]] || continue
-    companion=${step_companions[$name]:-}
-    if [[ -n $companion && $chosen == *" $companion "* ]]; then
-      execute_both "$name" "$companion"
-      record "$name"
-      record "$companion"
-    else
-      execute "$name"
-      record "$name"
+    [[ $# -gt 0 && " $* " != *" $name "* ]] || pending+=("$name")
+  done
+  for name in "${pending[@]}"; do
+    if is_background "$name"; then
+      execute_in_lanes "${pending[@]}"
+      for name in "${pending[@]}"; do record "$name"; done
+      break
     fi
+    execute "$name"
+    record "$name"
+    pending=("${pending[@]:1}")
     if [[ " ${failed_steps[*]} " == *" build "* ]]; then
       echo "the build failed, so the remaining steps did not run"
       break

@@ -1,0 +1,249 @@
+# The steps that are too slow for the gate, for .ci/release and .ci/long. Their random choices follow KV_SEED.
+source .ci/seeded.sh
+
+step install "install the servers and tools that are missing"
+step_install() {
+  install_packages etcd-server iproute2 libfaketime memcached netcat-openbsd openssl python3 redis-server redis-tools \
+    && install_redis8
+}
+
+step build "build the solution with analyzers"
+
+step slow "slow tests, except those of processes"
+step_slow() { all_tests "Category=Slow&Category!=Fuzz&Category!=OptIn&FullyQualifiedName!~EndToEnd"; }
+
+step processes "slow tests of real processes, with more rounds of kill -9"
+step_processes() {
+  KV_KILL_ROUNDS=6 tests_of EndToEnd \
+    "Category=Slow&Category!=OptIn&FullyQualifiedName!~Tests.Libraries&FullyQualifiedName!~RollingUpgrade"
+}
+
+step upgrade "rolling upgrades from the last release and the previous protocol, on real processes and simulated"
+step_upgrade() {
+  local mode status=0
+  tests_of EndToEnd "FullyQualifiedName~RollingUpgrade" || status=1
+  for mode in "${upgrade_modes[@]}"; do sweep "$mode" --seeds 15 || status=1; done
+  return $status
+}
+
+step libraries "locks, caches, backplanes and job queues on three nodes, with five times the races"
+step_libraries() { KV_RACES=all tests_of EndToEnd "FullyQualifiedName~Tests.Libraries"; }
+
+step packages "pack, install and run the tools and the single file"
+step_packages() { tests/packages/run; }
+
+step samples "the samples, built outside the repository from the packages"
+step_samples() { install_packages curl && tests/packages/samples; }
+
+step queues "Celery, RQ and BullMQ on three nodes that are restarted and killed"
+install_queue_modules() {
+  local packages=(redis-tools)
+  command -v node >/dev/null || packages+=(nodejs)
+  command -v npm >/dev/null || packages+=(npm)
+  install_packages "${packages[@]}" && mkdir -p "$work/queues" && cp tests/clients/queues/package.json "$work/queues/" \
+    && quiet npm install --prefix "$work/queues" --no-package-lock --no-audit --no-fund
+}
+step_queues() {
+  install_packages python3-celery python3-redis python3-rq && install_queue_modules \
+    && CLIENT_MODULES="$work/queues" tests/clients/queues/run 10000
+}
+
+step sharded "clients of Redis Cluster on two groups, also while slots move"
+step_sharded() {
+  local packages=(python3-redis redis-tools)
+  command -v node >/dev/null || packages+=(nodejs)
+  command -v npm >/dev/null || packages+=(npm)
+  install_packages "${packages[@]}" && mkdir "$work/modules" && cp tests/clients/package.json "$work/modules/" \
+    && quiet npm install --prefix "$work/modules" --no-package-lock --no-audit --no-fund \
+    && CLIENT_MODULES="$work/modules" tests/clients/sharded
+}
+
+step sentinel "clients of Redis Sentinel while the leader is killed"
+step_sentinel() {
+  local packages=(php-cli php-predis python3-redis redis-tools ruby-sidekiq)
+  command -v node >/dev/null || packages+=(nodejs)
+  command -v npm >/dev/null || packages+=(npm)
+  install_packages "${packages[@]}" && mkdir "$work/sentinel" && cp tests/clients/package.json "$work/sentinel/" \
+    && quiet npm install --prefix "$work/sentinel" --no-package-lock --no-audit --no-fund \
+    && CLIENT_MODULES="$work/sentinel" tests/clients/sentinel
+}
+
+step pins "seven libraries that use several slots at once, while a group is added and their pins move"
+step_pins() {
+  local packages=(python3-channels-redis redis-tools ruby-sidekiq)
+  command -v node >/dev/null || packages+=(nodejs)
+  command -v npm >/dev/null || packages+=(npm)
+  install_packages "${packages[@]}" && mkdir "$work/pinned" && cp tests/clients/pinned/package.json "$work/pinned/" \
+    && quiet npm install --prefix "$work/pinned" --no-package-lock --no-audit --no-fund \
+    && CLIENT_MODULES="$work/pinned" tests/clients/pins
+}
+
+step search "six search libraries on three nodes and on two groups; RedisVL is skipped without micromamba"
+step_search() {
+  local python='' packages=(python3)
+  command -v node >/dev/null || packages+=(nodejs)
+  command -v npm >/dev/null || packages+=(npm)
+  if command -v micromamba >/dev/null; then
+    quiet micromamba create -y -p "$work/redisvl" -c conda-forge --override-channels \
+      python=3.14 redisvl=0.16.0 redis-py=7.1.0 || return 1
+    python=$work/redisvl/bin/python
+  fi
+  install_packages "${packages[@]}" && mkdir "$work/search" && cp tests/clients/search/package.json "$work/search/" \
+    && quiet npm install --prefix "$work/search" --no-package-lock --no-audit --no-fund \
+    && quiet dotnet build tests/clients/search/dotnet -c Release \
+    && CLIENT_MODULES="$work/search" REDISVL_PYTHON=$python tests/clients/search/run
+}
+
+step go "go-redis against three nodes"
+step_go() { install_packages golang-go golang-gopkg-redis.v5-dev && tests/clients/go; }
+
+step import "imports from Redis 6, 7.4 and 8 and from Valkey; skipped without micromamba"
+step_import() {
+  local package servers=()
+  command -v micromamba >/dev/null || { echo "skipped: micromamba is not installed"; return 0; }
+  for package in redis-server=6 redis-server=7.4 redis-server=8 valkey-server; do
+    quiet micromamba create -y -p "$work/${package/=/-}" -c conda-forge --override-channels "$package" || return 1
+    servers+=("$work/${package/=/-}/bin/${package%=*}")
+  done
+  KV_REDIS_SERVERS=$(IFS=:; echo "${servers[*]}") tests_of Cli "FullyQualifiedName~RealServerTests"
+}
+
+step browser "the web console in Chromium on clusters, and Axe in light and dark at two widths"
+step_browser() {
+  local packages=(chromium)
+  command -v node >/dev/null || packages+=(nodejs)
+  command -v npm >/dev/null || packages+=(npm)
+  install_packages "${packages[@]}" && tests/browser/run slow
+}
+
+step alone "tests that need an idle machine"
+step_alone() { KV_COLD_STARTS=2 tests_of EndToEnd "Category=Alone"; }
+
+step inputs "property tests, and ten times the random inputs"
+
+step seeds "simulator seeds, of clusters at every level and of replicas"
+step_seeds() {
+  local mode status=0
+  for mode in "${safety_modes[@]}"; do sweep "$mode" --seeds 15 || status=1; done
+  "${kv_sim[@]}" replicas --from "$KV_SEED" --seeds 1000 --jobs 2 || status=1
+  return $status
+}
+
+step model "the model of voter changes holds, and fails without each of its rules"
+step_model() { install_packages gcc libc6-dev spin && tests/model/run; }
+
+step liveness "simulator seeds in which only a majority is healed"
+step_liveness() {
+  local status=0
+  sweep --liveness --seeds 100 || status=1
+  sweep "--liveness --groups" --seeds 20 || status=1
+  return $status
+}
+
+step mutants "every deliberate bug is found"
+step_mutants() {
+  # Each mutant names what finds it with the default seed.
+  unset KV_SEED
+  KV_SIM_MUTANTS=all must_test dotnet test tests/KvStore.Simulator.Tests -c Release \
+    --filter "FullyQualifiedName~Tests.Mutants"
+}
+
+step fuzz "malformed input at the ports of two nodes"
+step_fuzz() {
+  local status=0
+  tests/fuzz/run --seed "$KV_SEED" --mb 40 --seconds 90 || status=1
+  tests/fuzz/run --seed "$KV_SEED" --mb 20 --seconds 45 --files 0 --tls || status=1
+  tests/fuzz/run --seed "$KV_SEED" --mb 10 --seconds 30 --files 0 --secret || status=1
+  return $status
+}
+
+step chaos "linearizability while nodes are killed, paused and partitioned; skipped without network namespaces"
+step_chaos() { tests/chaos/run --seed "$KV_SEED" --seconds 90; }
+
+step discovery "nodes that find each other by name; skipped without network namespaces"
+step_discovery() { install_packages redis-tools && python3 tests/chaos/discovery.py; }
+
+step failover "counters, locks and job queues at level linearizable while the leader fails; needs network namespaces"
+step_failover() {
+  install_packages python3-celery python3-redis ruby-sidekiq && install_queue_modules \
+    && CLIENT_MODULES="$work/queues" tests/chaos/failover --seed "$KV_SEED" --rounds 5 --libraries bullmq,celery,sidekiq
+}
+
+step lasting "a healthy majority serves while one node's link or disk stays faulty; needs network namespaces"
+step_lasting() {
+  local status=0
+  install_packages iptables strace || return 1
+  tests/chaos/lasting all || status=1
+  tests/chaos/lasting flapping restart --nodes 5 --dns || status=1
+  return $status
+}
+
+step soak "two groups replace dead nodes and take backups under load, after an upgrade from the last release"
+step_soak() {
+  local previous
+  previous=${KV_PREVIOUS_FOLDER:-$(tests/upgrade/build-previous)} \
+    && tests/chaos/soak --seed "$KV_SEED" --minutes 0 --previous "$previous"
+}
+
+# publish_for RUNTIME: the server from its publish profile, and kv. Both reuse the libraries of `build`.
+publish_for() {
+  local options=(-c Release -p:BuildProjectReferences=false -p:RestoreRecursive=false)
+  [ ! -d "$work/platforms/$1/cli" ] || return 0
+  quiet dotnet publish src/KvStore.Host "${options[@]}" -p:PublishProfile="$1" -o "$work/platforms/$1" \
+    && quiet dotnet publish src/KvStore.Cli "${options[@]}" -r "$1" --self-contained -o "$work/platforms/$1/cli"
+}
+
+# emulate SCENARIO RUNTIME...: KV_EMULATORS may name a folder that keeps Wine and QEMU between runs.
+emulate() {
+  local runtime root=${KV_EMULATORS:-$work/emulators}
+  if [ "$(uname -m)" != x86_64 ] || ! unshare --mount --net --pid --fork --mount-proc true 2>/dev/null; then
+    echo "skipped: emulation needs x64, and root with the right to create namespaces"
+    return 0
+  fi
+  install_packages debootstrap iproute2 python3 && quiet tests/platforms/make-root "$root" || return 1
+  for runtime in "${@:2}"; do publish_for "$runtime" || return 1; done
+  tests/platforms/run "$root" "$work/platforms" "$1"
+}
+
+step windows "the Windows build under Wine, also as a service; skipped without namespaces"
+step_windows() { emulate windows win-x64; }
+
+step arm64 "the Linux Arm64 build under QEMU; skipped without namespaces"
+step_arm64() { emulate arm64 linux-arm64; }
+
+step mixed "one cluster of Linux x64, Windows and Arm64, whose leader is killed; skipped without namespaces"
+step_mixed() { emulate mixed win-x64 linux-arm64; }
+
+step embedded "the tests that depend on the engine, with -p:ActorEngine=Embedded"
+step_embedded() {
+  local project status=0
+  enter_copy || return 1
+  for project in Conformance Node Host MultiNode EndToEnd; do
+    must_test dotnet test "tests/KvStore.$project.Tests" -c Release -p:ActorEngine=Embedded \
+      --filter "Category!=Slow&Category!=Alone&Category!=OptIn" || status=1
+  done
+  return $status
+}
+
+step sockets "the node's tests on the portable gateway transport"
+step_sockets() { KV__GATEWAY__TRANSPORT=sockets tests_of Node "FullyQualifiedName!~Polling"; }
+
+step budget "instructions, allocations and system calls for each command; KV_WRITE_BUDGET=1 rewrites their table"
+step_budget() {
+  local scope
+  scope=$(cat /proc/sys/kernel/yama/ptrace_scope 2>/dev/null)
+  if [ "$(uname -m)" != x86_64 ] || [[ $EUID != 0 && ${scope:-0} != 0 ]]; then
+    echo "skipped: counting needs x64, and the right to attach strace to a node"
+    return 0
+  fi
+  install_packages gcc libc6-dev strace && dotnet bench/KvStore.Bench/bin/Release/net10.0/KvStore.Bench.dll budget \
+    --host src/KvStore.Host/bin/Release/net10.0/KvStore.Host ${KV_WRITE_BUDGET:+--write}
+}
+
+step bench "short benchmarks, which fail if a message or a key is lost"
+step_bench() {
+  local status=0
+  bench/run --rounds 1 --scale 0.05 || status=1
+  dotnet run -c Release --project bench/KvStore.Actors.Bench -- --short || status=1
+  return $status
+}

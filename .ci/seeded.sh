@@ -1,0 +1,37 @@
+# The checks that .ci/release runs from a fixed KV_SEED, and .ci/explore from a fresh one.
+
+# Each mode is a set of options of `kv-sim run`.
+safety_modes=(
+  "" --quorum --linearizable --leader "--leader --calm"
+  --collections{," --calm"," --linearizable"," --linearizable --calm"}
+  --groups{," --calm"," --quorum"," --linearizable"," --leader"," --leader --calm"}
+  "--groups --collections"{," --calm"," --linearizable"}
+  --chunks{," --leader --calm"," --linearizable"," --groups --linearizable"}
+  {--forgets,--bulk}{," --collections"," --linearizable"," --groups"," --groups --linearizable"}
+  "--pipelines "{--leader,"--leader --calm",--linearizable,--collections,"--groups --linearizable"}
+  "--disasters "{--quorum,--linearizable}
+  "--disasters --groups"{," --linearizable"," --collections"," --pins --leader"}
+)
+upgrade_modes=("--upgrades "{--forgets,"--leader --calm",--linearizable,--groups})
+
+# sweep MODE OPTION...: the plan of each failing seed is saved with the step's output.
+sweep() {
+  echo "-- kv-sim run $* --from $KV_SEED"
+  # shellcheck disable=SC2086 # A mode is several options.
+  "${kv_sim[@]}" run $1 "${@:2}" --from "$KV_SEED" --jobs 2 --failures "$failed_folder"
+}
+
+# draw_seed: chooses a fresh seed, unless KV_SEED repeats an earlier one.
+draw_seed() {
+  export KV_SEED=${KV_SEED:-$((RANDOM << 15 | RANDOM))}
+  repeat_with="KV_SEED=$KV_SEED"
+  failed_folder=$PWD/artifacts/failures/$KV_SEED
+}
+
+step_inputs() {
+  local status=0
+  KV_FUZZ=all all_tests "Category=Fuzz&Category!=OptIn" || status=1
+  tests_of Core "Category!=Slow&Category!=Fuzz" || status=1
+  tests_of Protocol "Category!=Slow&Category!=Fuzz" || status=1
+  return $status
+}
