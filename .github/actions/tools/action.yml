@@ -1,0 +1,13 @@
+name: Tools
+description: Installs the .NET SDK and micromamba in a Debian container.
+runs:
+  using: composite
+  steps:
+    - run: .ci/prepare
+      shell: bash
+    - uses: actions/setup-dotnet@v5
+      with:
+        dotnet-version: 10.0.x
+    - uses: mamba-org/setup-micromamba@v2
+      with:
+        init-shell: none

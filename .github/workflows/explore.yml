@@ -1,0 +1,24 @@
+name: Explore
+on:
+  schedule:
+    - cron: 17 2 * * *
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  explore:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    # The scripts install Debian's packages, and the tests create network namespaces and mounts.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/tools
+      - run: .ci/explore --minutes 120
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: failures
+          path: artifacts/failures
