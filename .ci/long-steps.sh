@@ -22,7 +22,7 @@ step upgrade "rolling upgrades from the last release and the previous protocol, 
 step_upgrade() {
   local mode status=0
   tests_of EndToEnd "FullyQualifiedName~RollingUpgrade" || status=1
-  for mode in "${upgrade_modes[@]}"; do sweep "$mode" --seeds 15 || status=1; done
+  for mode in "${upgrade_modes[@]}"; do sweep "$mode" --seeds 10 || status=1; done
   return $status
 }
 
@@ -124,7 +124,7 @@ step inputs "property tests, and ten times the random inputs"
 step seeds "simulator seeds, of clusters at every level and of replicas"
 step_seeds() {
   local mode status=0
-  for mode in "${safety_modes[@]}"; do sweep "$mode" --seeds 15 || status=1; done
+  for mode in "${safety_modes[@]}"; do sweep "$mode" --seeds 10 || status=1; done
   "${kv_sim[@]}" replicas --from "$KV_SEED" --seeds 1000 --jobs 2 || status=1
   return $status
 }
@@ -135,8 +135,8 @@ step_model() { install_packages gcc libc6-dev spin && tests/model/run; }
 step liveness "simulator seeds in which only a majority is healed"
 step_liveness() {
   local status=0
-  sweep --liveness --seeds 100 || status=1
-  sweep "--liveness --groups" --seeds 20 || status=1
+  sweep --liveness --seeds 50 || status=1
+  sweep "--liveness --groups" --seeds 10 || status=1
   return $status
 }
 

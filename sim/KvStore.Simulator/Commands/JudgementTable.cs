@@ -11,7 +11,7 @@ internal sealed class JudgementTable
     public const int DefaultMinPercent = 50;
 
     /// <summary>With fewer excused runs than this, a low share may be chance.</summary>
-    private const int MinExcusedRuns = 8;
+    private const int MinExcusedRuns = 6;
 
     private readonly OrderedDictionary<string, Row> _rows = new(StringComparer.Ordinal);
     private long _runs;

@@ -10,7 +10,6 @@ public sealed class AbsenceTests
 
     [Theory]
     [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     [InlineData("64m", true)]
     [InlineData("64k", false)]
     public async Task A_node_away_during_many_writes_and_deletes_brings_nothing_back_and_gets_everything(

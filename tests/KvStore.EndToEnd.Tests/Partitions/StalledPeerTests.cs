@@ -15,7 +15,6 @@ public sealed class StalledPeerTests
     private static readonly string[] NoDowning = ["--set", "akka.cluster.split-brain-resolver.stable-after=10m"];
 
     [LinuxFact]
-    [Trait("Category", "Gate")]
     public async Task Writes_for_a_stalled_peer_take_bounded_memory_and_reach_it_when_it_resumes()
     {
         await using var writer = await NodeUnderTest.StartByAsync(

@@ -35,7 +35,7 @@ public abstract class FixtureSpec : IAsyncLifetime
             name,
             seeds: [.. Nodes.Take(1).Select(static first => first.Remoting)],
             dataFolder: data,
-            more: ["--set", $"kv.consistency.voters={GroupSize}", .. more]));
+            more: ["--set", $"kv.consistency.voters={GroupSize}", "--set", "kv.web.enabled=off", .. more]));
 
     internal async Task KillAllAsync()
     {

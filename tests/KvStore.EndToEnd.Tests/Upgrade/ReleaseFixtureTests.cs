@@ -3,16 +3,33 @@ using Entry = KvStore.EndToEnd.Tests.Upgrade.ExpectedContents.Entry;
 
 namespace KvStore.EndToEnd.Tests.Upgrade;
 
-/// <summary>This build reads the data folders and backups of released builds. The two sizes run in parallel.</summary>
-public abstract class ReleaseFixtureTests : FixtureSpec
+/// <summary>This build reads the data folders and backups of released builds.</summary>
+public sealed class ReleaseFixtureTests : FixtureSpec
 {
-    private async Task ShouldStartAndKeepNewWritesAsync(string release)
+    private const string Last = "c8c52c8c";
+
+    public static TheoryData<string> Others =>
+    [
+        "9f5f7db", "934514a", "format3", "format4", "307deecd", "307deecd-groups", "2706f0e6", "2706f0e6-groups",
+        "c8c52c8c-groups",
+    ];
+
+    [Theory]
+    [MemberData(nameof(Others))]
+    [Trait("Category", "Gate")]
+    public Task A_cluster_starts_on_the_folders_of_a_release(string release) => ShouldOpenAsync(release);
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public Task The_folders_of_the_last_release_open_and_keep_new_writes_over_a_restart() =>
+        The_folders_of_a_release_keep_new_writes_over_a_restart(Last);
+
+    [Theory]
+    [MemberData(nameof(Others))]
+    [Trait("Category", "Slow")]
+    public async Task The_folders_of_a_release_keep_new_writes_over_a_restart(string release)
     {
-        var (folder, expected) = await UnpackAsync(release);
-        await StartAllAsync(Path.Combine(folder, "data"));
-        await ShouldAllMatchAsync(expected);
-        if (release is "2706f0e6-groups" or "c8c52c8c-groups")
-            await ShouldHaveSettingsAndPinsAsync();
+        var (folder, expected) = await ShouldOpenAsync(release);
 
         foreach (var node in Nodes)
         {
@@ -35,7 +52,11 @@ public abstract class ReleaseFixtureTests : FixtureSpec
         });
     }
 
-    private static async Task ShouldRestoreAsync(string release)
+    [Theory]
+    [InlineData(Last)]
+    [MemberData(nameof(Others))]
+    [Trait("Category", "Gate")]
+    public async Task A_backup_of_a_release_is_restored_into_an_empty_node(string release)
     {
         var (folder, expected) = await UnpackAsync(release);
         await using var node = await NodeUnderTest.StartAsync("n1");
@@ -46,6 +67,16 @@ public abstract class ReleaseFixtureTests : FixtureSpec
 
         (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
         await expected.ShouldMatchKeysAsync(node.GatewayPort);
+    }
+
+    private async Task<(string Folder, ExpectedContents Expected)> ShouldOpenAsync(string release)
+    {
+        var (folder, expected) = await UnpackAsync(release);
+        await StartAllAsync(Path.Combine(folder, "data"));
+        await ShouldAllMatchAsync(expected);
+        if (release is "2706f0e6-groups" or "c8c52c8c-groups")
+            await ShouldHaveSettingsAndPinsAsync();
+        return (folder, expected);
     }
 
     private async Task ShouldHaveSettingsAndPinsAsync()
@@ -77,37 +108,5 @@ public abstract class ReleaseFixtureTests : FixtureSpec
             await expected.ShouldMatchKeysAsync(node.GatewayPort);
             await expected.ShouldMatchUsersAsync(node.GatewayPort);
         }
-    }
-
-    [Trait("Category", "Gate")]
-    public sealed class ThreeNodes : ReleaseFixtureTests
-    {
-        public static TheoryData<string> Releases =>
-            ["9f5f7db", "934514a", "format3", "format4", "307deecd", "2706f0e6", "c8c52c8c"];
-
-        [Theory]
-        [MemberData(nameof(Releases))]
-        public Task A_cluster_starts_on_its_folders_and_keeps_new_writes_over_a_restart(string release) =>
-            ShouldStartAndKeepNewWritesAsync(release);
-
-        [Theory]
-        [MemberData(nameof(Releases))]
-        public Task A_backup_is_restored_into_an_empty_node(string release) => ShouldRestoreAsync(release);
-    }
-
-    [Trait("Category", "Gate")]
-    public sealed class SixNodes : ReleaseFixtureTests
-    {
-        public static TheoryData<string> Releases =>
-            ["307deecd-groups", "2706f0e6-groups", "c8c52c8c-groups"];
-
-        [Theory]
-        [MemberData(nameof(Releases))]
-        public Task A_cluster_starts_on_its_folders_and_keeps_new_writes_over_a_restart(string release) =>
-            ShouldStartAndKeepNewWritesAsync(release);
-
-        [Theory]
-        [MemberData(nameof(Releases))]
-        public Task A_backup_is_restored_into_an_empty_node(string release) => ShouldRestoreAsync(release);
     }
 }

@@ -7,8 +7,7 @@ using KvStore.Simulator.Runs;
 namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary>
-/// Whole clusters from fixed seeds. <c>KV_SIM_SEEDS</c> asks for more of them and <c>KV_SIM_FIRST</c> for others, as
-/// <c>.ci/run</c> does.
+/// Whole clusters from fixed seeds. <c>KV_SIM_SEEDS</c> asks for more of them and <c>KV_SIM_FIRST</c> for others.
 /// </summary>
 public sealed class SeedTests
 {
@@ -25,12 +24,12 @@ public sealed class SeedTests
         Pass(Sweep, static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Quorum), " --quorum");
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Seeds_at_level_linearizable_pass() => Pass(
         Sweep, static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Linearizable), " --linearizable");
 
     [Fact]
-    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Seeds_at_level_linearizable_with_collections_pass() => Pass(
         Sweep,
         static seed => ConsensusPlan.Of(
