@@ -103,6 +103,8 @@ public sealed class DispatcherTests() : TestKit(ActorEngine.Defaults(HoconObject
         var actor = Sys.ActorOf(Props.Create(() => new Runner()).WithDispatcher(dispatcher), name);
         actor.Tell(new Action(() => TestActor.Tell("started")));
         await ExpectMsgAsync("started");
+        // A top-level actor may handle its first message before its reference points to the started cell.
+        await Eventually.Holds(() => ((ActorRefWithCell)actor).Underlying is ActorCell);
         var mailbox = ((ActorCell)((ActorRefWithCell)actor).Underlying).Mailbox!;
         await AwaitAssertAsync(() => IsScheduled(mailbox).ShouldBeFalse());
         return actor;
