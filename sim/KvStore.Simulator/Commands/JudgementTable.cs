@@ -10,6 +10,9 @@ internal sealed class JudgementTable
     /// <summary>The share that an invariant must judge, of the runs in which it had something to check.</summary>
     public const int DefaultMinPercent = 50;
 
+    /// <summary>The same for runs that leave the fault model on purpose.</summary>
+    public const int DisasterMinPercent = 10;
+
     /// <summary>With fewer excused runs than this, a low share may be chance.</summary>
     private const int MinExcusedRuns = 6;
 
@@ -29,10 +32,10 @@ internal sealed class JudgementTable
     }
 
     /// <summary>A sentence for each invariant that has judged too small a share of its runs.</summary>
-    public List<string> Shortfalls(int minPercent) =>
+    public List<string> Shortfalls(int minPercent, int minExcusedRuns = MinExcusedRuns) =>
     [
         .. from row in _rows
-           where row.Value[Standing.Excused] >= MinExcusedRuns && row.Value.Percent < minPercent
+           where row.Value[Standing.Excused] >= minExcusedRuns && row.Value.Percent < minPercent
            select string.Create(
                CultureInfo.InvariantCulture,
                $"'{row.Key}' has judged {row.Value.Percent} % of its runs, and must judge {minPercent} %"),
@@ -74,7 +77,10 @@ internal sealed class JudgementTable
 
         public void Add(Judgement judgement)
         {
-            _runs[judgement.Standing] = this[judgement.Standing] + 1;
+            // An invariant that has omitted all that it met was not idle.
+            var standing =
+                judgement is { Standing: Standing.Idle, Omissions.Count: > 0 } ? Standing.Excused : judgement.Standing;
+            _runs[standing] = this[standing] + 1;
             var gaps = judgement.Excuses.Select(static reason => $"excused: {reason}")
                 .Concat(judgement.Omissions.Select(static kind => $"omitted: {kind}"));
             foreach (var gap in gaps)

@@ -29,10 +29,10 @@ internal static class RunCommand
             DefaultValueFactory = static _ => SavedPlans.DefaultFolder,
             HelpName = "FOLDER",
         };
-        var minShare = new Option<int>("--min-share")
+        var minShare = new Option<int?>("--min-share")
         {
-            Description = "Fail if excuses leave an invariant a smaller share of its runs.",
-            DefaultValueFactory = static _ => JudgementTable.DefaultMinPercent,
+            Description = "Fail if excuses leave an invariant a smaller share of its runs; by default "
+                + $"{JudgementTable.DefaultMinPercent}, or {JudgementTable.DisasterMinPercent} with --disasters.",
             HelpName = "PERCENT",
         };
         var plans = new PlanOptions();
@@ -61,11 +61,13 @@ internal static class RunCommand
             summary.Processor = processorTime?.Invoke() - processor;
             progress.Clear();
             summary.Write(output);
-            var targets = CoverageTargets.For(plans.Draw(parsed, settings.First));
+            var first = plans.Draw(parsed, settings.First);
+            var targets = CoverageTargets.For(first);
             if (parsed.GetValue(coverage))
                 CoverageReport.WriteAll(summary.Coverage, targets, output);
             CoverageReport.WriteMissing(summary.Coverage, targets, summary.Seeds, output);
-            var shortfalls = summary.Judgements.Shortfalls(parsed.GetValue(minShare));
+            var shortfalls = summary.Judgements.Shortfalls(parsed.GetValue(minShare)
+                ?? (first.HasDisasters ? JudgementTable.DisasterMinPercent : JudgementTable.DefaultMinPercent));
             shortfalls.ForEach(shortfall => output.WriteLine($"FAIL  {shortfall}"));
             return summary.Failed == 0 && shortfalls.Count == 0 ? 0 : 1;
         });

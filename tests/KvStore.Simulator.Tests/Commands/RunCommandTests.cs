@@ -57,6 +57,17 @@ public sealed class RunCommandTests : IDisposable
     }
 
     [Fact]
+    public void An_invariant_that_omits_everything_falls_short()
+    {
+        var table = new JudgementTable();
+        table.Add(Simulate(PlanGenerator.Draw(1)) with
+        {
+            Judgements = [new("blind", Standing.Idle) { Omissions = ["hashes"] }, new("idle", Standing.Idle)],
+        });
+        table.Shortfalls(50, minExcusedRuns: 1).ShouldBe(["'blind' has judged 0 % of its runs, and must judge 50 %"]);
+    }
+
+    [Fact]
     public async Task A_failing_seed_prints_the_command_that_replays_it_and_the_run_goes_on()
     {
         _failing = 2;

@@ -102,7 +102,7 @@ public sealed class SeedTests
             return false;
         });
         failed.ToString().ShouldBeEmpty();
-        summary.Judgements.Shortfalls(JudgementTable.DefaultMinPercent).ShouldBeEmpty();
+        summary.Judgements.Shortfalls(JudgementTable.DefaultMinPercent, minExcusedRuns: 1).ShouldBeEmpty();
         ((long?)summary.Seeds).ShouldBe(settings.Count);
         summary.Operations.ShouldBeGreaterThan(0);
     }

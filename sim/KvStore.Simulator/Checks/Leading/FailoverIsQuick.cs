@@ -42,13 +42,11 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     {
         if (CollectionCommands.Blocks(operation.Arguments) || (!_hasFailoversOnly && !WasCutOff(operation)))
             return;
-        var (waited, excuse) = (View.Now - operation.Call, ExcuseOf(operation));
-        if (waited > Limit && waited > Limit + WaitForVoters(operation) + (RoutedLimit * CountRouted(operation)))
-            FailUnless(excuse, $"a command waited for {waited.TotalMilliseconds:0} ms: {operation}");
-        if (excuse is not null)
-            return;
+        var waited = View.Now - operation.Call;
         Checked();
-        if (waited > Limit / 3)
+        if (waited > Limit && waited > Limit + WaitForVoters(operation) + (RoutedLimit * CountRouted(operation)))
+            FailUnless(ExcuseOf(operation), $"a command waited for {waited.TotalMilliseconds:0} ms: {operation}");
+        else if (waited > Limit / 3)
             View.Coverage.Hit("check commands that waited for a failover");
     }
 

@@ -45,7 +45,7 @@ internal sealed class LeftOnDisk(RunView view, Action<string, Machine, Replica> 
             isCut ? disk.AfterPowerCut(View.Random, loss) : disk.AfterKill(View.Random),
             isCut ? $"{machine} behind a power cut of {loss}" : $"{machine} behind a kill",
             isCut && loss == PowerLoss.Sectors && View.Plan.Durability!.Fsync == FsyncPolicy.Always);
-        if (View.Plan.Durability!.Fsync != FsyncPolicy.Always && !machine.IsDamaged)
+        if (View.Plan.Durability!.Fsync != FsyncPolicy.Always && IsIntact(machine))
             LookDamaged(machine, disk);
     }
 
@@ -118,7 +118,7 @@ internal sealed class LeftOnDisk(RunView view, Action<string, Machine, Replica> 
             Fail($"{what} would be refused: {refused.Message}");
         }
         Checked();
-        if (!machine.IsDamaged)
+        if (IsIntact(machine))
             left(what, machine, replica);
     }
 
