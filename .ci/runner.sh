@@ -149,6 +149,7 @@ run_steps() {
     execute "$name"
     record "$name"
     pending=("${pending[@]:1}")
+    [[ " ${failed_steps[*]} " != *" $name "* ]] || check_inputs > /dev/null || break
     if [[ " ${failed_steps[*]} " == *" build "* ]]; then
       echo "the build failed, so the remaining steps did not run"
       break

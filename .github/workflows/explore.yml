@@ -17,6 +17,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/tools
       - run: .ci/explore --minutes 120
+        timeout-minutes: 160
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -6,7 +6,7 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 
 /// <summary>
 /// This build beside the last release, and beside the last one with the previous protocol. They are built from the git
-/// history, unless <c>KV_PREVIOUS_BUILD</c> names a folder.
+/// history, unless <c>KV_PREVIOUS_BUILD</c> names the folder of the latter.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class RollingUpgradeTests
@@ -85,7 +85,7 @@ public sealed class RollingUpgradeTests
 
     private static async Task<string> BuildAsync(int protocol)
     {
-        if (Environment.GetEnvironmentVariable("KV_PREVIOUS_BUILD") is { Length: > 0 } ready)
+        if (protocol == Old && Environment.GetEnvironmentVariable("KV_PREVIOUS_BUILD") is { Length: > 0 } ready)
             return ready;
         var script = Path.Combine(Repository.Root, "tests", "upgrade", "build-previous");
         using var build = Process.Start(new ProcessStartInfo(script, [$"{protocol}"])
