@@ -31,7 +31,12 @@ clear_overrides() {
 }
 
 # Building the solution turns the analyzers on: see build/Analyzers.props.
-step_build() { dotnet build -c Release; }
+# They are not precompiled, so the JIT must optimise them early, as in build/ShortRuns.props. A compiler allocates
+# quickly, so its collector gets a large young generation.
+step_build() {
+  DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=0x1000 DOTNET_gcConcurrent=0 \
+    DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=0x8000000 dotnet build -c Release
+}
 
 # must_test COMMAND...: also fails if no test passed. `dotnet test` succeeds when its filter matches nothing.
 must_test() {
@@ -44,6 +49,8 @@ tests_of() { must_test dotnet test "tests/KvStore.$1.Tests" -c Release --no-buil
 
 # all_tests FILTER: the same for every project.
 all_tests() { must_test dotnet test -c Release --no-build --filter "$1"; }
+
+test_embedded_engine() { tests_of Actors "Category!=Slow" && tests_of Actors.TestKit "Category!=Slow"; }
 
 # enter_copy: changes to a copy of the working tree. Both engines build into the same bin and obj, so a build on the
 # embedded engine would replace the binaries that other steps test.

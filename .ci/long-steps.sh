@@ -214,9 +214,10 @@ step_arm64() { emulate arm64 linux-arm64; }
 step mixed "one cluster of Linux x64, Windows and Arm64, whose leader is killed; skipped without namespaces"
 step_mixed() { emulate mixed win-x64 linux-arm64; }
 
-step embedded "the tests that depend on the engine, with -p:ActorEngine=Embedded"
+step embedded "the embedded engine's tests, and those that depend on the engine with -p:ActorEngine=Embedded"
 step_embedded() {
   local project status=0
+  test_embedded_engine || status=1
   enter_copy || return 1
   for project in Conformance Node Host MultiNode EndToEnd; do
     must_test dotnet test "tests/KvStore.$project.Tests" -c Release -p:ActorEngine=Embedded \

@@ -40,7 +40,7 @@ public sealed class SeedTests
     public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
 
     [Fact]
-    [Trait("Category", "Gate")]
+    [Trait("Category", "Slow")]
     public void Seeds_at_level_leader_without_faults_are_linearizable() =>
         Pass(Sweep, static seed => CalmPlan.Of(WithLeader(seed)), " --leader --calm");
 
@@ -50,7 +50,7 @@ public sealed class SeedTests
         Sweep, static seed => PlanGenerator.WithChunks(CalmPlan.Of(WithLeader(seed))), " --leader --chunks --calm");
 
     [Fact]
-    [Trait("Category", "Gate")]
+    [Trait("Category", "Slow")]
     public void Seeds_with_runs_and_patches_pass() =>
         Pass(Sweep, static seed => BulkPlan.Of(WithLeader(seed)), " --leader --bulk");
 
@@ -62,7 +62,7 @@ public sealed class SeedTests
         " --groups");
 
     [Fact]
-    [Trait("Category", "Gate")]
+    [Trait("Category", "Slow")]
     public void Seeds_with_lasting_faults_pass() =>
         Pass(Sweep, static seed => LivenessGenerator.Draw(seed), " --liveness");
 
