@@ -1,6 +1,7 @@
 namespace KvStore.MultiNode.Tests;
 
 /// <summary>Concurrent writes of the same keys: one of the two is lost, and none without a word.</summary>
+[Trait("Category", "Gate")]
 public sealed class ConflictSpecs : StoreSpec
 {
     private const int Keys = 10_000;

@@ -5,6 +5,7 @@ using System.Text;
 namespace KvStore.MultiNode.Tests;
 
 /// <summary>CLIENT TRACKING on real connections to one node, with writes on another.</summary>
+[Trait("Category", "Gate")]
 public sealed class TrackingSpecs : StoreSpec
 {
     [Fact]

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace KvStore.Commands.Tests.Keys;
 
 /// <summary>Commands over many keys, which let other clients have their turn.</summary>
+[Trait("Category", "Gate")]
 public sealed class SlicedCommandTests : IDisposable
 {
     private const int Keys = 60_000;

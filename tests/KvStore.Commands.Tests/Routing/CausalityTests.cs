@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Commands.Tests.Routing;
 
 /// <summary>A lock or a queue in the first group guards data in the second, whose replication is slow.</summary>
+[Trait("Category", "Gate")]
 public sealed class CausalityTests : IDisposable
 {
     private readonly TestGroups _groups = new(groups: 3);

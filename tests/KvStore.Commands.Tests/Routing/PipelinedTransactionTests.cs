@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests.Routing;
 
+[Trait("Category", "Gate")]
 public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
 {
     private const string Increment = "MULTI; INCR n; EXEC";

@@ -4,6 +4,7 @@ using KvStore.Commands.Views;
 namespace KvStore.Commands.Tests.Sharing;
 
 /// <summary>Subscriber counts across nodes, and the links that carry them.</summary>
+[Trait("Category", "Gate")]
 public sealed class PeerLinksTests
 {
     private readonly LinkedNodes _nodes = new(3);

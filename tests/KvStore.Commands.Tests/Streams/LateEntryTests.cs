@@ -6,6 +6,7 @@ using KvStore.Core.TestKit;
 namespace KvStore.Commands.Tests.Streams;
 
 /// <summary>Entries that reach a node after its consumer group has read past them.</summary>
+[Trait("Category", "Gate")]
 public sealed class LateEntryTests : IDisposable
 {
     private const string Read = "XREADGROUP GROUP g c STREAMS s >";

@@ -6,6 +6,7 @@ using KvStore.Core.Storage;
 namespace KvStore.Commands.Tests.Strings;
 
 /// <summary>Random writes to one string, in and between its forms, compared with a byte array.</summary>
+[Trait("Category", "Gate")]
 public sealed class ChunkedStringPropertyTests : IDisposable
 {
     private const int MaxBytes = 12 * Chunks.Bytes;

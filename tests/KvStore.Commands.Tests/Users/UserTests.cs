@@ -6,6 +6,7 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Tests.Users;
 
 /// <summary>What the answers of single commands don't show of users.</summary>
+[Trait("Category", "Gate")]
 public sealed class UserTests : IDisposable
 {
     private readonly TestStore _store = new();

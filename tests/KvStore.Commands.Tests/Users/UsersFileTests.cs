@@ -4,6 +4,7 @@ using KvStore.Commands.Users;
 namespace KvStore.Commands.Tests.Users;
 
 /// <summary>ACL SAVE and ACL LOAD.</summary>
+[Trait("Category", "Gate")]
 public sealed class UsersFileTests : IDisposable
 {
     private readonly TestStore _store = new();

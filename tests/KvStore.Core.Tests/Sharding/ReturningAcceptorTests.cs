@@ -2,6 +2,7 @@ using KvStore.Core.Replication.Context;
 
 namespace KvStore.Core.Tests.Sharding;
 
+[Trait("Category", "Gate")]
 public sealed class ReturningAcceptorTests
 {
     [Fact]

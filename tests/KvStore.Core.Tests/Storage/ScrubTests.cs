@@ -9,6 +9,7 @@ namespace KvStore.Core.Tests.Storage;
 /// <summary>
 /// The scrub finds what changed by itself, and never takes for that what the keyspace was told to change.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class ScrubTests : IDisposable
 {
     private readonly Keyspace _keyspace = new(hashSeed: 42);
@@ -16,7 +17,6 @@ public sealed class ScrubTests : IDisposable
     public void Dispose() => _keyspace.Dispose();
 
     [Fact]
-    [Trait("Category", "Gate")]
     public void No_change_between_two_steps_of_the_scrub_is_taken_for_a_corruption()
     {
         // Keys of one slot, so that one partition grows from 16 buckets to 256 and is emptied, while it is scrubbed.

@@ -7,6 +7,7 @@ namespace KvStore.EndToEnd.Tests.Clients;
 
 /// <summary>A read that renews a sliding entry, while another application removes or replaces the entry.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait("Category", "Gate")]
 public sealed class CacheRenewalTests(SharedCluster cluster)
 {
     private static readonly DistributedCacheEntryOptions Sliding = new() { SlidingExpiration = TimeSpan.FromHours(10) };

@@ -16,6 +16,7 @@ namespace KvStore.EndToEnd.Tests.Clients;
 /// What ASP.NET Core keeps in Redis by Microsoft's package: a cache, and the sessions of visitors; and the store's own.
 /// </summary>
 [Collection(nameof(SharedCluster))]
+[Trait("Category", "Gate")]
 public sealed class DistributedCacheTests(SharedCluster cluster)
 {
     [Fact]

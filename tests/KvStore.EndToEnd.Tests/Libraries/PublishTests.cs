@@ -6,6 +6,7 @@ namespace KvStore.EndToEnd.Tests.Libraries;
 
 /// <summary>Publish/subscribe through StackExchange.Redis, with a subscriber on each node.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait("Category", "Gate")]
 public sealed class PublishTests(SharedCluster cluster)
 {
     [Fact]

@@ -12,6 +12,7 @@ namespace KvStore.EndToEnd.Tests.Libraries;
 
 /// <summary>SignalR's Redis backplane: a web server on each node, and a browser on each server.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait("Category", "Gate")]
 public sealed class SignalRTests(SharedCluster cluster)
 {
     [Fact]

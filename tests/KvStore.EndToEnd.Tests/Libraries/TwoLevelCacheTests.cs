@@ -10,6 +10,7 @@ namespace KvStore.EndToEnd.Tests.Libraries;
 
 /// <summary>Caches with a level in memory and a level in Redis, as three applications with a node each.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait("Category", "Gate")]
 public sealed class TwoLevelCacheTests(SharedCluster cluster) : IAsyncLifetime
 {
     private readonly List<ServiceProvider> _applications = [];

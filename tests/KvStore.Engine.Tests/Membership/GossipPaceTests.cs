@@ -4,7 +4,6 @@ using KvStore.Hocon;
 
 namespace KvStore.Engine.Tests.Membership;
 
-[Trait("Category", "Gate")]
 public sealed class GossipPaceTests() : TestKit(ActorEngine.Defaults(HoconObject.Empty).Render() + Settings)
 {
     private const string Settings = """

@@ -8,6 +8,7 @@ using KvStore.Simulator.Runs;
 namespace KvStore.Simulator.Tests.Checks;
 
 /// <summary>Which checks a run gets after a fork or a failover.</summary>
+[Trait("Category", "Gate")]
 public sealed class JudgementTests
 {
     /// <summary>Two groups of one node in memory. The second gets slots, and loses its only copy of them.</summary>

@@ -8,6 +8,7 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Replication.Entries;
 
+[Trait("Category", "Gate")]
 public sealed class ConflictTests
 {
     [Fact]

@@ -15,6 +15,7 @@ public sealed class ForgetReasonTests
     [InlineData(4 * MiB, 0, 2_000, 2)]
     [InlineData(0, 16 * MiB, 8, 3)]
     [InlineData(0, 16 * MiB, 200, 2)]
+    [Trait("Category", "Gate")]
     public void Tombstones_are_a_reason_only_once_they_fill_the_memory(long limit, long machine, int bytes, int voters)
     {
         using var stage = new AbsenceStage(durable: false, memoryBytes: limit, with: settings =>

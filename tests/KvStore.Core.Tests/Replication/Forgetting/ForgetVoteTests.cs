@@ -4,6 +4,7 @@ using static KvStore.Core.Tests.Replication.Forgetting.AbsenceStage;
 
 namespace KvStore.Core.Tests.Replication.Forgetting;
 
+[Trait("Category", "Gate")]
 public sealed class ForgetVoteTests
 {
     [Fact]

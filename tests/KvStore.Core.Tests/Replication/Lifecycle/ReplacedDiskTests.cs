@@ -7,6 +7,7 @@ using KvStore.Core.Tests.Replication.Tombstones;
 namespace KvStore.Core.Tests.Replication.Lifecycle;
 
 /// <summary>All nodes stop, and some start first with empty disks and take writes.</summary>
+[Trait("Category", "Gate")]
 public sealed class ReplacedDiskTests
 {
     [Theory]

@@ -11,6 +11,7 @@ namespace KvStore.Core.Tests.Replication.Returning;
 /// <summary>
 /// A replica that was left behind gives up what it has and joins anew; one that was only away does not.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class RebuildTests
 {
     [Theory]

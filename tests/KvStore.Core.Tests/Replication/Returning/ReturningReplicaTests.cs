@@ -22,6 +22,7 @@ public sealed class ReturningReplicaTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void One_that_was_only_dead_sets_nothing_aside()
     {
         using var stage = new AbsenceStage();
@@ -39,6 +40,7 @@ public sealed class ReturningReplicaTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Writes_that_two_forgotten_replicas_share_are_merged_once()
     {
         using var stage = new AbsenceStage(replicas: 5);
@@ -62,6 +64,7 @@ public sealed class ReturningReplicaTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Gate")]
     public void The_later_writes_of_a_side_win_although_its_earlier_ones_are_merged_too(bool areApart)
     {
         using var stage = new AbsenceStage(replicas: 5);
@@ -89,6 +92,7 @@ public sealed class ReturningReplicaTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Gate")]
     public void Fields_that_it_has_replaced_or_let_expire_stay_gone_beside_later_ones(bool isReplaced)
     {
         using var stage = new AbsenceStage();
@@ -116,6 +120,7 @@ public sealed class ReturningReplicaTests
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(false, true)]
+    [Trait("Category", "Gate")]
     public void Its_libraries_and_indexes_are_merged_too(bool mergesWrites, bool hasWritten)
     {
         using var stage = new AbsenceStage(with: s => s with { MergesOnReturn = mergesWrites });
@@ -139,6 +144,7 @@ public sealed class ReturningReplicaTests
     [InlineData(MergeObstacle.Setting)]
     [InlineData(MergeObstacle.OldProtocol)]
     [InlineData(MergeObstacle.Flush)]
+    [Trait("Category", "Gate")]
     public void If_it_may_not_merge_it_applies_nothing_and_sets_all_aside(MergeObstacle obstacle)
     {
         using var stage = new AbsenceStage(with: settings => settings with
@@ -165,6 +171,7 @@ public sealed class ReturningReplicaTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void A_power_cut_before_the_refusal_is_logged_does_not_lead_to_a_merge()
     {
         using var stage = new AbsenceStage();
@@ -189,6 +196,7 @@ public sealed class ReturningReplicaTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void One_without_a_log_serves_although_it_cannot_write_the_file()
     {
         using var stage = new AbsenceStage(durable: false, with: static s => s with { MergesOnReturn = false });
@@ -203,6 +211,7 @@ public sealed class ReturningReplicaTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Writes_that_only_a_silent_peer_shares_are_merged()
     {
         using var stage = new AbsenceStage(replicas: 5);
@@ -221,6 +230,7 @@ public sealed class ReturningReplicaTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void A_flush_is_reported_and_not_repeated()
     {
         using var stage = new AbsenceStage();

@@ -7,6 +7,7 @@ using KvStore.Core.TestKit;
 namespace KvStore.Core.Tests.Replication.Time;
 
 /// <summary>The wall clock of a running replica steps, and its monotonic clock does not.</summary>
+[Trait("Category", "Gate")]
 public sealed class ClockStepTests
 {
     private const long StepMs = 600_000;

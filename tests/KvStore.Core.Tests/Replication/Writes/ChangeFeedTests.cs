@@ -9,6 +9,7 @@ using KvStore.Core.Tests.Sharding;
 namespace KvStore.Core.Tests.Replication.Writes;
 
 /// <summary>A listener learns of every committed change, and of no other.</summary>
+[Trait("Category", "Gate")]
 public sealed class ChangeFeedTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(TestSeed.Value, 4)];

@@ -6,6 +6,7 @@ using KvStore.Core.Tests.Storage;
 namespace KvStore.Core.Tests.Replication.Writes;
 
 /// <summary>Two replicas get the same writes, and only one of them takes the shortcut for plain collections.</summary>
+[Trait("Category", "Gate")]
 public sealed class PlainCollectionTests
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(TestSeed.Value, 20)];

@@ -5,6 +5,7 @@ using KvStore.Core.TestKit;
 namespace KvStore.Core.Tests.Replication.Writes;
 
 /// <summary>A replica that evicts knows of the reads on its peers.</summary>
+[Trait("Category", "Gate")]
 public sealed class SharedReadsTests
 {
     private static readonly string Value = new('v', 1_000);
