@@ -71,7 +71,16 @@ internal static class ThreeNodes
         ]);
 
     private static Task<List<Figure>> CompareCommitsAsync(Bench bench) => CompareAsync(
-        bench, Commits, Committing, [.. CommittedWrites, AtLeader(OneClient with { Command = "get" }), .. Jobs()]);
+        bench,
+        Commits,
+        Committing,
+        [
+            .. CommittedWrites,
+            AtLeader(OneClient with { Command = "get" }),
+            AtFollower(OneClient with { Command = "get" }),
+            AtFollower(Set with { Command = "get" }),
+            .. Jobs(),
+        ]);
 
     private static async Task<List<Figure>> CompareDelayedAsync(Bench bench)
     {

@@ -24,7 +24,7 @@ internal sealed partial record Workload
                 "SET P=1, 102,400 bytes, 1,000 keys",
                 .. Jobs,
             ]),
-        .. Rows("commits", Linearizable, [SyncingRedis], [.. Commits, "GET P=1, one client", .. Jobs]),
+        .. Rows("commits", Linearizable, [SyncingRedis], [.. Commits, .. Reads, .. Jobs]),
         .. Rows("delay", ThreeLogs, [ReplicatedRedis], Writes),
         .. Rows("delay", Linearizable, [SyncingRedis], Commits.Select(static row => $"linearizable {row}")),
         .. Rows("memory", "KvStore", ["Garnet"], ["SET P=64"]),
@@ -43,6 +43,9 @@ internal sealed partial record Workload
     ];
 
     private static string[] Commits => ["SET P=1, one client", "SET P=1", "SET P=16"];
+
+    private static string[] Reads =>
+        ["GET P=1, one client", "GET P=1, one client, through a follower", "GET P=1, through a follower"];
 
     private static string[] Jobs => [$"{JobLoad.BullMQ}, through a follower", $"{JobLoad.Sidekiq}, through a follower"];
 

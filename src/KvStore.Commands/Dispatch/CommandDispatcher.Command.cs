@@ -48,7 +48,7 @@ public sealed partial class CommandDispatcher
     {
         var waiting = context.Session.Waiting;
         // It has not begun, so pauses, locks and rounds hold it like a new command.
-        if (waiting is ReplyClaim)
+        if (waiting is ReplyClaim or ReadWait)
             context.Session.Waiting = null;
         var relayed = context.Session.Routes is null ? null : Remote.Replies.Resume(batch, ref context);
         var resumed = relayed ?? waiting switch

@@ -91,6 +91,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             return false;
         session.UpdateLevels();
         (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
+        session.Read = null;
         (session.DeletesOnLeader, session.QueriesOnLeader, session.DeletesHere) = (false, false, false);
         return true;
     }
@@ -179,9 +180,9 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             || (session.Waiting is null && !session.IsInRounds && UsesLocalKeys(session)
                 && _dueFields.RunSlice(batch, commands: 1, session)));
 
-    // Above level leader, a client's own batch only sends its commands and relays their replies.
+    // Above level leader, a client's own batch relays the replies of a round, unless it reads as a follower.
     private static bool UsesLocalKeys(ClientSession session) =>
-        session.Levels.Read <= ConsistencyLevel.Leader || session.Remote is not null;
+        session.Levels.Read <= ConsistencyLevel.Leader || session.Remote is not null || session.Read is not null;
 
     // Prefetches the keys of the next commands into the processor's cache.
     [MethodImpl(MethodImplOptions.NoInlining)]

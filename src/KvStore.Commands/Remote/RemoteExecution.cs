@@ -35,6 +35,8 @@ public sealed class RemoteExecution
     private readonly Scatterer _scatterer;
     private readonly NodeCalls _nodeCalls;
     private readonly RemoteTracking _tracking;
+    private readonly FollowerReads _reads;
+    private readonly Func<bool> _holdsReads;
     private long _tickedMs;
     private long _lastClient;
 
@@ -60,9 +62,11 @@ public sealed class RemoteExecution
         _scatterer = new(replica.Groups, targets, writer, _retries);
         _nodeCalls = new(replica.Groups, targets, _outgoing, writer);
         _tracking = new(replica.Groups, tracking, targets, writer);
+        _reads = new(parts, _transport);
+        _holdsReads = () => parts.Waiters.HasOffers || waiters.HasReadyForRound || parts.Removals.Count > 0;
         Router = new(
             replica, placement, admission, blocked, targets, _retries, writer,
-            new(replica, placement, admission, targets, writer), _scatterer, _nodeCalls);
+            new(replica, placement, admission, targets, writer), _scatterer, _nodeCalls, _reads);
         Replies = new(
             parts.Executor, parts.Statistics, blocked, replica.Leadership.Forwards, targets, _retries, reads,
             _scatterer);
@@ -109,6 +113,9 @@ public sealed class RemoteExecution
         _outgoing.Settle();
         _repeats.Settle();
         _retries.Settle();
+        _reads.Settle();
+        if (_replica.Quorum.ReadAnswers.AreDue)
+            _transport.RequestFlush();
     }
 
     /// <summary>Takes the next session whose batch must run, until <see cref="RemoteSession.OnExecuted"/>.</summary>
@@ -118,7 +125,10 @@ public sealed class RemoteExecution
     /// <param name="beforeRound">Called before those commands run, which may take long.</param>
     public void Flush(Action? beforeRound = null)
     {
-        // First, so that the requests of this node's own clients join the round.
+        _reads.Flush();
+        if (_replica.Quorum.ReadAnswers.AreDue)
+            _replica.Quorum.ReadAnswers.Send(_replica.Groups.Map.Epoch, _holdsReads());
+        // Before the round, so that the requests of this node's own clients join it.
         FlushLinks();
         _incoming.Settle();
         if (_rounds.HasWork)

@@ -249,6 +249,9 @@ public sealed class ClientSession
     /// <summary>The read barriers that the current batch has repeated.</summary>
     internal int ExtraBarriers { get; set; }
 
+    /// <summary>The position for the batch's linearizable reads, until it sends a command elsewhere.</summary>
+    internal ReadWait? Read { get; set; }
+
     /// <summary>Its writes that ran on other nodes of this group.</summary>
     internal ForwardedWrites ForwardedWrites => field ??= new ForwardedWrites();
 

@@ -188,6 +188,26 @@ public sealed unsafe partial class Keyspace
             : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;
     }
 
+    /// <summary>True only if nothing under a key was written after a clock, or has expired by a time.</summary>
+    internal bool IsSettled(ReadOnlySpan<byte> key, ulong clock, long nowMs)
+    {
+        if (FlushVersion.Clock > clock || HasFieldDeadlines(key))
+            return false;
+        var place = Find(key, out var partition);
+        var members = partition.MembersOf(place.Key);
+        if (place.Exists && place.Read(_codec) is var own
+            && (own.WrittenClock > clock || (own.Kind == EntryKind.Value && !members.HasLiveString(nowMs))))
+            return false;
+        for (var set = members.First; set.Exists; set = set.Next)
+        {
+            // The sums of a small collection take a walk.
+            if ((clock != ulong.MaxValue && set.Sums.Newest.Clock > clock)
+                || (set.HasValues && members.MayHaveExpired(set, nowMs)))
+                return false;
+        }
+        return members.Rule.Version.Clock <= clock && !members.HasLapsed;
+    }
+
     /// <inheritdoc cref="Expirer.LapsedMembers"/>
     public (ulong Clock, bool HasMissing) LapsedMembers(ReadOnlySpan<byte> key)
     {

@@ -15,6 +15,8 @@ namespace KvStore.Protocol.Peer;
 /// TailRequest  head, from 8
 /// TailPart     head, part
 /// Decided      head, number 8, dependencies
+/// ReadQuestion replica 8, registry 8, number 8
+/// ReadAnswer   head, asker 8, number 8, votes 1, (0 | 1, applied, committed 16, durable, time 8, epoch 8, holds 1)
 /// name         number 8, term 16
 /// </code>
 /// </summary>
@@ -42,6 +44,9 @@ internal static class QuorumFormats
             Write,
             static (ref from) => new(from.Incarnation(), from.UInt64(), from.Stamp(), from.Number(), from.Vector()),
             static m => SizeOf(m, m.Dependencies, entry: null)),
+        new ByteFormat<PeerMessage, ReadQuestion>(
+            (byte)'{', Write, static (ref from) => new(from.Incarnation(), from.UInt64(), from.Number())),
+        new ByteFormat<PeerMessage, ReadAnswer>((byte)'}', Write, ReadAnswer),
     ];
 
     private enum EntryForm : byte
@@ -62,6 +67,38 @@ internal static class QuorumFormats
         to.UInt64(message.Registry);
         to.Version(message.Term);
     }
+
+    private static void Write(ByteWriter to, ReadQuestion message)
+    {
+        to.Incarnation(message.Replica);
+        to.UInt64(message.Registry);
+        to.Int64(message.Number);
+    }
+
+    private static void Write(ByteWriter to, ReadAnswer message)
+    {
+        WriteHead(to, message);
+        to.Incarnation(message.Asker);
+        to.Int64(message.Number);
+        to.Flag(message.Votes);
+        to.Flag(message.Position is not null);
+        if (message.Position is not { } position)
+            return;
+        to.Vector(position.Applied);
+        to.Int64(position.Committed.Number);
+        to.UInt64(position.Committed.Clock);
+        to.Vector(position.Durable);
+        to.Int64(position.NowMs);
+        to.Int64(position.MapEpoch);
+        to.Flag(position.HoldsReads);
+    }
+
+    private static ReadAnswer ReadAnswer(ref ByteReader from) => new(
+        from.Incarnation(), from.UInt64(), from.Stamp(), from.Incarnation(), from.Number(), from.Flag(),
+        from.Flag() ? ReadPosition(ref from) : null);
+
+    private static ReadPosition ReadPosition(ref ByteReader from) =>
+        new(from.Vector(), new(from.Number(), from.UInt64()), from.Vector(), from.Int64(), from.Number(), from.Flag());
 
     private static void Write(ByteWriter to, Decided message)
     {

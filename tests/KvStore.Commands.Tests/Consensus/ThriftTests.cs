@@ -33,7 +33,7 @@ public sealed class ThriftTests : RoundSpec
     public void A_round_asks_only_the_last_majority_and_all_replicas_get_its_entry()
     {
         Client.Lines("INCR k").ShouldBe("2");
-        Client.Lines("GET k").ShouldBe("2");
+        Connect("n1").Lines("GET k").ShouldBe("2");
 
         _asked.ShouldBe([_quick, _quick]);
         OnEachNode("GET k").ShouldBe(["2", "2", "2"]);

@@ -130,6 +130,11 @@ public sealed class PeerCodecTests
         new MessagePart(new(1), 2, (byte)'M', TotalBytes: 9, Offset: 3, new byte[] { 4, 5 }),
         new WindowProbe(new(1), 2, IsEcho: true),
         new Decided(new(1), Registry: 2, new(3, new(4)), Number: 5, VersionVector.Empty),
+        new ReadQuestion(new(1), Registry: 2, Number: 3),
+        new ReadAnswer(new(1), Registry: 2, new(3, new(4)), Asker: new(5), Number: 6, Votes: true, Position: null),
+        new ReadAnswer(
+            new(1), Registry: 2, new(3, new(4)), Asker: new(5), Number: 6, Votes: false,
+            new(new([new(new(7), new(8, 0))]), new(9, 10), new([new(new(7), new(6, 11))]), 12, 13, HoldsReads: true)),
         new KillScript(new(1), 2),
         new ForkNotice(new(1), new(2), Number: 3),
         new KeysRead([[1, 2], []]),

@@ -53,6 +53,7 @@ internal static class ReplicationSection
         info.Field("forwards_failed", leadership.Forwards.Failed);
         info.Field("forwards_pending", leadership.Forwards.Pending);
         info.Field("forwards_run", leadership.Forwards.Run);
+        info.Field("follower_reads", leadership.Forwards.LocalReads);
     }
 
     private static void WriteMutations(ReplicaCounters counters, InfoText info)

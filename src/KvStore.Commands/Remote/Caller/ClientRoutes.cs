@@ -143,6 +143,8 @@ internal sealed class ClientRoutes(
         (handle.Outcome, handle.Unrepeatable, handle.IsBarrier, handle.IsWithdrawn) = (null, 0, isBarrier, false);
         (handle.IsOptional, handle.HasScript, handle.TransferredKeys) = (false, false, null);
         handle.Items.Clear();
+        // The next read must not show an earlier state than this request does.
+        session.Read = null;
         Asked.Add(handle);
         _inFlight++;
         if (handle.Target != Target.Leader)

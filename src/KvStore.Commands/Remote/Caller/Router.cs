@@ -28,7 +28,8 @@ internal sealed class Router(
     RequestWriter writer,
     PipelineSender pipelines,
     Scatterer scatterer,
-    NodeCalls nodeCalls)
+    NodeCalls nodeCalls,
+    FollowerReads reads)
 {
     /// <summary>After this many, a batch reads anyway, so that a long repair cannot starve it.</summary>
     private const int MaxExtraBarriers = 32;
@@ -53,6 +54,8 @@ internal sealed class Router(
     {
         if (context.Session.Remote is not null)
             return HandBack(ref context, needsLeader: kind != VerdictKind.ToGroups);
+        if (kind == VerdictKind.ToRound && reads.Admit(batch, ref context) is { } local)
+            return local;
         if (placement.ReachOf(context.Spec) == Reach.Node)
             return nodeCalls.Start(ref context);
         if (placement.ReachOf(context.Spec) == Reach.AllNodes)

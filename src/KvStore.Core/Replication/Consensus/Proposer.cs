@@ -63,6 +63,13 @@ internal sealed class Proposer(
         return round;
     }
 
+    /// <summary>The term in which this replica has every earlier commit; null for none.</summary>
+    public Term? TermForReads()
+    {
+        EndIfOver();
+        return _term is { IsEstablished: true } && leadership.IsLeading ? _term : null;
+    }
+
     /// <summary>Asks the voters that the open round has left out.</summary>
     public void Hedge()
     {
@@ -199,6 +206,7 @@ internal sealed class Proposer(
         return new Round(++_lastRound, stream.Causality.Position(), entry)
         {
             Beyond = voter.Beyond(),
+            Vector = _term!.Durable is null ? null : stream.Origins.Vector(),
             StartedMs = context.ElapsedMs,
             OnCommitted = onCommitted,
         };

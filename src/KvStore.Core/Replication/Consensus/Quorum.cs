@@ -40,6 +40,8 @@ public sealed class Quorum
         _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream);
         Sequencer = new(
             context, peers, Electorate, leadership, _proposer, Tail, data.Writes, stream);
+        Reads = new(context, registrations, Electorate, leadership, Tail, stream, contents.Keyspace);
+        ReadAnswers = new(context, Electorate, Tail, _voter, _proposer, stream);
     }
 
     internal Tail Tail { get; }
@@ -48,6 +50,12 @@ public sealed class Quorum
 
     /// <summary>Commits the rounds of commands above level leader.</summary>
     public Sequencer Sequencer { get; }
+
+    /// <summary>Lets a follower serve linearizable reads.</summary>
+    public ReadIndex Reads { get; }
+
+    /// <summary>Answers the followers that do.</summary>
+    public ReadAnswers ReadAnswers { get; }
 
     /// <summary>Whether this replica votes at the levels above one.</summary>
     public bool IsVoting => Electorate.IsVoting;
@@ -158,6 +166,7 @@ public sealed class Quorum
         _voter.Tick();
         _proposer.Tick();
         _definitions.Tick();
+        Reads.Tick();
         Settle();
     }
 
@@ -177,6 +186,12 @@ public sealed class Quorum
                 break;
             case Promise { Term.Clock: 0 } answer:
                 Electorate.OnTail(answer);
+                break;
+            case ReadQuestion question:
+                ReadAnswers.Receive(question);
+                break;
+            case ReadAnswer answer:
+                Reads.Receive(answer);
                 break;
             case QuorumMessage answer:
                 _proposer.Receive(answer);
@@ -199,6 +214,7 @@ public sealed class Quorum
     {
         _voter.Settle();
         _proposer.Settle();
+        Reads.Settle();
     }
 
     private int CountPeers(long number, ForwardedWrites? forwarded, bool onDisk)

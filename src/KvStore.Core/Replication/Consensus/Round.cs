@@ -32,6 +32,9 @@ public sealed class Round
     /// <summary>The writes out of order that they may have read too.</summary>
     internal VersionVector Beyond { get; init; } = VersionVector.Empty;
 
+    /// <summary>Its position with clocks, if followers read.</summary>
+    internal VersionVector? Vector { get; init; }
+
     /// <summary>When it was first sent, on the replica's monotonic clock.</summary>
     internal long StartedMs { get; init; }
 

@@ -48,6 +48,9 @@ internal sealed class Term(VersionStamp stamp, ulong epoch)
     /// <summary>The number of the last mutation that was committed in this term.</summary>
     public long Committed { get; private set; }
 
+    /// <summary>The vector of the last committed round; null until a follower asks for it.</summary>
+    public VersionVector? Durable { get; set; }
+
     /// <summary>The registry under which the voters were last asked.</summary>
     public ulong Registry { get; set; }
 
@@ -74,6 +77,7 @@ internal sealed class Term(VersionStamp stamp, ulong epoch)
             "A round was committed twice, or without a majority.");
         round.State = RoundState.Committed;
         Committed = round.Entry?.Last ?? Committed;
+        Durable = round.Vector ?? Durable;
         Phase = Phase is Reproposing ? new Prepared() : new Idle();
     }
 

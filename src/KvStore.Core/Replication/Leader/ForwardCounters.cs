@@ -15,6 +15,9 @@ public sealed class ForwardCounters
     /// <summary>Requests of other nodes that ran here.</summary>
     public long Run { get; set; }
 
+    /// <summary>Linearizable reads that ran on this follower instead.</summary>
+    public long LocalReads { get; set; }
+
     /// <summary>Blocked commands that went on waiting although their leader was lost.</summary>
     public long OrphanedWaiters { get; set; }
 }

@@ -15,7 +15,7 @@ public static class ProtocolVersion
     /// <summary>Adds the messages and stored items of release 0.4.0, which keep data through lasting faults.</summary>
     public const byte LastingFaults = 16;
 
-    /// <summary>Adds the report of a peer's health.</summary>
+    /// <summary>Adds the report of a peer's health, and linearizable reads at followers.</summary>
     public const byte PeerHealth = 17;
 
     /// <summary>The oldest version that this build speaks. It is active until a cluster agrees on another.</summary>

@@ -1,0 +1,180 @@
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Consensus;
+
+/// <summary>
+/// Lets a follower serve linearizable reads from its own keyspace, as Raft's ReadIndex does. One question at a time
+/// fetches the leader's position for all reads that arrived before it. The follower confirms the term itself, so among
+/// three voters that takes one round trip. docs/internals/consensus.md shows why it is safe.
+/// </summary>
+public sealed class ReadIndex
+{
+    private readonly ReplicaContext _context;
+    private readonly Registrations _registrations;
+    private readonly Electorate _electorate;
+    private readonly Leadership _leadership;
+    private readonly Tail _tail;
+    private readonly MutationStream _stream;
+    private readonly Keyspace _keyspace;
+
+    // The answers to the open question by sender; null for one that has not come.
+    private readonly Dictionary<IncarnationId, ReadAnswer?> _answers = [];
+    private (ReadQuestion Question, IncarnationId Leader, long SinceMs)? _open;
+    private (ReadQuestion Question, ReadPosition Position)? _reached;
+
+    // The result of SettledClock, until the next input or the next write of this replica.
+    private (ulong Clock, long OwnNumber)? _settled;
+
+    internal ReadIndex(
+        ReplicaContext context,
+        Registrations registrations,
+        Electorate electorate,
+        Leadership leadership,
+        Tail tail,
+        MutationStream stream,
+        Keyspace keyspace)
+    {
+        (_context, _registrations, _electorate, _leadership) = (context, registrations, electorate, leadership);
+        (_tail, _stream, _keyspace) = (tail, stream, keyspace);
+    }
+
+    /// <summary>The number of the next question. A read that arrives now needs this one or a later one.</summary>
+    public long Next { get; private set; } = 1;
+
+    /// <summary>The questions up to this number are answered or given up.</summary>
+    public long Ended { get; private set; }
+
+    /// <summary>False on the leader, and while the last question is overdue: reads then go to a round.</summary>
+    public bool IsAvailable => _leadership.Followed is not null && !(_open?.Question.Number <= Ended)
+        && _context.Stage.IsServing && _context.ActiveProtocol >= ProtocolVersion.PeerHealth;
+
+    /// <summary>True if no question is in flight.</summary>
+    public bool MayAsk => _open is null;
+
+    private IncarnationId Self => _context.Identity.Incarnation;
+
+    private int Majority => (_electorate.Size / 2) + 1;
+
+    /// <summary>Sends the next question, if <see cref="MayAsk"/>.</summary>
+    public void Ask()
+    {
+        var question = new ReadQuestion(Self, _electorate.Registry, Next++);
+        if (_leadership.Followed is not { } leader || question.Registry == 0)
+        {
+            Ended = question.Number;
+            return;
+        }
+
+        _open = (question, leader, _context.RunningMs);
+        _answers.Clear();
+        _answers[leader] = null;
+        if ((_electorate.IsVoting ? 1 : 0) + (_electorate.Find(leader) is null ? 0 : 1) < Majority)
+        {
+            foreach (var voter in _electorate.Voters)
+                _answers[voter.Incarnation] = null;
+            _answers.Remove(Self);
+        }
+
+        SendToSilent(question);
+    }
+
+    /// <summary>A confirmed and applied position for the reads that needed a question; null for none.</summary>
+    public ReadPosition? PositionFor(long number) =>
+        _reached is var (question, position) && question.Number >= number
+        && question.Replica == Self && _context.Stage.IsServing
+            ? position
+            : null;
+
+    /// <summary>Whether a storage key is as it was at that position, is durable, and has nothing expired.</summary>
+    public bool IsCertain(ReadOnlySpan<byte> key)
+    {
+        var (position, ownNumber) = (_reached!.Value.Position, _stream.Origins.Pending.Last);
+        if (_settled?.OwnNumber != ownNumber)
+            _settled = (SettledClock(position), ownNumber);
+        return _keyspace.IsSettled(key, _settled.Value.Clock, Math.Max(position.NowMs, _context.NowMs))
+            && !(position.HoldsReads && _keyspace.CountMembers(key).Live > 0);
+    }
+
+    internal void Receive(ReadAnswer answer)
+    {
+        if (answer.Asker == Self && answer.Number == _open?.Question.Number && _answers.ContainsKey(answer.Replica))
+            _answers[answer.Replica] ??= answer;
+    }
+
+    /// <summary>Ends the open question once its outcome is known. Call it after each input.</summary>
+    internal void Settle()
+    {
+        _settled = null;
+        if (_open is not var (question, leader, _))
+            return;
+        if (_leadership.Followed != leader || question.Registry != _electorate.Registry)
+        {
+            End(question);
+        }
+        else if (_answers[leader] is { } answer)
+        {
+            if (answer.Registry != question.Registry || answer.Position is not { } position)
+                End(question);
+            else if (CountConfirming(answer.Term, question.Registry) >= Majority)
+                EndIfReached(question, position);
+            else if (!_answers.ContainsValue(null))
+                End(question);
+        }
+    }
+
+    /// <summary>Repeats an overdue question, and in the end leaves the waiting reads to the leader.</summary>
+    internal void Tick()
+    {
+        if (_open is not var (question, leader, sinceMs) || _context.RunningMs - sinceMs < _context.Settings.OverdueMs)
+            return;
+        SendToSilent(question);
+        if (_answers[leader]?.Position is { } position)
+            _stream.Causality.Fetch(position.Applied, leader);
+        if (_context.RunningMs - sinceMs >= _context.Times.PauseMs)
+            Ended = Next++;
+    }
+
+    private void SendToSilent(ReadQuestion question)
+    {
+        foreach (var (peer, answer) in _answers)
+        {
+            if (answer is null)
+                _context.Outbox.SendWithoutData(peer, question);
+        }
+    }
+
+    private int CountConfirming(VersionStamp term, ulong registry)
+    {
+        var count = _electorate.MayVote(registry) && _tail.Promised <= term ? 1 : 0;
+        foreach (var answer in _answers.Values)
+            count += answer is { Votes: true } && answer.Registry == registry && answer.Term <= term ? 1 : 0;
+        return count;
+    }
+
+    private void EndIfReached(ReadQuestion question, ReadPosition position)
+    {
+        if (_tail.Committed < position.Committed.Number || !_stream.Causality.Covers(position.Applied))
+            return;
+        _reached = (question, position);
+        End(question);
+    }
+
+    private void End(ReadQuestion question) => (_open, Ended) = (null, Math.Max(Ended, question.Number));
+
+    // An origin stamps in the order of its numbers, so all that is here beyond a mark is above that mark's clock.
+    private ulong SettledClock(ReadPosition position)
+    {
+        var (origins, collected) = (_stream.Origins, _context.Watermark.Collected);
+        var own = position.Durable[Self];
+        var clock = origins.Pending.Last > own.Number ? own.Clock : ulong.MaxValue;
+        foreach (var (origin, progress) in origins.Others)
+        {
+            var mark = origin == _registrations.CommitOrigin ? position.Committed : position.Durable[origin];
+            if ((progress.Applied > mark.Number || progress.HoldsBeyond) && !collected[origin].IsClosed)
+                clock = Math.Min(clock, mark.Clock);
+        }
+
+        return clock;
+    }
+}
