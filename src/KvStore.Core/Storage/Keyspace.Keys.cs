@@ -188,7 +188,7 @@ public sealed unsafe partial class Keyspace
             : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;
     }
 
-    /// <summary>True only if nothing under a key was written after a clock, or has expired by a time.</summary>
+    /// <summary>True only if nothing under a key is newer than a clock, has expired or may be corrupt.</summary>
     internal bool IsSettled(ReadOnlySpan<byte> key, ulong clock, long nowMs)
     {
         if (FlushVersion.Clock > clock || HasFieldDeadlines(key))
@@ -205,7 +205,7 @@ public sealed unsafe partial class Keyspace
                 || (set.HasValues && members.MayHaveExpired(set, nowMs)))
                 return false;
         }
-        return members.Rule.Version.Clock <= clock && !members.HasLapsed;
+        return members.Rule.Version.Clock <= clock && !members.HasLapsed && !IsSuspect(place.Slot);
     }
 
     /// <inheritdoc cref="Expirer.LapsedMembers"/>

@@ -60,7 +60,7 @@ public sealed class FailoverTests : RoundSpec
     public void A_waiter_that_was_served_unseen_gets_that_element_from_the_next_leader()
     {
         var pusher = Connect("n2");
-        pusher.Lines("GET q");
+        pusher.Lines("DEL q");
         Client.Begin("BLPOP q 0");
         Nodes.Run(100);
         Nodes.Net.Loses = static (_, _, message) => message is LinkSegment { Address.IsFromCaller: false };

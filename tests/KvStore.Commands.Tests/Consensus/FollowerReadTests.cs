@@ -85,6 +85,31 @@ public sealed class FollowerReadTests : RoundSpec
     }
 
     [Fact]
+    public void A_follower_with_an_abandoned_history_forwards()
+    {
+        var other = new OriginMark(Follower.Quorum.Sequencer.Committed, Clock: 1UL << 62);
+
+        Rewrite("GET k", answer => answer with { Position = answer.Position! with { Committed = other } })
+            .ShouldBe(("1", Where.Leader));
+    }
+
+    [Fact]
+    public void A_flush_that_a_sync_session_brings_early_is_not_shown_without_the_rest_of_its_transaction()
+    {
+        var answer = HoldAnswerTo(Client, "GET k");
+        Nodes.Net.Loses = (_, to, message) => to == Follower.Incarnation && message is Mutations or TransferChunk;
+        _writer.Lines("MULTI", "FLUSHALL", "SET k 2", "EXEC");
+        Nodes.Net.Turn(Follower, static replica => replica.Administration.Repair());
+        Nodes.RunUntil(() => Follower.Data.KeyCount == 0);
+        Follower.Quorum.Reads.IsAvailable.ShouldBeTrue();
+
+        Nodes["n3"].Turn(() => Nodes["n3"].Receive(answer));
+        Heal();
+
+        Client.AwaitLines().ShouldBe("2");
+    }
+
+    [Fact]
     public void Two_voters_of_five_answer_no_read()
     {
         using var nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3", "n4", "n5");

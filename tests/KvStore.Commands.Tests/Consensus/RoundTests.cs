@@ -139,7 +139,7 @@ public sealed class RoundTests : RoundSpec
     public void Requests_that_arrive_during_a_round_share_the_next()
     {
         var clients = Enumerable.Range(0, 9).Select(i => Connect($"n{1 + (i % 3)}")).ToList();
-        clients.ForEach(static client => client.Lines("GET n"));
+        clients.ForEach(static client => client.Lines("DEL n"));
         var before = Nodes["n1"].Replica.Status.Counters.Rounds;
         ProposeOnly(Client, "INCR n");
         clients.ForEach(static client => client.Begin("INCR n"));

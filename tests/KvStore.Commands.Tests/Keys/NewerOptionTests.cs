@@ -40,6 +40,10 @@ public sealed class NewerOptionTests
         nodes.Run(5_500);
 
         client.Lines("GET k", "OBJECT IDLETIME k", "TOUCH k", "OBJECT IDLETIME k").ShouldBe("v 5 1 0");
+        // At linearizable, a write takes the whole pipeline to the leader.
+        client.Lines("SET k v");
+        nodes.Run(3_000);
+        client.Lines("GET k", "OBJECT IDLETIME k", "TOUCH k", "OBJECT IDLETIME k", "DEL k").ShouldBe("v 3 1 0 1");
     }
 
     // The replies are those of Valkey 9.1.

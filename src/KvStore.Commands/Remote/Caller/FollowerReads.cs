@@ -81,11 +81,11 @@ internal sealed class FollowerReads(CommandParts parts, LinkTransport transport)
             _index.Ask();
     }
 
-    // The others depend on the leader's clock or statistics, on a cursor, or on keys that they do not name.
+    // The others depend on the leader's clock, on a cursor, or on keys that they do not name.
     private static bool IsEligible(CommandSpec spec, Reach reach) =>
         reach is Reach.Keys or Reach.EachKey && spec.Has(CommandFlags.ReadOnly) && !spec.MayWrite
         && !spec.Has(CommandFlags.Blocking | CommandFlags.Watches)
-        && spec.Name.Split('|')[0] is not ("ttl" or "pttl" or "xpending" or "xinfo" or "object" or "sort_ro");
+        && spec.Name.Split('|')[0] is not ("ttl" or "pttl" or "xpending" or "xinfo" or "sort_ro");
 
     private ReadWait Join(ClientSession session)
     {

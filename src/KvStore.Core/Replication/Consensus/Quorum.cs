@@ -40,7 +40,7 @@ public sealed class Quorum
         _proposer = new(context, peers, Electorate, leadership, Tail, _large, _voter, stream);
         Sequencer = new(
             context, peers, Electorate, leadership, _proposer, Tail, data.Writes, stream);
-        Reads = new(context, registrations, Electorate, leadership, Tail, stream, contents.Keyspace);
+        Reads = new(context, registrations, Electorate, leadership, Tail, stream, contents);
         ReadAnswers = new(context, Electorate, Tail, _voter, _proposer, stream);
     }
 

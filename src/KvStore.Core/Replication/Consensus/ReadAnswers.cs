@@ -32,7 +32,7 @@ public sealed class ReadAnswers
     public void Send(long mapEpoch, bool holdsReads)
     {
         var (term, position) = (_tail.Promised, (ReadPosition?)null);
-        if (_proposer.TermForReads() is { } own && _voter.Beyond().Count == 0)
+        if (_proposer.TermForReads() is { } own && _voter.Beyond().Count == 0 && !_stream.HasFlushBeyond)
         {
             _stream.PublishPending();
             term = own.Stamp;

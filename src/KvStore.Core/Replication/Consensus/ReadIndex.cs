@@ -1,4 +1,3 @@
-using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Consensus;
@@ -16,7 +15,7 @@ public sealed class ReadIndex
     private readonly Leadership _leadership;
     private readonly Tail _tail;
     private readonly MutationStream _stream;
-    private readonly Keyspace _keyspace;
+    private readonly Contents _contents;
 
     // The answers to the open question by sender; null for one that has not come.
     private readonly Dictionary<IncarnationId, ReadAnswer?> _answers = [];
@@ -33,10 +32,10 @@ public sealed class ReadIndex
         Leadership leadership,
         Tail tail,
         MutationStream stream,
-        Keyspace keyspace)
+        Contents contents)
     {
         (_context, _registrations, _electorate, _leadership) = (context, registrations, electorate, leadership);
-        (_tail, _stream, _keyspace) = (tail, stream, keyspace);
+        (_tail, _stream, _contents) = (tail, stream, contents);
     }
 
     /// <summary>The number of the next question. A read that arrives now needs this one or a later one.</summary>
@@ -76,7 +75,7 @@ public sealed class ReadIndex
             _answers.Remove(Self);
         }
 
-        SendToSilent(question);
+        Send(question);
     }
 
     /// <summary>A confirmed and applied position for the reads that needed a question; null for none.</summary>
@@ -92,14 +91,16 @@ public sealed class ReadIndex
         var (position, ownNumber) = (_reached!.Value.Position, _stream.Origins.Pending.Last);
         if (_settled?.OwnNumber != ownNumber)
             _settled = (SettledClock(position), ownNumber);
-        return _keyspace.IsSettled(key, _settled.Value.Clock, Math.Max(position.NowMs, _context.NowMs))
-            && !(position.HoldsReads && _keyspace.CountMembers(key).Live > 0);
+        return _contents.Keyspace.IsSettled(key, _settled.Value.Clock, Math.Max(position.NowMs, _context.NowMs))
+            && !(position.HoldsReads && _contents.Keyspace.CountMembers(key).Live > 0);
     }
 
     internal void Receive(ReadAnswer answer)
     {
-        if (answer.Asker == Self && answer.Number == _open?.Question.Number && _answers.ContainsKey(answer.Replica))
-            _answers[answer.Replica] ??= answer;
+        // A later position would only lengthen the wait.
+        if (answer.Asker == Self && answer.Number == _open?.Question.Number
+            && _answers.TryGetValue(answer.Replica, out var earlier) && earlier?.Position is null)
+            _answers[answer.Replica] = answer;
     }
 
     /// <summary>Ends the open question once its outcome is known. Call it after each input.</summary>
@@ -128,18 +129,18 @@ public sealed class ReadIndex
     {
         if (_open is not var (question, leader, sinceMs) || _context.RunningMs - sinceMs < _context.Settings.OverdueMs)
             return;
-        SendToSilent(question);
+        Send(question);
         if (_answers[leader]?.Position is { } position)
             _stream.Causality.Fetch(position.Applied, leader);
         if (_context.RunningMs - sinceMs >= _context.Times.PauseMs)
             Ended = Next++;
     }
 
-    private void SendToSilent(ReadQuestion question)
+    private void Send(ReadQuestion question)
     {
         foreach (var (peer, answer) in _answers)
         {
-            if (answer is null)
+            if (answer?.Position is null)
                 _context.Outbox.SendWithoutData(peer, question);
         }
     }
@@ -156,7 +157,9 @@ public sealed class ReadIndex
     {
         if (_tail.Committed < position.Committed.Number || !_stream.Causality.Covers(position.Applied))
             return;
-        _reached = (question, position);
+        // The same number with an earlier clock is of an abandoned history.
+        if (_tail.CommittedClock >= position.Committed.Clock)
+            _reached = (question, position);
         End(question);
     }
 
@@ -175,6 +178,6 @@ public sealed class ReadIndex
                 clock = Math.Min(clock, mark.Clock);
         }
 
-        return clock;
+        return _stream.HasFlushBeyond || _contents.BackdatedClock > clock ? 0 : clock;
     }
 }

@@ -59,6 +59,9 @@ internal sealed class Contents : IDisposable
     /// <summary>The keys that this replica's group owns. Clients' counts and scans leave the others out.</summary>
     public KeyRegion Owned { get; set; } = RangeSet.All;
 
+    /// <summary>When the last backdated tombstone of a member was written. Its collection does not show that.</summary>
+    public ulong BackdatedClock { get; set; }
+
     /// <summary>True while this replica sends some of its keys to another group.</summary>
     public bool IsSendingKeys { get; set; }
 
@@ -122,6 +125,8 @@ internal sealed class Contents : IDisposable
             ApplyRun(record, conflicts: null);
             return true;
         }
+        if (record.WrittenClock > record.Version.Clock && StorageKey.NamesMember(record.Key))
+            BackdatedClock = Math.Max(BackdatedClock, record.WrittenClock);
         Displaced.Known = record.Replaced;
         var outcome = Keyspace.Apply(record.Key, record.Entry, out previous, out _, Displaced);
         if (outcome == ApplyOutcome.Diverged)

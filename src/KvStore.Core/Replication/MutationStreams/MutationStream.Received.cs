@@ -12,6 +12,11 @@ internal sealed partial class MutationStream
     // chunk.
     private ulong LoadedClock => context.Stage.Source?.Clock ?? context.Watermark.Clock;
 
+    /// <summary>True if a sync session has brought a flush that no applied number stands for.</summary>
+    public bool HasFlushBeyond => contents.Keyspace.FlushVersion is var flush
+        && flush.Clock > context.Watermark.Clock && flush.Incarnation != context.Identity.Incarnation
+        && !(Origins.Find(flush.Incarnation)?.Mark.Clock >= flush.Clock);
+
     /// <summary>Whether no mutation of a version's origin up to its clock can still arrive.</summary>
     public bool HasAllBefore(VersionStamp version) =>
         version.Incarnation == context.Identity.Incarnation

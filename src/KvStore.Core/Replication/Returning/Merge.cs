@@ -177,6 +177,7 @@ internal sealed class Merge(
             clock = here.Version.Clock + 1;
         }
         Write(name, EntryView.Backdated(Stamp(write.Version with { Clock = clock }), clock));
+        contents.BackdatedClock = Math.Max(contents.BackdatedClock, Clock);
     }
 
     private VersionStamp Stamp(VersionStamp above)
