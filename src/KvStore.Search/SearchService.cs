@@ -35,6 +35,7 @@ public sealed class SearchService : ISearch, IDisposable
         (_parts, _catalog, _runs) = (parts, new(replica), new(host, parts.Views.Time));
         _cursors = new(parts.Views.Time, replica.Incarnation.GetHashCode(),
             schema => _catalog.Schemas.Contains(schema, ReferenceEqualityComparer.Instance));
+        parts.Memory.AddGauge(() => _cursors.Bytes);
         _indexes = new(_catalog, parts.Views, host);
         var served = replica.Groups.Served;
         replica.Groups.MapChanged += (_, _) =>

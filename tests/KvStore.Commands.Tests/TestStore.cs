@@ -31,7 +31,8 @@ internal sealed class TestStore : IDisposable
         IScripts? scripts = null,
         IReadOnlyDictionary<string, UserRules>? users = null,
         Replica? replica = null,
-        CommandTable? table = null)
+        CommandTable? table = null,
+        MemoryBudget? memory = null)
     {
         table ??= StoreCommands.Table;
         Limits = limits ?? RequestLimits.Default;
@@ -63,7 +64,7 @@ internal sealed class TestStore : IDisposable
             Scripts = scripts ?? new TestScripts(),
             Subscriptions = Channels.Subscriptions,
         };
-        Parts = new CommandParts(table, views, Limits);
+        Parts = new CommandParts(table, views, Limits) { Memory = memory ?? new() };
         Dispatcher = new CommandDispatcher(Parts);
         KeyEvents = new SharedKeyEvents(new PeerLinks(() => Replica.ElapsedMs, 1024, 1024), Replica);
         Notifier = new KeyspaceNotifier(Parts, Channels.Subscriptions, Replica, KeyEvents) { Events = default };

@@ -69,6 +69,9 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         }
         if (waited?.TryTakeTurn() == false)
             return waited.TryLeaveWithPushes() ? BatchStatus.OutputFull : BatchStatus.Suspended;
+        if (_memory.IsShort(ownBytes: 0) && waited is null && !IsInScript
+            && batch.Output.Claim is ReplyClaim claim && claim.TryWaitAhead())
+            return BatchStatus.Suspended;
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
         _blocking = TryBegin(batch, session) && session.Remote is null ? _longScripts.Blocking : null;

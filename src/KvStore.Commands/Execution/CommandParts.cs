@@ -69,7 +69,11 @@ public sealed class CommandParts
     public CommandExecutor Executor { get; }
 
     /// <summary>The node's budget for its clients' bytes.</summary>
-    public MemoryBudget Memory { get; init; } = new();
+    public MemoryBudget Memory
+    {
+        get;
+        init => (field = value).AddGauge(() => Waiters.Bytes + Tracking.Table.Bytes);
+    } = new();
 
     /// <summary>The counts and times of commands.</summary>
     public CallStatistics Statistics { get; }

@@ -12,9 +12,12 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
     /// <summary>A reply that is sent to another node is copied this often.</summary>
     private const int Copies = 3;
 
+    private readonly List<Func<long>> _gauges = [];
     private long _replyBytes;
     private long _requestBytes;
     private long _inputBytes;
+    private long _pushBytes;
+    private long _sampledBytes;
     private int _waitingReplies;
     private bool _isOverdrawn;
 
@@ -22,7 +25,7 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
     public long LimitBytes => limitBytes;
 
     /// <summary>The bytes that are held or reserved.</summary>
-    public long UsedBytes => ReplyBytes + Volatile.Read(ref _requestBytes) + Volatile.Read(ref _inputBytes);
+    public long UsedBytes => ConnectionBytes + Volatile.Read(ref _sampledBytes);
 
     /// <summary>The connections that wait for room for a reply.</summary>
     public int WaitingReplies => Volatile.Read(ref _waitingReplies);
@@ -30,7 +33,7 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
     /// <summary>True if reads wait for memory that only the end of a stalled client would free.</summary>
     public bool NeedsRepliesBack => WaitingReplies > 0 && IsExhausted;
 
-    /// <summary>True if the input that was read ahead has filled its share.</summary>
+    /// <summary>True if the input that awaits execution has filled its share.</summary>
     public bool IsInputShort => Volatile.Read(ref _inputBytes) >= limitBytes / 4;
 
     /// <summary>The input of the one pipeline that may exceed that share.</summary>
@@ -47,16 +50,24 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
 
     internal bool HasRoomForReply => ReplyBytes < ReplyShareBytes;
 
-    /// <summary>True if more replies would endanger the heap. A small budget alone disconnects nobody.</summary>
-    internal bool IsExhausted => ReplyBytes >= Math.Max(limitBytes, heapLimitBytes / 4);
+    /// <summary>More replies, or pushes, endanger the heap. A small budget alone disconnects nobody.</summary>
+    internal long DangerBytes { get; } = Math.Max(limitBytes, heapLimitBytes / 4);
+
+    internal bool IsExhausted => ReplyBytes >= DangerBytes;
+
+    internal long PushBytes => Volatile.Read(ref _pushBytes);
+
+    private long ConnectionBytes =>
+        ReplyBytes + PushBytes + Volatile.Read(ref _requestBytes) + Volatile.Read(ref _inputBytes);
 
     private long ReplyShareBytes => limitBytes / 2;
 
     private long ReplyBytes => Volatile.Read(ref _replyBytes);
 
-    /// <summary>Takes the pass from a client that is slow to read. Call it on the store's turn.</summary>
+    /// <summary>Samples the gauges, and takes the pass from a slow reader. Call it on the store's turn.</summary>
     public void Tick()
     {
+        Volatile.Write(ref _sampledBytes, LinkBytes() + _gauges.Sum(static gauge => gauge()));
         if (!IsExhausted)
             PassHolder = null;
     }
@@ -64,14 +75,22 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
     /// <summary>Counts more bytes of large requests, or fewer.</summary>
     public void AddRequests(long bytes) => Interlocked.Add(ref _requestBytes, bytes);
 
-    /// <summary>Counts more bytes that were read ahead, or fewer.</summary>
+    /// <summary>Counts more bytes of other input, or fewer.</summary>
     public void AddInput(long bytes) => Interlocked.Add(ref _inputBytes, bytes);
+
+    /// <summary>Counts more connections that wait for room for a reply, or fewer.</summary>
+    public void AddWaitingReplies(int count) => Interlocked.Add(ref _waitingReplies, count);
 
     /// <summary>Lets one pipeline at a time exceed the share, so that incomplete ones cannot deadlock.</summary>
     public bool TryOverdraw() => !Interlocked.Exchange(ref _isOverdrawn, value: true);
 
     /// <summary>Lets the next pipeline exceed the share.</summary>
     public void EndOverdraft() => Volatile.Write(ref _isOverdrawn, value: false);
+
+    /// <summary>Counts memory that waiting would not free, at each tick. Call it on the store's turn.</summary>
+    internal void AddGauge(Func<long> bytes) => _gauges.Add(bytes);
+
+    internal void AddPushes(long bytes) => Interlocked.Add(ref _pushBytes, bytes);
 
     internal void AddReplies(long bytes)
     {
@@ -80,13 +99,11 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
             WakeStore?.Invoke();
     }
 
-    internal void AddWaitingReplies(int count) => Interlocked.Add(ref _waitingReplies, count);
-
     /// <summary>Whether a long reply must queue. Its own bytes do not count, so one can always proceed.</summary>
     internal bool IsShort(long ownBytes) => WaitingReplies > 0 || ReplyBytes - ownBytes >= ReplyShareBytes;
 
     /// <summary>The last resort for replies that do not queue. Direct ones leave room for the others.</summary>
     internal bool FitsHeap(long bytes, long ownBytes, bool isDirect) =>
-        UsedBytes - ownBytes + LinkBytes()
+        ConnectionBytes - ownBytes + LinkBytes()
         <= Math.Max(isDirect ? (heapLimitBytes / 2) - bytes : heapLimitBytes - (Copies * bytes), heapLimitBytes / 4);
 }

@@ -6,8 +6,8 @@ namespace KvStore.Commands.Execution;
 /// <summary>
 /// One connection's replies in the <see cref="MemoryBudget"/>, and the suspension of a command that waits for room.
 /// A local read is rolled back once its reply turns out to be long. A forwarded read reserves room before it is
-/// sent, by the size of the last replies. A waiting connection holds no reply, so waiting cannot deadlock. Used by
-/// the owner of the batch.
+/// sent, by the size of the last replies. Any other command waits before its batch runs, if its last reply was long.
+/// A waiting connection holds no reply, so waiting cannot deadlock. Used by the owner of the batch.
 /// </summary>
 public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSession session)
     : IReplyClaim, ISuspension
@@ -31,6 +31,10 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     // The batch's Next while the command that has waited runs; otherwise 0.
     private int _turnAt;
 
+    // The last command that had a long reply and cannot be rolled back, until the connection has waited for it.
+    private CommandSpec? _longCommand;
+    private bool _waitsAhead;
+
     /// <inheritdoc/>
     public bool IsOver => budget.HasRoomForReply || MayTakePass || _isAbandoned
         || (_lostPlaces >= MaxLostPlaces && !budget.IsExhausted);
@@ -52,13 +56,19 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
 
     private bool IsRepeatable =>
         session is { Waiting: null, Transaction: null, Routes: not { HasRead: true } }
-        && !IsJoining && batch.Next > 0 && batch[batch.Next - 1].Command is CommandSpec { ExecutesOthers: false } spec
+        && !IsJoining && IsPlainRead;
+
+    private CommandSpec? Running => batch.Next > 0 ? batch[batch.Next - 1].Command as CommandSpec : null;
+
+    private bool IsPlainRead => Running is { ExecutesOthers: false } spec
         && spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Blocking | CommandFlags.Query);
 
     /// <inheritdoc/>
     public void Admit(int sizeBytes, int valueBytes, bool isDirect)
     {
         var (canWait, isRemote) = (isDirect && IsRepeatable, session.Remote is not null);
+        if (!isRemote && !IsPlainRead)
+            _longCommand = Running;
         if (canWait && !isRemote && !HasTurn && budget.IsShort(Bytes))
             throw new ReplyTooLongException { LackingBytes = sizeBytes, CanWait = true };
         if (valueBytes > LargeValueBytes && (isRemote || !canWait) && !budget.FitsHeap(sizeBytes, Bytes, isDirect))
@@ -96,6 +106,21 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
         return count > 0;
     }
 
+    /// <summary>Queues a batch that repeats the command with the long reply. Call it while memory is short.</summary>
+    internal bool TryWaitAhead()
+    {
+        if (_longCommand is null || batch.Output.Length > 0
+            || session is not { Waiting: null, Routes: not { HasReplies: true } })
+            return false;
+        for (var at = batch.Next; at < batch.Count && !_waitsAhead; at++)
+            _waitsAhead = ReferenceEquals(batch[at].Command, _longCommand);
+        if (!_waitsAhead)
+            return false;
+        session.Waiting = this;
+        Enqueue();
+        return true;
+    }
+
     /// <summary>Joins the queue, which is the store's list of suspended batches.</summary>
     internal void Enqueue()
     {
@@ -117,6 +142,8 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
         if (!budget.HasRoomForReply)
             budget.PassHolder = this;
         (_turnAt, _lostPlaces) = (batch.Next + 1, 0);
+        if (_waitsAhead)
+            (_waitsAhead, _longCommand, session.Waiting) = (false, null, null);
         return true;
     }
 
@@ -137,7 +164,8 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>Reserves room for the replies to a request; false if it must wait before it is sent.</summary>
     internal bool TryReserve(CommandSpec spec)
     {
-        if (_expectedBytes <= ReplyBuffer.RetainedBytes || !spec.Has(CommandFlags.ReadOnly))
+        if (_expectedBytes <= ReplyBuffer.RetainedBytes
+            || !(spec.Has(CommandFlags.ReadOnly) || (HasTurn && !spec.Has(CommandFlags.Blocking))))
             return true;
         if (!HasTurn && session is { Waiting: null, Routes.HasReplies: false } && budget.IsShort(Bytes))
             return false;
@@ -167,6 +195,6 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     {
         if (isQueued != _isQueued)
             budget.AddWaitingReplies(isQueued ? 1 : -1);
-        _isQueued = isQueued;
+        (_isQueued, session.SlowedBy) = (isQueued, isQueued ? SlowReason.Memory : SlowReason.None);
     }
 }

@@ -27,6 +27,9 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
     private long _retryAtMs = nowMs;
     private bool _owesAcknowledgement;
 
+    // The part of MessageBytes that was sent before the update in flight.
+    private long _markedBytes;
+
     public long Epoch => epoch;
 
     public long PeerEpoch => peerEpoch;
@@ -35,11 +38,16 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
 
     public ChangeQueue Queue { get; } = new();
 
+    /// <summary>The published messages that no acknowledged update has followed yet.</summary>
+    public long MessageBytes { get; set; }
+
     /// <summary>True if <see cref="Begin"/> is due.</summary>
-    public bool NeedsUpdate => _inFlight is null && (_sent == 0 || Queue.OldestChange != long.MaxValue);
+    public bool NeedsUpdate => _inFlight is null
+        && (_sent == 0 || Queue.OldestChange != long.MaxValue || MessageBytes >= PeerLinks.MarkBytes);
 
     /// <summary>Whether the peer has acknowledged a change and all before it.</summary>
-    public bool HasAcknowledged(long change) => (_inFlight is null ? Queue.OldestChange : _oldestInFlight) > change;
+    public bool HasAcknowledged(long change) =>
+        Queue.OldestChange > change && (_inFlight is null || _oldestInFlight > change);
 
     /// <summary>For how long the message in flight has gone unanswered.</summary>
     public long SilentMs(long atMs) => _inFlight is null ? 0 : atMs - _waitingSinceMs;
@@ -47,7 +55,7 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
     /// <summary>Puts the next update in flight.</summary>
     public void Begin(IReadOnlyList<SharedItem> items, long oldestChange, long atMs)
     {
-        (_inFlight, _oldestInFlight) = (items, oldestChange);
+        (_inFlight, _oldestInFlight, _markedBytes) = (items, oldestChange, MessageBytes);
         _waitingSinceMs = _retryAtMs = atMs;
         _sent++;
     }
@@ -56,7 +64,7 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
     public bool Receive(SharedUpdate update)
     {
         if (update.Acknowledged == _sent && _sent > 0)
-            _inFlight = null;
+            (_inFlight, MessageBytes, _markedBytes) = (null, MessageBytes - _markedBytes, 0);
         _owesAcknowledgement |= update.Sequence > 0;
         if (update.Sequence != _received + 1)
             return false;

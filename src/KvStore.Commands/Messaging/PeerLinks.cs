@@ -22,6 +22,15 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     /// <summary>A peer that is further behind than this starts over with a full copy.</summary>
     public const long MaxQueuedBytes = 16 << 20;
 
+    /// <summary>The message window: a tenth of a second at 200 Mbit/s, and far below the transport's queue.</summary>
+    public const long WindowBytes = 2 << 20;
+
+    /// <summary>An update follows this much of published messages, so its acknowledgement covers them.</summary>
+    public const long MarkBytes = WindowBytes / 8;
+
+    /// <summary>Publishers go on without a peer that has left an update unanswered for this long.</summary>
+    public const long PatienceMs = 2 * MaxWaitMs;
+
     private readonly Dictionary<SharedKind, ISharedState> _stateByKind = [];
     private readonly List<ISharedState> _states = [];
     private readonly Dictionary<IncarnationId, PeerLink> _links = [];
@@ -32,6 +41,26 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
 
     /// <summary>The number of the last change that was announced to any peer.</summary>
     public long LastChange { get; private set; }
+
+    /// <summary>Says which peers publishers should wait for.</summary>
+    public Func<IncarnationId, bool> IsHealthy { get; set; } = static _ => true;
+
+    /// <summary>True while publishers should wait.</summary>
+    public bool IsWindowFull { get; private set; }
+
+    /// <summary>The peers that keep the message window full.</summary>
+    public IEnumerable<IncarnationId> AwaitedPeers => _links.Keys.Where(peer => IsAwaited(peer, _links[peer]));
+
+    /// <summary>Counts published messages that have just been sent to a peer.</summary>
+    public void CountMessages(IncarnationId peer, long bytes)
+    {
+        if (!_links.TryGetValue(peer, out var link))
+            return;
+        link.MessageBytes += bytes;
+        IsWindowFull |= IsAwaited(peer, link);
+        if (link.NeedsUpdate)
+            Announced?.Invoke();
+    }
 
     /// <summary>Adds a part of the state, before the first link begins.</summary>
     public void Add(ISharedState state)
@@ -97,14 +126,19 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
             Greet(peer.Key);
         }
         var nowMs = elapsedMs();
-        foreach (var link in _links.Values)
+        IsWindowFull = false;
+        foreach (var (peer, link) in _links)
         {
             if (link.NeedsUpdate)
                 BeginUpdate(link, nowMs);
             if (link.TakeMessage(self, nowMs) is { } message)
                 send(message);
+            IsWindowFull |= IsAwaited(peer, link);
         }
     }
+
+    private bool IsAwaited(IncarnationId peer, PeerLink link) =>
+        link.MessageBytes >= WindowBytes && link.SilentMs(elapsedMs()) < PatienceMs && IsHealthy(peer);
 
     private void Greet(IncarnationId peer) => _links.Add(peer, new(peer, ++_lastEpoch, peerEpoch: 0, elapsedMs()));
 

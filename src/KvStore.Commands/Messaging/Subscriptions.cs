@@ -22,6 +22,9 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     /// <summary>A subscription costs this beside its name, or names of no length would be free.</summary>
     private const int EntryBytes = 128;
 
+    /// <summary>Queueing a message for a subscriber takes a node about as long as receiving this much.</summary>
+    private const int DeliveryBytes = 16;
+
     private readonly SubscriptionIndex[] _kinds = [new(), new(), new()];
 
     // Subscriptions to Sentinel's events on its port. They get no message of an application, and peers are not told.
@@ -33,6 +36,12 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
 
     /// <inheritdoc/>
     public long CutOff { get; private set; }
+
+    /// <summary>The cost of all published messages to the other nodes: their bytes and their deliveries.</summary>
+    public long PublishedBytes { get; private set; }
+
+    /// <summary>Counts the pushes that wait.</summary>
+    public PushMemory Memory { get; set; } = new(new(), static () => []);
 
     /// <summary>True while a connection is told of every command.</summary>
     internal bool HasMonitors => _monitors.Count > 0;
@@ -52,8 +61,10 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     /// <inheritdoc/>
     public long Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
     {
+        var elsewhere = Peers.CountReceivers(isSharded, channel);
+        PublishedBytes += channel.Length + message.Length + (DeliveryBytes * (elsewhere + 1L));
         host.Forward(isSharded, channel, message);
-        return Deliver(isSharded, channel, message) + Peers.CountReceivers(isSharded, channel);
+        return Deliver(isSharded, channel, message) + elsewhere;
     }
 
     /// <inheritdoc/>
@@ -240,7 +251,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
 
     private void Push(ClientSession session, byte[] message)
     {
-        if (session.Pushes?.TryAdd(message) == false)
+        if (session.Pushes is { } queue && !Memory.TryAdd(queue, session.PushFormat, message))
             _overrun.Add(session);
         else if (session.Waiting is not null)
             host.RetrySuspended(session);
@@ -249,20 +260,25 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     // Not while its subscriptions are gone over.
     private void CloseOverrun()
     {
-        if (_overrun.Count == 0)
+        if (_overrun.Count == 0 && !Memory.IsExhausted)
             return;
-        foreach (var session in _overrun)
-        {
-            // It may have been to get the message more than once.
-            if (session is { Closing: true, IsListener: false })
-                continue;
-            session.Closing = true;
-            CutOff++;
-            host.OnCutOff(session, session.Pushes!.Bytes);
-            session.Pushes.CutOff();
-            Leave(session);
-        }
+        _overrun.ForEach(Close);
         _overrun.Clear();
+        foreach (var session in Memory.IsExhausted ? Memory.Behind.TakeWhile(_ => Memory.IsExhausted) : [])
+            Close(session);
+    }
+
+    private void Close(ClientSession session)
+    {
+        // It may have been to get the message more than once.
+        if (session is { Closing: true, IsListener: false })
+            return;
+        session.Closing = true;
+        CutOff++;
+        host.OnCutOff(session, session.Pushes!.Bytes);
+        session.Pushes.Discard();
+        session.Pushes.CutOff();
+        Leave(session);
     }
 
     private void Count(ClientSession session) => session.Subscribed(new SubscriptionCounts(

@@ -151,6 +151,9 @@ public sealed class ClientSession
     /// </summary>
     public ISuspension? Announcement { get; set; }
 
+    /// <summary>The reason for which flow control holds it now. Written by the owner of its batch.</summary>
+    public SlowReason SlowedBy { get; set; }
+
     /// <summary>Where messages of channels go; null for a connection that is sent nothing but replies.</summary>
     public PushQueue? Pushes { get; init; }
 

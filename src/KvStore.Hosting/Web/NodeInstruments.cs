@@ -75,6 +75,8 @@ internal sealed class NodeInstruments : IDisposable
         Gauge("clients.limit", "Maximum number of client connections.", static s => s.Clients.Limit);
         Gauge("clients.blocked", "Clients blocked on a command.", static s => s.Clients.Blocked);
         Gauge("clients.subscribed", "Clients with subscriptions.", static s => s.Clients.Subscribed);
+        Gauges("clients.slowed", "Clients that flow control holds, by reason.", static s =>
+            s.Slowed.Select(static slowed => Labelled(slowed.Count, "reason", slowed.Reason)));
         Counter("connections", "Connections accepted.", static s => s.Clients.Received);
         Counter("connections.rejected", "Connections rejected at the limit.", static s => s.Clients.Rejected);
         Counters("connections.ended", "Connections closed by the node, by reason.", static s =>

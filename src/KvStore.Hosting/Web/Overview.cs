@@ -23,10 +23,14 @@ internal sealed record Overview(
     public static Overview Of(NodeStatus status, TimeSpan silence, long nowMs) => new(
         PageModel.Of(status, silence, nowMs),
         [.. Concerns.All(status).Where(static c => !c.IsAdvice)],
-        [.. Concerns.All(status).Where(static c => c.IsAdvice)],
+        [.. Concerns.All(WithoutClientNames(status)).Where(static c => c.IsAdvice)],
         status.Shards is null ? [] : GroupLine.All(status.Shards),
         status.Shards is null ? [] : SlotRuns(status.Shards),
         status.Shards is { IsRebalancing: true } shards ? RebalanceLine.Of(shards) : null);
+
+    // Every user may read the overview. The list of clients, to which the advice links, needs a permission.
+    private static NodeStatus WithoutClientNames(NodeStatus status) =>
+        status with { Slowed = [.. status.Slowed.Select(static slowed => slowed with { Clients = [] })] };
 
     private static List<SlotRun> SlotRuns(ShardStatus shards)
     {

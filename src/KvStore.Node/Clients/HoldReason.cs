@@ -8,7 +8,7 @@ internal enum HoldReason
     /// <summary>A batch would write, and the clock reservation that its versions need is not synced yet.</summary>
     ClockReservation,
 
-    /// <summary>A batch would write, and the peers are too far behind.</summary>
+    /// <summary>A batch would write or publish, and the peers are too far behind.</summary>
     WriteWindow,
 
     /// <summary>The next command of a batch waits for something: a snapshot to end, or peers to have a write.</summary>

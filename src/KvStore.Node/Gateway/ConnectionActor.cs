@@ -45,8 +45,6 @@ internal sealed class ConnectionActor : ActorBase
     {
         (_gateway, _transport) = (gateway, client.Transport);
         (_idle, _executing, _sending) = (Idle, Executing, Sending);
-        _claim = new InputClaim(Self, _transport, gateway);
-        _input = new ConnectionInput(_transport, _claim, gateway);
         _pushes = new ConnectionPushes(Self, gateway);
         var nowMs = gateway.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var session = new ClientSession(client.Id, $"{client.Remote}", $"{client.Local}", nowMs)
@@ -60,6 +58,8 @@ internal sealed class ConnectionActor : ActorBase
             PortShift = client.PortShift,
             IsSocketClosed = _transport.IsClosedByClient,
         };
+        _claim = new InputClaim(Self, session, _transport, gateway);
+        _input = new ConnectionInput(_transport, _claim, gateway);
         _batch = new ConnectionBatch(session, Self, gateway);
     }
 
@@ -179,6 +179,7 @@ internal sealed class ConnectionActor : ActorBase
         {
             case Sent:
                 Commands.Output.Clear();
+                _pushes.OnSent();
                 Proceed(_afterSend);
                 return true;
             case CheckTimeouts when _input.OnSendStalled(Session, Waited):
@@ -253,7 +254,7 @@ internal sealed class ConnectionActor : ActorBase
             _ => Next.Pushes,
         };
         if (Commands.Output.Length > 0)
-            SendOutput(next);
+            Send(Commands.Output.Bytes.AsMemory(0, Commands.Output.Length), next);
         else
             Proceed(next);
     }
@@ -264,8 +265,8 @@ internal sealed class ConnectionActor : ActorBase
             Close();
         else if (next == Next.RestOfBatch)
             Execute();
-        else if (next == Next.Pushes && _pushes.TryTakePortion(Commands))
-            SendOutput(Next.Input);
+        else if (next == Next.Pushes && _pushes.TryTakePortion(Commands, out var portion))
+            Send(portion, Next.Input);
         else
             ServeInput();
     }
@@ -289,9 +290,9 @@ internal sealed class ConnectionActor : ActorBase
         {
             Refuse(error);
         }
-        else if (_pushes.TryTakePortion(Commands))
+        else if (_pushes.TryTakePortion(Commands, out var portion))
         {
-            SendOutput(Next.Input);
+            Send(portion, Next.Input);
         }
         else
         {
@@ -316,8 +317,6 @@ internal sealed class ConnectionActor : ActorBase
         Become(_executing);
         _batch.Submit();
     }
-
-    private void SendOutput(Next next) => Send(Commands.Output.Bytes.AsMemory(0, Commands.Output.Length), next);
 
     private void Send(ReadOnlyMemory<byte> bytes, Next next)
     {

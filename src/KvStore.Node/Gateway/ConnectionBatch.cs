@@ -51,6 +51,7 @@ internal sealed class ConnectionBatch(ClientSession session, IActorRef connectio
         if (Interlocked.Decrement(ref _holders) > 0)
             return false;
         (Commands.Output.Claim as ReplyClaim)?.Release();
+        session.Pushes?.Discard();
         gateway.Clients.Leave(session.Id);
         if (session.IsRemembered)
             gateway.Store.Tell(new ClientGone(session), ActorRefs.NoSender);

@@ -40,6 +40,9 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
     // What the registry counts for this connection.
     private long _countedBytes;
 
+    // The part of that in the budget's share for input. A request with a claim is counted there instead.
+    private long _budgetBytes;
+
     // The size of the open transaction after the last batch.
     private long _queuedBytes;
 
@@ -147,6 +150,7 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
         if (more == 0 && !isLarge)
             return null;
         _countedBytes += more;
+        CountInBudget();
         var error = !gateway.Clients.TryHold(more, session.IsSpared) && claim.Bytes == 0 ? TooMuchInput
             : (isLarge || _countedBytes > MaxBytesBeforeLogin) && HasToLogIn(session) ? NotLoggedIn
             : null;
@@ -163,13 +167,27 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
         claim.Release();
         gateway.Clients.TryHold(-_countedBytes);
         _countedBytes = 0;
+        CountInBudget();
     }
+
+    private void CountInBudget()
+    {
+        var bytes = claim.Bytes > 0 && !claim.IsWaiting ? 0 : Math.Max(0, _countedBytes - ReadAhead.LightBytes);
+        if (bytes != _budgetBytes)
+            gateway.Clients.Memory.AddInput(bytes - _budgetBytes);
+        _budgetBytes = bytes;
+    }
+
+    // While memory is short, all but light requests take turns like the large ones.
+    private bool NeedsTurn(long bytes, ClientSession session) => bytes > RequestLimits.LargeRequestBytes
+        || (_parser.AnnouncedBytes > ReadAhead.LightBytes
+            && (claim.Bytes > 0 || (gateway.Clients.Memory.IsInputShort && !HasToLogIn(session))));
 
     private bool MayParse(CommandBatch batch, ClientSession session)
     {
         var bytes = _parser.AnnouncedBytes + _queuedBytes;
         _parser.ReservedBytes = 0;
-        if (bytes <= RequestLimits.LargeRequestBytes || session.IsSpared || (_hasLostTurn && IsWithinEarlierLimits))
+        if (!NeedsTurn(bytes, session) || session.IsSpared || (_hasLostTurn && IsWithinEarlierLimits))
             return true;
         // Earlier commands, such as AUTH, run first.
         if (batch.Count > 0 || (_queuedBytes == 0 && HasToLogIn(session)) || !claim.TryCover(bytes))

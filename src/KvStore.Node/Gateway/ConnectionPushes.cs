@@ -9,9 +9,6 @@ namespace KvStore.Node.Gateway;
 internal sealed class ConnectionPushes(IActorRef connection, GatewayEnvironment gateway)
     : PushQueue(gateway.Settings.SubscriberBytes)
 {
-    /// <summary>Pushes are sent in portions, so that what the client does not take stays where it is counted.</summary>
-    private const int PortionBytes = 64 * 1024;
-
     // Since when more than the soft limit waits; null while it does not.
     private long? _behindSince;
 
@@ -20,17 +17,17 @@ internal sealed class ConnectionPushes(IActorRef connection, GatewayEnvironment 
 
     private bool IsBehind => Bytes > gateway.Settings.SubscriberSoftBytes;
 
-    /// <summary>Moves the next portion to the empty output of a batch; false if there is none.</summary>
-    public bool TryTakePortion(CommandBatch batch)
+    /// <summary>Takes the next portion, which may use the empty output of a batch; false if there is none.</summary>
+    public bool TryTakePortion(CommandBatch batch, out ReadOnlyMemory<byte> portion)
     {
+        portion = default;
         if (!AreQueued)
             return false;
-        BeginTaking();
-        MoveTo(batch.Reply, PortionBytes);
+        portion = TakePortion(batch);
         AreQueued = Bytes > 0;
         if (!IsBehind)
             _behindSince = null;
-        return batch.Output.Length > 0;
+        return !portion.IsEmpty;
     }
 
     /// <summary>Whether the soft limit has been exceeded for too long. Call it with each check of timeouts.</summary>

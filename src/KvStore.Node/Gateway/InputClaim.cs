@@ -1,9 +1,11 @@
+using KvStore.Commands.Sessions;
 using KvStore.Node.Clients;
 
 namespace KvStore.Node.Gateway;
 
 /// <summary>One connection's share of <see cref="LargeRequests"/>. Its client is not read while it waits.</summary>
-internal sealed class InputClaim(IActorRef connection, IClientTransport transport, GatewayEnvironment gateway)
+internal sealed class InputClaim(
+    IActorRef connection, ClientSession session, IClientTransport transport, GatewayEnvironment gateway)
 {
     /// <summary>A client that sends less for several seconds has stalled.</summary>
     private const int ProgressBytes = 256 * 1024;
@@ -62,6 +64,7 @@ internal sealed class InputClaim(IActorRef connection, IClientTransport transpor
     {
         if (!isWaiting)
             CountGranted();
+        session.SlowedBy = isWaiting ? SlowReason.Memory : SlowReason.None;
         if (isWaiting != IsWaiting)
             transport.Pause(IsWaiting = isWaiting);
     }

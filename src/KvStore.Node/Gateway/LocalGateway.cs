@@ -9,6 +9,8 @@ namespace KvStore.Node.Gateway;
 /// <summary>Connects callers in this process to the gateway without a socket.</summary>
 internal sealed class LocalGateway(GatewayEnvironment environment, ClientListener listener) : ILocalGateway
 {
+    private readonly BufferClaims _buffers = new(environment.Clients.Memory, environment.Time);
+
     /// <inheritdoc/>
     public bool NeedsLogin => environment.Clients.NeedsLogin();
 
@@ -38,6 +40,9 @@ internal sealed class LocalGateway(GatewayEnvironment environment, ClientListene
         _ = listener.AdmitAsync(server, server, self, self, shown: null, network: null);
         return client;
     }
+
+    /// <inheritdoc/>
+    public IBufferClaim ClaimBuffer() => _buffers.Open();
 
     private ClientEnd Open(EndPoint? remote, EndPoint? local, X509Certificate2? certificate, bool isBackup)
     {

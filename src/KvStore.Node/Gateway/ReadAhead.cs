@@ -9,7 +9,7 @@ namespace KvStore.Node.Gateway;
 internal sealed class ReadAhead(MemoryBudget budget)
 {
     /// <summary>A connection may always have this much, which the budget does not count.</summary>
-    private const int LightBytes = 64 * 1024;
+    public const int LightBytes = 64 * 1024;
 
     /// <summary>Enough for a client that reads its replies. One read must not reach it.</summary>
     private const int UsualBytes = ReadSize.MaxBytes + (256 * 1024);

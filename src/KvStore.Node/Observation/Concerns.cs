@@ -146,6 +146,8 @@ public static class Concerns
             yield return new("clients",
                 $"{clients.Connected} clients are connected; kv.gateway.max-clients is {clients.Limit}",
                 "look for leaks in CLIENT LIST, or raise the limit", "clients");
+        foreach (var slowed in status.Slowed.Where(static figure => figure.Count > 0))
+            yield return slowed.ToConcern();
     }
 
     private static string MemoryRemedy(NodeStatus status) =>

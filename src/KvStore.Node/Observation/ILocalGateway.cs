@@ -32,6 +32,16 @@ public interface ILocalGateway
 
     /// <summary>Opens such a connection as a stream. Its writes wait, so the caller must read meanwhile.</summary>
     Stream OpenStream() => throw new NotSupportedException("This gateway has no streams.");
+
+    /// <summary>Counts what the caller buffers for one request in the memory budget; null if there is none.</summary>
+    IBufferClaim? ClaimBuffer() => null;
+}
+
+/// <summary>A buffer's part of the memory budget, until it is disposed. One caller may use it at a time.</summary>
+public interface IBufferClaim : IDisposable
+{
+    /// <summary>Notes that the buffer has reached a size, and waits until it may grow further.</summary>
+    Task CoverAsync(long sizeBytes, CancellationToken cancellation);
 }
 
 /// <summary>The client's end of an in-memory connection. Writes never wait, so the caller must bound them.</summary>

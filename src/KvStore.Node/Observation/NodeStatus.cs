@@ -49,6 +49,9 @@ public sealed record NodeStatus
     /// <summary>The connections.</summary>
     public required ClientFigures Clients { get; init; }
 
+    /// <summary>The clients that flow control holds, for each reason.</summary>
+    public IReadOnlyList<SlowedFigure> Slowed { get; init; } = [];
+
     /// <summary>The data.</summary>
     public required DataFigures Data { get; init; }
 

@@ -11,6 +11,7 @@ internal sealed class LinkDriver
     private readonly IActorRef _store;
     private readonly Shard _shard;
     private readonly GroupRelay _otherGroups;
+    private IncarnationId[] _peers = [];
     private IncarnationId[] _outsiders = [];
     private bool _isFlushQueued;
 
@@ -21,10 +22,22 @@ internal sealed class LinkDriver
         Links = new PeerLinks(() => shard.Replica.ElapsedMs, settings.MessageBytes, settings.LongestMessageBytes)
         {
             Announced = QueueFlush,
+            IsHealthy = node => _outsiders.Contains(node)
+                || shard.Replica.Health.Describe(NameOf(node)) is ("healthy", _),
         };
     }
 
     public PeerLinks Links { get; }
+
+    /// <summary>The names of the nodes for which publishers wait.</summary>
+    public IEnumerable<string> AwaitedNodes => Links.AwaitedPeers.Select(NameOf);
+
+    /// <summary>Counts published messages that were sent to the whole group.</summary>
+    public void CountBroadcast(long bytes)
+    {
+        foreach (var peer in _peers)
+            Links.CountMessages(peer, bytes);
+    }
 
     /// <summary>Handles a message about the links; false for any other.</summary>
     public bool Receive(object message)
@@ -42,10 +55,10 @@ internal sealed class LinkDriver
     /// <summary>Follows the live nodes of all groups, and repeats unanswered messages.</summary>
     public void Refresh()
     {
-        var peers = _shard.Replica.Status.Peers.Where(static p => p.Reachable).Select(static p => p.Replica);
+        _peers = [.. _shard.Replica.Status.Peers.Where(static p => p.Reachable).Select(static p => p.Replica)];
         _outsiders = [.. _shard.Replica.Groups.LiveOutsiders];
         _otherGroups.SetNodes(_outsiders);
-        Links.SetPeers([.. peers, .. _outsiders]);
+        Links.SetPeers([.. _peers, .. _outsiders]);
         Flush();
     }
 
@@ -55,6 +68,10 @@ internal sealed class LinkDriver
         if (heartbeat.Group != _shard.Replica.Groups.Name && !_outsiders.Contains(heartbeat.Replica))
             Refresh();
     }
+
+    private string NameOf(IncarnationId node) =>
+        _shard.Replica.Status.Peers.FirstOrDefault(peer => peer.Replica == node)?.Name
+        ?? _shard.Replica.Groups.Nodes.FirstOrDefault(other => other.Replica == node)?.Name ?? "";
 
     private void Flush() =>
         Links.Flush(_shard.Replica.Incarnation, update => _shard.Peers.Send(update.Receiver, update));

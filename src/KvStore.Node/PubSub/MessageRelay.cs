@@ -23,6 +23,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
     private readonly PublishedMessages.Collector _collector = new();
     private readonly bool _isClusterMode;
     private long _lastBatch;
+    private long _countedBytes;
     private bool _isForwardQueued;
     private bool _isRetryQueued;
 
@@ -31,6 +32,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
         (_store, _shard, _replica, _log, _isClusterMode) = (store, shard, shard.Replica, log, isClusterMode);
         Subscriptions = new Subscriptions(this);
         OtherGroups = new(Subscriptions, _replica.Administration.Settings.MessageBytes, SendOutside, QueueForward);
+        Driver = new(store, shard, OtherGroups);
         var causality = _replica.Leadership.Causality;
         // A loading node answers no reads, so its subscribers cannot see an old value.
         _inbox = new(position => !_replica.Ready || causality.Covers(position), causality.Fetch, Deliver);
@@ -41,6 +43,9 @@ internal sealed class MessageRelay : ISubscriptionsHost
 
     /// <summary>Collects the messages for other groups.</summary>
     public GroupRelay OtherGroups { get; }
+
+    /// <summary>Shares state with the other nodes, and learns how far they have taken the messages.</summary>
+    public LinkDriver Driver { get; }
 
     /// <summary>Handles a message about subscribers; false for any other.</summary>
     public bool Receive(object message)
@@ -68,17 +73,27 @@ internal sealed class MessageRelay : ISubscriptionsHost
     /// <summary>Delivers the messages whose writes have arrived.</summary>
     public void Release() => _inbox.Release(_replica.ElapsedMs);
 
-    public void Tick() => _inbox.Tick(_replica.ElapsedMs);
+    public void Tick()
+    {
+        _inbox.Tick(_replica.ElapsedMs);
+        _shard.Gate.Publishers.Tick();
+    }
 
     /// <inheritdoc/>
     public void Forward(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
     {
         if (!_shard.Peers.HasOthers)
+        {
+            _countedBytes = Subscriptions.PublishedBytes;
             return;
+        }
         var maxBytes = _replica.Administration.Settings.MessageBytes;
         if (_collector.Length + PublishedMessages.Collector.SizeOf(channel, message) > maxBytes)
             Send();
         _collector.Add(isSharded, channel, message);
+        // The window must see them, and a receiver delivers a batch in one turn.
+        if (Subscriptions.PublishedBytes - _countedBytes >= PeerLinks.MarkBytes)
+            Send();
         OtherGroups.Publish(isSharded, channel, message);
         QueueForward();
     }
@@ -105,6 +120,8 @@ internal sealed class MessageRelay : ISubscriptionsHost
         var position = _replica.Leadership.Causality.Position();
         var batch = new PublishedBatch(_replica.Incarnation, ++_lastBatch, position, _collector.Take());
         _shard.Peers.Broadcast(batch with { Dependencies = _replica.Groups.Dependencies.Position });
+        Driver.CountBroadcast(Subscriptions.PublishedBytes - _countedBytes);
+        _countedBytes = Subscriptions.PublishedBytes;
     }
 
     // To the receiver, this group's writes are those of another group.
@@ -113,6 +130,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
         var seen = VersionVector.Max(_replica.Leadership.Causality.Position(), _replica.Groups.Dependencies.Position);
         var batch = new PublishedBatch(_replica.Incarnation, ++_lastBatch, VersionVector.Empty, messages);
         _shard.Peers.Send(node, batch with { Dependencies = seen });
+        Driver.Links.CountMessages(node, messages.Length);
     }
 
     private void QueueForward()

@@ -46,6 +46,8 @@ internal sealed class NodeInfo(
     /// <summary>Writes <c>INFO doctor</c>. Its writer reads this object, so it is created later.</summary>
     public Action<InfoText>? AppendDoctor { get; set; }
 
+    public SlowedClients? Slowed { get; set; }
+
     public Action? RequestShutdown => endpoints.ShutdownRequested;
 
     public IUsersFile? UsersFile { get; } = settings.UsersFile is { } users ? new UsersFile(users) : null;
@@ -115,6 +117,7 @@ internal sealed class NodeInfo(
                 break;
             case "clients":
                 info.Field("clients_waiting_for_memory", clients.WaitingForMemory);
+                Slowed?.AppendInfo(info);
                 break;
             case "memory":
                 AppendSystemMemory(info);

@@ -44,7 +44,8 @@ internal sealed class NodeServices : IDisposable
             settings, node.Identity, node.Time, node.Clients, node.Endpoints, _replica, shard.Peers, log,
             cluster.Administration, node.Runtime, shard.Log, shard.Gate);
         Messages = new MessageRelay(store, shard, log, _info.IsClusterMode);
-        _links = new LinkDriver(store, shard, Messages.OtherGroups);
+        Messages.Subscriptions.Memory = new(node.Clients.Memory, () => node.Clients.Sessions);
+        _links = Messages.Driver;
         SharedSubscriptions.Connect(Messages.Subscriptions, Links);
         // A program that embeds the node may subscribe to the mutations.
         var keyEvents = new SharedKeyEvents(Links, _replica, alwaysPublishes: settings.Replica.PublishesAlone);
@@ -73,7 +74,7 @@ internal sealed class NodeServices : IDisposable
         _ = new MonitorFeed(Commands.Executor, Messages.Subscriptions);
         _reporter = new(
             settings, node.Endpoints, Commands, views, _replica, node.Clients, new(node, _replica, _info),
-            cluster.Events, cluster.Healing);
+            cluster.Events, cluster.Healing, _info.Slowed = new(node.Clients, shard, _links));
         _info.AppendDoctor = _reporter.AppendDoctor;
         JitWarmUp.RunOnce(settings, _info, views);
     }

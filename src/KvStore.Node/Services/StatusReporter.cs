@@ -22,7 +22,8 @@ internal sealed class StatusReporter(
     ClientRegistry clients,
     UpkeepReporter upkeep,
     ClusterEventLog events,
-    SplitHealing healing)
+    SplitHealing healing,
+    SlowedClients slowed)
 {
     /// <summary>
     /// Metrics are read every few seconds and a page looked at once a second; a report takes some twenty microseconds.
@@ -47,6 +48,7 @@ internal sealed class StatusReporter(
             Search = commands.SearchFigures,
             IsRebuildingIndexes = commands.IsRebuildingIndexes,
             Clients = Clients(),
+            Slowed = slowed.Report(),
             Data = Data(),
             Log = views.Snapshots.Persistence,
             SnapshotFailure = views.Snapshots.Failure,

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Messaging;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Context;
 using KvStore.Node.Clients;
@@ -33,6 +34,9 @@ internal sealed class ReplyGate
     /// <summary>The batches that are held for <see cref="HoldReason.WriteWindow"/>.</summary>
     public WriterQueue Writers { get; init; } = new(reserveBytes: 0);
 
+    /// <summary>Those that wait for the message window instead.</summary>
+    public WriterQueue Publishers { get; } = new(PeerLinks.MarkBytes / 2);
+
     /// <summary>Called with each error that replaces the replies of a batch.</summary>
     public Action<string>? Failed { get; set; }
 
@@ -43,7 +47,7 @@ internal sealed class ReplyGate
     public int Count(HoldReason reason) => reason switch
     {
         HoldReason.ClockReservation => _awaitingClock.Count,
-        HoldReason.WriteWindow => Writers.Count,
+        HoldReason.WriteWindow => Writers.Count + Publishers.Count,
         HoldReason.Suspension => _suspended.Count + _blocked.Count + _woken.Count,
         HoldReason.Sync => _awaitingSync.Count,
         HoldReason.Announcement => _awaitingPeers.Count,
@@ -234,7 +238,7 @@ internal sealed class ReplyGate
             .. _awaitingPeers.Select(static held => held.Batch), .. _suspended, .. _blocked.Values, .. _woken,
             .. _awaitingClock,
         ];
-        while (Writers.TryTake(out var writer))
+        while (Writers.TryTake(out var writer) || Publishers.TryTake(out writer))
             others.Add(writer);
         _awaitingPeers.Clear();
         _suspended.Clear();

@@ -20,6 +20,8 @@ internal sealed class WriterQueue(long reserveBytes)
 
     public int Count => _waiting.Count;
 
+    public IEnumerable<ClientBatch> Batches => _waiting.UnorderedItems.Select(static item => item.Element);
+
     /// <summary>Holds a batch that writes, unless the reserve covers it.</summary>
     public bool TryHold(ClientBatch batch)
     {

@@ -12,6 +12,7 @@ using KvStore.Core.Replication.Writes;
 using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
+using KvStore.Node.PubSub;
 using KvStore.Node.Shards;
 
 namespace KvStore.Node.Store;
@@ -20,7 +21,8 @@ namespace KvStore.Node.Store;
 /// Runs clients' batches on a shard, and hands each to the shard's <see cref="ReplyGate"/>, which returns it to its
 /// connection or keeps it while it waits. Used on the store's turn.
 /// </summary>
-internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks links, IActorRef store)
+internal sealed class BatchRunner(
+    Shard shard, CommandParts commands, PeerLinks links, Publishers publishers, IActorRef store)
 {
     /// <summary>A client's timeout may be longer than a timer can be.</summary>
     private const long MaxTimerMs = 60_000;
@@ -87,6 +89,8 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
                 Admit(writer);
             while (Remote.TryTake(out var session))
                 Admit(RemoteBatch.Of(session));
+            while (publishers.TryTake(out var publisher))
+                Admit(publisher);
             while (_gate.TryResume(out var resumed))
                 Admit(resumed);
             ServeBlocked();
@@ -135,6 +139,8 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
 
     private void Admit(ClientBatch batch)
     {
+        if (publishers.TryHold(batch))
+            return;
         // Its connection may return it within the same round, before any other socket was read.
         if (batch.Session is { Waiting: BatchYield { IsOver: false }, Closing: false })
         {
@@ -201,10 +207,11 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     {
         var log = shard.Log;
         var isReadOnly = log.AnswersReads;
-        var lastChange = links.LastChange;
+        var (lastChange, publishedBytes) = (links.LastChange, publishers.PublishedBytes);
         var writtenBytes = _writes.WrittenBytes;
         var status = _dispatcher.Run(batch.Commands, batch.Session);
         batch.WrittenBytes = _writes.WrittenBytes - writtenBytes;
+        batch.OnPublished(publishers.PublishedBytes - publishedBytes);
         if (links.LastChange != lastChange)
             batch.Session.Announcement = links.AwaitPeers();
         else if (batch.Session.Announcement is { IsOver: true })

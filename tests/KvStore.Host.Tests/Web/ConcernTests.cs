@@ -21,6 +21,17 @@ public sealed class ConcernTests
         Found(new() { Voters = new(count, live, configured) }).ShouldMatch(found);
 
     [Fact]
+    public void Slowed_clients_are_advice_and_the_overview_does_not_name_them_to_every_user()
+    {
+        var status = Well with { Slowed = [new("memory", 2, ["job@10.0.0.1:5"], []), new("writes", 0, [], [])] };
+
+        Concerns.All(status).Single(c => c.Check == "slowed").Problem
+            .ShouldBe("2 clients are slowed by the memory budget: job@10.0.0.1:5 and others");
+        Overview.Of(status, TimeSpan.Zero, 0).Advice.Single(c => c.Check == "slowed").Problem
+            .ShouldBe("2 clients are slowed by the memory budget");
+    }
+
+    [Fact]
     public void The_remedy_for_a_peers_disk_is_neither_a_restart_nor_deleting_keys()
     {
         var found = string.Join('\n', Concerns.Of(Well with

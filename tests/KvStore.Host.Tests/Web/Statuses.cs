@@ -32,6 +32,7 @@ internal static class Statuses
             [new("get", 100, 0, 2, 250, Durations((2, 99), (9, 1)))],
             [new("quorum", 3, 0, 0, 6000, Durations((11, 3)))]),
         Clients = new ClientFigures(1, 100, 0, 0, 5, 0, 0, 1000, [new("idle", 2)]),
+        Slowed = [new("memory", 0, [], [])],
         Data = new DataFigures(7, 1, 0, 900, 1000, 0, 0, 0),
         Log = new PersistenceInfo { HasLog = true, SyncTime = TimeSpan.FromMilliseconds(1500) },
         SnapshotFailure = null,

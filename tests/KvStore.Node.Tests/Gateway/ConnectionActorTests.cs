@@ -10,13 +10,15 @@ namespace KvStore.Node.Tests.Gateway;
 /// One connection without sockets. The test actor is both its store and its client, so the next expected message also
 /// shows that no other came before it.
 /// </summary>
-public sealed class ConnectionActorTests : NodeSpec
+public sealed partial class ConnectionActorTests : NodeSpec
 {
     private const string LargeHeader = "*2\r\n$4\r\nECHO\r\n$2000000\r\n";
 
     private static readonly GatewaySettings Settings = new() { SubscriberSoftBytes = 10 };
 
-    private readonly ClientRegistry _clients = new() { MaxClients = 1, MaxInputBytes = 10_000, Large = new(0) };
+    private readonly ClientRegistry _clients =
+        new() { MaxClients = 1, MaxInputBytes = 10_000, Large = new(0), Memory = new(1 << 20, heapLimitBytes: 0) };
+
     private readonly StoppedClock _time = new();
     private readonly ProbeTransport _transport;
     private readonly IActorRef _connection;

@@ -36,6 +36,20 @@ public sealed class MemoryBudgetTests : NodeSpec
         replies.Length.ShouldBe(600_000 * (key.Length + 1));
     }
 
+    [Fact]
+    public async Task An_incomplete_request_counts_until_its_client_leaves()
+    {
+        await using var fixture = await StartNodeAsync();
+        using var client = await fixture.ConnectAsync();
+        var request = "*2\r\n$4\r\nECHO\r\n$900000\r\n" + new string('v', 400_000);
+
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request));
+
+        await AwaitAssertAsync(() => fixture.Node.Endpoints.Status!.Clients.BufferBytes.ShouldBeGreaterThan(300_000));
+        client.Client.Close(timeout: 0);
+        await AwaitInfoAsync(fixture, "buffers_used_bytes:0");
+    }
+
     [Theory]
     [InlineData(0, 100)]
     [InlineData(80, 10)]

@@ -18,7 +18,9 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
 
     private readonly Dictionary<byte[], KeyQueue> _queues = new(BytesComparer.Instance);
     private byte[] _name = [];
-    private long _bytes;
+
+    /// <summary>The memory of all waiters.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>The changed keys of waiters that run at once. They learn of a draft's writes at the commit.</summary>
     public ReadyQueues Ready { get; } = new();
@@ -58,7 +60,7 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
         return null;
     }
 
-    public bool HasRoomFor(Waiter waiter) => _bytes + waiter.Bytes <= MaxBytes;
+    public bool HasRoomFor(Waiter waiter) => Bytes + waiter.Bytes <= MaxBytes;
 
     /// <summary>Puts a waiter at the end of the queue of each of its keys.</summary>
     public void Add(Waiter waiter)
@@ -77,7 +79,7 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
             queue.NeedingKey += waiter.NeedsKey ? 1 : 0;
             queue.InRounds += waiter.IsInRounds ? 1 : 0;
         }
-        _bytes += waiter.Bytes;
+        Bytes += waiter.Bytes;
         NeedingLeader += waiter.NeedsLeader ? 1 : 0;
     }
 
@@ -105,7 +107,7 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
             if (queue.Waiters.Count == 0)
                 _queues.Remove(queue.Name);
         }
-        _bytes -= waiter.Bytes;
+        Bytes -= waiter.Bytes;
         NeedingLeader -= waiter.NeedsLeader ? 1 : 0;
         if (_queues.Count == 0)
             changes.Unsubscribe(this);

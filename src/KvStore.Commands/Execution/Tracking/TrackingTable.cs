@@ -36,7 +36,9 @@ internal sealed class TrackingTable
     /// <summary>Pairs of a key and a reader.</summary>
     public long Items { get; private set; }
 
-    private bool IsOverLimit => (MaxKeys > 0 && Keys > MaxKeys) || _keyBytes + (Items * ReaderBytes) > MaxBytes;
+    public long Bytes => _keyBytes + (Items * ReaderBytes);
+
+    private bool IsOverLimit => (MaxKeys > 0 && Keys > MaxKeys) || Bytes > MaxBytes;
 
     private long MaxBytes =>
         Math.Max(MinLimitBytes, (MaxKeys == 0 ? DefaultMaxKeys : MaxKeys) * BytesPerKey);

@@ -194,7 +194,11 @@ internal static class ClientCommands
             .Append($"rbs=0 rbp=0 obl=0 oll=0 omem={session.Pushes?.Bytes ?? 0} tot-mem=0 events=r ")
             .Append($"cmd={session.LastCommand ?? "NULL"} user={UserOf(session)} ")
             .Append($"redir={session.Tracking?.RedirectId ?? -1} resp={session.RespVersion} ")
-            .Append($"lib-name={session.LibraryName} lib-ver={session.LibraryVersion}\n");
+            .Append($"lib-name={session.LibraryName} lib-ver={session.LibraryVersion}");
+        // Never in CLIENT INFO, where a strict parser would reject an unknown field.
+        if (session.SlowedBy is not SlowReason.None and var reason)
+            text.Append(" slowed=").Append(reason.ToString().ToLowerInvariant());
+        text.Append('\n');
     }
 
     // Redis calls one that has not logged in the default user too.

@@ -18,6 +18,9 @@ internal sealed class ApiAccess(ApiMode mode, NodeEndpoints node, TimeProvider t
 
     private ILocalGateway Gateway => node.Local ?? throw new ApiException("UNAVAILABLE", "this node has no gateway");
 
+    /// <inheritdoc cref="ILocalGateway.ClaimBuffer"/>
+    public IBufferClaim? ClaimBuffer() => node.Local?.ClaimBuffer();
+
     /// <summary>Checks where a request comes from.</summary>
     /// <exception cref="ApiException">The request is refused.</exception>
     public void CheckOrigin(HttpContext context) => new RequestPolicy(

@@ -21,6 +21,9 @@ internal sealed class StoreConnection(
     private readonly ReplyReader _reader = new(maxBytes);
     private readonly int _maxBytes = maxBytes;
 
+    /// <summary>Counts the replies in the node's memory budget.</summary>
+    public IBufferClaim? Claim { get; set; }
+
     /// <summary>Runs one command.</summary>
     /// <exception cref="ApiException">The reply is an error, or none came.</exception>
     public async Task<Reply> AskAsync(params KvValue[] command) =>
@@ -70,6 +73,8 @@ internal sealed class StoreConnection(
                     received += await ReceiveAsync(replies, either.Token);
                     if (received > _maxBytes)
                         throw TooLarge();
+                    if (Claim is not null)
+                        await Claim.CoverAsync(received, either.Token);
                 }
                 else if (reply.Kind != ReplyKind.Push)
                 {

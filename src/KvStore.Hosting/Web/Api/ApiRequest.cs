@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using KvStore.Hosting.Web.Access;
+using KvStore.Node.Observation;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -9,18 +10,26 @@ namespace KvStore.Hosting.Web.Api;
 /// <summary>One request to the API: its parameters, its body, and its connection to the store.</summary>
 internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDisposable
 {
-    /// <summary>Room for a value of 8 MiB in base64. A body is buffered, outside kv.limits.input.</summary>
+    /// <summary>Room for a value of 8 MiB in base64.</summary>
     public const int MaxBodyBytes = 16 << 20;
 
     /// <summary>A parsed token takes up to fifty times the memory of its text.</summary>
     public const int MaxJsonTokens = 200_000;
 
+    private const int ReadBytes = 16 * 1024;
+
+    private readonly IBufferClaim? _claim = access.ClaimBuffer();
     private StoreConnection? _store;
 
     public HttpContext Http => http;
 
     /// <summary>The connection of the request's user; it is opened once, and closed with the request.</summary>
-    public async Task<StoreConnection> ConnectAsync() => _store ??= await access.ConnectAsync(http);
+    public async Task<StoreConnection> ConnectAsync()
+    {
+        _store ??= await access.ConnectAsync(http);
+        _store.Claim = _claim;
+        return _store;
+    }
 
     /// <summary>The connection, with the query's <c>db</c> and <c>consistency</c> applied.</summary>
     public async Task<StoreConnection> ConnectToDatabaseAsync()
@@ -52,7 +61,13 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
         using var body = new MemoryStream();
         try
         {
-            await http.Request.Body.CopyToAsync(body, http.RequestAborted);
+            var chunk = new byte[Math.Clamp(http.Request.ContentLength ?? ReadBytes, 1, ReadBytes)];
+            while (await http.Request.Body.ReadAsync(chunk, http.RequestAborted) is > 0 and var length)
+            {
+                await body.WriteAsync(chunk.AsMemory(0, length), http.RequestAborted);
+                if (_claim is not null)
+                    await _claim.CoverAsync(body.Length, http.RequestAborted);
+            }
         }
         catch (BadHttpRequestException error) when (error.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -82,7 +97,11 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
     /// <summary>Answers with JSON.</summary>
     public Task WriteAsync<T>(T body) => http.Response.WriteAsJsonAsync(body, StoreJson.Options, http.RequestAborted);
 
-    public ValueTask DisposeAsync() => _store?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        _claim?.Dispose();
+        return _store?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
 
     private static JsonElement Parse(ReadOnlySpan<byte> json)
     {

@@ -10,6 +10,12 @@ const maxRows = 500;
 const code = text => h("code", {}, text);
 const time = unixMs => h("time", {}, moment(unixMs));
 
+const slowedBy = new Map([
+  ["memory", "memory budget"],
+  ["writes", "write window"],
+  ["messages", "message window"],
+]);
+
 const tabs = new Map([
   ["slow", { title: "Slow log", read: slowLog }],
   ["clients", { title: "Clients", read: clients }],
@@ -81,6 +87,7 @@ async function clients(run, reload) {
     if (await formDialog({ title: `Disconnect ${addr}?`, body, verb: "Disconnect", isDangerous: true, action }))
       reload();
   };
+  all.sort((a, b) => Boolean(b.slowed) - Boolean(a.slowed));
   const rows = all.slice(0, maxRows).map(client => [
     client.addr,
     client.name || client["lib-name"],
@@ -89,6 +96,7 @@ async function clients(run, reload) {
     duration(Number(client.age)),
     duration(Number(client.idle)),
     client.cmd.replace("|", " ").toUpperCase(),
+    slowedBy.get(client.slowed) ?? "",
     h(
       "div",
       { class: "buttons" },
@@ -97,7 +105,7 @@ async function clients(run, reload) {
   ]);
   return [
     empty(count(all.length, "client") + (all.length > maxRows ? `; the first ${maxRows} are shown` : "")),
-    table("Clients", ["Address", "Name", "User", "#Database", "#Age", "#Idle", "Last command", ""], rows),
+    table("Clients", ["Address", "Name", "User", "#Database", "#Age", "#Idle", "Last command", "Slowed by", ""], rows),
   ];
 }
 

@@ -1,0 +1,48 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+
+namespace KvStore.Commands.Tests.Execution;
+
+public sealed class BudgetUseTests : IDisposable
+{
+    private readonly MemoryBudget _budget = new(limitBytes: 1 << 20);
+    private readonly TestStore _store;
+
+    public BudgetUseTests()
+    {
+        _store = new(memory: _budget);
+        _store.Batch.Output.Claim = new ReplyClaim(_budget, _store.Batch, _store.Session);
+    }
+
+    [Theory]
+    [InlineData("INCR n\nGETEX a PERSIST\n")]
+    [InlineData("MULTI\nINCR n\nGET a\nEXEC\n")]
+    public void A_write_whose_last_reply_was_long_waits_before_it_runs_and_runs_once(string commands)
+    {
+        _store.Resp("SET", "a", new string('v', 100_000));
+        _store.Send(commands);
+        var other = _budget.PassHolder = new(_budget, new(_store.Limits), TestStore.Connect(9));
+        other.OnResized(1 << 20);
+        _store.Send("GET n\n").ShouldBe("1\n");
+
+        (_store.Send(commands).Length, _store.Session.SlowedBy).ShouldBe((0, SlowReason.Memory));
+        other.Release();
+
+        _store.Resume().Length.ShouldBeGreaterThan(100_000);
+        (_store.Send("GET n\n"), _store.Session.SlowedBy).ShouldBe(("2\n", SlowReason.None));
+    }
+
+    [Theory]
+    [InlineData("BLPOP q 0\r\n")]
+    [InlineData("HELLO 3\r\nCLIENT TRACKING ON\r\nGET a\r\n")]
+    public void Blocked_commands_and_tracked_keys_are_counted(string commands)
+    {
+        _store.Send(commands);
+
+        _budget.Tick();
+
+        _budget.UsedBytes.ShouldBePositive();
+    }
+
+    public void Dispose() => _store.Dispose();
+}

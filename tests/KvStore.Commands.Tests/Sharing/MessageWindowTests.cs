@@ -1,0 +1,75 @@
+using KvStore.Commands.Messaging;
+
+namespace KvStore.Commands.Tests.Sharing;
+
+public sealed class MessageWindowTests
+{
+    private readonly LinkedNodes _nodes = new(3);
+
+    private PeerLinks Links => _nodes[0].Links;
+
+    [Fact]
+    public void A_few_messages_cause_no_update()
+    {
+        Publish(PeerLinks.MarkBytes - 1);
+
+        (Links.IsWindowFull, _nodes.InFlight.Count).ShouldBe((false, 0));
+    }
+
+    [Fact]
+    public void An_acknowledgement_covers_only_the_messages_before_its_update_even_if_it_is_repeated()
+    {
+        Publish(PeerLinks.WindowBytes);
+        Publish(PeerLinks.WindowBytes);
+
+        _nodes.Deliver(0);
+        _nodes.Deliver(0, keepsCopy: true);
+        _nodes.Deliver(0);
+
+        Links.IsWindowFull.ShouldBeTrue();
+        Links.AwaitedPeers.ShouldBe([_nodes[1].Id]);
+        _nodes.Settle();
+        Links.IsWindowFull.ShouldBeFalse();
+    }
+
+    [Fact]
+    public void A_silent_peer_is_awaited_only_once()
+    {
+        Publish(PeerLinks.WindowBytes);
+        _nodes.Tick(PeerLinks.PatienceMs - 1);
+        Links.IsWindowFull.ShouldBeTrue();
+
+        _nodes.Tick(1);
+        Publish(PeerLinks.WindowBytes);
+
+        Links.IsWindowFull.ShouldBeFalse();
+    }
+
+    [Fact]
+    public void A_lagging_peer_is_not_awaited()
+    {
+        Links.IsHealthy = static _ => false;
+
+        Publish(PeerLinks.WindowBytes);
+
+        Links.IsWindowFull.ShouldBeFalse();
+    }
+
+    [Fact]
+    public void A_subscription_after_an_empty_update_still_waits_for_its_own()
+    {
+        _nodes.Stop(_nodes[2]);
+        _nodes.Settle();
+        Publish(PeerLinks.MarkBytes);
+
+        _nodes[0].Subscribe("news");
+
+        Links.AwaitPeers().IsOver.ShouldBeFalse();
+    }
+
+    private void Publish(long bytes)
+    {
+        Links.CountMessages(_nodes[1].Id, bytes);
+        _nodes[0].Flush();
+    }
+}

@@ -1,0 +1,43 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Node.Clients;
+using KvStore.Node.Gateway;
+
+namespace KvStore.Node.Tests.Gateway;
+
+public sealed partial class ConnectionActorTests
+{
+    [Fact]
+    public async Task A_request_below_1_MiB_takes_turns_while_input_is_short()
+    {
+        _clients.Memory.AddInput(_clients.Memory.LimitBytes);
+        _clients.Large.TryClaim(TestActor, 1).ShouldBeTrue();
+        Type("*2\r\n$4\r\nECHO\r\n$100000\r\n");
+        Type(new string('v', 100_000) + "\r\n");
+        await ExpectMsgAsync("paused");
+        _clients.Sessions.Single().SlowedBy.ShouldBe(SlowReason.Memory);
+
+        _clients.Large.Release(TestActor);
+
+        await ExpectMsgAsync("resumed");
+        (await ExpectMsgAsync<ClientBatch>()).Session.SlowedBy.ShouldBe(SlowReason.None);
+    }
+
+    [Fact]
+    public async Task A_stalled_reader_is_reset_only_when_others_wait_for_its_memory()
+    {
+        Type("GET a\n");
+        var batch = await ExpectBatchAsync("GET a");
+        batch.Commands.Output.Claim!.OnResized((int)_clients.Memory.LimitBytes);
+        Answer(batch, BatchStatus.Done);
+        await ExpectMsgAsync("OK\n");
+        _connection.Tell(CheckTimeouts.Instance);
+        await AwaitIdleAsync();
+
+        _clients.Memory.AddWaitingReplies(1);
+        _connection.Tell(CheckTimeouts.Instance);
+
+        await ExpectMsgAsync("reset");
+        (_clients.Ended(EndReason.Write), _clients.Memory.UsedBytes).ShouldBe((1, 0));
+    }
+}
