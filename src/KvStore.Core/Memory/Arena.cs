@@ -34,6 +34,7 @@ internal sealed unsafe class Arena : IDisposable
 
     // Apart, so that they keep no chunk of the others from being freed.
     private readonly SlabPool _fixed = new();
+    private readonly HashSet<nint> _bucketArrays = [];
     private LargeHeader* _large;
     private long _largeBytes;
 
@@ -45,7 +46,7 @@ internal sealed unsafe class Arena : IDisposable
     [SuppressMessage(
         "Design", "MA0055",
         Justification = "The blocks are the system's: a keyspace that is dropped without Dispose must not leak them.")]
-    ~Arena() => Reset();
+    ~Arena() => FreeAll();
 
     /// <summary>Bytes held from the system, in slabs and large blocks.</summary>
     public long ReservedBytes => _movable.ReservedBytes + _fixed.ReservedBytes + _largeBytes;
@@ -56,8 +57,11 @@ internal sealed unsafe class Arena : IDisposable
     /// <summary>About how many of <see cref="UsedBytes"/> are garbage that is being freed in slices.</summary>
     public long PendingBytes { get; set; }
 
-    /// <summary>Bytes of the tables of keys and pages. They lie on the collected heap.</summary>
+    /// <summary>Bytes of the tables of keys and pages.</summary>
     public long TableBytes { get; set; }
+
+    /// <summary>Those of them that come from <see cref="AllocateBuckets"/>, and not from the collected heap.</summary>
+    public long BucketBytes { get; private set; }
 
     /// <summary>True while some blocks wait for <see cref="Relocate"/>.</summary>
     public bool IsCompacting => _movable.Leaving > 0;
@@ -95,6 +99,24 @@ internal sealed unsafe class Arena : IDisposable
             FreeLarge((byte*)block, Capacity(size));
         else
             _fixed.Free((byte*)block);
+    }
+
+    /// <summary>An array of empty buckets. It outlasts <see cref="Reset"/>.</summary>
+    public ulong* AllocateBuckets(int count)
+    {
+        var buckets = (ulong*)NativeMemory.AllocZeroed((nuint)count, sizeof(ulong));
+        _bucketArrays.Add((nint)buckets);
+        BucketBytes += (long)count * sizeof(ulong);
+        return buckets;
+    }
+
+    /// <summary>Frees an array if it came from <see cref="AllocateBuckets"/>.</summary>
+    public void FreeBuckets(ulong* buckets, int count)
+    {
+        if (!_bucketArrays.Remove((nint)buckets))
+            return;
+        NativeMemory.Free(buckets);
+        BucketBytes -= (long)count * sizeof(ulong);
     }
 
     /// <summary>Frees empty chunks if much is unused, and returns whether there are blocks to relocate too.</summary>
@@ -147,8 +169,16 @@ internal sealed unsafe class Arena : IDisposable
 
     public void Dispose()
     {
-        Reset();
+        FreeAll();
         GC.SuppressFinalize(this);
+    }
+
+    private void FreeAll()
+    {
+        Reset();
+        foreach (var buckets in _bucketArrays)
+            NativeMemory.Free((void*)buckets);
+        _bucketArrays.Clear();
     }
 
     private byte* AllocateLarge(int size)

@@ -202,6 +202,7 @@ public sealed partial class Replica : IDisposable
         OnTimeChanged();
         _contents.Expiry.LogStep();
         Health.Tick(Quorum.Electorate.Voters, Quorum.Electorate.Size);
+        _contents.Ceiling.Tick(Health);
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick(hasPaused);
         _status.SendIfDue();
@@ -219,6 +220,7 @@ public sealed partial class Replica : IDisposable
         _collector.Closer.CloseGone(
             _repairs.Receiver.SyncSession?.Donor ?? IncarnationId.None, _contents.TombstoneBudget.IsSpent);
         _repairs.Scheduler.StartDue();
+        _contents.TombstoneBudget.Tick();
         _collector.Collect(Copies.CollectionLimit);
         // After a restart, renewals may be later in the log, or among the mutations that are yet to be fetched.
         // And until a transfer runs, no peer may have corrected the time.

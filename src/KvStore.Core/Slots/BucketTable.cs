@@ -42,7 +42,11 @@ internal unsafe struct BucketTable
     private const int CacheLineBytes = 64;
 
     private readonly Arena _arena;
-    private ulong[] _buckets = [];
+    private readonly ulong[] _initial = GC.AllocateArray<ulong>(InitialBuckets, pinned: true);
+
+    // Larger arrays are native. On the collected heap, all outgrown ones would stay until a full collection.
+    private ulong* _buckets;
+    private int _length;
 
     // The buckets from here on are not in use: their records are in the lower half of the array.
     private uint _used;
@@ -62,9 +66,8 @@ internal unsafe struct BucketTable
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
         get
         {
-            var buckets = _buckets;
-            var index = (uint)hash & (uint)(buckets.Length - 1);
-            return ref buckets[index < _used ? index : index - ((uint)buckets.Length >> 1)];
+            var index = (uint)hash & (uint)(_length - 1);
+            return ref _buckets[index < _used ? index : index - ((uint)_length >> 1)];
         }
     }
 
@@ -81,8 +84,8 @@ internal unsafe struct BucketTable
     /// <summary>The bits of a cursor that select its bucket, for <see cref="BucketCursor.Next"/>.</summary>
     public readonly ulong MaskAt(ulong cursor)
     {
-        var mask = (ulong)_buckets.Length - 1;
-        var upper = (cursor & mask) | ((ulong)_buckets.Length >> 1);
+        var mask = (ulong)_length - 1;
+        var upper = (cursor & mask) | ((ulong)_length >> 1);
         return Count == 0 ? 0 : upper < _used ? mask : mask >> 1;
     }
 
@@ -92,7 +95,7 @@ internal unsafe struct BucketTable
     /// </summary>
     public readonly void FetchAhead(ulong cursor)
     {
-        if (!Sse.IsSupported || _buckets.Length < PrefetchedBuckets)
+        if (!Sse.IsSupported || _length < PrefetchedBuckets)
             return;
         Sse.Prefetch0(Unsafe.AsPointer(ref Ahead(cursor, 3 * StepsAhead)));
         Prefetch(Ahead(cursor, 2 * StepsAhead));
@@ -115,7 +118,7 @@ internal unsafe struct BucketTable
 
     public void Add(nint record, ulong hash, IRecordHasher hasher)
     {
-        if (Count >= (_used < _buckets.Length ? _buckets.Length / 2 : _buckets.Length))
+        if (Count >= (_used < _length ? _length / 2 : _length))
             Grow(hasher);
         ref var bucket = ref this[hash];
         *(ulong*)record = bucket;
@@ -134,9 +137,9 @@ internal unsafe struct BucketTable
     public int Shrink(int budget)
     {
         var merged = 0;
-        for (; merged < budget && _used > InitialBuckets && Count < _buckets.Length / SparseBucketsPerRecord; merged++)
+        for (; merged < budget && _used > InitialBuckets && Count < _length / SparseBucketsPerRecord; merged++)
         {
-            var half = _buckets.Length / 2;
+            var half = _length / 2;
             if (_used > half && _buckets[--_used] != 0)
             {
                 ref var end = ref _buckets[_used - half];
@@ -159,13 +162,13 @@ internal unsafe struct BucketTable
     public readonly void ForEach(Action<nint> visit, ulong stripes = ulong.MaxValue)
     {
         // In a smaller table, a bucket may have records of several stripes.
-        if (_buckets.Length / 2 < Stripes)
+        if (_length / 2 < Stripes)
             stripes = ulong.MaxValue;
         Span<ulong> links = stackalloc ulong[ChainsAtOnce];
         var (bucket, count) = (0, 0);
         do
         {
-            for (; count < links.Length && bucket < _buckets.Length; bucket++)
+            for (; count < links.Length && bucket < _length; bucket++)
             {
                 if (((stripes >> (bucket % Stripes)) & 1) != 0)
                     count += Enqueue(links, count, _buckets[bucket]);
@@ -178,14 +181,14 @@ internal unsafe struct BucketTable
                 count += Enqueue(links, count, Next(link));
             }
         }
-        while (count > 0 || bucket < _buckets.Length);
+        while (count > 0 || bucket < _length);
     }
 
     /// <summary>Forgets all records.</summary>
     public void Clear()
     {
         Resize(InitialBuckets);
-        Array.Clear(_buckets);
+        Array.Clear(_initial);
         (_used, Count) = (InitialBuckets, 0);
     }
 
@@ -210,17 +213,17 @@ internal unsafe struct BucketTable
     }
 
     private readonly ref ulong Ahead(ulong cursor, int steps) =>
-        ref this[BucketCursor.Skip(cursor, steps, _buckets.Length)];
+        ref this[BucketCursor.Skip(cursor, steps, _length)];
 
     private void Grow(IRecordHasher hasher)
     {
-        if (_used == _buckets.Length)
-            Resize(2 * _buckets.Length);
-        var half = (uint)_buckets.Length >> 1;
+        if (_used == _length)
+            Resize(2 * _length);
+        var half = (uint)_length >> 1;
         // Otherwise each record would wait for memory in turn.
         for (var i = _used - half; Sse.IsSupported && i < Math.Min(_used - half + SplitsPerInsertion, half); i++)
             Sse.Prefetch0((void*)AddressOf(_buckets[i]));
-        for (var left = SplitsPerInsertion; left > 0 && _used < _buckets.Length; left--, _used++)
+        for (var left = SplitsPerInsertion; left > 0 && _used < _length; left--, _used++)
         {
             var link = _buckets[_used - half];
             _buckets[_used - half] = 0;
@@ -236,7 +239,13 @@ internal unsafe struct BucketTable
 
     private void Resize(int length)
     {
-        _arena.TableBytes += (long)(length - _buckets.Length) * sizeof(ulong);
-        Array.Resize(ref _buckets, length);
+        _arena.TableBytes += (long)(length - _length) * sizeof(ulong);
+        var resized = length == InitialBuckets
+            ? (ulong*)Unsafe.AsPointer(ref _initial[0])
+            : _arena.AllocateBuckets(length);
+        new Span<ulong>(_buckets, Math.Min(length, _length)).CopyTo(new Span<ulong>(resized, length));
+        _arena.FreeBuckets(_buckets, _length);
+        _buckets = resized;
+        _length = length;
     }
 }

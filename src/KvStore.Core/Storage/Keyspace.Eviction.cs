@@ -62,6 +62,9 @@ public sealed unsafe partial class Keyspace
     /// <summary>Those of them that are in tombstones.</summary>
     public long TombstoneBytes => Sum(static p => p.Counts.TombstoneBytes);
 
+    /// <summary>Bytes in use outside the garbage-collected heap: records and buckets.</summary>
+    public long NativeBytes => _arena.UsedBytes + _arena.BucketBytes;
+
     internal KeyUses Uses { get; }
 
     /// <summary>Called with a key that is read, at most once in each unit of access time.</summary>

@@ -32,6 +32,7 @@ internal sealed class SnapshotSchedule(
     private long _bytesAtBegin = -recoveredLogBytes;
     private long _bytesCovered = -recoveredLogBytes;
     private long _nextSpaceCheckMs;
+    private long _restUntilMs;
 
     /// <summary>Bytes logged since the last snapshot began.</summary>
     public long LogBytes => log.Counters.BytesWritten - _bytesAtBegin;
@@ -55,7 +56,8 @@ internal sealed class SnapshotSchedule(
     public bool CheckDue()
     {
         var bytes = replica.Data.MemoryBytes;
-        var isLong = LogBytes >= Math.Max(settings.SnapshotAfterBytes, log.Counters.LastSnapshotBytes);
+        var isLong = LogBytes >= Math.Max(settings.SnapshotAfterBytes, log.Counters.LastSnapshotBytes)
+            && replica.ElapsedMs >= _restUntilMs;
         if (replica.ElapsedMs < _nextSpaceCheckMs)
             return isLong && Failures == 0;
         // Back off after failures, because the disk may reject a snapshot whatever space it reports.
@@ -75,5 +77,10 @@ internal sealed class SnapshotSchedule(
 
     public void OnFailed() => (IsUrgent, Failures) = (false, Failures + 1);
 
-    public void OnPublished() => (IsUrgent, Failures, _bytesCovered) = (false, 0, _bytesAtBegin);
+    /// <summary>Waits out the time that a hurried snapshot saved, so that a cache takes no more of them.</summary>
+    public void OnPublished(TimeSpan saved)
+    {
+        _restUntilMs = IsUrgent ? 0 : replica.ElapsedMs + (long)saved.TotalMilliseconds;
+        (IsUrgent, Failures, _bytesCovered) = (false, 0, _bytesAtBegin);
+    }
 }

@@ -22,7 +22,7 @@ internal sealed class Snapshotter(
     /// <summary>A chunk takes well under a millisecond, so that no client notices it.</summary>
     private const int ChunkBytes = 256 * 1024;
 
-    /// <summary>An urgent snapshot writes this many bytes for each byte logged, however late its timer is.</summary>
+    /// <summary>A hurried snapshot writes this many bytes for each byte logged, however late its timer is.</summary>
     private const int UrgentPace = 4;
 
     private static readonly TimeSpan ChunkInterval = TimeSpan.FromMilliseconds(10);
@@ -72,7 +72,9 @@ internal sealed class Snapshotter(
     {
         if (_running is { } running)
         {
-            if (schedule.IsUrgent && running.Chunks * ChunkBytes < UrgentPace * schedule.LogBytes)
+            // No tombstone is collected until the snapshot ends.
+            var isHurried = schedule.IsUrgent || replica.Status.AreTombstonesPressing;
+            if (isHurried && running.Chunks * ChunkBytes < UrgentPace * schedule.LogBytes)
                 Step();
             return;
         }
@@ -172,7 +174,7 @@ internal sealed class Snapshotter(
                 operatorLog.SnapshotFailed(error.Message);
             return;
         }
-        schedule.OnPublished();
+        schedule.OnPublished(saved: (ended.Chunks * ChunkInterval) - LastDuration.Value);
         (PublishedAtMs, PublishedChanges) = (replica.NowMs, ended.Changes);
         operatorLog.SnapshotPublished(log.Counters.LastSnapshotBytes, LastDuration.Value);
     }

@@ -132,8 +132,13 @@ public static class Concerns
                 "resolve that, and run BGSAVE", "snapshot");
         if (MachineMemory.Check(data.LimitBytes, status.Upkeep.MachineMemoryBytes) is { } excess)
             yield return excess;
-        if (data.LimitBytes == 0)
-            yield return new("memory", "no memory limit is set, so the data can outgrow the machine",
+        if (status.Upkeep.CeilingBytes is > 0 and var ceiling && data.Bytes > ceiling * Near)
+            yield return new("memory",
+                $"the data uses {data.Bytes >> 20} MiB, and writes fail with OOM above the {ceiling >> 20} MiB "
+                    + $"that {status.Upkeep.CeilingNode} has room for",
+                "delete keys, or restart that node with more memory", "keys");
+        else if (data.LimitBytes == 0)
+            yield return new("memory", "no memory limit is set, so the data can fill the machine",
                 "set kv.limits.memory to a third of the RAM, or half on a single node") { IsAdvice = true };
         else if (data.Bytes + status.Search.Bytes is var used && used > data.LimitBytes * Near)
             yield return new("memory", $"the data uses {100 * used / data.LimitBytes} % of kv.limits.memory",

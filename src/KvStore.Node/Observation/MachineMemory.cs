@@ -6,8 +6,26 @@ namespace KvStore.Node.Observation;
 /// <summary>The memory of the machine or container, and whether <c>kv.limits.memory</c> fits into it.</summary>
 internal static class MachineMemory
 {
+    /// <summary>The runtime, its code and its heap under load, without pages that the system can drop.</summary>
+    private const long RuntimeBytes = 112 << 20;
+
     /// <summary>The memory that this process may use, as of its start.</summary>
     public static long Bytes { get; } = Measure(GC.GetGCMemoryInfo());
+
+    /// <summary>The same without a configured limit of the heap, which does not restrict the data.</summary>
+    public static long PhysicalBytes { get; } = Physical(Bytes, GC.GetGCMemoryInfo().HighMemoryLoadThresholdBytes);
+
+    /// <summary>The data that leaves room for the runtime, the backlog and clients' buffers.</summary>
+    public static long Capacity(long physicalBytes, long backlogBytes, long configuredBufferBytes)
+    {
+        // Half of the default budget, which is the largest share of any one use.
+        var buffers = Math.Min(physicalBytes / 8, configuredBufferBytes > 0 ? configuredBufferBytes : long.MaxValue);
+        return Math.Max(physicalBytes / 2, physicalBytes - RuntimeBytes - backlogBytes - buffers);
+    }
+
+    /// <summary>The threshold of high load is 90 % of the physical memory, whatever limit the heap has.</summary>
+    public static long Physical(long bytes, long highLoadBytes) =>
+        bytes >= highLoadBytes ? bytes : highLoadBytes * 10 / 9;
 
     /// <summary>Creates the budget of <c>kv.limits.buffers</c>, where 0 stands for a share of the memory.</summary>
     public static MemoryBudget Budget(long configuredBytes, bool isEmbedded) => new(

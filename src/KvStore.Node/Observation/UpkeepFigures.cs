@@ -21,6 +21,12 @@ public sealed record UpkeepFigures
     /// <summary>The memory of the machine or container.</summary>
     public long? MachineMemoryBytes { get; init; }
 
+    /// <summary>The size at which a node without a memory limit refuses more data; 0 for none.</summary>
+    public long CeilingBytes { get; init; }
+
+    /// <summary>The node of the group whose memory sets that size.</summary>
+    public string CeilingNode { get; init; } = "";
+
     /// <summary>The free space of the data folder's disk.</summary>
     public long? FreeDiskBytes { get; init; }
 

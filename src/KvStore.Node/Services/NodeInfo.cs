@@ -73,7 +73,7 @@ internal sealed class NodeInfo(
         ((time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond)
         + (1000 * (replica.Data.LatestMs - replica.Status.WallMs));
 
-    public long UsedMemoryBytes => replica.Data.Memory.Used + (settings.Heap?.SizeBytes ?? CountedHeapBytes);
+    public long UsedMemoryBytes => replica.Status.NativeBytes + (settings.Heap?.SizeBytes ?? CountedHeapBytes);
 
     // Never 0, because INFO and MEMORY STATS divide by the total.
     private long CountedHeapBytes =>
@@ -124,6 +124,7 @@ internal sealed class NodeInfo(
                 info.Field("records_used_bytes", replica.Data.Memory.Used);
                 info.Field("records_reserved_bytes", replica.Data.Memory.Reserved);
                 info.Field("backlog_bytes", replica.Status.BacklogBytes);
+                info.Field("dataset_ceiling_bytes", replica.Status.MemoryCeiling.Bytes);
                 break;
             case "persistence":
                 log.AppendInfo(info, gate.Count(HoldReason.Sync));

@@ -25,6 +25,8 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         {
             Voters = replica.Ready ? Voters() : null,
             MachineMemoryBytes = MachineMemory.Bytes,
+            CeilingBytes = replica.Status.MemoryCeiling.Bytes,
+            CeilingNode = replica.Status.MemoryCeiling.Node,
             ClockFault = replica.Status.ClockFault,
             ClockContradiction = replica.Leadership.ClockContradiction,
             Disks =

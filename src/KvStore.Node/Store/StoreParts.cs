@@ -59,6 +59,8 @@ internal sealed record StoreParts(
             Group = node.Replica.Group with { Name = group },
             HasSetAsideFolder = node.SetAsideFolder is not null,
             MachineMemoryBytes = node.Replica.MachineMemoryBytes is > 0 and var bytes ? bytes : MachineMemory.Bytes,
+            CapacityBytes = MachineMemory.Capacity(
+                MachineMemory.PhysicalBytes, node.Replica.BacklogBytes, node.Gateway?.BufferBytes ?? 0),
         };
         var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member: "", identity.ReplicaId);
         Advance(replica, time, time.GetTimestamp());

@@ -15,7 +15,7 @@ namespace KvStore.Protocol.Peer;
 /// </summary>
 internal static class LeaderFormats
 {
-    private const int ReportBytes = 90;
+    private const int ReportBytes = 98;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
@@ -54,13 +54,14 @@ internal static class LeaderFormats
         to.Flag(verdict.ReceiverLags);
         to.Flag(verdict.SenderIsBusy);
         to.Int64(verdict.BacklogMs);
+        to.Int64(verdict.CeilingBytes);
     }
 
     private static ReachReport ReadReport(ref ByteReader from) => new(
         from.Incarnation(), from.Incarnation(), from.Number(), from.Number(), from.Number(), ReadReach(ref from),
         from.Incarnations())
     {
-        Verdict = from.IsEmpty ? null : new(from.Flag(), from.Flag(), from.Number()),
+        Verdict = from.IsEmpty ? null : new(from.Flag(), from.Flag(), from.Number(), from.Number()),
     };
 
     private static Reach ReadReach(ref ByteReader from) => new(

@@ -93,6 +93,13 @@ public sealed class ConcernTests
     }).SingleOrDefault()?.IsAdvice).ShouldBe(isAdvice);
 
     [Fact]
+    public void Data_near_the_ceiling_is_a_problem_that_names_the_smallest_node() => Concerns.Of(Well with
+    {
+        Data = Well.Data with { Bytes = 99 << 20, LimitBytes = 0 },
+        Upkeep = new() { CeilingBytes = 100 << 20, CeilingNode = "n3" },
+    }).ShouldHaveSingleItem().ShouldContain("above the 100 MiB that n3 has room for");
+
+    [Fact]
     public void A_distrusted_clock_is_a_problem() =>
         Found(new() { ClockFault = "jumped" }).ShouldMatch("^problem.*NTP");
 

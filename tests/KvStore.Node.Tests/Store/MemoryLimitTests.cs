@@ -1,3 +1,5 @@
+using KvStore.Node.Observation;
+
 namespace KvStore.Node.Tests.Store;
 
 public sealed class MemoryLimitTests : NodeSpec
@@ -21,11 +23,26 @@ public sealed class MemoryLimitTests : NodeSpec
     public async Task CONFIG_SET_accepts_a_limit_of_one_byte_and_evicts_at_once()
     {
         await using var fixture = await StartNodeAsync();
+        (await fixture.TalkAsync("INFO memory\n")).ShouldMatch("\ndataset_ceiling_bytes:[1-9]");
         (await fixture.TalkAsync("SET k v\nCONFIG SET maxmemory 1\nGET k\nSET k w\n"))
             .ShouldStartWith("OK\nOK\nv\nERR OOM");
         (await fixture.TalkAsync("CONFIG SET maxmemory-policy allkeys-lru maxmemory 1\nEXISTS k\n"))
             .ShouldBe("OK\n0\n");
     }
+
+    [Theory]
+    [InlineData(128, 0, 64)]
+    [InlineData(1024, 0, 768)]
+    [InlineData(1024, 32, 864)]
+    [InlineData(1024, 4096, 768)]
+    public void The_capacity_leaves_room_for_the_runtime_and_buffers(long machineMb, long buffersMb, long capacityMb) =>
+        MachineMemory.Capacity(machineMb << 20, 16 << 20, buffersMb << 20).ShouldBe(capacityMb << 20);
+
+    [Theory]
+    [InlineData(100, 900)]
+    [InlineData(1000, 970)]
+    public void A_limit_of_the_heap_does_not_restrict_the_data(long availableBytes, long highLoadBytes) =>
+        MachineMemory.Physical(availableBytes, highLoadBytes).ShouldBe(1000);
 
     [Fact]
     public async Task A_full_cache_evicts()

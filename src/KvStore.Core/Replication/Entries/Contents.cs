@@ -37,11 +37,14 @@ internal sealed class Contents : IDisposable
         Conflicts = new(context, Keyspace, Displaced);
         Patches = new(context.Outbox, this);
         TombstoneBudget = new(context, this);
+        Ceiling = new(context, Keyspace);
     }
 
     public Keyspace Keyspace { get; }
 
     public TombstoneBudget TombstoneBudget { get; }
+
+    public MemoryCeiling Ceiling { get; }
 
     public KeyExpiry Expiry { get; }
 

@@ -26,6 +26,14 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     /// </summary>
     private const int CountedPart = 8;
 
+    /// <summary>
+    /// A tombstone does not fit the hole that its value leaves in a slab, so even counted ones grow the process. From
+    /// this part of the limit on, collecting them early is worth its cost.
+    /// </summary>
+    private const int PressingPart = 64;
+
+    private const long MinPressingBytes = 1024 * 1024;
+
     private long _exemptUntilMs;
 
     // The keyspace does not count the names of deleted members, so a walk sums them: the last one, and this one so far.
@@ -47,8 +55,8 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
         : IsCache ? Math.Clamp(UncountedBytes, 0, context.Settings.MemoryLimitBytes)
         : 0;
 
-    /// <summary>True while a cache has more tombstones than count towards its limit.</summary>
-    public bool IsPressing => IsCache && UncountedBytes > 0;
+    /// <summary>True if a cache should collect its tombstones as early as possible, as of the last tick.</summary>
+    public bool IsPressing { get; private set; }
 
     /// <summary>True if there is no room for the tombstones of further evictions.</summary>
     public bool IsFull => UncountedBytes > (IsExempt ? AllowanceBytes : context.Settings.MemoryLimitBytes);
@@ -68,6 +76,12 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
 
     private long MostBytes => contents.Keyspace.TombstoneBytes + (OverheadBytes * contents.Tombstones)
         + Math.Max(_nameBytes.Last, _nameBytes.Current);
+
+    public void Tick()
+    {
+        var pressingBytes = Math.Max(MinPressingBytes, context.Settings.MemoryLimitBytes / PressingPart);
+        IsPressing = IsCache && (UncountedBytes > 0 || (!IsExempt && contents.Keyspace.TombstoneBytes > pressingBytes));
+    }
 
     /// <summary>Notes the state of the other registered replicas.</summary>
     public void Note(bool isAnyAbsent, bool isAnyLoading)

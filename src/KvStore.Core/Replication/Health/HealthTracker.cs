@@ -53,6 +53,9 @@ public sealed class HealthTracker
 
     internal Disks Disks { get; }
 
+    /// <summary>This replica's <see cref="HealthVerdict.CeilingBytes"/>.</summary>
+    internal long CeilingBytes { get; set; }
+
     /// <summary>The number of other voters that make a majority with this replica.</summary>
     internal int Needed { get; private set; } = 1;
 
@@ -221,6 +224,6 @@ public sealed class HealthTracker
     {
         if (node.Trips is { } trips && IsProbing)
             _context.Outbox.SendWithoutData(
-                node.Node, trips.Next(_sent.Reach, _sent.Voters, new(node.Lags, IsBusy, _backlogMs)));
+                node.Node, trips.Next(_sent.Reach, _sent.Voters, new(node.Lags, IsBusy, _backlogMs, CeilingBytes)));
     }
 }

@@ -60,6 +60,15 @@ public sealed class Status
     public (long Bytes, EvictionPolicy Eviction) MemoryLimit =>
         (_context.Settings.MemoryLimitBytes, _context.Settings.Eviction);
 
+    /// <inheritdoc cref="Storage.Keyspace.NativeBytes"/>
+    public long NativeBytes => _contents.Keyspace.NativeBytes;
+
+    /// <inheritdoc cref="TombstoneBudget.IsPressing"/>
+    public bool AreTombstonesPressing => _contents.TombstoneBudget.IsPressing;
+
+    /// <summary>The size that the keyspace may reach without a limit, and the node that sets it; 0 for none.</summary>
+    public (long Bytes, string Node) MemoryCeiling => (_contents.Ceiling.Bytes, _contents.Ceiling.Node);
+
     /// <summary>The greatest clock issued, received or recovered, as <c>unixMilliseconds.counter</c>.</summary>
     public string ClockReading
     {

@@ -184,6 +184,9 @@ public sealed record ReplicaSettings
     /// <summary>The memory of the machine or container, which tombstones must not fill; 0 if unknown.</summary>
     public long MachineMemoryBytes { get; init; }
 
+    /// <summary>The data and indexes that fit into the machine; 0 if unknown. Applies without a memory limit.</summary>
+    public long CapacityBytes { get; init; }
+
     /// <summary>Whether the owner can write a set-aside backup even if it keeps no log.</summary>
     public bool HasSetAsideFolder { get; init; }
 

@@ -40,9 +40,9 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
     {
         var limit = parts.Context.Settings.MemoryLimitBytes;
         // A move never evicts keys.
-        if (limit > 0 && parts.Contents.Keyspace.MemoryBytes > limit)
+        if (limit > 0 ? parts.Contents.Keyspace.MemoryBytes > limit : parts.Contents.Ceiling.IsExceeded)
         {
-            Enter(MoveStage.Refused, $"group {Move.To} has reached kv.limits.memory");
+            Enter(MoveStage.Refused, $"group {Move.To} has reached {(limit > 0 ? "kv.limits.memory" : "its ceiling")}");
             return;
         }
         _received.Remove(++_applied, out var chunk);

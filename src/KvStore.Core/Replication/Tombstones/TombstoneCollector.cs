@@ -43,7 +43,10 @@ internal sealed class TombstoneCollector(
     /// <summary>
     /// Each step writes a vector into the log; no client needs the memory of a deleted key within the second.
     /// </summary>
-    private const long IntervalMs = 1_000;
+    private const long UsualIntervalMs = 1_000;
+
+    /// <summary>A full cache does need it: a second of its evictions takes several megabytes.</summary>
+    private const long PressingIntervalMs = 200;
 
     private ulong _walkClock;
     private ulong _walkCursor;
@@ -58,6 +61,8 @@ internal sealed class TombstoneCollector(
 
     /// <summary>The expiries that the last step of the walk could have collected without its limit.</summary>
     public ExpiryBound Collectable { get; private set; }
+
+    private long IntervalMs => contents.TombstoneBudget.IsPressing ? PressingIntervalMs : UsualIntervalMs;
 
     /// <summary>Draws the watermark anew where that is due, and walks on over the keyspace.</summary>
     public void Collect(ExpiryBound limit)

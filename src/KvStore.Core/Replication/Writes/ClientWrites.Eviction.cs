@@ -32,7 +32,8 @@ public sealed partial class ClientWrites
 
     /// <summary>True if <see cref="MakeRoom"/> would succeed and have nothing to do.</summary>
     public bool HasRoom => !Scope.IsOpen && !IsMakingRoom && _missedSinceMs is null
-        && KeyspaceLimitBytes is var limit && (limit == 0 || _contents.Keyspace.MemoryBytes <= limit);
+        && KeyspaceLimitBytes is var limit
+        && (limit == 0 ? !_contents.Ceiling.IsExceeded : _contents.Keyspace.MemoryBytes <= limit);
 
     private bool MayBeEvictedByPeer => _context.Settings.Eviction.IsVolatile() && _stream.HasPeers;
 
@@ -48,12 +49,13 @@ public sealed partial class ClientWrites
     {
         double keyspace = Math.Max(sourceBytes, _contents.Keyspace.MemoryBytes);
         (_derivedBytes, _keyspaceShare) = (bytes, keyspace / (keyspace + bytes));
+        _contents.Ceiling.DerivedBytes = bytes;
     }
 
     /// <summary>
     /// Call before a command that may grow the data. False if the memory limit is exceeded and eviction did not free
     /// enough. Evictions replicate as ordinary deletes, and are never rolled back. A transaction that has written is
-    /// not stopped halfway, and evicts nothing.
+    /// not stopped halfway, and evicts nothing. Without a limit, false above the <see cref="MemoryCeiling"/>.
     /// </summary>
     public bool MakeRoom()
     {
@@ -62,8 +64,10 @@ public sealed partial class ClientWrites
             return hadRoom;
         if (!Scope.MayRollBack)
             return EvictToLimit();
-        if (_context.Settings.MemoryLimitBytes == 0 || Scope.HasUncommittedWrites)
+        if (Scope.HasUncommittedWrites)
             return true;
+        if (_context.Settings.MemoryLimitBytes == 0)
+            return !_contents.Ceiling.IsExceeded;
         Scope.EndTransaction();
         var hasRoom = EvictToLimit();
         Scope.BeginTransaction();
@@ -74,17 +78,17 @@ public sealed partial class ClientWrites
     {
         var limit = KeyspaceLimitBytes;
         IsMakingRoom = false;
-        if (limit == 0 || _contents.Keyspace.MemoryBytes <= limit || IsWithin(limit))
+        if (limit == 0 || IsWithin(limit))
         {
             _missedSinceMs = null;
-            return true;
+            return !_contents.Ceiling.IsExceeded;
         }
         return (_context.Settings.Eviction.Order() is { } order && Evict(limit, order))
             || _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.MostExemptBytes;
     }
 
-    private bool IsWithin(long limit) =>
-        _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.LeastExemptBytes;
+    private bool IsWithin(long limit) => _contents.Keyspace.MemoryBytes <= limit
+        || _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.LeastExemptBytes;
 
     private bool Evict(long limit, EvictionOrder order)
     {

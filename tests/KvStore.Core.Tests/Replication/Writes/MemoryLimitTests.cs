@@ -133,6 +133,107 @@ public sealed class MemoryLimitTests
         published[1].AsSpan().IndexOf("the key"u8).ShouldBeGreaterThan(0);
     }
 
+    [Theory]
+    [InlineData(EvictionPolicy.AllKeysLru, true)]
+    [InlineData(EvictionPolicy.NoEviction, false)]
+    public void Only_a_cache_hurries_to_collect_tombstones_within_its_limit(EvictionPolicy eviction, bool hurries)
+    {
+        using var cluster = new ReplicaCluster(1, new() { MemoryLimitBytes = 64 * Limit, Eviction = eviction });
+        var replica = cluster.Replicas[0];
+        for (var i = 0; i < 30_000; i++)
+        {
+            replica.Writes.Set(Key(i), []);
+            replica.Writes.Delete(Key(i));
+        }
+        cluster.Tick();
+        replica.Status.AreTombstonesPressing.ShouldBe(hurries);
+        cluster.Run(5_000);
+        replica.Status.AreTombstonesPressing.ShouldBeFalse();
+        replica.Status.NativeBytes.ShouldBe(0);
+    }
+
+    [Fact]
+    public void Without_a_limit_writes_are_refused_at_the_capacity_and_nothing_is_evicted()
+    {
+        using var cluster = Machines(Limit);
+        var replica = cluster.Replicas[0];
+        var written = Write(replica, 0, 2_000);
+        replica.Data.MemoryBytes.ShouldBeInRange(Limit, Limit + 2_000);
+        (replica.Writes.HasRoom, replica.Writes.IsMakingRoom, replica.Data.Count).ShouldBe((false, false, written));
+        replica.Writes.Delete("k0"u8);
+        replica.Writes.Delete("k1"u8);
+        replica.Writes.MakeRoom().ShouldBeTrue();
+    }
+
+    [Fact]
+    public void The_capacity_stops_a_transaction_only_before_its_first_write()
+    {
+        using var cluster = Machines(Limit);
+        var replica = cluster.Replicas[0];
+        foreach (var expected in (int[])[2_000, 0])
+        {
+            replica.Writes.Scope.BeginTransaction();
+            Write(replica, 0, 2_000).ShouldBe(expected);
+            replica.Writes.Scope.EndTransaction();
+        }
+    }
+
+    [Fact]
+    public void A_limit_replaces_the_capacity()
+    {
+        using var cluster = Machines(Limit);
+        cluster.Replicas[0].Administration.ChangeMemoryLimit(4 * Limit, EvictionPolicy.NoEviction);
+        Write(cluster.Replicas[0], 0, 2_000).ShouldBe(2_000);
+    }
+
+    [Fact]
+    public void Indexes_take_from_the_capacity()
+    {
+        using var cluster = Machines(2 * Limit);
+        cluster.Replicas[0].Writes.CountDerived(Limit, 0);
+        cluster.Tick();
+        cluster.Replicas[0].Status.MemoryCeiling.Bytes.ShouldBe(Limit);
+    }
+
+    [Fact]
+    public void Holes_that_new_values_cannot_use_stop_writes_until_they_are_compacted()
+    {
+        using var cluster = Machines(16 * Limit);
+        var replica = cluster.Replicas[0];
+        var written = Write(replica, 0, 20_000);
+        for (var i = 0; i < written; i += 2)
+            replica.Writes.Delete(Key(i));
+        replica.Writes.Set("large"u8, new byte[4 * Limit]);
+        cluster.Tick();
+        replica.Writes.MakeRoom().ShouldBeFalse();
+        cluster.Run(2_000);
+        replica.Writes.MakeRoom().ShouldBeTrue();
+    }
+
+    [Fact]
+    public void The_smallest_replica_restricts_its_peers_while_it_is_present()
+    {
+        using var cluster = Machines(8 * Limit, 8 * Limit, Limit);
+        var (large, small) = (cluster.Replicas[0], cluster.Replicas[2]);
+        large.Status.MemoryCeiling.ShouldBe((Limit, "m2"));
+        cluster.Turn(large, static r => Write(r, 0, 2_000).ShouldBeLessThan(1_000));
+        cluster.Crash(small);
+        cluster.Run(5_000);
+        large.Writes.MakeRoom().ShouldBeTrue();
+    }
+
+    private static ReplicaCluster Machines(params long[] capacities)
+    {
+        var cluster = new ReplicaCluster(0, new() { Eviction = EvictionPolicy.AllKeysLru });
+        foreach (var (index, bytes) in capacities.Index())
+        {
+            cluster.Told = settings => settings with { CapacityBytes = bytes };
+            cluster.Start($"m{index}");
+            cluster.Run(3_000);
+        }
+        return cluster;
+    }
+
     private static ReplicaCluster Cluster(int replicas, EvictionPolicy eviction) =>
         new(replicas, new ReplicaSettings { MemoryLimitBytes = Limit, Eviction = eviction });
 

@@ -26,7 +26,8 @@ public sealed record ReachReport(
 /// <param name="ReceiverLags">The sender's verdict. A slow node cannot tell alone: all its peers look slow.</param>
 /// <param name="SenderIsBusy">True if work explains the sender's delays.</param>
 /// <param name="BacklogMs">How long its data waits on the way to a majority. A report overtakes that data.</param>
-public readonly record struct HealthVerdict(bool ReceiverLags, bool SenderIsBusy, long BacklogMs);
+/// <param name="CeilingBytes">The size of the keyspace that the sender has memory for; 0 if unknown.</param>
+public readonly record struct HealthVerdict(bool ReceiverLags, bool SenderIsBusy, long BacklogMs, long CeilingBytes);
 
 /// <summary>How well a replica is connected.</summary>
 /// <param name="State">Its own health, as a majority of the voters sees it.</param>

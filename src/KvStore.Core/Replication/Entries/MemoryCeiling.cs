@@ -1,0 +1,50 @@
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Replication.Entries;
+
+/// <summary>
+/// Keeps the data of a group without a memory limit within its smallest machine. Replicated writes are always applied,
+/// so each replica reports its own ceiling, and all refuse their clients' writes at the lowest. Nothing is evicted.
+/// </summary>
+internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace)
+{
+    /// <summary>Holes in slabs, and the tombstones of deletions, may exceed the capacity by this part of it.</summary>
+    private const int SlackPart = 16;
+
+    private long _lowestBytes = context.Settings.CapacityBytes;
+
+    /// <summary>The size of the indexes, which share the capacity with the keyspace.</summary>
+    public long DerivedBytes { get; set; }
+
+    /// <summary>The size that the keyspace may reach, as of the last tick; 0 for none. A limit replaces it.</summary>
+    public long Bytes => context.Settings.MemoryLimitBytes == 0 ? _lowestBytes : 0;
+
+    /// <summary>The name of the node with the lowest ceiling.</summary>
+    public string Node { get; private set; } = "";
+
+    public bool IsExceeded => Bytes is > 0 and var bytes && keyspace.MemoryBytes > bytes;
+
+    /// <summary>Exchanges ceilings with the group. An absent peer restricts nobody.</summary>
+    public void Tick(HealthTracker health)
+    {
+        health.CeilingBytes = OwnBytes();
+        (_lowestBytes, Node) = (health.CeilingBytes, context.Identity.Name);
+        foreach (var peer in health.All)
+        {
+            if (peer is { IsInGroup: true, IsPresent: true, Trips.Last.Verdict.CeilingBytes: > 0 and var bytes }
+                && (_lowestBytes == 0 || bytes < _lowestBytes))
+                (_lowestBytes, Node) = (bytes, peer.Name);
+        }
+    }
+
+    private long OwnBytes()
+    {
+        var capacity = context.Settings.CapacityBytes;
+        if (capacity == 0)
+            return 0;
+        var ceiling = capacity - DerivedBytes;
+        // Holes count only once they take the slack, because writes usually fill them.
+        var withHoles = ceiling + (capacity / SlackPart) - (keyspace.Memory.Reserved - keyspace.Memory.Used);
+        return Math.Max(1, keyspace.MemoryBytes > withHoles ? Math.Min(ceiling, withHoles) : ceiling);
+    }
+}
