@@ -101,6 +101,8 @@ internal sealed partial class Admission(
             pause.Hold(ref context);
             return Verdict.Wait;
         }
+        if (checks.Has(Checks.Routing) && placement.Moves.Holds(spec, context.Arguments, session))
+            return placement.Moves.Hold(ref context);
         if (isRouted)
             return new Verdict(VerdictKind.ToGroups);
         if (checks.Has(Checks.Eviction) && _eviction.Decide(spec, ref context) is { } held)
@@ -143,7 +145,7 @@ internal sealed partial class Admission(
     /// <summary>Whether a later command of a pipeline passes the checks that only its client's node makes.</summary>
     public bool MaySendAhead(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         spec.Accepts(arguments.Count)
-        && !pause.Holds(spec, session)
+        && !pause.Holds(spec, session) && !(_groups.IsActive && placement.Moves.Holds(spec, arguments, session))
         && (session.User.MayDoAll || views.Users.FindRefusal(spec, arguments, session.User) is null);
 
     /// <summary>The keys of a command, or a script's KEYS.</summary>

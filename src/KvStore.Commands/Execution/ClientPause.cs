@@ -61,7 +61,7 @@ internal sealed class ClientPause(TimeProvider time)
             && spec.Name != "client|unpause";
     }
 
-    private static bool MayWrite(CommandSpec spec, ClientSession session) =>
+    public static bool MayWrite(CommandSpec spec, ClientSession session) =>
         spec.Role == TransactionRole.Executes ? session.Transaction is { MayWrite: true } : spec.MayWrite;
 
     private sealed record Held(ClientPause Pause, ClientSession Session) : ISuspension

@@ -74,11 +74,14 @@ internal sealed class Placement
         _reaches = [.. table.WithSubcommands.Select(Classify)];
         Scopes = new(_groups, _reaches);
         Crossings = new(replica, _reaches, Scopes);
+        Moves = new(_groups, _reaches, server);
     }
 
     public ScopeFinder Scopes { get; }
 
     public CrossingWatch Crossings { get; }
+
+    public MoveWaits Moves { get; }
 
     public Reach ReachOf(CommandSpec spec) => _reaches[spec.Ordinal];
 

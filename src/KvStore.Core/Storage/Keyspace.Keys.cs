@@ -296,6 +296,19 @@ public sealed unsafe partial class Keyspace
         }
     }
 
+    /// <summary>The deadline, or 0, that each member of a collection certainly has; otherwise null.</summary>
+    internal long? DeadlineOfEveryMember(ReadOnlySpan<byte> key, long nowMs)
+    {
+        var members = MembersOf(key);
+        if (members.VisibleAt(nowMs) is not { Exists: true } set)
+            return null;
+        var (sums, rule) = (set.Sums, members.Rule);
+        if (sums.Tally.Expiring == 0 && sums.Bounds.OldestClock >= rule.FromClock
+            && (rule.DeadlineMs == 0 || !rule.Governs(new(sums.Bounds.OldestClock, IncarnationId.None))))
+            return 0;
+        return rule.Exists || sums.Tally.Expiring == sums.Tally.Live ? sums.SharedDeadline(rule) : null;
+    }
+
     /// <inheritdoc cref="Expirer.ListRenewable"/>
     internal void ListRenewable(ReadOnlySpan<byte> name, ulong fromClock, List<byte[]> names)
     {

@@ -175,6 +175,9 @@ public static class Concerns
         if (shards.Obstacle is { } obstacle)
             yield return new("rebalance", $"the rebalance is waiting: {obstacle}",
                 "resolve that, or run kv rebalance --cancel", "cancel");
+        if (shards.Stall is { } stall)
+            yield return new("rebalance", stall,
+                "check the receiver's load and network, pause the writers, or run kv rebalance --cancel", "cancel");
         if (shards.PinWarning is not null)
             yield return new("rebalance", ShardStatus.NeedsPins, "run kv rebalance", "rebalance");
         if (shards.Map.Plan.Error is { Length: > 0 } error)

@@ -33,6 +33,7 @@ internal static class GroupFormats
         new ByteFormat<PeerMessage, SlotChunk>((byte)'k', Write, ReadChunk, static m => MapBytes + m.Records.Length),
         new ByteFormat<PeerMessage, SlotChunkAck>(
             (byte)'a', Write, static (ref from) => new(from.Number(), from.Number())),
+        new ByteFormat<PeerMessage, MoveHold>((byte)'_', Write, ReadHold),
     ];
 
     private static int SizeOf(SlotMap? map) => MapBytes + ((map?.Groups.Count ?? 0) * GroupBytes);
@@ -214,6 +215,23 @@ internal static class GroupFormats
         var chunk = new SlotChunk(from.Number(), from.Number(), from.Clock(), from.Flag(), from.Rest());
         MovedRecord.Validate(chunk.Records);
         return chunk;
+    }
+
+    private static void Write(ByteWriter to, MoveHold hold)
+    {
+        to.Int64(hold.Attempt);
+        to.Flag(hold.HoldsAll);
+        to.Byte((byte)hold.Keys.Count);
+        foreach (var key in hold.Keys)
+            to.UInt64(key);
+    }
+
+    private static MoveHold ReadHold(ref ByteReader from)
+    {
+        var (attempt, holdsAll, keys) = (from.Number(), from.Flag(), new ulong[from.Byte()]);
+        foreach (ref var key in keys.AsSpan())
+            key = from.UInt64();
+        return new(attempt, holdsAll, keys);
     }
 
     private static void Write(ByteWriter to, SlotChunkAck ack)

@@ -195,6 +195,9 @@ public sealed class PeerCodecTests
         new SyncRequest(Vector),
         new SlotChunk(1, 2, 3, IsLast: true, default),
         new SlotChunkAck(1, 2),
+        new SlotChunk(1, 2, 3, IsLast: false, MovedRecordTests.Run(count: 1)),
+        new SlotChunk(1, 2, 3, IsLast: false, MovedRecordTests.Deadline(9)),
+        new MoveHold(1, HoldsAll: true, [2, 3]),
         new LinkSegment(new(new(1), new(2), 3, IsFromCaller: true), 4, 5, 6, new byte[] { 7, 8 }),
         new LinkReset(new(new(1), new(2), 3, IsFromCaller: false)),
     ];

@@ -70,7 +70,11 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
 
     private bool IsCopy(Written written, RunView donor) =>
         written.Kind == RecordKind.Deleted
-        || donor.Keys.Find(written.Key)?.Writes.Any(w => w.ValueHash == written.ValueHash) == true;
+        || donor.Keys.Find(written.Key)?.Writes.Any(w => w.ValueHash == written.ValueHash) == true
+        // The importer derives the bounds of an expiry entry from its own versions, and copies only the deadline.
+        || (written.Rule is { IsOfCollection: true, DeadlineMs: > 0 } rule
+            && donor.Keys.All.Any(key => key.Writes.Any(w => w.ExpiresAtMs == rule.DeadlineMs)
+                && Covering.ExpiryOf(key.Text) == written.Key));
 
     private void Look(Machine machine)
     {

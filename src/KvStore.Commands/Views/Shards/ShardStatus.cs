@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Text;
 
 namespace KvStore.Commands.Views.Shards;
 
@@ -15,6 +16,8 @@ public sealed class ShardStatus
 {
     /// <summary><see cref="PinWarning"/> without its remedy.</summary>
     public const string NeedsPins = "commands use keys of several slots, so a new group needs pins before it gets slots";
+
+    private const int MaxShownKeyBytes = 100;
 
     /// <summary>Creates the status.</summary>
     /// <param name="map">The slot map.</param>
@@ -60,6 +63,9 @@ public sealed class ShardStatus
 
     /// <summary>A member whose slot map is from another cluster; null if there is none.</summary>
     public string? Stranger { get; private init; }
+
+    /// <summary>A sentence if the node that reports sends a move that makes no progress.</summary>
+    public string? Stall { get; private init; }
 
     /// <summary>True if the cluster has more than one group, or has spares.</summary>
     public bool HasSeveralGroups => Groups.Count > 1 || Spares.Count > 0;
@@ -151,6 +157,7 @@ public sealed class ShardStatus
         return new(groups.Map, groups.Name, nodes, Math.Max(settings.Group.ReplicationFactor, settings.LeastVoters))
         {
             Stranger = groups.Stranger,
+            Stall = groups is { Stall: { } stall, Map.Move: { } move } ? Describe(move, stall) : null,
         };
     }
 
@@ -167,6 +174,16 @@ public sealed class ShardStatus
             : group.Slots.IsDraining ? "draining"
             : group.Shortfall is not null ? "incomplete"
             : "ready";
+    }
+
+    private static string Describe(SlotMove move, MoveStall stall)
+    {
+        var key = StorageKey.Parse(stall.Key.Span);
+        var shown = new StorageKey(key.Database, key.Key[..Math.Min(key.Key.Length, MaxShownKeyBytes)]);
+        var which = key.Key.Length > MaxShownKeyBytes ? "a key that begins with" : "the key";
+        return $"the move from {move.From} to {move.To} makes no progress"
+            + (stall.Key.IsEmpty ? "" : $" at {which} {EntryText.Of(shown.ToArray())}")
+            + (stall.IsOutrun ? ": clients write faster than it copies" : $": {move.To} acknowledges nothing");
     }
 
     private PinStatus StatusOf(Pin pin)

@@ -40,7 +40,7 @@ public sealed class Groups
         _acceptor = new(_context, registrations, _store, _outbox);
         _proposer = new(_context, registrations, _store, _outbox);
         _rebalancer = new(_context, registrations, _proposer);
-        _mover = new(parts);
+        (_mover, HeldWriters) = (new(parts), parts.HeldWriters);
         _heartbeats = new(registrations, definitions, status, _mover, Crossings, parts);
         _store.Changed = OnMapChanged;
         OnMapChanged();
@@ -63,6 +63,12 @@ public sealed class Groups
 
     /// <summary>The writes of other groups that this node's clients may have seen.</summary>
     public Dependencies Dependencies { get; }
+
+    /// <summary>The writers that should wait for the current move.</summary>
+    public HeldWriters HeldWriters { get; }
+
+    /// <summary>Null unless this replica sends a move that makes no progress.</summary>
+    public MoveStall? Stall => _mover.Stall;
 
     /// <summary>The name of this replica's group.</summary>
     public string Name => _context.Settings.Group.Name;
@@ -318,6 +324,9 @@ public sealed class Groups
                 break;
             case SlotChunkAck ack:
                 _mover.OnAck(ack);
+                break;
+            case MoveHold hold:
+                HeldWriters.OnHold(hold);
                 break;
             default:
                 break;

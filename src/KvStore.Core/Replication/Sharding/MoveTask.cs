@@ -22,6 +22,8 @@ internal sealed record MoveParts(
     public NodeDirectory Directory { get; } = new(Context, Peers);
 
     public MapStore Store { get; } = new(Context, Contents);
+
+    public HeldWriters HeldWriters => field ??= new(Context, Store);
 }
 
 /// <summary>This replica's part in one attempt of a move. It ends when the map no longer gives it that part.</summary>

@@ -7,6 +7,8 @@ internal sealed class Mover(MoveParts parts)
 
     public MoveReport Report => _task?.Report ?? MoveReport.None;
 
+    public MoveStall? Stall => (_task as SlotSender)?.Stall;
+
     public bool HasWork => _task is { HasWork: true };
 
     public void OnChunk(SlotChunk chunk)

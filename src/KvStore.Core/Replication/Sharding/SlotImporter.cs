@@ -63,7 +63,11 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
     {
         if (!Move.Region.Contains(Pins.PlaceOf(record.Name.Span)))
             return;
-        if (record.Value is { } value)
+        if (record.Kind == MovedKind.Run)
+            parts.Writes.SetAll(record.Run);
+        else if (record.Kind == MovedKind.Deadline && record.ExpiresAtMs > parts.Context.NowMs)
+            parts.Writes.SetExpiry(record.Name.Span, record.ExpiresAtMs);
+        else if (record.Value is { } value)
             parts.Writes.SetJoined(record.Name.Span, value.Span, record.ExpiresAtMs);
         else
             parts.Writes.DropCopy(record.Name.Span);

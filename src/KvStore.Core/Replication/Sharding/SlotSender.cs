@@ -11,24 +11,29 @@ internal sealed class SlotSender : MoveTask
 
     private const int StepsPerSlice = 2_048;
 
-    /// <summary>With more changes than this they go before the walk, and the ranges are not fenced yet.</summary>
-    private const int FewChanges = 4_096;
+    /// <summary>A move that has not advanced for this long is reported.</summary>
+    private const long StallMs = 10_000;
 
     private readonly MoveParts _parts;
     private readonly RangeReader _reader;
+    private readonly Convergence _convergence;
     private readonly Queue<SlotChunk> _unacknowledged = new();
     private long _lastNumber;
     private long _startedMs;
     private long _repeatAtMs;
+    private long _awaitedSinceMs;
     private MarkerWait _marker;
     private bool _isLastSent;
+    private bool _isTurnOfSmall;
 
     public SlotSender(SlotMove move, MoveParts parts)
         : base(move, parts.Store.Map.Pins)
     {
         CorruptStateException.ThrowUnless(!parts.Contents.IsSendingKeys, "Two moves would send keys at once.");
         _parts = parts;
-        _reader = new(parts.Contents, move.Region, Math.Min(ChunkBytes, parts.Context.Settings.MessageBytes));
+        var chunkBytes = Math.Min(ChunkBytes, parts.Context.Settings.MessageBytes);
+        _reader = new(parts.Context, parts.Contents, move.Region, chunkBytes);
+        _convergence = new(move, parts, _reader);
         parts.Contents.IsSendingKeys = true;
         parts.Contents.Keyspace.Changes.Subscribe(_reader.Changes);
         Report = Report with { TotalKeys = parts.Contents.Keyspace.KeysIn(move.Region) };
@@ -41,15 +46,22 @@ internal sealed class SlotSender : MoveTask
         Report.Stage is MoveStage.Working or MoveStage.Copied
         && !_isLastSent
         && _unacknowledged.Count < Window
-        && (_reader.Chunks.Count > 0 || _reader.HasWork(IsThrottled));
+        && (Chunks.Count > 0 || _reader.HasWork(IsThrottled));
+
+    /// <summary>Why the move makes no progress; null if it does.</summary>
+    public MoveStall? Stall => SilenceMs >= StallMs ? new(IsOutrun: false, _reader.BulkKey)
+        : _parts.Context.RunningMs - _convergence.OutrunAtMs >= StallMs ? new(IsOutrun: true, _reader.BulkKey)
+        : null;
+
+    private long SilenceMs => _unacknowledged.Count == 0 ? 0 : _parts.Context.RunningMs - _awaitedSinceMs;
+
+    private Queue<byte[]> Chunks => _reader.Encoder.Chunks;
 
     // Only the first copy is throttled. Changes must be sent as fast as they come, or the move would never end.
     private bool IsThrottled =>
-        Report.Stage == MoveStage.Working
+        !_reader.HasWalked
         && _parts.Store.Map.Plan.EntriesPerSecond is > 0 and var rate
         && _reader.Entries * 1000 > (_parts.Context.ElapsedMs - _startedMs) * rate;
-
-    private bool IsCaughtUp => _reader.HasWalked && _reader.Changes.Count < FewChanges;
 
     // A value that is being fetched from a peer must not be left behind.
     private bool IsSound => !_parts.Syncs.MayLackValues(Move.Region.Ranges);
@@ -59,6 +71,7 @@ internal sealed class SlotSender : MoveTask
         while (_unacknowledged.TryPeek(out var first) && first.Number <= ack.Number)
         {
             _unacknowledged.Dequeue();
+            _awaitedSinceMs = _parts.Context.RunningMs;
             PostponeRepeat();
         }
     }
@@ -74,10 +87,8 @@ internal sealed class SlotSender : MoveTask
             Enter(MoveStage.Failed, loss);
         else if (Report.Stage == MoveStage.Waiting)
             StartIfAwaited();
-        else if (Report.Stage == MoveStage.Working && IsCaughtUp && IsSound)
-            Enter(MoveStage.Copied);
-        else if (Report.Stage == MoveStage.Copied && !_isLastSent)
-            FinishIfFenced();
+        else if (!_isLastSent)
+            Advance();
         if (_unacknowledged.Count == 0 || _parts.Context.ElapsedMs < _repeatAtMs
             || !_parts.Context.Markers.MayRepeat(Move.Importer, ref _marker))
             return;
@@ -88,14 +99,17 @@ internal sealed class SlotSender : MoveTask
 
     public override void Work()
     {
-        for (var step = 0; step < StepsPerSlice && _reader.Chunks.Count == 0 && _reader.HasWork(IsThrottled); step++)
+        _reader.Changes.Measure();
+        // The bulk work gets at least every other slice, so that it ends under any load.
+        _isTurnOfSmall = !_isTurnOfSmall && _reader.Changes.SmallBytes > _reader.FewBytes / 2;
+        for (var step = 0; step < StepsPerSlice && Chunks.Count == 0 && _reader.HasWork(IsThrottled); step++)
         {
-            if (!_reader.Step(prefersChanges: IsThrottled || _reader.Changes.Count > FewChanges))
+            if (!_reader.Step(prefersSmall: IsThrottled || _isTurnOfSmall))
                 break;
         }
-        if (_reader.Chunks.Count == 0 || !_reader.HasWork(IsThrottled))
-            _reader.Seal();
-        while (_unacknowledged.Count < Window && _reader.Chunks.TryDequeue(out var records))
+        if (Chunks.Count == 0 || !_reader.HasWork(IsThrottled))
+            _reader.Encoder.Seal();
+        while (_unacknowledged.Count < Window && Chunks.TryDequeue(out var records))
             Send(records, isLast: false);
         Report = Report with { Keys = _reader.Keys };
     }
@@ -115,13 +129,30 @@ internal sealed class SlotSender : MoveTask
         Enter(MoveStage.Working);
     }
 
+    private void Advance()
+    {
+        _reader.Changes.Measure();
+        var backlogBytes = _reader.BacklogBytes + _unacknowledged.Sum(static chunk => (long)chunk.Records.Length);
+        if (SilenceMs < HeldWriters.LeaseMs)
+            _convergence.Settle(backlogBytes);
+        // A large write withdraws the request for a fence.
+        var isCaughtUp = _reader.HasWalked && backlogBytes < _reader.FewBytes && IsSound;
+        if (isCaughtUp != (Report.Stage == MoveStage.Copied))
+            Report = Report with { Stage = isCaughtUp ? MoveStage.Copied : MoveStage.Working };
+        if (isCaughtUp)
+            FinishIfFenced();
+    }
+
     private void FinishIfFenced()
     {
         var map = _parts.Store.Map;
-        if (map.Move?.Phase != MovePhase.Fenced || !_parts.Barrier.HasPassed(map.Epoch) || !IsSound)
+        if (map.Move?.Phase != MovePhase.Fenced || !_parts.Barrier.HasPassed(map.Epoch))
             return;
-        _reader.Seal();
-        if (_reader.Chunks.Count > 0 || _reader.HasWork(isThrottled: false) || _unacknowledged.Count >= Window)
+        if (!_reader.HasWork(isThrottled: false))
+            _reader.QueueDeadlines();
+        _reader.Encoder.Seal();
+        if (Chunks.Count > 0 || _reader.HasWork(isThrottled: false) || _unacknowledged.Count >= Window
+            || _reader.Changes.Loss is not null)
             return;
         Send(ReadOnlyMemory<byte>.Empty, isLast: true);
     }
@@ -132,7 +163,10 @@ internal sealed class SlotSender : MoveTask
             !_isLastSent && _unacknowledged.Count < Window, "A chunk would follow the last one, or exceed the window.");
         _isLastSent = isLast;
         if (_unacknowledged.Count == 0)
+        {
+            _awaitedSinceMs = _parts.Context.RunningMs;
             PostponeRepeat();
+        }
         var chunk = new SlotChunk(Move.Attempt, ++_lastNumber, _parts.Context.Clock.Last, isLast, records);
         _unacknowledged.Enqueue(chunk);
         _parts.Context.Outbox.SendAtOnce(Move.Importer, chunk);

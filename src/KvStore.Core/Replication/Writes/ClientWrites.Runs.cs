@@ -44,6 +44,15 @@ public sealed partial class ClientWrites
         }
     }
 
+    /// <summary>Sets the members of another group's run, under a new version.</summary>
+    internal void SetAll(in MemberRun run)
+    {
+        if (WritesRuns(run.Count))
+            WriteRun(new(run.Prefix, StampValue(run.Prefix, run.Shared.Value, run.Shared.ExpiresAtMs)));
+        else
+            WriteEach(run);
+    }
+
     private void WriteEach(in MemberRun run)
     {
         for (var member = run.Read(); member.MoveNext();)

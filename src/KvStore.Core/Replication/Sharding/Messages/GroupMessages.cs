@@ -237,7 +237,30 @@ public sealed record SyncRequest(VersionVector Position) : GroupMessage;
 /// <param name="IsLast">True if the ranges are fenced, and no change follows.</param>
 /// <param name="Records">The <see cref="MovedRecord"/>s, checked when it was decoded.</param>
 public sealed record SlotChunk(long Attempt, long Number, ulong Clock, bool IsLast, ReadOnlyMemory<byte> Records)
-    : GroupMessage;
+    : GroupMessage
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol =>
+        MovedRecord.HasRunOrDeadline(Records) ? ProtocolVersion.PeerHealth : base.SinceProtocol;
+}
+
+/// <summary>
+/// A move's sender asks all nodes to hold the writers that outrun it. It replaces the last one, and lapses unless it is
+/// repeated.
+/// </summary>
+/// <param name="Attempt">The move.</param>
+/// <param name="HoldsAll">True for all keys that are moving.</param>
+/// <param name="Keys">Otherwise the hashes of the keys.</param>
+public sealed record MoveHold(long Attempt, bool HoldsAll, IReadOnlyList<ulong> Keys) : GroupMessage
+{
+    /// <summary>Their count takes one byte.</summary>
+    internal const int MaxKeys = byte.MaxValue;
+
+    /// <inheritdoc/>
+    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
+
+    internal static ulong HashOf(ReadOnlySpan<byte> key) => ContentHash.OfValue(key);
+}
 
 /// <summary>The importer has applied the chunks up to this one. If it is lost, chunks are repeated.</summary>
 public sealed record SlotChunkAck(long Attempt, long Number) : GroupMessage;

@@ -1,12 +1,26 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Runs;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Messages;
+
+/// <summary>The kinds of <see cref="MovedRecord"/>. The byte is part of the peer protocol.</summary>
+internal enum MovedKind : byte
+{
+    Deletion,
+    Value,
+    Run,
+    Deadline,
+}
 
 /// <summary>
 /// A write in a <see cref="SlotChunk"/>. It has no version, because the receiver writes it as its own mutation.
 /// <code>
-/// record  name block, has-value 1, [deadline 8, value block]
+/// deletion  name block, 0
+/// value     name block, 1, deadline 8, value block
+/// run       prefix block, 2, members block          since protocol 17
+/// deadline  key block, 3, deadline 8                since protocol 17
 /// </code>
 /// </summary>
 /// <param name="Name">The storage key of a key or a member.</param>
@@ -17,11 +31,15 @@ public readonly record struct MovedRecord(ReadOnlyMemory<byte> Name, ReadOnlyMem
     /// <summary>The most that a record takes beside its name and value.</summary>
     public const int OverheadBytes = 17;
 
+    internal MovedKind Kind { get; private init; }
+
+    internal MemberRun Run => new(Name.Span, new(VersionStamp.None, EntryKind.Value, 0, Value!.Value.Span));
+
     /// <summary>Appends a record that sets a string or a member.</summary>
     public static void WriteValue(ByteWriter to, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, long expiresAtMs)
     {
         to.Block(name);
-        to.Flag(true);
+        to.Byte((byte)MovedKind.Value);
         to.Int64(expiresAtMs);
         to.Block(value);
     }
@@ -30,7 +48,23 @@ public readonly record struct MovedRecord(ReadOnlyMemory<byte> Name, ReadOnlyMem
     public static void WriteDeletion(ByteWriter to, ReadOnlySpan<byte> name)
     {
         to.Block(name);
-        to.Flag(false);
+        to.Byte((byte)MovedKind.Deletion);
+    }
+
+    /// <summary>Appends a record that sets the members of a <see cref="MemberRun"/>, without a deadline.</summary>
+    public static void WriteRun(ByteWriter to, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> members)
+    {
+        to.Block(prefix);
+        to.Byte((byte)MovedKind.Run);
+        to.Block(members);
+    }
+
+    /// <summary>Appends a record that gives a whole collection a deadline.</summary>
+    public static void WriteDeadline(ByteWriter to, ReadOnlySpan<byte> key, long expiresAtMs)
+    {
+        to.Block(key);
+        to.Byte((byte)MovedKind.Deadline);
+        to.Int64(expiresAtMs);
     }
 
     /// <summary>Reads the next record.</summary>
@@ -39,10 +73,16 @@ public readonly record struct MovedRecord(ReadOnlyMemory<byte> Name, ReadOnlyMem
         var name = from.Block();
         if (StorageKey.NamesExpiry(name.Span))
             throw from.Malformed("a moved expiry entry");
-        if (!from.Flag())
-            return new(name, null, 0);
-        var expiresAtMs = from.Number();
-        return new(name, from.Block(), expiresAtMs);
+        var kind = (MovedKind)from.Byte();
+        var expiresAtMs = kind is MovedKind.Value or MovedKind.Deadline ? from.Number() : 0;
+        var record = new MovedRecord(name, null, expiresAtMs) { Kind = kind };
+        return kind switch
+        {
+            MovedKind.Value or MovedKind.Run => record with { Value = from.Block() },
+            MovedKind.Deletion => record,
+            MovedKind.Deadline when expiresAtMs > 0 && !StorageKey.NamesMember(name.Span) => record,
+            _ => throw from.Malformed("an impossible moved record"),
+        };
     }
 
     /// <summary>Checks that the bytes are records.</summary>
@@ -50,6 +90,19 @@ public readonly record struct MovedRecord(ReadOnlyMemory<byte> Name, ReadOnlyMem
     public static void Validate(ReadOnlyMemory<byte> records)
     {
         for (var from = new ByteReader(records, "moved records"); !from.IsEmpty;)
-            Read(ref from);
+        {
+            if (Read(ref from) is { Kind: MovedKind.Run } record && !record.Run.IsWellFormed())
+                throw from.Malformed("an impossible moved run");
+        }
+    }
+
+    internal static bool HasRunOrDeadline(ReadOnlyMemory<byte> records)
+    {
+        for (var from = new ByteReader(records, "moved records"); !from.IsEmpty;)
+        {
+            if (Read(ref from).Kind >= MovedKind.Run)
+                return true;
+        }
+        return false;
     }
 }

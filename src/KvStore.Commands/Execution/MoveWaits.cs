@@ -1,0 +1,49 @@
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Sharding;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution;
+
+/// <summary>Makes this node's clients wait as <see cref="HeldWriters"/> asks. Used on the store's turn.</summary>
+internal sealed class MoveWaits
+{
+    private readonly HeldWriters _held;
+    private readonly IServerInfo _server;
+    private readonly ScopeFinder _keys;
+    private bool _hasHeldKey;
+
+    public MoveWaits(Groups groups, Reach[] reaches, IServerInfo server)
+    {
+        (_held, _server) = (groups.HeldWriters, server);
+        _keys = new(groups, reaches, (database, key) => _hasHeldKey |= _held.Holds(database, key));
+    }
+
+    private MoveHold? Current => _held.Current is { } hold && !_server.Stopping ? hold : null;
+
+    /// <summary>Whether a command must wait. One that has begun, or was forwarded to this node, goes on.</summary>
+    public bool Holds(CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        if (Current is null || session is not { Remote: null, Waiting: null or Wait }
+            || !ClientPause.MayWrite(spec, session))
+            return false;
+        _hasHeldKey = false;
+        _keys.Of(spec, arguments, session);
+        return _hasHeldKey;
+    }
+
+    /// <summary>Suspends a command until the hold has changed or ended.</summary>
+    public Verdict Hold(ref CommandContext context)
+    {
+        context.Suspend(new Wait(this, Current));
+        return Verdict.Wait;
+    }
+
+    private sealed record Wait(MoveWaits Waits, MoveHold? Cause) : ISuspension
+    {
+        public bool IsOver => Cause is null || !ReferenceEquals(Waits.Current, Cause);
+
+        public bool IsBlocked => false;
+    }
+}
