@@ -184,6 +184,9 @@ step_lasting() {
   return $status
 }
 
+step moves "a rebalance ends while a large key is renewed or rewritten"
+step_moves() { tests/chaos/moves; }
+
 step soak "two groups replace dead nodes and take backups under load, after an upgrade from the last release"
 step_soak() {
   local previous
