@@ -29,7 +29,7 @@ public static class ActorEngine
         ArgumentNullException.ThrowIfNull(chosen);
         var changes = "";
         if (!PollLoop.IsSupported || chosen.GetString("kv.gateway.transport", null) == "sockets")
-            changes += "akka.actor.store-dispatcher.type = Dispatcher\n";
+            changes += $"akka.actor.store-dispatcher.type = \"{AkkaSettings.CarrierDispatcher}\"\n";
         if (Transport(chosen) == StockTransport.Features)
             changes += $"{TransportClass} = \"{StockTransport.TransportClass}\"\n";
         return HoconDocument.Parse(changes, "engine.akka.conf")
@@ -125,7 +125,7 @@ public static class ActorEngine
     public static IServiceLookup Discover(ActorSystem system, string name, Address self) =>
         new ServiceLookup(system, name, self);
 
-    /// <summary>The socket loop of a local actor's system; null where the store runs on the thread pool.</summary>
+    /// <summary>The socket loop of a local actor's system; null where the store has none.</summary>
     public static PollLoop? LoopOf(IActorRef actor) =>
         actor is ActorRefWithCell local ? LoopDispatcherConfigurator.LoopOf(local.Underlying.System) : null;
 

@@ -23,7 +23,7 @@ public sealed class ClientStream : NetworkStream
     {
         socket.Blocking = false;
         Loop = loop;
-        _watch = new SocketWatch(loop, (int)socket.Handle);
+        _watch = new SocketWatch(loop, socket);
     }
 
     /// <summary>The loop on which it waits.</summary>

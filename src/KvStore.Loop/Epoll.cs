@@ -1,12 +1,12 @@
 using System.Buffers.Binary;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace KvStore.Loop;
 
 /// <summary>Linux's way to wait for many files at once, epoll(7), with an eventfd(2) that ends the wait.</summary>
-/// <remarks>Any thread may wake it. The rest is used by one thread.</remarks>
-internal sealed unsafe partial class Epoll : IDisposable
+internal sealed unsafe partial class Epoll : IPoller
 {
     private const int CloseOnExec = 0x80000;
     private const PollEvents EdgeTriggered = (PollEvents)0x80000000;
@@ -39,24 +39,15 @@ internal sealed unsafe partial class Epoll : IDisposable
         Call(AddCall, (int)_waker.File!.DangerousGetHandle(), PollEvents.Read | EdgeTriggered, WakerName);
     }
 
-    /// <summary>Watches a file, which closing ends too.</summary>
-    /// <param name="file">Its descriptor.</param>
-    /// <param name="events">What for. An error and a hang-up are always reported.</param>
-    /// <param name="name">What its events come with; not 0.</param>
-    public void Add(int file, PollEvents events, long name) => Call(AddCall, file, events, name);
+    public void Add(Socket socket, PollEvents events, long name) => Call(AddCall, (int)socket.Handle, events, name);
 
-    /// <summary>Watches a file for something else.</summary>
-    public void Change(int file, PollEvents events, long name) => Call(ChangeCall, file, events, name);
+    public void Change(Socket socket, PollEvents events, long name) =>
+        Call(ChangeCall, (int)socket.Handle, events, name);
 
-    /// <summary>No longer watches a file.</summary>
-    public void Remove(int file) => Call(RemoveCall, file, PollEvents.None, WakerName);
+    public void Remove(Socket socket) => Call(RemoveCall, (int)socket.Handle, PollEvents.None, WakerName);
 
-    /// <summary>Ends the wait that is under way, or else the next one.</summary>
     public void Wake() => _waker.Ring();
 
-    /// <summary>Waits until a file is ready.</summary>
-    /// <param name="timeoutMs">For how long at most; 0 to look only, −1 without end.</param>
-    /// <returns>How many are, for <see cref="Ready"/>.</returns>
     public int Wait(int timeoutMs)
     {
         fixed (byte* ready = _ready)
@@ -69,7 +60,6 @@ internal sealed unsafe partial class Epoll : IDisposable
         }
     }
 
-    /// <summary>One of the files that the last wait has reported; false for the waker.</summary>
     public bool Ready(int index, out long name, out PollEvents events)
     {
         var entry = _ready.AsSpan(index * EventBytes, EventBytes);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 
 namespace KvStore.Loop;
 
@@ -20,7 +21,7 @@ public sealed class PollLoop
     [ThreadStatic]
     private static PollLoop? t_current;
 
-    private readonly Epoll _epoll = new();
+    private readonly IPoller _poller;
     private readonly Dictionary<long, IPolled> _watched = [];
 
     // A mailbox or a connection posts itself a few times at most before it is served, so their number bounds it.
@@ -51,9 +52,11 @@ public sealed class PollLoop
     /// <param name="name">What tools call the thread.</param>
     /// <param name="time">For the length of a round; it has to go on by itself.</param>
     /// <param name="onError">Told what code on the loop has thrown; the loop goes on.</param>
+    /// <param name="usesEpoll">False for a poller that every system has, but that is slow with many sockets.</param>
     /// <exception cref="IOException">The process has no file descriptors left.</exception>
-    public PollLoop(string name, TimeProvider time, Action<Exception> onError)
+    public PollLoop(string name, TimeProvider time, Action<Exception> onError, bool usesEpoll = true)
     {
+        _poller = usesEpoll ? new Epoll() : new SelectPoller();
         _time = time;
         _spin = new Spin(time);
         _roundSpin = new Spin(time);
@@ -86,7 +89,7 @@ public sealed class PollLoop
     {
         _posted.Enqueue(work);
         if (Interlocked.Exchange(ref _isAsleep, 0) == 1)
-            _epoll.Wake();
+            _poller.Wake();
     }
 
     /// <summary>Does something at once where the caller is on the loop, and else posts it.</summary>
@@ -121,7 +124,7 @@ public sealed class PollLoop
         var (wasEnding, first) = (IsEndingRound, IsEndingRound ? _ends.Count : 0);
         // Replies then leave at once.
         (IsEndingRound, _isReadyListStale) = (true, true);
-        for (int i = 0, ready = _epoll.Wait(timeoutMs: 0); i < ready; i++)
+        for (int i = 0, ready = _poller.Wait(timeoutMs: 0); i < ready; i++)
             Serve(i);
         ExecutePosted();
         var count = _ends.Count - first;
@@ -139,26 +142,26 @@ public sealed class PollLoop
     public void Release()
     {
         if (Interlocked.Decrement(ref _holders) == 0)
-            _epoll.Wake();
+            _poller.Wake();
     }
 
-    /// <summary>Watches a file; called on the loop.</summary>
+    /// <summary>Watches a socket; called on the loop.</summary>
     /// <returns>The name by which it is changed and removed.</returns>
-    public long Watch(int file, PollEvents events, IPolled polled)
+    public long Watch(Socket socket, PollEvents events, IPolled polled)
     {
-        _epoll.Add(file, events, ++_lastName);
+        _poller.Add(socket, events, ++_lastName);
         _watched.Add(_lastName, polled);
         return _lastName;
     }
 
-    /// <summary>Watches a file for something else; called on the loop.</summary>
-    public void Change(int file, PollEvents events, long name) => _epoll.Change(file, events, name);
+    /// <summary>Watches a socket for something else; called on the loop.</summary>
+    public void Change(Socket socket, PollEvents events, long name) => _poller.Change(socket, events, name);
 
-    /// <summary>No longer watches a file, which is still open; called on the loop.</summary>
-    public void Forget(int file, long name)
+    /// <summary>No longer watches a socket, which is still open; called on the loop.</summary>
+    public void Forget(Socket socket, long name)
     {
         if (_watched.Remove(name))
-            _epoll.Remove(file);
+            _poller.Remove(socket);
     }
 
     /// <summary>
@@ -179,7 +182,7 @@ public sealed class PollLoop
         {
             var isIdle = _posted.IsEmpty && _ends.Count == 0;
             var hasMore = !isIdle && _isRoundExtended && Spins && _roundSpin.Until(_look);
-            var ready = hasMore ? _found : isIdle ? Sleep() : _epoll.Wait(timeoutMs: 0);
+            var ready = hasMore ? _found : isIdle ? Sleep() : _poller.Wait(timeoutMs: 0);
             _isReadyListStale = false;
             for (var i = 0; i < ready && !_isReadyListStale; i++)
             {
@@ -189,12 +192,12 @@ public sealed class PollLoop
             ExecutePosted();
             EndRound(isForced: ready == 0 && !hasMore);
         }
-        _epoll.Dispose();
+        _poller.Dispose();
     }
 
     private bool Look()
     {
-        _found = _epoll.Wait(timeoutMs: 0);
+        _found = _poller.Wait(timeoutMs: 0);
         return _found > 0 || !_posted.IsEmpty;
     }
 
@@ -204,7 +207,7 @@ public sealed class PollLoop
             return _found;
         Pause();
         Interlocked.Exchange(ref _isAsleep, 1);
-        var ready = _posted.IsEmpty && IsHeld ? _epoll.Wait(timeoutMs: -1) : 0;
+        var ready = _posted.IsEmpty && IsHeld ? _poller.Wait(timeoutMs: -1) : 0;
         Interlocked.Exchange(ref _isAsleep, 0);
         return ready;
     }
@@ -226,7 +229,7 @@ public sealed class PollLoop
     private void Serve(int index)
     {
         // What was forgotten meanwhile has no name any more.
-        if (!_epoll.Ready(index, out var name, out var events) || !_watched.TryGetValue(name, out var polled))
+        if (!_poller.Ready(index, out var name, out var events) || !_watched.TryGetValue(name, out var polled))
             return;
         try
         {

@@ -1,10 +1,11 @@
+using System.Buffers;
 using System.Net.Sockets;
 
 namespace KvStore.Loop;
 
 /// <summary>
-/// A socket whose reads wait on a <see cref="PollLoop"/>, and complete there. It has one reader, which uses
-/// <see cref="ReadAsync(Memory{byte}, CancellationToken)"/>, and ends with <see cref="DisposeAsync"/>.
+/// A peer's socket, which waits on a <see cref="PollLoop"/>. It has one reader and one writer. Use only the
+/// asynchronous methods that take memory, and end with <see cref="DisposeAsync"/>.
 /// </summary>
 /// <remarks>
 /// It must be the first to read the socket: once .NET has waited for one, every arrival wakes a thread of .NET too.
@@ -27,14 +28,20 @@ public sealed class PolledStream : NetworkStream
         : base(socket, ownsSocket: true)
     {
         socket.Blocking = false;
-        _watch = new SocketWatch(loop, (int)socket.Handle);
+        _watch = new SocketWatch(loop, socket);
     }
+
+    /// <summary>The loop on which reads complete.</summary>
+    public PollLoop Loop => _watch.Loop;
+
+    /// <summary>Completes when the socket has taken all of the last write. Read by the writer.</summary>
+    public Task Drained { get; private set; } = Task.CompletedTask;
 
     /// <summary>Waits on another loop from the next read on. Called by the reader, between two reads.</summary>
     public async Task MoveToAsync(PollLoop loop)
     {
         await _watch.CloseAsync();
-        (_watch, _allowance) = (new SocketWatch(loop, (int)Socket.Handle), 0);
+        (_watch, _allowance) = (new SocketWatch(loop, Socket), 0);
     }
 
     /// <inheritdoc/>
@@ -60,10 +67,49 @@ public sealed class PolledStream : NetworkStream
     }
 
     /// <inheritdoc/>
+    /// <remarks>
+    /// Waits only for the previous write: bytes that the socket does not take are copied, and sent by the loop. A
+    /// writer on another thread awaits <see cref="Drained"/> in between. Its writes then complete at once, so TLS above
+    /// this stream has no continuation that .NET could queue to the thread pool.
+    /// </remarks>
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        await Drained;
+        var count = Send(buffer.Span);
+        if (count < buffer.Length)
+            Drained = DrainAsync(buffer[count..], cancellationToken);
+    }
+
+    /// <summary>Ends all waits. Once this completes, the stream can be disposed without a wait.</summary>
+    public Task StopWatchingAsync() => _watch.CloseAsync();
+
+    /// <inheritdoc/>
     public override async ValueTask DisposeAsync()
     {
-        await _watch.CloseAsync();
+        await StopWatchingAsync();
         await base.DisposeAsync();
+    }
+
+    private static IOException Ended(SocketError error) =>
+        new($"The connection has ended: {error}.", new SocketException((int)error));
+
+    private async Task DrainAsync(ReadOnlyMemory<byte> rest, CancellationToken cancellation)
+    {
+        var copy = ArrayPool<byte>.Shared.Rent(rest.Length);
+        rest.CopyTo(copy);
+        for (var sent = 0; sent < rest.Length; sent += Send(copy.AsSpan(sent..rest.Length)))
+        {
+            if (!await _watch.Until(PollEvents.Write, cancellation))
+                throw Ended(SocketError.OperationAborted);
+        }
+        ArrayPool<byte>.Shared.Return(copy);
+    }
+
+    private int Send(ReadOnlySpan<byte> bytes)
+    {
+        var count = Socket.Send(bytes, SocketFlags.None, out var error);
+        return error is SocketError.Success or SocketError.WouldBlock ? count : throw Ended(error);
     }
 
     // Null where nothing is there.
@@ -76,7 +122,7 @@ public sealed class PolledStream : NetworkStream
         {
             SocketError.Success => count,
             SocketError.WouldBlock => null,
-            _ => throw new IOException($"The connection has ended: {error}.", new SocketException((int)error)),
+            _ => throw Ended(error),
         };
     }
 }

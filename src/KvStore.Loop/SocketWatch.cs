@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 
 namespace KvStore.Loop;
@@ -9,7 +10,7 @@ namespace KvStore.Loop;
 internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
 {
     private readonly PollLoop _loop;
-    private readonly int _file;
+    private readonly Socket _socket;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Set by any thread, which then has the loop look at them.
@@ -22,12 +23,14 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
     private PollEvents _watched;
     private long _name;
 
-    public SocketWatch(PollLoop loop, int file)
+    public SocketWatch(PollLoop loop, Socket socket)
     {
         _loop = loop;
-        _file = file;
+        _socket = socket;
         loop.Hold();
     }
+
+    public PollLoop Loop => _loop;
 
     /// <summary>Waits until the socket is ready. The result is false if the wait was interrupted.</summary>
     /// <param name="events">Either <see cref="PollEvents.Read"/> or <see cref="PollEvents.Write"/>.</param>
@@ -36,12 +39,12 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
         new(this, events, cancellation.UnsafeRegister(static watch => ((SocketWatch)watch!).Interrupt(), this));
 
     /// <summary>Completes when the file may be closed: the system gives its descriptor to the next one.</summary>
-    public async Task CloseAsync()
+    public Task CloseAsync()
     {
         _isInterrupted = true;
         _isClosing = true;
         _loop.Run(this);
-        await _closed.Task.WaitAsync(CancellationToken.None);
+        return _closed.Task;
     }
 
     /// <inheritdoc/>
@@ -86,11 +89,11 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
         if (wanted == _watched)
             return;
         if (_watched == PollEvents.None)
-            _name = _loop.Watch(_file, wanted, this);
+            _name = _loop.Watch(_socket, wanted, this);
         else if (wanted == PollEvents.None)
-            _loop.Forget(_file, _name);
+            _loop.Forget(_socket, _name);
         else
-            _loop.Change(_file, wanted, _name);
+            _loop.Change(_socket, wanted, _name);
         _watched = wanted;
     }
 

@@ -5,7 +5,7 @@ namespace KvStore.Engine.Dispatch;
 
 /// <summary>
 /// The <c>type</c> of a dispatcher whose actors run on the store's loop when they get a message there, and on the
-/// thread pool otherwise. With <c>only-below</c>, actors outside that path always use the thread pool.
+/// <see cref="NodeThreads"/> otherwise. With <c>only-below</c>, actors outside that path always use those.
 /// </summary>
 public sealed class CarrierDispatcherConfigurator : MessageDispatcherConfigurator
 {
@@ -26,10 +26,10 @@ public sealed class CarrierDispatcherConfigurator : MessageDispatcherConfigurato
     public override MessageDispatcher Dispatcher() => _dispatcher;
 
     // Every dispatcher without a type inherits that of the default dispatcher. A user's own must get Akka.NET's, and so
-    // must the default dispatcher if it names an executor.
+    // must the default or internal dispatcher if it names an executor.
     private static bool WantsStock(Config config) =>
         config.GetString("only-below") == Mediator
-        && (config.GetString("id") == Dispatchers.DefaultDispatcherId
+        && (config.GetString("id") is "akka.actor.default-dispatcher" or "akka.actor.internal-dispatcher"
             ? config.GetString("executor") != "default-executor"
             : !config.GetString("id").StartsWith("akka.", StringComparison.Ordinal));
 
@@ -61,7 +61,7 @@ public sealed class CarrierDispatcherConfigurator : MessageDispatcherConfigurato
             if (LoopTurns.Current is { } turns && (_onlyBelow is null || _carriers.ContainsKey(run)))
                 turns.RunCarrier(run);
             else
-                ThreadPool.UnsafeQueueUserWorkItem(run, preferLocal: false);
+                NodeThreads.Post(run);
         }
     }
 }

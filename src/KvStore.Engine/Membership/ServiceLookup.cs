@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Discovery;
+using KvStore.Engine.Dispatch;
 using KvStore.Engine.Seam;
 
 namespace KvStore.Engine.Membership;
@@ -46,10 +47,12 @@ internal sealed class ServiceLookup(ActorSystem system, string name, Address sel
     private async Task ResolveAsync()
     {
         // The caller is the store's loop.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await NodeThreads.After(Task.CompletedTask);
         try
         {
-            var answer = await Discovery.Get(system).Default.Lookup(name, Timeout);
+            var lookup = Discovery.Get(system).Default.Lookup(name, Timeout);
+            await NodeThreads.After(lookup);
+            var answer = await lookup;
             (_addresses, _failure) = (AddressesOf(answer.Addresses, self), null);
         }
         catch (Exception error)

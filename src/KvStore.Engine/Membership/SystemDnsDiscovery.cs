@@ -1,5 +1,6 @@
-using System.Net;
 using Akka.Discovery;
+using KvStore.Engine.Dispatch;
+using KvStore.Engine.Transport;
 
 namespace KvStore.Engine.Membership;
 
@@ -13,8 +14,11 @@ public sealed class SystemDnsDiscovery : ServiceDiscovery
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
     {
         ArgumentNullException.ThrowIfNull(lookup);
-        using var timeout = new CancellationTokenSource(resolveTimeout);
-        var found = await Dns.GetHostAddressesAsync(lookup.ServiceName, timeout.Token);
+        using var deadline = new Deadline(resolveTimeout, CancellationToken.None);
+        var resolving = HostNames.ResolveAsync(lookup.ServiceName);
+        await NodeThreads.After(resolving, deadline.Token);
+        deadline.Token.ThrowIfCancellationRequested();
+        var found = await resolving;
         return new Resolved(lookup.ServiceName, found.Select(static ip => new ResolvedTarget($"{ip}", address: ip)));
     }
 }

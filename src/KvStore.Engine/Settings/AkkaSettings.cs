@@ -13,6 +13,9 @@ namespace KvStore.Engine.Settings;
 /// </summary>
 internal static class AkkaSettings
 {
+    /// <summary>The type of the store's dispatcher where it has no loop.</summary>
+    public const string CarrierDispatcher = "KvStore.Engine.Dispatch.CarrierDispatcherConfigurator, KvStore.Engine";
+
     private const string Resolver = "akka.cluster.split-brain-resolver";
 
     // Read by KvStore's transport or by Akka.NET, but in no package's reference. The last is the embedded engine's.
@@ -49,7 +52,7 @@ internal static class AkkaSettings
     {
         [("akka.actor.store-dispatcher.type", "LoopDispatcher")] =
             "KvStore.Engine.Dispatch.LoopDispatcherConfigurator, KvStore.Engine",
-        [("akka.actor.store-dispatcher.type", "CallingThreadDispatcher")] = "Dispatcher",
+        [("akka.actor.store-dispatcher.type", "CallingThreadDispatcher")] = CarrierDispatcher,
         [("akka.remote.use-dispatcher", "akka.actor.store-dispatcher")] = "akka.actor.carrier-dispatcher",
         [("akka.cluster.pub-sub.use-dispatcher", "akka.actor.store-dispatcher")] = "akka.actor.carrier-dispatcher",
     };

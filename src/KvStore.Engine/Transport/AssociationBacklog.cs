@@ -61,8 +61,8 @@ internal sealed class AssociationBacklog(long maxBytes)
         /// <summary>Goes on counting until the peer answers, and closes the association on overflow.</summary>
         public async Task EndWithAsync(PeerAssociation association)
         {
-            Task settled = Task.WhenAny(association.Answered, association.Ended);
-            await settled.WaitAsync(Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAny(
+                ControlLoop.WaitAsync(association.Answered, Token), ControlLoop.WaitAsync(association.Ended, Token));
             // An orderly close would wait for the silent peer, while Akka goes on buffering.
             if (!association.Answered.IsCompleted)
                 association.Abort();
@@ -73,9 +73,9 @@ internal sealed class AssociationBacklog(long maxBytes)
 
         internal void Count(int sizeBytes, long maxBytes)
         {
-            // Asynchronously, so that the callbacks run neither under the lock nor on the store's turn.
+            // The callbacks only post to the control loop.
             if ((_bytes += sizeBytes) > maxBytes)
-                _ = _overflow.CancelAsync();
+                _overflow.Cancel();
         }
     }
 }

@@ -11,7 +11,8 @@ namespace KvStore.Engine.Transport;
 /// writes it in one call. A message that does not fit is dropped: Akka.Remote delivers at most once, and a replica asks
 /// for the mutations that it missed.
 /// </summary>
-internal sealed class FrameSender(Stream stream, Cork cork, long maxQueuedBytes, TransportCounters counters)
+internal sealed class FrameSender(
+    Stream stream, Cork cork, long maxQueuedBytes, TransportCounters counters, PolledStream? network = null)
     : IThreadPoolWorkItem
 {
     /// <summary>A frame's length, kind and checksum.</summary>
@@ -104,6 +105,12 @@ internal sealed class FrameSender(Stream stream, Cork cork, long maxQueuedBytes,
                 {
                     var slice = buffer.AsMemory(at, Math.Min(MaxWriteBytes, bytes - at));
                     await stream.WriteAsync(slice);
+                    if (network?.Drained is { IsCompletedSuccessfully: false } drained)
+                    {
+                        // Not on the control loop, where a long queue would delay heartbeats.
+                        await NodeThreads.After(drained);
+                        await drained;
+                    }
                     Volatile.Write(ref _writtenBytes, _writtenBytes + slice.Length);
                 }
                 if (!mayWait)

@@ -6,6 +6,7 @@ using KvStore.Engine.Wire;
 namespace KvStore.Engine.Transport;
 
 /// <summary>An Akka.Remote association: a control and a data connection, which end together.</summary>
+/// <remarks>Its asynchronous methods run on the <see cref="ControlLoop"/>.</remarks>
 internal sealed class PeerAssociation(
     Address local, Address remote, PeerConnection control, TransportContext context, bool isInbound)
     : AssociationHandle(local, remote)
@@ -48,7 +49,7 @@ internal sealed class PeerAssociation(
     /// <summary>Ends the association without waiting for the peer.</summary>
     public void Abort()
     {
-        _ = _abort.CancelAsync();
+        _abort.Cancel();
         Close();
     }
 
@@ -62,57 +63,56 @@ internal sealed class PeerAssociation(
             _data = data;
         }
         // Nothing may overtake the Associate, which comes on the control connection.
-        if (await Task.WhenAny(Answered, _closing.Task) == Answered)
+        await Task.WhenAny(
+            ControlLoop.WaitAsync(Answered, _abort.Token), ControlLoop.WaitAsync(_closing.Task, _abort.Token));
+        if (Answered.IsCompleted)
             await ReceiveAsync(data);
-        await Ended.WaitAsync(context.Settings.FlushOnClose, CancellationToken.None)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ControlLoop.WaitAsync(Ended, context.Settings.FlushOnClose, CancellationToken.None);
     }
 
     /// <summary>Runs the association until either end closes it.</summary>
     public async Task RunAsync()
     {
         var controlReceived = ReceiveAsync(control);
-        await _closing.Task;
+        await ControlLoop.WaitAsync(_closing.Task, CancellationToken.None);
         PeerConnection[] connections;
         lock (_gate)
             connections = _data is { } data ? [control, data] : [control];
-        using var linger = CancellationTokenSource.CreateLinkedTokenSource(_abort.Token);
-        linger.CancelAfter(context.Settings.FlushOnClose);
+        using var linger = new Deadline(context.Settings.FlushOnClose, _abort.Token);
         foreach (var connection in connections)
         {
             connection.Sender.Close();
-            await connection.Sender.Ended.WaitAsync(linger.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ControlLoop.WaitAsync(connection.Sender.Ended, linger.Token);
             connection.EndSending();
         }
         // A socket that is closed with unread bytes resets the connection, and the peer could lose the last PDU.
-        await controlReceived.WaitAsync(linger.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _abort.CancelAsync();
-        await controlReceived;
+        await ControlLoop.WaitAsync(controlReceived, linger.Token);
+        Abort();
+        await ControlLoop.WaitAsync(controlReceived, CancellationToken.None);
         _ = NotifyEndAsync();
         _ended.TrySetResult();
     }
 
     // Akka may take the association over after it has ended.
-    private async Task NotifyEndAsync() =>
+    private async Task NotifyEndAsync()
+    {
+        if (!ReadHandlerSource.Task.IsCompleted)
+            await NodeThreads.After(ReadHandlerSource.Task, CancellationToken.None);
         (await ReadHandlerSource.Task).Notify(new Disassociated(DisassociateInfo.Unknown));
+    }
 
     private async Task ReceiveAsync(PeerConnection connection)
     {
-        try
+        await ControlLoop.WaitAsync(ReadHandlerSource.Task, context.Settings.HandshakeTimeout, _abort.Token);
+        // Akka may give an association up before it takes it over.
+        if (ReadHandlerSource.Task.IsCompletedSuccessfully)
         {
-            var listener = await ReadHandlerSource.Task.WaitAsync(context.Settings.HandshakeTimeout, _abort.Token);
-            await connection.ReceiveAsync(
+            var listener = await ReadHandlerSource.Task;
+            var received = connection.ReceiveAsync(
                 RemoteAddress, context.MaxMessageBytes + WrapperBytes, pdu => Deliver(pdu, listener), _abort.Token);
+            await ControlLoop.WaitAsync(received, CancellationToken.None);
         }
-        catch (Exception error) when (error is TimeoutException or OperationCanceledException)
-        {
-            // Akka has given this association up before it took it over.
-        }
-        finally
-        {
-            Close();
-        }
+        Close();
     }
 
     private void Deliver(ReadOnlySpan<byte> bytes, IHandleEventListener listener)

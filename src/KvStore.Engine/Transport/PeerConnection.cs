@@ -7,7 +7,7 @@ namespace KvStore.Engine.Transport;
 
 /// <summary>One TCP connection to a peer, after its handshake.</summary>
 internal sealed class PeerConnection(
-    Socket socket, Stream stream, FrameReader reader, TransportContext context, TransportCounters counters)
+    PolledStream network, Stream stream, FrameReader reader, TransportContext context, TransportCounters counters)
     : IAsyncDisposable
 {
     private readonly SendProgress _progress = new(TimeProvider.System);
@@ -15,7 +15,8 @@ internal sealed class PeerConnection(
     // The bytes by which the reader's buffer has grown, and which it has claimed from the shared budget.
     private int _claimedBytes;
 
-    public FrameSender Sender { get; } = new(stream, new Cork(socket), context.MaxQueuedBytes, counters);
+    public FrameSender Sender { get; } =
+        new(stream, new Cork(network.Socket), context.MaxQueuedBytes, counters, network);
 
     /// <summary>
     /// Whether a message is a sign of life that would wait although the network works: behind much data that is making
@@ -26,11 +27,12 @@ internal sealed class PeerConnection(
         if (!PduChannel.IsStatus(pdu))
             return false;
         var own = Sender.Bytes;
-        var all = SendProgress.WithKernel(socket, own);
+        var all = SendProgress.WithKernel(network.Socket, own);
         return _progress.IsMovingBacklog(all) || (PduChannel.IsBusySignal(pdu) && SendProgress.IsHeldHere(own, all));
     }
 
     /// <summary>Passes each message to <paramref name="onMessage"/> until the connection ends.</summary>
+    /// <remarks>Runs and completes on the loop of its socket, which may be the store's.</remarks>
     /// <param name="peer">For the log.</param>
     /// <param name="maxMessageBytes">A larger message ends the connection.</param>
     /// <param name="onMessage">Must copy what it keeps.</param>
@@ -38,6 +40,9 @@ internal sealed class PeerConnection(
     public async Task ReceiveAsync(
         Address peer, int maxMessageBytes, Action<ReadOnlySpan<byte>> onMessage, CancellationToken cancellation)
     {
+        // A read must begin on the thread that completes it; see ThreadSwitch.
+        if (PollLoop.Current != network.Loop)
+            await new ThreadSwitch(Task.CompletedTask, network.Loop.Post, CancellationToken.None);
         reader.Trust(maxMessageBytes + FrameSender.FrameOverheadBytes);
         context.Peers.OnOpened(peer, Sender, counters);
         try
@@ -86,7 +91,7 @@ internal sealed class PeerConnection(
     {
         try
         {
-            socket.Shutdown(SocketShutdown.Send);
+            network.Socket.Shutdown(SocketShutdown.Send);
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException)
         {

@@ -1,11 +1,14 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
+using KvStore.Engine.Dispatch;
 using KvStore.Engine.Wire;
+using KvStore.Loop;
 
 namespace KvStore.Engine.Transport;
 
-/// <summary>Makes a node's outbound connections. Any thread.</summary>
+/// <summary>Makes a node's outbound connections. Used on its <see cref="ControlLoop"/>.</summary>
 internal sealed class PeerDialer(Address self, TransportContext context)
 {
     /// <summary>Far more than a cluster has; the history is forgotten beyond it.</summary>
@@ -17,7 +20,6 @@ internal sealed class PeerDialer(Address self, TransportContext context)
     /// <summary>A dying process may still accept the first probe, and its last messages may arrive after it.</summary>
     private static readonly int[] ProbeDelaysMs = [0, 50, 150];
 
-    private readonly Lock _gate = new();
     private readonly Dictionary<Address, (bool WasConnected, string? LastFailure)> _history = [];
     private int _outsideCalls;
 
@@ -53,21 +55,21 @@ internal sealed class PeerDialer(Address self, TransportContext context)
     {
         try
         {
-            if (Interlocked.Increment(ref _outsideCalls) > MaxOutsideCalls)
+            if (++_outsideCalls > MaxOutsideCalls)
                 return;
             var hello = new Hello(Channel.Outside, new PeerIdentity(self, Uid: 0), peer);
             await using var connection = await CallAsync(hello, cancellation);
             connection.Sender.Send(content);
             connection.Sender.Close();
-            await connection.Sender.Ended.WaitAsync(context.Settings.FlushOnClose, cancellation);
+            await ControlLoop.WaitAsync(connection.Sender.Ended, context.Settings.FlushOnClose, cancellation);
         }
-        catch (Exception error) when (IsCallFailure(error) || error is TimeoutException)
+        catch (Exception error) when (IsCallFailure(error))
         {
             // Most probes go to addresses where no node listens any more.
         }
         finally
         {
-            Interlocked.Decrement(ref _outsideCalls);
+            _outsideCalls--;
         }
     }
 
@@ -78,7 +80,7 @@ internal sealed class PeerDialer(Address self, TransportContext context)
         {
             try
             {
-                await Task.Delay(delayMs, cancellation);
+                await ControlLoop.DelayAsync(TimeSpan.FromMilliseconds(delayMs), cancellation);
                 var hello = new Hello(Channel.Outside, new PeerIdentity(self, Uid: 0), peer);
                 await using var connection = await CallAsync(hello, cancellation);
                 return;
@@ -99,29 +101,25 @@ internal sealed class PeerDialer(Address self, TransportContext context)
     // drop them after a failure.
     private async Task<PeerConnection> CallAsync(Hello hello, CancellationToken cancellation)
     {
-        // The caller may be the store's loop.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var settings = context.Settings;
-        using var calling = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        calling.CancelAfter(settings.ConnectTimeout);
-        using var dialling = CancellationTokenSource.CreateLinkedTokenSource(calling.Token);
-        dialling.CancelAfter(settings.DialTimeout);
+        using var calling = new Deadline(settings.ConnectTimeout, cancellation);
+        using var dialling = new Deadline(settings.DialTimeout, calling.Token);
         SocketException? refusal = null;
         while (true)
         {
             try
             {
-                var call = await PeerCall.OpenAsync(settings, hello, dialling.Token, calling.Token);
+                var network = await ConnectAsync(hello.Target, dialling.Token);
+                var call = await PeerCall.OpenAsync(settings, hello, network, calling.Token);
                 var counters = context.Peers.CountersOf(hello.Target, hello.Channel);
-                return new PeerConnection(call.Socket, call.Stream, call.Reader, context, counters);
+                return new PeerConnection(network, call.Stream, call.Reader, context, counters);
             }
             catch (SocketException error) when (hello.Channel == Channel.Control)
             {
                 refusal = error;
-                await Task.Delay(settings.ReconnectMin, dialling.Token)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await ControlLoop.DelayAsync(settings.ReconnectMin, dialling.Token);
             }
-            catch (OperationCanceledException) when (refusal is not null && !calling.IsCancellationRequested)
+            catch (OperationCanceledException) when (refusal is not null && !calling.Token.IsCancellationRequested)
             {
                 // The time for dialling is over, and the refusal says more than that.
                 throw refusal;
@@ -129,19 +127,41 @@ internal sealed class PeerDialer(Address self, TransportContext context)
         }
     }
 
+    // Tries the host's addresses in turn.
+    private async Task<PolledStream> ConnectAsync(Address peer, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        SocketException? failure = null;
+        foreach (var address in await ControlLoop.ResultAsync(HostNames.ResolveAsync(peer.Host!), cancellation))
+        {
+            if (address.AddressFamily == AddressFamily.InterNetworkV6 && !Socket.OSSupportsIPv6)
+                continue;
+            try
+            {
+                return (PolledStream)await TcpStreams.ConnectAsync(context.Settings, async socket =>
+                {
+                    await PolledSockets.ConnectAsync(socket, new IPEndPoint(address, peer.Port ?? 0), cancellation);
+                    return new PolledStream(socket, ControlLoop.Current);
+                });
+            }
+            catch (SocketException error)
+            {
+                failure = error;
+            }
+        }
+        throw failure ?? new SocketException((int)SocketError.NoData);
+    }
+
     // A failure is logged when it differs from the last one, since Akka tries again several times a second.
     private void Record(Address peer, string? failure)
     {
-        lock (_gate)
-        {
-            if (_history.Count >= MaxRememberedPeers)
-                _history.Clear();
-            var (wasConnected, lastFailure) = _history.GetValueOrDefault(peer);
-            if (failure is null)
-                context.Peers.CountersOf(peer, Channel.Control).AddConnect(again: wasConnected);
-            else if (failure != lastFailure && !context.WarnOfPeer(peer, $"can't connect: {failure}"))
-                return;
-            _history[peer] = (wasConnected || failure is null, failure);
-        }
+        if (_history.Count >= MaxRememberedPeers)
+            _history.Clear();
+        var (wasConnected, lastFailure) = _history.GetValueOrDefault(peer);
+        if (failure is null)
+            context.Peers.CountersOf(peer, Channel.Control).AddConnect(again: wasConnected);
+        else if (failure != lastFailure && !context.WarnOfPeer(peer, $"can't connect: {failure}"))
+            return;
+        _history[peer] = (wasConnected || failure is null, failure);
     }
 }

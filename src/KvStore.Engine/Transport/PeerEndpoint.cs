@@ -29,14 +29,17 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     {
         Context = context;
         Backlog = new AssociationBacklog(context.MaxQueuedBytes);
-        _listener = new PeerListener(context, storeLoop);
+        Loop = new ControlLoop(usesEpoll: storeLoop is not null, e => context.WarnOfCaller("a peer", e.Message));
+        _listener = new PeerListener(context, Loop, storeLoop);
         _dialer = new PeerDialer(Address, context);
         // A transport's addresses lack the "akka." of the protocol above it.
         TransportAddress = Address.WithProtocol(Address.Protocol["akka.".Length..]);
-        _ = _listener.RunAsync(ServeAsync);
+        _listener.Start(ServeAsync);
     }
 
     public TransportContext Context { get; }
+
+    public ControlLoop Loop { get; }
 
     public AssociationBacklog Backlog { get; }
 
@@ -69,23 +72,25 @@ internal sealed class PeerEndpoint : Setup, IDisposable
 
     /// <summary>Opens an association.</summary>
     /// <exception cref="IOException">The peer can't be reached, or refuses this node.</exception>
-    public async Task<AssociationHandle> AssociateAsync(
-        Address remote, TaskCompletionSource<IAssociationEventListener> akka)
+    public Task<AssociationHandle> AssociateAsync(Address remote, TaskCompletionSource<IAssociationEventListener> akka)
     {
         var attempt = Backlog.Begin();
-        try
+        return Loop.RunAsync<AssociationHandle>(async () =>
         {
-            var (control, data) = await _dialer.OpenAsync(remote.WithProtocol(Address.Protocol), attempt.Token);
-            var association = new PeerAssociation(TransportAddress, remote, control, Context, isInbound: false);
-            _ = RunOutboundAsync(association, akka, control, data);
-            _ = attempt.EndWithAsync(association);
-            return association;
-        }
-        catch
-        {
-            attempt.Dispose();
-            throw;
-        }
+            try
+            {
+                var (control, data) = await _dialer.OpenAsync(remote.WithProtocol(Address.Protocol), attempt.Token);
+                var association = new PeerAssociation(TransportAddress, remote, control, Context, isInbound: false);
+                _ = Loop.RunAsync(() => Task.WhenAll(
+                    RunOutboundAsync(association, akka, control, data), attempt.EndWithAsync(association)));
+                return association;
+            }
+            catch
+            {
+                attempt.Dispose();
+                throw;
+            }
+        });
     }
 
     /// <summary>Ends the associations of an actor system; the next one may attach at once.</summary>
@@ -111,7 +116,8 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     }
 
     /// <summary>Sends a message to a node that need not be in this cluster. It may be lost.</summary>
-    public void TellOutside(Address to, byte[] content) => _ = _dialer.TellOutsideAsync(to, content, _closing.Token);
+    public void TellOutside(Address to, byte[] content) =>
+        _ = Loop.RunAsync(() => _dialer.TellOutsideAsync(to, content, _closing.Token));
 
     public void Dispose()
     {
@@ -135,7 +141,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     {
         // Between two memberships the caller waits for the next one.
         var akka = Volatile.Read(ref _akka);
-        var listener = await akka.Task.WaitAsync(call.Deadline);
+        var listener = await ControlLoop.ResultAsync(akka.Task, call.Deadline);
         var caller = call.Hello.Sender;
         var remote = caller.Address.WithProtocol(TransportAddress.Protocol);
         var association = new PeerAssociation(TransportAddress, remote, call.Connection, Context, isInbound: true);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using KvStore.Engine.Dispatch;
 using KvStore.Engine.Wire;
 using KvStore.Loop;
 
@@ -15,19 +16,20 @@ internal sealed class PeerListener : IDisposable
     private readonly Socket _socket;
     private readonly PollLoop? _storeLoop;
     private readonly CancellationTokenSource _closing = new();
+    private readonly ControlLoop _loop;
+    private readonly ManualResetEventSlim _unbound = new();
 
-    // Reads handshakes and control connections, which must not wait for the store; null where there is no store loop.
-    private readonly PollLoop? _controlLoop;
-
-    private int _connections;
+    // Used on the control loop. The port counts as a connection, so that the last one to end releases the store's loop.
+    private int _connections = 1;
 
     /// <summary>Binds the port.</summary>
     /// <param name="context">The node's.</param>
-    /// <param name="storeLoop">Reads the data connections; null for the threads of .NET.</param>
+    /// <param name="loop">Accepts, and reads handshakes and control connections.</param>
+    /// <param name="storeLoop">Reads the data connections; null to leave them on the control loop.</param>
     /// <exception cref="SocketException">The host or port can't be bound.</exception>
-    public PeerListener(TransportContext context, PollLoop? storeLoop)
+    public PeerListener(TransportContext context, ControlLoop loop, PollLoop? storeLoop)
     {
-        (_context, _storeLoop) = (context, storeLoop);
+        (_context, _loop, _storeLoop) = (context, loop, storeLoop);
         var settings = context.Settings;
         _socket = TcpStreams.Listen(settings.Hostname, settings.Port, Backlog);
         BoundPort = ((IPEndPoint)_socket.LocalEndPoint!).Port;
@@ -37,10 +39,7 @@ internal sealed class PeerListener : IDisposable
             settings.System,
             host.Contains(':') && !host.StartsWith('[') ? $"[{host}]" : host,
             settings.PublicPort ?? BoundPort);
-        if (storeLoop is null)
-            return;
-        storeLoop.Hold();
-        _controlLoop = new PollLoop("kv-control", TimeProvider.System, e => context.WarnOfCaller("a peer", e.Message));
+        storeLoop?.Hold();
     }
 
     /// <summary>The address at which other nodes reach this one.</summary>
@@ -52,37 +51,22 @@ internal sealed class PeerListener : IDisposable
 
     /// <summary>Accepts connections until disposed.</summary>
     /// <param name="serve">Uses a connection, which is closed afterwards.</param>
-    public async Task RunAsync(Func<InboundCall, Task> serve)
+    public void Start(Func<InboundCall, Task> serve)
     {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        // The accept loop counts as a connection, so that the last one to end releases the loops.
-        Interlocked.Increment(ref _connections);
-        while (!_closing.IsCancellationRequested)
-        {
-            try
-            {
-                Admit(await _socket.AcceptAsync(_closing.Token), serve);
-            }
-            catch (SocketException error) when (!_closing.IsCancellationRequested)
-            {
-                // Out of descriptors, or the caller was gone already: neither is a reason to stop listening.
-                _context.WarnOfCaller("a caller", error.Message);
-                await Task.Delay(_context.Settings.ReconnectMin, CancellationToken.None);
-            }
-            catch (Exception error)
-                when (error is OperationCanceledException or ObjectDisposedException or SocketException)
-            {
-                break;
-            }
-        }
-        OnConnectionEnded();
+        // The loop can't start if the process has no file descriptors left.
+        if (_loop.RunAsync(() => ListenAsync(serve)).Exception?.InnerException is not { } error)
+            return;
+        Unbind();
+        throw new IOException($"Can't listen for peers: {error.Message}", error);
     }
 
     /// <summary>Frees the port, and ends the handshakes in progress.</summary>
     public void Dispose()
     {
         _closing.Cancel();
-        _socket.Dispose();
+        // Only the loop may close a socket that it watches.
+        if (!_loop.IsCurrent)
+            _unbound.Wait(CancellationToken.None);
     }
 
     // Akka puts a peer's address into actor paths, and parses them again.
@@ -94,13 +78,42 @@ internal sealed class PeerListener : IDisposable
 
     private static bool IsNameCharacter(char c) => char.IsLetterOrDigit(c) || c is '.' or '-' or '_';
 
+    private async Task ListenAsync(Func<InboundCall, Task> serve)
+    {
+        while (!_closing.IsCancellationRequested)
+        {
+            try
+            {
+                Admit(await PolledSockets.AcceptAsync(_socket, _closing.Token), serve);
+            }
+            catch (OperationCanceledException)
+            {
+                break;
+            }
+            catch (Exception error)
+            {
+                // Out of descriptors, or the caller was gone already: neither is a reason to stop listening.
+                _context.WarnOfCaller("a caller", error.Message);
+                await ControlLoop.DelayAsync(_context.Settings.ReconnectMin, _closing.Token);
+            }
+        }
+        Unbind();
+    }
+
+    private void Unbind()
+    {
+        _socket.Dispose();
+        _unbound.Set();
+        OnConnectionEnded();
+    }
+
     private void Admit(Socket socket, Func<InboundCall, Task> serve)
     {
         var max = _context.Settings.MaxInboundConnections;
-        if (Volatile.Read(ref _connections) <= max)
+        if (_connections <= max)
         {
-            Interlocked.Increment(ref _connections);
-            _ = ServeAsync(socket, serve);
+            _connections++;
+            _ = _loop.RunAsync(() => ServeAsync(socket, serve));
             return;
         }
         socket.Dispose();
@@ -110,36 +123,30 @@ internal sealed class PeerListener : IDisposable
 
     private void OnConnectionEnded()
     {
-        if (Interlocked.Decrement(ref _connections) > 0)
-            return;
-        _controlLoop?.Release();
-        _storeLoop?.Release();
+        if (--_connections == 0)
+            _storeLoop?.Release();
     }
 
     private async Task ServeAsync(Socket socket, Func<InboundCall, Task> serve)
     {
-        await Task.Yield();
         var reader = new FrameReader(Frames.MaxHandshakeBytes);
         var caller = "a caller";
         Stream? stream = null;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(_closing.Token);
-        patience.CancelAfter(_context.Settings.HandshakeTimeout);
+        PolledStream? plain = null;
+        using var patience = new Deadline(_context.Settings.HandshakeTimeout, _closing.Token);
         try
         {
             caller = $"{socket.RemoteEndPoint}";
-            var plain = _controlLoop is null
-                ? new NetworkStream(socket, ownsSocket: true)
-                : new PolledStream(socket, _controlLoop);
-            stream = plain;
+            stream = plain = new PolledStream(socket, ControlLoop.Current);
             stream = await TcpStreams.AcceptAsync(plain, _context.Settings, patience.Token);
             var handshake = new HandshakeStream(stream, reader, _context.Settings.Secret);
             var hello = await AuthenticateAsync(handshake, patience.Token);
-            if (hello.Channel == Channel.Data && plain is PolledStream polled)
-                await polled.MoveToAsync(_storeLoop!);
+            if (hello.Channel == Channel.Data && _storeLoop is not null)
+                await plain.MoveToAsync(_storeLoop);
             var counters = _context.Peers.CountersOf(hello.Sender.Address, hello.Channel);
             await serve(new InboundCall(
                 hello,
-                new PeerConnection(socket, stream, reader, _context, counters),
+                new PeerConnection(plain, stream, reader, _context, counters),
                 () => handshake.AcceptAsync(Self, patience.Token),
                 patience.Token));
         }
@@ -166,6 +173,8 @@ internal sealed class PeerListener : IDisposable
         }
         finally
         {
+            if (plain is not null)
+                await ControlLoop.WaitAsync(plain.StopWatchingAsync(), CancellationToken.None);
             if (stream is not null)
                 await stream.DisposeAsync();
             socket.Dispose();

@@ -39,9 +39,11 @@ public sealed class PeerTransport : Akka.Remote.Transport.Transport
     /// <inheritdoc/>
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
+        var association = _endpoint.AssociateAsync(remoteAddress, _listener);
+        await NodeThreads.After(association);
         try
         {
-            return await _endpoint.AssociateAsync(remoteAddress, _listener);
+            return await association;
         }
         catch (IOException error)
         {

@@ -13,16 +13,21 @@ internal sealed record PeerCall(Socket Socket, Stream Stream, FrameReader Reader
     /// <exception cref="RefusedException">The peer refuses this node, and says why.</exception>
     /// <exception cref="TlsFailedException">The two ends do not agree on TLS.</exception>
     public static async Task<PeerCall> OpenAsync(
-        TransportSettings settings, Hello hello, CancellationToken dialling, CancellationToken cancellation)
+        TransportSettings settings, Hello hello, CancellationToken dialling, CancellationToken cancellation) =>
+        await OpenAsync(settings, hello, await TcpStreams.ConnectAsync(hello.Target, settings, dialling), cancellation);
+
+    /// <summary>Runs those handshakes on a connection, which is closed if they fail.</summary>
+    public static async Task<PeerCall> OpenAsync(
+        TransportSettings settings, Hello hello, NetworkStream plain, CancellationToken cancellation)
     {
-        var (socket, stream) = await TcpStreams.ConnectAsync(hello.Target, settings, dialling, cancellation);
+        var stream = await TcpStreams.CallAsync(plain, hello.Target.Host!, settings, cancellation);
         var reader = new FrameReader(Frames.MaxHandshakeBytes);
         try
         {
             var reply = await new HandshakeStream(stream, reader, settings.Secret).CallAsync(hello, cancellation);
             if (reply.Accepted is null)
                 throw new RefusedException($"{hello.Target} refuses this node: {reply.Refusal}");
-            return new PeerCall(socket, stream, reader, reply.Accepted);
+            return new PeerCall(plain.Socket, stream, reader, reply.Accepted);
         }
         catch (Exception e)
         {

@@ -45,35 +45,43 @@ internal static class TcpStreams
         }
     }
 
-    /// <summary>Connects, and encrypts where there are settings for it.</summary>
-    /// <param name="remote">The node to call.</param>
-    /// <param name="settings">The socket's options, and how to encrypt.</param>
-    /// <param name="dialling">Ends the wait for the peer's host.</param>
-    /// <param name="cancellation">Ends the wait for the peer.</param>
-    /// <exception cref="TlsFailedException">The peer has no TLS, or one of the two does not trust the
-    /// other.</exception>
-    public static async ValueTask<(Socket Socket, Stream Stream)> ConnectAsync(
-        Address remote, TransportSettings settings, CancellationToken dialling, CancellationToken cancellation)
+    /// <summary>Creates a socket with the configured options, and has <paramref name="connect"/> connect it.</summary>
+    public static async Task<NetworkStream> ConnectAsync(
+        TransportSettings settings, Func<Socket, Task<NetworkStream>> connect)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
             Configure(socket, settings.Socket);
-            await socket.ConnectAsync(remote.Host!, remote.Port ?? 0, dialling);
+            return await connect(socket);
         }
         catch
         {
             socket.Dispose();
             throw;
         }
-        var plain = new NetworkStream(socket, ownsSocket: true);
+    }
+
+    /// <summary>Connects with .NET's own sockets, which complete on the thread pool.</summary>
+    public static Task<NetworkStream> ConnectAsync(
+        Address remote, TransportSettings settings, CancellationToken cancellation) =>
+        ConnectAsync(settings, async socket =>
+        {
+            await socket.ConnectAsync(remote.Host!, remote.Port ?? 0, cancellation);
+            return new NetworkStream(socket, ownsSocket: true);
+        });
+
+    /// <summary>Takes over a connection to that host, and encrypts where there are settings for it.</summary>
+    /// <exception cref="TlsFailedException">The peer has no TLS, or one of the two does not trust the
+    /// other.</exception>
+    public static async ValueTask<Stream> CallAsync(
+        NetworkStream plain, string host, TransportSettings settings, CancellationToken cancellation)
+    {
         if (settings.Tls is not { } tls)
-            return (socket, plain);
+            return plain;
         var verdict = new TlsVerdict();
-        return (socket, await EncryptAsync(
-            plain,
-            verdict,
-            stream => stream.AuthenticateAsClientAsync(tls.ForClient(remote.Host!, verdict), cancellation)));
+        return await EncryptAsync(
+            plain, verdict, stream => stream.AuthenticateAsClientAsync(tls.ForClient(host, verdict), cancellation));
     }
 
     /// <summary>Takes over an accepted connection, and encrypts where there are settings for it.</summary>

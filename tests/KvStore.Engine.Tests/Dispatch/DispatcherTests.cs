@@ -25,15 +25,16 @@ public sealed class DispatcherTests() : TestKit(ActorEngine.Defaults(HoconObject
     [Theory]
     [InlineData("own { executor = fork-join-executor }", "own")]
     [InlineData("akka.actor.default-dispatcher.executor = fork-join-executor", "akka.actor.default-dispatcher")]
+    [InlineData("akka.actor.internal-dispatcher.executor = fork-join-executor", "akka.actor.internal-dispatcher")]
     public async Task A_dispatcher_without_a_type_runs_on_the_executor_that_it_names(string settings, string id)
     {
         var config = ConfigurationFactory.ParseString(settings + "\nakka.actor.provider = local");
         var system = ActorSystem.Create("executors", config.WithFallback(Sys.Settings.Config));
-        var isOnPool = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var thread = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        system.Dispatchers.Lookup(id).Schedule(() => isOnPool.SetResult(Thread.CurrentThread.IsThreadPoolThread));
+        system.Dispatchers.Lookup(id).Schedule(() => thread.SetResult($"{Thread.CurrentThread.Name}"));
 
-        (await isOnPool.Task).ShouldBeFalse();
+        (await thread.Task).ShouldStartWith(id);
         await system.Terminate();
     }
 

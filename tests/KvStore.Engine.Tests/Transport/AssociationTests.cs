@@ -16,7 +16,7 @@ public sealed class AssociationTests
         using var proxy = new TestProxy();
         await using var a = await TestNode.StartAsync();
         await using var b = await TestNode.StartAsync(proxy.Settings);
-        proxy.ForwardTo(b);
+        proxy.ForwardTo(b.Endpoint.BoundPort);
         proxy.Damage("xxxxxxxx"u8.ToArray());
         a.Send(b, new string('x', 100));
         (await b.FirstWarningAsync()).ShouldContain("does not match its checksum");
@@ -31,7 +31,7 @@ public sealed class AssociationTests
         using var proxy = new TestProxy();
         await using var a = await TestNode.StartAsync();
         await using var b = await TestNode.StartAsync(proxy.Settings);
-        proxy.ForwardTo(b);
+        proxy.ForwardTo(b.Endpoint.BoundPort);
         a.Send(b, "before");
         (await b.ReceiveAsync()).ShouldBe("before");
         proxy.Cut();
@@ -61,7 +61,8 @@ public sealed class AssociationTests
         await using var b = new TestNode();
         var stopped = new List<Address>();
 
-        await new PeerDialer(a.Address, a.Endpoint.Context).ProbeAsync(b.Address, stopped.Add, CancellationToken.None);
+        var dialer = new PeerDialer(a.Address, a.Endpoint.Context);
+        await a.Endpoint.Loop.RunAsync(() => dialer.ProbeAsync(b.Address, stopped.Add, CancellationToken.None));
 
         stopped.ShouldBeEmpty();
     }
@@ -178,7 +179,7 @@ public sealed class AssociationTests
         await using var a = await TestNode.StartAsync(
             akka: "akka.remote.transport-failure-detector.heartbeat-interval = 50ms");
         await using var b = await TestNode.StartAsync(proxy.Settings);
-        proxy.ForwardTo(b);
+        proxy.ForwardTo(b.Endpoint.BoundPort);
         a.Send(b, "mutation");
         await b.ReceiveAsync();
         a.System.ActorSelection(b.Address + TestNode.InboxPath).Tell("about /user/node/store", ActorRefs.NoSender);

@@ -15,13 +15,12 @@ public sealed class SocketSettingsTests
         using var listener = TcpStreams.Listen("127.0.0.1", port: 0, backlog: 1);
         var address = new Address("akka.tcp", "test", "127.0.0.1", ((IPEndPoint)listener.LocalEndPoint!).Port);
 
-        var (caller, outgoing) = await TcpStreams.ConnectAsync(address, settings, default, default);
-        await using var _ = outgoing;
+        await using var outgoing = await TcpStreams.ConnectAsync(address, settings, default);
         var called = await listener.AcceptAsync();
         await using var incoming = await TcpStreams.AcceptAsync(new(called, ownsSocket: true), settings, default);
 
         (settings.DialTimeout.TotalSeconds, settings.ConnectTimeout.TotalSeconds).ShouldBe((30, 30));
-        foreach (var socket in (Socket[])[caller, called])
+        foreach (var socket in (Socket[])[outgoing.Socket, called])
         {
             socket.NoDelay.ShouldBeFalse();
             socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive).ShouldBe(0);

@@ -89,7 +89,8 @@ internal sealed class TestNode : IAsyncDisposable
     public async Task<string> RefusalByAsync(TestNode to)
     {
         var dialer = new PeerDialer(Address, Endpoint.Context);
-        return (await Should.ThrowAsync<IOException>(dialer.OpenAsync(to.Address, CancellationToken.None))).Message;
+        var opening = Endpoint.Loop.RunAsync(() => dialer.OpenAsync(to.Address, CancellationToken.None));
+        return (await Should.ThrowAsync<IOException>(opening)).Message;
     }
 
     public async Task<string> FirstWarningAsync()

@@ -14,13 +14,15 @@ internal sealed class TestProxy : IDisposable
 
     public TestProxy() => _listener.Start();
 
+    public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
+
     /// <summary>For the node behind it.</summary>
-    public string Settings => $"public-port = {((IPEndPoint)_listener.LocalEndpoint).Port}";
+    public string Settings => $"public-port = {Port}";
 
     /// <summary>The bytes that callers have sent, by connection.</summary>
     public IEnumerable<byte[]> Recorded => _recorded.Select(static reads => reads.SelectMany(static r => r).ToArray());
 
-    public void ForwardTo(TestNode node) => _ = AcceptAsync(node.Endpoint.BoundPort);
+    public void ForwardTo(int port) => _ = AcceptAsync(port);
 
     /// <summary>Flips a bit where those bytes next pass.</summary>
     public void Damage(byte[] bytes) => Volatile.Write(ref _toDamage, bytes);
@@ -45,7 +47,14 @@ internal sealed class TestProxy : IDisposable
             {
                 var near = await _listener.AcceptTcpClientAsync();
                 var far = new TcpClient();
-                await far.ConnectAsync(IPAddress.Loopback, port);
+                await far.ConnectAsync(IPAddress.Loopback, port).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                // The node may not listen yet.
+                if (!far.Connected)
+                {
+                    near.Dispose();
+                    far.Dispose();
+                    continue;
+                }
                 var (inward, outward, reads) = (near.GetStream(), far.GetStream(), new ConcurrentQueue<byte[]>());
                 _recorded.Enqueue(reads);
                 _open.Enqueue(near);

@@ -22,7 +22,7 @@ public sealed class TlsTests : IDisposable
         using var proxy = new TestProxy();
         await using var pem = await TestNode.StartAsync(Pem("a", _ours));
         await using var pfx = await TestNode.StartAsync($"{Pfx("b", _ours)}\n{proxy.Settings}");
-        proxy.ForwardTo(pfx);
+        proxy.ForwardTo(pfx.Endpoint.BoundPort);
         pem.Send(pfx, "confidential");
         (await pfx.ReceiveAsync()).ShouldBe("confidential");
         pfx.Send(pem, "back");

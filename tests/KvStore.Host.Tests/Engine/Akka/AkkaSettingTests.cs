@@ -103,7 +103,9 @@ public sealed class AkkaSettingTests
     [InlineData("akka.cluster.allow-weakly-up-members=no", "off")]
     [InlineData("akka.remote.log-frame-size-exceeding=1.5k", "1536b")]
     [InlineData("akka.coordinated-shutdown.phases.service-stop.timeout=20000us", "20ms")]
-    [InlineData("akka.actor.store-dispatcher.type=CallingThreadDispatcher", "Dispatcher")]
+    [InlineData(
+        "akka.actor.store-dispatcher.type=CallingThreadDispatcher",
+        "KvStore.Engine.Dispatch.CarrierDispatcherConfigurator, KvStore.Engine")]
     [InlineData("akka.remote.use-dispatcher=akka.actor.store-dispatcher", "akka.actor.carrier-dispatcher")]
     public void A_value_that_its_default_does_not_suggest_is_translated(string setting, string expected) =>
         Load(setting).GetString(setting.Split('=')[0]).ShouldBe(expected);
