@@ -47,8 +47,7 @@ public sealed partial class CommandDispatcher
     private bool TryResume(CommandBatch batch, ref CommandContext context, ref NodeState state)
     {
         var waiting = context.Session.Waiting;
-        // It has not begun, so pauses, locks and rounds hold it like a new command.
-        if (waiting is ReplyClaim or ReadWait)
+        if (waiting is IAdmissionWait)
             context.Session.Waiting = null;
         var relayed = context.Session.Routes is null ? null : Remote.Replies.Resume(batch, ref context);
         var resumed = relayed ?? waiting switch

@@ -56,7 +56,7 @@ internal sealed class ClientPause(TimeProvider time)
         }
         // Redis keeps CLIENT UNPAUSE waiting too, so that a pause can't be ended that is too long.
         return (!_isForWrites || MayWrite(spec, session))
-            && (session.Waiting is null or Held)
+            && session.Waiting is null
             && session.Remote is null
             && spec.Name != "client|unpause";
     }
@@ -64,7 +64,7 @@ internal sealed class ClientPause(TimeProvider time)
     public static bool MayWrite(CommandSpec spec, ClientSession session) =>
         spec.Role == TransactionRole.Executes ? session.Transaction is { MayWrite: true } : spec.MayWrite;
 
-    private sealed record Held(ClientPause Pause, ClientSession Session) : ISuspension
+    private sealed record Held(ClientPause Pause, ClientSession Session) : IAdmissionWait
     {
         public bool IsOver => Pause.IsOver || !Session.MayWait(Pause.MsLeft);
     }

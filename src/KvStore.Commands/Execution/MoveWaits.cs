@@ -25,7 +25,8 @@ internal sealed class MoveWaits
     /// <summary>Whether a command must wait. One that has begun, or was forwarded to this node, goes on.</summary>
     public bool Holds(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
-        if (Current is null || session is not { Remote: null, Waiting: null or Wait }
+        // A blocking pop must keep its timeout, and runs out of elements once the pushes wait.
+        if (Current is null || session is not { Remote: null, Waiting: null } || spec.Has(CommandFlags.Blocking)
             || !ClientPause.MayWrite(spec, session))
             return false;
         _hasHeldKey = false;
@@ -40,7 +41,7 @@ internal sealed class MoveWaits
         return Verdict.Wait;
     }
 
-    private sealed record Wait(MoveWaits Waits, MoveHold? Cause) : ISuspension
+    private sealed record Wait(MoveWaits Waits, MoveHold? Cause) : IAdmissionWait
     {
         public bool IsOver => Cause is null || !ReferenceEquals(Waits.Current, Cause);
 

@@ -10,7 +10,7 @@ namespace KvStore.Commands.Execution;
 /// A waiting connection holds no reply, so waiting cannot deadlock. Used by the owner of the batch.
 /// </summary>
 public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSession session)
-    : IReplyClaim, ISuspension
+    : IReplyClaim, IAdmissionWait
 {
     /// <summary>Above the longest value before protocol 16, with its header. Shorter ones are never refused.</summary>
     private const int LargeValueBytes = (8 * 1024 * 1024) + 1024;

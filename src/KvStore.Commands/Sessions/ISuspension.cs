@@ -24,3 +24,6 @@ public interface ISuspension
     /// </summary>
     bool TryEnd(bool withError) => false;
 }
+
+/// <summary>A wait before a command has begun. Afterwards, pauses, locks and rounds hold it like a new one.</summary>
+internal interface IAdmissionWait : ISuspension;

@@ -3,7 +3,7 @@ namespace KvStore.Commands.Sessions;
 /// <summary>The wait of a follower's linearizable reads for one position of the leader, which they share.</summary>
 /// <param name="question">The number of the question that fetches it.</param>
 /// <param name="since">The timestamp of the first read.</param>
-internal sealed class ReadWait(long question, long since) : ISuspension
+internal sealed class ReadWait(long question, long since) : IAdmissionWait
 {
     public long Question => question;
 

@@ -136,6 +136,21 @@ public sealed class RoundTests : RoundSpec
     }
 
     [Fact]
+    public void A_write_at_level_leader_that_a_pause_has_held_still_waits_for_the_undecided_entry()
+    {
+        var (writer, admin) = (Connect("n1", "leader"), Connect("n1", "one"));
+        admin.Lines("CLIENT PAUSE 100000 WRITE");
+        writer.Begin("INCR n");
+        ProposeOnly(Client, "INCR n");
+
+        admin.Lines("CLIENT UNPAUSE");
+        Nodes.Tick();
+        Heal();
+
+        (Client.AwaitLines(), writer.AwaitLines()).ShouldBe(("1", "2"));
+    }
+
+    [Fact]
     public void Requests_that_arrive_during_a_round_share_the_next()
     {
         var clients = Enumerable.Range(0, 9).Select(i => Connect($"n{1 + (i % 3)}")).ToList();

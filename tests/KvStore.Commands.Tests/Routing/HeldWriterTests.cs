@@ -14,10 +14,7 @@ public sealed class HeldWriterTests : RoutingSpec
     public void A_held_write_waits_without_an_error_while_reads_and_other_writes_go_on(string commands, string replies)
     {
         Client.Lines($"SET {Far} 1");
-        BeginMove();
-        var hold = new MoveHold(Groups.Cluster.Map.Move!.Attempt, HoldsAll: true, []);
-        foreach (var replica in Groups.Net.Replicas)
-            Groups.Net.Turn(replica, r => r.Receive(hold));
+        HoldWriters();
 
         var writer = Groups.Connect("g1-2").Begin(commands.Replace("{far}", Far, StringComparison.Ordinal));
         Groups.Run(1_000);
@@ -25,6 +22,17 @@ public sealed class HeldWriterTests : RoutingSpec
 
         Groups.Delays = static (_, _) => false;
         writer.AwaitLines().ShouldBe(replies);
+    }
+
+    [Fact]
+    public void A_blocking_pop_is_not_held()
+    {
+        Client.Lines($"RPUSH {Far} job");
+        HoldWriters();
+        var sinceMs = Groups.Net.NowMs;
+
+        Groups.Connect("g2-1").Lines($"BLPOP {Far} 1").ShouldBe($"{Far} job");
+        Groups.Net.NowMs.ShouldBe(sinceMs);
     }
 
     [Fact]
@@ -36,6 +44,14 @@ public sealed class HeldWriterTests : RoutingSpec
         stall.ShouldStartWith($"the move from g2 to g1 makes no progress at a key that begins with \"{{{Far}}}\\r\\nk");
         stall.ShouldEndWith("k\": g1 acknowledges nothing");
         stall.Length.ShouldBeLessThan(250);
+    }
+
+    private void HoldWriters()
+    {
+        BeginMove();
+        var hold = new MoveHold(Groups.Cluster.Map.Move!.Attempt, HoldsAll: true, []);
+        foreach (var replica in Groups.Net.Replicas)
+            Groups.Net.Turn(replica, r => r.Receive(hold));
     }
 
     private void BeginMove()

@@ -74,7 +74,7 @@ internal sealed class SlotsHaveOneOwner(RunView view) : Invariant(view)
         // The importer derives the bounds of an expiry entry from its own versions, and copies only the deadline.
         || (written.Rule is { IsOfCollection: true, DeadlineMs: > 0 } rule
             && donor.Keys.All.Any(key => key.Writes.Any(w => w.ExpiresAtMs == rule.DeadlineMs)
-                && Covering.ExpiryOf(key.Text) == written.Key));
+                && !Covering.IsFieldDeadline(key.Text) && Covering.ExpiryOf(key.Text) == written.Key));
 
     private void Look(Machine machine)
     {
