@@ -123,6 +123,7 @@ public sealed class SearchService : ISearch, IDisposable
         _runs.Resume();
         if (_indexes.Advance() || _indexes.HasWork)
             _runs.Host.RequestTurn();
+        _parts.Views.Replica.Window.Indexes.Report(_indexes.BacklogBytes);
         _parts.Views.Replica.Data.Writes.CountDerived(Figures.Bytes, _indexes.SourceBytes);
     }
 

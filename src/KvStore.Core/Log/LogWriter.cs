@@ -99,7 +99,7 @@ public sealed partial class LogWriter : IDisposable
     /// </summary>
     public Exception? Failure { get; private set; }
 
-    /// <summary>True when so much waits that the owner must take nothing more from clients.</summary>
+    /// <summary>True when so much waits that the owner must take nothing more from peers.</summary>
     public bool IsFull => BufferedBytes >= (IsBlocked
         ? Math.Min(_settings.BlockedBufferBytes, _settings.BufferBytes)
         : _settings.BufferBytes);

@@ -141,6 +141,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             writer.Write();
             Calls.End();
         }
+        replica.Window.Log.Report(PacesWriters(writer) ? UnsyncedBytes(writer) + writer.BufferedBytes : 0);
         return MayPublish;
     }
 
@@ -150,7 +151,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         var (longestMs, slowTotalMs) = Calls.Take();
         return Writer is not { } writer ? null : new(writer.Counters.Syncs, writer.IsSyncing)
         {
-            UnsyncedBytes = writer.Written.Offset - writer.Synced.Offset,
+            UnsyncedBytes = UnsyncedBytes(writer),
             BlockedMs = longestMs,
             BlockedTotalMs = slowTotalMs,
             IsFull = writer.IsBlocked,
@@ -202,6 +203,13 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             writer.SyncLast();
     }
 
+    private static long UnsyncedBytes(LogWriter writer) => writer.Written.Offset - writer.Synced.Offset;
+
+    // A change of segment and a clock reservation make all writers wait for a sync, so it must be short. A faulty disk
+    // refuses writes or hands them back instead.
+    private bool PacesWriters(LogWriter writer) =>
+        (settings.Fsync != FsyncPolicy.Never || writer.IsSyncing) && !writer.IsBlocked && !replica.Disks.IsAvoided;
+
     private void Append(LogWriter writer, LogItem item)
     {
         writer.Append(item);
@@ -215,6 +223,8 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     {
         if (_claimed == writer.ItemsWritten)
             return false;
+        if (settings.Fsync != FsyncPolicy.Never && UnsyncedBytes(writer) >= replica.Window.Log.LimitBytes / 2)
+            return true;
         return _isSyncAwaited || replica.Quorum.AwaitsSync || replica.Groups.AwaitsSync || settings.Fsync switch
         {
             FsyncPolicy.Always => _claimed < _uncommittedItems || time.GetElapsedTime(_lastSyncAt) >= CommitInterval,

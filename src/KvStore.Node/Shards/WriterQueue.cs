@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Node.Clients;
 
 namespace KvStore.Node.Shards;
@@ -10,9 +11,6 @@ namespace KvStore.Node.Shards;
 /// <param name="reserveBytes">The most that light batches write between two ticks.</param>
 internal sealed class WriterQueue(long reserveBytes)
 {
-    /// <summary>A batch is light if the reserve has room for this many like it.</summary>
-    private const int LightBatches = 32;
-
     private readonly PriorityQueue<ClientBatch, (long FinishBytes, long Order)> _waiting = new();
     private long _servedBytes;
     private long _passedBytes;
@@ -27,7 +25,7 @@ internal sealed class WriterQueue(long reserveBytes)
     {
         // A short command, such as a script, may write much. Its last run tells.
         var bytes = Math.Max(RequestBytes(batch), batch.WrittenBytes);
-        if (bytes <= Math.Min(reserveBytes / LightBatches, reserveBytes - _passedBytes))
+        if (bytes <= Math.Min(reserveBytes / WriteWindow.LightWrites, reserveBytes - _passedBytes))
         {
             _passedBytes += bytes;
             return false;

@@ -161,7 +161,7 @@ internal sealed class BatchRunner(
         }
     }
 
-    // A command that has begun, such as one whose reply has come, goes on. Rounds pace the higher levels.
+    // A command that has begun, such as one whose reply has come, goes on. The higher levels wait in their rounds.
     private bool IsHeldForPeers(ClientBatch batch) =>
         batch.Session is { Waiting: null or BatchYield, Closing: false, Levels.Write: <= ConsistencyLevel.Leader }
         && batch.Commands.HasWritesAhead && _gate.Writers.TryHold(batch);

@@ -37,6 +37,10 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
     /// <summary>False after a failure, which may repeat, so that nothing waits for ever.</summary>
     public bool IsBuilding => !_hasFailed && _all.Exists(static index => index.IsBuilding);
 
+    /// <summary>The size of the changed keys that wait. Writers do not wait for an index that is being built.</summary>
+    public long BacklogBytes =>
+        _all.Sum(static index => index.IsRetired || index.IsBuilding ? 0 : index.Backlog.Changed.Bytes);
+
     public bool HasWork => !views.Server.Loading && _all.Exists(static index => !index.IsRetired && index.HasWork);
 
     /// <summary>The index that a query names.</summary>

@@ -22,44 +22,33 @@ public sealed class StoreDiskTests : NodeSpec
     {
         using var disk = new FileDisk(_folder);
         using var replica = new Replica(new ReplicaSettings { Durable = true }, new(7), 1, "member");
-        var store = CreateTestProbe();
-        var time = TimeProvider.System;
-        var settings = new DurabilitySettings { Fsync = FsyncPolicy.Never };
-        var operatorLog = new OperatorLog(Logging.GetLogger(Sys, "store"), replica, time);
-        var log = StoreDisk.Open(disk, settings, replica, operatorLog, time, store.Ref, static _ => { });
-        log.Start(timers: null!);
-        await RunUntilAsync(() => !replica.Persistence.IsRecovering);
-        replica.Advance(1_795_000_000_000);
-        replica.Persistence.ExtendClockReservation();
-        await RunUntilAsync(() => replica.Persistence.MayStamp);
+        var log = await OpenAsync(disk, replica, new() { Fsync = FsyncPolicy.Never });
 
         replica.Advance(replica.NowMs + 60_000);
         replica.Writes.Set("key"u8, "value"u8);
         var awaited = log.Awaited;
-        Write().ShouldBeFalse("the mutation must not be published");
+        Write(log, replica).ShouldBeFalse("the mutation must not be published");
         log.Answerable.ShouldBeLessThan(awaited);
 
-        await RunUntilAsync(Write);
+        await RunUntilAsync(log, replica, () => Write(log, replica));
         replica.Persistence.MayStamp.ShouldBeTrue();
         log.Answerable.ShouldBeGreaterThanOrEqualTo(awaited);
         log.Stop(isInOrder: true);
+    }
 
-        bool Write()
-        {
-            replica.Flush();
-            var mayPublish = log.Write(replica.Outbox.Items);
-            replica.Outbox.Clear();
-            return mayPublish;
-        }
+    [Fact]
+    public async Task Writers_wait_for_a_log_that_is_far_behind_and_it_syncs_before_its_interval_is_over()
+    {
+        using var disk = new FileDisk(_folder);
+        using var replica = new Replica(new() { Durable = true, WriteWindowBytes = 4_096 }, new(7), 1, "member");
+        var log = await OpenAsync(disk, replica, new() { FsyncInterval = TimeSpan.FromHours(1) });
 
-        async Task RunUntilAsync(Func<bool> isDone)
-        {
-            for (Write(); !isDone(); Write())
-            {
-                log.SyncIfDue(mayBlock: false);
-                log.Receive(await store.ExpectMsgAsync<object>(NodeFixture.Patience));
-            }
-        }
+        replica.Writes.Set("key"u8, new byte[replica.Window.Log.LimitBytes]);
+        Write(log, replica);
+        replica.Window.Awaited.ShouldBe(["(log)"]);
+
+        await RunUntilAsync(log, replica, () => !replica.Window.IsFull);
+        log.Stop(isInOrder: true);
     }
 
     [Fact]
@@ -73,5 +62,35 @@ public sealed class StoreDiskTests : NodeSpec
         var logged = await errors.ExpectMsgAsync<Error>(NodeFixture.Patience);
         $"{logged.Message}".ShouldContain("System.FormatException");
         $"{logged.Message}{logged.Cause}".ShouldNotContain("secret");
+    }
+
+    private static bool Write(IStoreLog log, Replica replica)
+    {
+        replica.Flush();
+        var mayPublish = log.Write(replica.Outbox.Items);
+        replica.Outbox.Clear();
+        return mayPublish;
+    }
+
+    private async Task<IStoreLog> OpenAsync(FileDisk disk, Replica replica, DurabilitySettings settings)
+    {
+        var time = TimeProvider.System;
+        var operatorLog = new OperatorLog(Logging.GetLogger(Sys, "store"), replica, time);
+        var log = StoreDisk.Open(disk, settings, replica, operatorLog, time, TestActor, static _ => { });
+        log.Start(timers: null!);
+        await RunUntilAsync(log, replica, () => !replica.Persistence.IsRecovering);
+        replica.Advance(1_795_000_000_000);
+        replica.Persistence.ExtendClockReservation();
+        await RunUntilAsync(log, replica, () => replica.Persistence.MayStamp);
+        return log;
+    }
+
+    private async Task RunUntilAsync(IStoreLog log, Replica replica, Func<bool> isDone)
+    {
+        for (Write(log, replica); !isDone(); Write(log, replica))
+        {
+            log.SyncIfDue(mayBlock: false);
+            log.Receive(await ExpectMsgAsync<object>(NodeFixture.Patience));
+        }
     }
 }

@@ -29,6 +29,21 @@ public sealed class LiveIndexTests : SingleNodeSpec
         Ask("FT.INFO i").ShouldMatch("num_docs 3000 .* indexing 0 percent_indexed 1 ");
     }
 
+    [Fact]
+    public void Writers_wait_for_an_index_that_is_far_behind()
+    {
+        Host.HoldsIndexing = true;
+        Fill(1_100);
+        foreach (var numbers in Enumerable.Range(0, 8_500).Chunk(100))
+            Ask([.. numbers.Select(static n => $"HSET d{n:D1000} t x")]);
+        Host.Tick(100);
+        Ask("INFO replication").ShouldContain("write_window_awaits:(indexes)");
+
+        Host.HoldsIndexing = false;
+        Ask(CountAll).ShouldBe("9600");
+        Ask("INFO replication").ShouldNotContain("(indexes)");
+    }
+
     [Theory]
     [InlineData("PEXPIRE d1 500")]
     [InlineData("HPEXPIRE d1 500 FIELDS 1 t")]

@@ -24,7 +24,7 @@ internal static class ReplicationSection
         WriteMutations(status.Counters, info);
         info.Field("write_window_bytes", context.Replica.Window.LimitBytes);
         info.Field("write_window_waits", context.Replica.Window.Waits);
-        info.Field("write_window_awaits", string.Join(',', context.Replica.Window.AwaitedPeers));
+        info.Field("write_window_awaits", string.Join(',', context.Replica.Window.Awaited));
         WriteIntegrity(status, info);
         WriteCollection(context.Replica, info);
         WriteGaps(status, context.Server.LoadingMs, info);

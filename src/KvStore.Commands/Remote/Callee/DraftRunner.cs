@@ -24,6 +24,9 @@ internal sealed class DraftRunner(
     /// <summary>The size of their replies.</summary>
     public long ReplyBytes { get; private set; }
 
+    /// <summary>True if a heavy write has left no room for the requests behind it.</summary>
+    public bool IsFilledByWrite { get; private set; }
+
     /// <summary>True once no further request should begin.</summary>
     public bool IsFull => sequencer.IsFull || budget.IsSpent || receipts.Drafted.Length >= sequencer.RoomBytes / 2;
 
@@ -35,7 +38,7 @@ internal sealed class DraftRunner(
         receipts.Begin();
         budget.Renew();
         sequencer.BeginDraft(mayWrite);
-        (Ran, NeedsEntry, ReplyBytes) = ([], false, 0);
+        (Ran, NeedsEntry, ReplyBytes, IsFilledByWrite) = ([], false, 0, false);
     }
 
     /// <summary>Runs a request, or goes on with one that was blocked.</summary>
@@ -52,6 +55,7 @@ internal sealed class DraftRunner(
         var outcome = session.RunsAfterRound ? RunOutcome.Ran : session.Run(execute);
         Ran.Add((session, outcome));
         ReplyBytes += session.ReplyBytes;
+        IsFilledByWrite |= session.IsHeavyWrite && IsFull;
         if (outcome is null || !request.MayWrite)
             return;
 

@@ -4,6 +4,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.MutationStreams;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Callee;
@@ -74,6 +75,8 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
             Send(FrameKind.Probe, session: 0);
         return _lastProbe;
     }
+
+    public WriteWindow Window => replica.Window;
 
     /// <summary>Whether a reply of this size takes little of the link's credit.</summary>
     public bool IsLight(long replyBytes) => replyBytes * LightReplies <= _creditBytes;

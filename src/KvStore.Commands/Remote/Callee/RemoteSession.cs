@@ -83,6 +83,13 @@ public sealed class RemoteSession : IRemoteSession
     /// </summary>
     internal int Shares { get; private set; } = 2;
 
+    /// <summary>True if its request is for a round, and writes much.</summary>
+    internal bool IsHeavyWrite => Request is { MayWrite: true } request && !_link.Window.IsLight(request.SizeBytes);
+
+    /// <summary>True while the write window keeps its request out of the rounds.</summary>
+    internal bool AwaitsWindow =>
+        _link.Window.IsFull && Request is { MayWrite: true } request && !_link.Window.AdmitsToRound(request.SizeBytes);
+
     bool IRemoteSession.IsInRounds => IsInRounds;
 
     ICaller IRemoteSession.Caller => _link;
@@ -137,7 +144,7 @@ public sealed class RemoteSession : IRemoteSession
     }
 
     /// <summary>False while its request should not begin. One that has begun or is closing always goes on.</summary>
-    internal bool HasCredit(long draftedBytes = 0) => _link.HasCredit(draftedBytes, Shares)
+    internal bool HasCredit(long draftedBytes = 0) => (_link.HasCredit(draftedBytes, Shares) && !AwaitsWindow)
         || Commands.Next > 0 || Session is not { Waiting: null, Closing: false };
 
     /// <summary>Lets its request compete with the light ones, which could otherwise starve it.</summary>

@@ -20,6 +20,9 @@ namespace KvStore.Commands.Remote.Callee;
 /// <param name="IsLarge">True if its memory should not be kept for the next one.</param>
 internal readonly record struct Request(long Number, long Watch, bool IsForLeader, bool IsLarge)
 {
+    /// <summary>Its size on the link.</summary>
+    public long SizeBytes { get; init; }
+
     /// <summary>Above level leader for a request that runs in a round. Only such a one has the other fields.</summary>
     public ConsistencyLevel Level { get; init; }
 
@@ -84,6 +87,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
             Watch = watch,
             IsForLeader = flags.HasFlag(RequestFlags.ForLeader),
             IsLarge = from.Position > RetainedBytes,
+            SizeBytes = from.Position,
         };
     }
 

@@ -55,6 +55,7 @@ internal sealed class Rounds
     /// <summary>Queues a request that has arrived, or a blocked one whose wait is over.</summary>
     public void Add(RemoteSession session)
     {
+        _replica.Window.Waits += session.AwaitsWindow ? 1 : 0;
         // The receipt of a waiter that was served must be in the entry that has its writes.
         if (_replica.Scope.IsDrafting)
             _served.Enqueue(session);
@@ -99,6 +100,10 @@ internal sealed class Rounds
         // Large replies may take all the time of each round, so the light requests go first.
         if (_draft.ReplyBytes >= _replica.Administration.Settings.LinkCreditBytes / 16)
             _waiting.AddRange(Take(_waiting, static _ => true).OrderByDescending(static w => w.Session.Shares));
+        // So may heavy writes. They have waited for each other and not for the voters, so their timeout starts again.
+        if (_draft.IsFilledByWrite)
+            Take(_waiting, w => w.Session.IsHeavyWrite && (hearsAll || !NeedsAll(w.Session)))
+                .ForEach(w => _waiting.Add((w.Session, NowMs)));
         _running.ClearRound();
         _draft.Begin(MayWrite());
         RenewWaitsForRoom();

@@ -1,8 +1,9 @@
 namespace KvStore.Core.Replication.MutationStreams;
 
 /// <summary>
-/// Acknowledges a leader's mutations to a caller whose client waits for them with WAIT. The question may arrive before
-/// the mutations, so the latest one of each peer is kept until it can be answered in full.
+/// Acknowledges a leader's mutations to a caller whose client waits for them with WAIT, and commits to the leader's
+/// write window. The question may arrive before the mutations, so the latest one of each peer is kept until it can be
+/// answered in full.
 /// </summary>
 internal sealed class ForwardedWaits(ReplicaContext context, Peers peers, Origins origins)
 {

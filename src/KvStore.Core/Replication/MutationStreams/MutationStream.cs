@@ -30,6 +30,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     private (long Added, long AtMs) _backlogCheck;
     private bool _isAsked;
     private bool _asks;
+    private long _askedCommit;
 
     public Origins Origins { get; } = new(context, peers.Registrations);
 
@@ -53,7 +54,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     /// loads can't leave yet: an owner that flushed for their sake would do nothing else until it is done.
     /// </summary>
     public bool NeedsFlush =>
-        Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || MayAcknowledge;
+        Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || _askedCommit > 0 || MayAcknowledge;
 
     /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
     public bool HasReaders =>
@@ -62,8 +63,10 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     /// <summary>False for the only replica. It needs no backlog, since a joiner copies the contents first.</summary>
     public bool HasPeers => peers.HasMembers || peers.Registry.Entries.Count > 1;
 
+    // While the log or an index is behind, only statuses acknowledge, which slows the peers' writers too.
     private bool MayAcknowledge => context.Stage.IsServing
         && _acknowledge.Count > 0
+        && !Window.AwaitsThisNode
         && (_isAsked || context.ElapsedMs >= _acknowledgeAtMs);
 
     /// <summary>Queues the mutation of a write outside any transaction.</summary>
@@ -98,6 +101,9 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
         contents.Keyspace.Changes.Stage = WriteStage.Committed;
         context.Counters.Published += entry.Count - 1;
         context.Counters.MessagesPublished++;
+        // Older peers may not answer a leader that has no mutations of its own.
+        if (context.ActiveProtocol >= ProtocolVersion.PeerHealth && Window.Add(entry) && peers.HasMembers)
+            _askedCommit = entry.Last;
         if (!isPublished)
             return;
         // A majority has it on disk, so it need not wait for this replica's log.
@@ -116,7 +122,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     public void Tick()
     {
         _parts.DiscardOverdue();
-        Window.Advance();
+        Window.Tick();
         if (_backlog.Added != _backlogCheck.Added)
             _backlogCheck = (_backlog.Added, context.ElapsedMs + BacklogQuietMs);
         else if (_backlog.IsLarge && context.ElapsedMs >= _backlogCheck.AtMs)
@@ -133,7 +139,9 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
         PublishPending();
         if (_asks)
             AskAcknowledgementsOf(context.Identity.Incarnation, number: 0);
-        _asks = false;
+        if (_askedCommit > 0)
+            AskAcknowledgementsOf(peers.Registrations.CommitOrigin, _askedCommit);
+        (_asks, _askedCommit) = (false, 0);
         if (MayAcknowledge)
             AcknowledgeOrigins();
     }
@@ -148,13 +156,13 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     /// <summary>An origin waits for what this replica holds of it.</summary>
     public void OnAcknowledgeRequest(AcknowledgeRequest request)
     {
-        if (Origins.Find(request.Replica) is null)
-            return;
         if (request.Origin != request.Replica)
         {
             ForwardedWaits.OnRequest(request);
             return;
         }
+        if (Origins.Find(request.Replica) is null)
+            return;
         _acknowledge.Add(request.Replica);
         _isAsked = true;
     }
@@ -175,6 +183,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
             NoteAcknowledged(peer, message.Applied);
         else
             peer.LastReport = (message.Origin, message.Applied);
+        Window.Advance();
     }
 
     /// <summary>A peer holds this replica's mutations up to a number.</summary>

@@ -3,12 +3,16 @@ using System.Runtime.InteropServices;
 namespace KvStore.Core.Replication.MutationStreams;
 
 /// <summary>
-/// Flow control: bounds the bytes of this replica's mutations that its healthy peers have not applied. As in TCP's BBR,
-/// the window follows the measured rate of delivery. The owner holds its writers while it is full.
+/// Flow control: bounds the bytes of this replica's mutations and commits that its healthy peers have not applied. As
+/// in TCP's BBR, the window follows the measured rate of delivery. The log and the indexes have fixed bounds. The owner
+/// holds its writers while any of them is behind.
 /// </summary>
 /// <remarks>No safety rule depends on it. A peer that is not waited for catches up by backfill.</remarks>
 public sealed class WriteWindow
 {
+    /// <summary>A write is light if the smallest window has room for this many like it.</summary>
+    public const int LightWrites = 32;
+
     /// <summary>The largest window is this many of the smallest.</summary>
     private const int Range = 64;
 
@@ -22,14 +26,31 @@ public sealed class WriteWindow
     private long _markedBytes;
     private long? _fullAtMs;
 
-    internal WriteWindow(ReplicaContext context, Peers peers) =>
+    // By how much the lower levels have written more than the rounds, up to a window.
+    private long _owedBytes;
+
+    // What light requests have added to a full window since the last tick.
+    private long _passedBytes;
+
+    internal WriteWindow(ReplicaContext context, Peers peers)
+    {
         (_context, _peers, LimitBytes) = (context, peers, context.Settings.WriteWindowBytes / 2);
+        // One half is written while the other is synced.
+        Log = new(context, "(log)", 2 * context.Settings.WriteWindowBytes);
+        Indexes = new(context, "(indexes)", context.Settings.WriteWindowBytes);
+    }
+
+    /// <summary>The log, whose backlog is what it has not synced.</summary>
+    public LocalConsumer Log { get; }
+
+    /// <summary>The search indexes, whose backlog is the keys that they have not read.</summary>
+    public LocalConsumer Indexes { get; }
 
     /// <summary>The size of the window.</summary>
     public long LimitBytes { get; private set; }
 
     /// <summary>True while writers should wait.</summary>
-    public bool IsFull => _sentBytes - _applied.EndBytes >= LimitBytes;
+    public bool IsFull => AwaitsPeers || AwaitsThisNode;
 
     /// <summary>Counted by the owner: the batches that have had to wait.</summary>
     public long Waits { get; set; }
@@ -41,18 +62,46 @@ public sealed class WriteWindow
     public bool IsSaturated => _context.RunningMs - _fullAtMs < _context.Times.TimeoutMs && LimitBytes > LeastBytes;
 
     /// <summary>The names of the peers that keep the window full.</summary>
-    public IEnumerable<string> AwaitedPeers => IsFull && _marks.TryPeek(out var mark)
+    public IEnumerable<string> AwaitedPeers => AwaitsPeers && _marks.TryPeek(out var mark)
         ? _peers.All.Where(peer => IsAwaited(peer, mark)).Select(static peer => peer.Name)
         : [];
+
+    /// <summary>The names of all that keep it full: those peers, the log and the indexes.</summary>
+    public IEnumerable<string> Awaited =>
+        AwaitedPeers.Concat(new[] { Log, Indexes }.Where(static c => c.IsAwaited).Select(static c => c.Name));
+
+    internal bool AwaitsThisNode => Log.IsAwaited || Indexes.IsAwaited;
+
+    private bool AwaitsPeers => _sentBytes - _applied.EndBytes >= LimitBytes;
+
+    /// <summary>Whether a write of this size may use the reserve.</summary>
+    public bool IsLight(long bytes) => bytes * LightWrites <= LeastBytes;
+
+    /// <summary>
+    /// Whether a write may join a round of consensus. Writers at the lower levels fill the window as soon as it opens,
+    /// so rounds may add as much as those have.
+    /// </summary>
+    public bool AdmitsToRound(long bytes) =>
+        !IsFull || (IsLight(bytes) && _passedBytes < LeastBytes) || _owedBytes >= Math.Min(bytes, LimitBytes);
+
+    /// <summary>Renews the reserve, and gives up on the peers that have been waited for long enough.</summary>
+    internal void Tick()
+    {
+        _passedBytes = 0;
+        Advance();
+    }
 
     /// <summary>Counts a published message. Returns true if the peers should acknowledge it at once.</summary>
     internal bool Add(Mutations message)
     {
-        _sentBytes += message.Records.Length;
-        _fullAtMs = IsFull ? _context.RunningMs : _fullAtMs;
+        var (length, isCommit) = (message.Records.Length, message.Origin != _context.Identity.Incarnation);
+        _passedBytes += isCommit && IsFull ? Math.Max(length - _owedBytes, 0) : 0;
+        _owedBytes = Math.Clamp(_owedBytes + (isCommit ? -length : length), 0, LimitBytes);
+        _sentBytes += length;
+        _fullAtMs = AwaitsPeers ? _context.RunningMs : _fullAtMs;
         if (_sentBytes - _markedBytes < Math.Min(LimitBytes / 4, LeastBytes))
             return false;
-        _marks.Enqueue(new(message.Last, _markedBytes = _sentBytes, _applied.EndBytes, NowMs));
+        _marks.Enqueue(new(message.Origin, message.Last, _markedBytes = _sentBytes, _applied.EndBytes, NowMs));
         Advance();
         return true;
     }
@@ -80,15 +129,22 @@ public sealed class WriteWindow
 
     // One that the window has passed may need minutes of anti-entropy, so it counts again only when it has caught up.
     private bool IsAwaited(Peer peer, Mark mark) =>
-        peer.Acknowledged < mark.Number && peer.Acknowledged >= _applied.Number
+        !HasReached(peer, mark) && HasReached(peer, _applied)
         && _peers.IsLive(peer) && peer.Health.State == HealthState.Healthy
         && NowMs - mark.SentMs < _context.Times.PatienceMs;
 
+    private bool HasReached(Peer peer, Mark mark) => mark.Origin == _context.Identity.Incarnation
+        ? peer.Acknowledged >= mark.Number
+        : peer.Vector[mark.Origin].Number >= mark.Number
+            || (peer.LastReport.Origin == mark.Origin && peer.LastReport.Applied >= mark.Number);
+
     /// <summary>A place in the stream of mutations.</summary>
-    /// <param name="Number">The last mutation before it.</param>
+    /// <param name="Origin">The origin of the last mutation before it.</param>
+    /// <param name="Number">That mutation's number.</param>
     /// <param name="EndBytes">All bytes up to there.</param>
     /// <param name="AppliedBytes">Those that the peers had applied when it was sent.</param>
     /// <param name="SentMs">The running time then.</param>
     [StructLayout(LayoutKind.Auto)]
-    private readonly record struct Mark(long Number, long EndBytes, long AppliedBytes, long SentMs);
+    private readonly record struct Mark(
+        IncarnationId Origin, long Number, long EndBytes, long AppliedBytes, long SentMs);
 }

@@ -74,6 +74,41 @@ public sealed class WriteWindowTests : IDisposable
         Window.AwaitedPeers.ShouldBe(["n2", "n3"], ignoreOrder: true);
     }
 
+    [Fact]
+    public void A_log_that_stays_behind_is_waited_for_once_and_again_when_it_has_caught_up()
+    {
+        Window.Log.Report(Window.Log.LimitBytes);
+        Window.Awaited.ShouldBe(["(log)"]);
+        _net.Run(3_100);
+        Window.Log.Report(Window.Log.LimitBytes);
+        Window.IsFull.ShouldBeFalse();
+
+        Window.Log.Report(0);
+        Window.Log.Report(Window.Log.LimitBytes);
+        Window.IsFull.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void A_peer_whose_indexes_are_behind_slows_the_writers()
+    {
+        _net[3].Window.Indexes.Report(long.MaxValue);
+        Fill();
+        _net.Cluster.DeliverAll();
+
+        Window.Awaited.ShouldBe(["n3"]);
+    }
+
+    [Fact]
+    public void A_full_window_admits_light_writes_to_rounds_and_as_much_as_the_lower_levels_have_written()
+    {
+        Window.Log.Report(long.MaxValue);
+        (Window.AdmitsToRound(100), Window.AdmitsToRound(Value.Length)).ShouldBe((true, false));
+
+        _net.Cluster.Turn(_net[1], static r => ReplicaCluster.Set(r, "page", Value));
+
+        (Window.AdmitsToRound(Value.Length), Window.AdmitsToRound(2 * Value.Length)).ShouldBe((true, false));
+    }
+
     private int Fill()
     {
         var writes = 0;
