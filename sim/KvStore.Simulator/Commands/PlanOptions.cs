@@ -46,12 +46,15 @@ internal sealed class PlanOptions
     private readonly Option<bool> _liveness =
         new("--liveness") { Description = "Only a majority is healed, and must serve without an operator." };
 
+    private readonly Option<bool> _overload =
+        new("--overload") { Description = "No faults, but clients that write more than the links can carry." };
+
     private Option<int?>[] Numbers => [_nodes, _clients, _think];
 
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades, _bulk, _pipelines,
+        _upgrades, _bulk, _pipelines, _overload,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -77,12 +80,13 @@ internal sealed class PlanOptions
         command.Options.Add(_disasters);
         command.Options.Add(_upgrades);
         command.Options.Add(_liveness);
+        command.Options.Add(_overload);
         command.Validators.Add(result =>
         {
-            if (result.GetValue(_liveness)
-                && (Switches.Except([_liveness, _groups]).Any(result.GetValue)
+            if (Array.Find([_liveness, _overload], result.GetValue) is { } mode
+                && (Switches.Except([mode, _groups]).Any(result.GetValue)
                     || Array.Exists(Numbers, number => result.GetResult(number) is not null)))
-                result.AddError("--liveness draws its own sizes and levels, and combines only with --groups.");
+                result.AddError($"{mode.Name} draws its own sizes and levels, and combines only with --groups.");
             var hasModel = result.GetValue(_groups) || result.GetValue(_quorum) || result.GetValue(_linearizable);
             if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
                 result.AddError("--disasters needs --groups, --quorum or --linearizable, and no --calm.");
@@ -94,6 +98,8 @@ internal sealed class PlanOptions
     {
         if (parsed.GetValue(_liveness))
             return LivenessGenerator.Draw(seed, parsed.GetValue(_groups));
+        if (parsed.GetValue(_overload))
+            return OverloadPlan.Draw(seed, parsed.GetValue(_groups));
         var plan = PlanGenerator.Draw(seed) with { HasDisasters = parsed.GetValue(_disasters) };
         if (parsed.GetValue(_forgets))
             plan = ReturnPlan.Of(plan);

@@ -237,7 +237,8 @@ internal static class CoverageTargets
     ];
 
     /// <summary>The targets of a sweep in the mode of a plan.</summary>
-    public static IReadOnlyList<CoverageTarget> For(RunPlan plan) => plan.Liveness is not null ? OfLiveness :
+    public static IReadOnlyList<CoverageTarget> For(RunPlan plan) =>
+        plan.Overload is not null ? [] : plan.Liveness is not null ? OfLiveness :
     [
         .. All.Where(target => !plan.IsWithinFaultModel || target != TargetOf(FaultKind.JoinTheForgotten)),
         .. plan is { Groups: > 1, IsCalm: false } ? OfGroups : [],

@@ -50,6 +50,13 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
     /// <summary>By host, the additional delay of those messages.</summary>
     public Dictionary<string, TimeSpan> DelayAt { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>By host, the bandwidth of each of its ways. The lower of both ends applies, if both have one.</summary>
+    public Dictionary<string, int> BytesPerSecondAt { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The time that the busiest way needs to send what it has been given.</summary>
+    public TimeSpan LongestQueue =>
+        _ways.Values.Select(static way => way.BusyUntil).Append(queue.Now).Max() - queue.Now;
+
     /// <summary>True while any way is cut.</summary>
     public bool IsCut => _ways.Values.Any(static way => way.IsCut);
 
@@ -144,6 +151,7 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
             Counters.Reordered++;
         else
             last = arrival = arrival > last ? arrival : last;
+        arrival = Transmit(way, frame, from.Self.Address.Host!, association.Remote.Host!, arrival);
         way.UnderWayBytes += frame.Payload.Length;
         // A process that listens there later is not the one that this connection was to.
         var to = _listening.GetValueOrDefault(association.Remote);
@@ -152,6 +160,17 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
             way.UnderWayBytes -= frame.Payload.Length;
             Arrive(from, association, frame, way, to);
         });
+    }
+
+    // As on the real transport, the control channel and the store's signs of life overtake the data.
+    private TimeSpan Transmit(Way way, Frame frame, string source, string target, TimeSpan arrival)
+    {
+        var rate = Math.Min(BytesPerSecondAt.GetValueOrDefault(source), BytesPerSecondAt.GetValueOrDefault(target));
+        if (rate == 0 || frame.Channel != Channel.Data
+            || frame.Manifest is SelectionManifest or "S" or "c" or "b" or "d" or "h")
+            return arrival;
+        var start = arrival > way.BusyUntil ? arrival : way.BusyUntil;
+        return way.BusyUntil = start + TimeSpan.FromSeconds((double)frame.Payload.Length / rate);
     }
 
     private void Arrive(
@@ -201,6 +220,8 @@ internal sealed class SimulatedNetwork(EventQueue queue, Random random, Trace tr
         public bool IsCut => CutSince is not null;
 
         public TimeSpan CloggedUntil { get; set; }
+
+        public TimeSpan BusyUntil { get; set; }
 
         public long UnderWayBytes { get; set; }
 

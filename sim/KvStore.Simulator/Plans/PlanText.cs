@@ -41,6 +41,11 @@ internal static class PlanText
                 $"a request takes up to {plan.Disks.MaxLatency.TotalMilliseconds} ms, {plan.Disks.StallProbability:P1} stall; a power cut loses one of [{string.Join(' ', plan.Disks.Losses)}]"));
         yield return ("replicas", Replica(plan.Replica));
         yield return ("clients", Clients(plan.Workload));
+        if (plan.Overload is { } load)
+        {
+            yield return ("overload", Invariant($"{load.Writers} writers a node at {string.Join('/', load.Levels)}, ")
+                + Invariant($"{load.Depth} x {load.ValueBytes} bytes; {string.Join(' ', load.BytesPerSecond)} B/s"));
+        }
         if (plan.Liveness is { } liveness)
         {
             yield return ("lasting", Invariant($"for {liveness.Duration.TotalSeconds} s: ")

@@ -47,6 +47,10 @@ internal sealed record RunPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LivenessPlan? Liveness { get; init; }
 
+    /// <summary>The heavy clients and the bandwidths; null for no such clients, and no limit.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public OverloadPlan? Overload { get; init; }
+
     /// <summary>When the last fault ends, and the operator begins.</summary>
     [JsonIgnore]
     public TimeSpan VerdictAt => Faulty + (Liveness?.Duration ?? TimeSpan.Zero);

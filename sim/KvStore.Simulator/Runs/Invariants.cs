@@ -8,6 +8,7 @@ using KvStore.Simulator.Checks.Consensus;
 using KvStore.Simulator.Checks.Groups;
 using KvStore.Simulator.Checks.Leading;
 using KvStore.Simulator.Checks.Liveness;
+using KvStore.Simulator.Checks.Overload;
 using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Checks.Rest;
 using KvStore.Simulator.Cluster;
@@ -145,6 +146,7 @@ internal sealed class Invariants
         new FailoverIsQuick(view),
         new MajorityServes(view),
         new MemoryStaysLevel(view),
+        new OverloadOnlySlows(view),
         new ElementsAreDeliveredOnce(view),
         new WaitersAreServed(view),
         new DeadWaitersTakeNothing(view),

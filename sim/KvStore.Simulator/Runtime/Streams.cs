@@ -65,6 +65,9 @@ internal sealed class Streams(long seed)
     /// <summary>The whole plan of a liveness run.</summary>
     public Random Liveness { get; } = Of(seed, 58);
 
+    /// <summary>The bandwidths and heavy clients of an overload run.</summary>
+    public Random Overload { get; } = Of(seed, 76);
+
     /// <summary>When nodes are upgraded, and which go back.</summary>
     public Random Upgrades { get; } = Of(seed, 30);
 

@@ -67,6 +67,13 @@ public sealed class SeedTests
         Pass(Sweep, static seed => LivenessGenerator.Draw(seed), " --liveness");
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public void Overload_at_two_levels_only_slows_the_heavy_clients() => Pass(
+        new SweepSettings(3, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
+        static seed => OverloadPlan.Draw(seed),
+        " --overload");
+
+    [Fact]
     public void Every_kind_of_fault_is_drawn()
     {
         var drawn = Enumerable.Range(1, 200)
