@@ -1,6 +1,7 @@
 """Clients of registers on real nodes that are killed, stopped and cut off; see ./run."""
 
 import argparse
+import collections
 import glob
 import os
 import random
@@ -111,6 +112,8 @@ class Client(threading.Thread):
         self.random = random.Random(seed)
         self.began = time.monotonic()
         self.connection = None
+        self.node = None
+        self.reads = collections.Counter()
         self.seen = {}
         self.is_over = False
 
@@ -127,8 +130,8 @@ class Client(threading.Thread):
 
     def connect(self):
         try:
-            node = self.random.randrange(1, self.nodes + 1)
-            self.connection = socket.create_connection((self.network.address(node), 6100), timeout=1)
+            self.node = self.random.randrange(1, self.nodes + 1)
+            self.connection = socket.create_connection((self.network.address(self.node), 6100), timeout=1)
             self.connection.settimeout(REPLY_SECONDS)
             return self.ask("CONSISTENCY", self.level) == b"+OK"
         except OSError:
@@ -180,6 +183,7 @@ class Client(threading.Thread):
         if words[0] == "GET":
             found = None if reply == b"$-1" else int(reply.split(b"\r\n")[1])
             self.seen[register] = found
+            self.reads[self.node] += 1
             return ":ok", f":read\t{'nil' if found is None else found}"
         return (":fail" if reply == b":0" else ":ok"), call
 
@@ -258,12 +262,14 @@ def run(arguments, work, folder):
         count, bad, why = judge(history, folder)
         print(f"{len(faults)} faults, {history.outcomes[':ok']} operations done, {history.outcomes[':fail']} refused, "
               f"{history.outcomes[':info']} of unknown outcome")
+        reads = {node.name: sum(client.reads[node.number] for client in clients) for node in nodes}
+        print("reads answered:", ", ".join(f"{count} by {name}" for name, count in reads.items()))
         for line in bad:
             print(line)
         if bad:
             print(why[:4000])
             print("\n".join(faults))
-        return count - len(bad), len(bad) + (history.outcomes[":ok"] == 0)
+        return count - len(bad), len(bad) + (not all(reads.values()))
     finally:
         for node in nodes:
             if node.process and node.process.poll() is None:

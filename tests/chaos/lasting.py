@@ -30,6 +30,7 @@ def execute(scenario: Scenario, cluster: Cluster) -> Iterator[Verdict]:
         cluster.start(*cluster.hosts)
         cluster.await_whole()
         cluster.make_leader(1)
+        cluster.spread_slots()
         load.start()
         yield from scenario.steps(cluster, load)
         # The data can be judged only on a cluster that serves.
@@ -48,7 +49,8 @@ def execute(scenario: Scenario, cluster: Cluster) -> Iterator[Verdict]:
 
 def run(name: str, scenario: Scenario, arguments: argparse.Namespace) -> bool:
     layout = Layout(arguments.build.resolve(), scenario.size or arguments.nodes, arguments.dns,
-                    arguments.level or scenario.level, (*scenario.settings, *arguments.set), scenario.fakes_time)
+                    arguments.level or scenario.level, (*scenario.settings, *arguments.set), scenario.fakes_time,
+                    scenario.groups)
     work = pathlib.Path(tempfile.mkdtemp(prefix=f"kvstore-lasting-{name}-"))
     verdicts = list(execute(scenario, Cluster(layout, work)))
     passed = all(holds for holds, _ in verdicts)
@@ -57,12 +59,13 @@ def run(name: str, scenario: Scenario, arguments: argparse.Namespace) -> bool:
         shutil.rmtree(work)
     else:
         figures.append(f"logs in {work}")
-    print("ok   " if passed else "FAIL ", f"{name} ({layout.size} nodes, {'DNS' if layout.uses_dns else 'seeds'}, "
+    nodes = f"{layout.groups} x " * (layout.groups > 1) + str(layout.size)
+    print("ok   " if passed else "FAIL ", f"{name} ({nodes} nodes, {'DNS' if layout.uses_dns else 'seeds'}, "
           f"{layout.level}, load average {os.getloadavg()[0]:.0f}):", "; ".join(figures), flush=True)
     return passed
 
 
-def parse(scenarios: dict[str, Scenario]) -> argparse.Namespace:
+def parser_of(scenarios: dict[str, Scenario]) -> argparse.ArgumentParser:
     listing = "".join(f"\n  {name:17}{scenario.steps.__doc__}" for name, scenario in scenarios.items())
     parser = argparse.ArgumentParser(epilog="scenarios:" + listing, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO", help="see below, or 'all'")
@@ -76,6 +79,10 @@ def parse(scenarios: dict[str, Scenario]) -> argparse.Namespace:
     parser.add_argument("--level", choices=LEVELS, help="mixed: default settings, and some linearizable clients")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of all nodes")
     parser.add_argument("--keep", action="store_true", help="keep the logs of a run that passes too")
+    return parser
+
+
+def parse(parser: argparse.ArgumentParser, scenarios: list[str]) -> argparse.Namespace:
     arguments = parser.parse_args()
     if unknown := set(arguments.scenarios) - {"all", *scenarios}:
         parser.error(f"unknown scenario '{min(unknown)}'; --help lists them")
@@ -84,21 +91,29 @@ def parse(scenarios: dict[str, Scenario]) -> argparse.Namespace:
     return arguments
 
 
-def main(scenarios: dict[str, Scenario]) -> int:
-    arguments = parse(scenarios)
+def runs(arguments: argparse.Namespace) -> Iterator[tuple[str, Scenario]]:
+    for name in SCENARIOS if "all" in arguments.scenarios else arguments.scenarios:
+        yield name, SCENARIOS[name]
+    if arguments.minutes is not None:
+        print(f"seed {arguments.seed}, {arguments.minutes:g} minutes", flush=True)
+        steps = functools.partial(disturb, kinds=arguments.faults, minutes=arguments.minutes, seed=arguments.seed)
+        yield "random", Scenario(steps, "mixed")
+
+
+def run_all(chosen: Iterator[tuple[str, Scenario]], arguments: argparse.Namespace) -> int:
     if not is_permitted():
         print("skipped: network namespaces are not permitted\n0 passed, 0 failed")
         return 0
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    chosen = scenarios if "all" in arguments.scenarios else arguments.scenarios
-    results = [run(name, scenarios[name], arguments) for name in chosen]
-    if arguments.minutes is not None:
-        print(f"seed {arguments.seed}, {arguments.minutes:g} minutes", flush=True)
-        steps = functools.partial(disturb, kinds=arguments.faults, minutes=arguments.minutes, seed=arguments.seed)
-        results.append(run("random", Scenario(steps, "mixed"), arguments))
+    results = [run(name, scenario, arguments) for name, scenario in chosen]
     print(f"{sum(results)} passed, {results.count(False)} failed")
     return 0 if all(results) else 1
 
 
+def main() -> int:
+    arguments = parse(parser_of(SCENARIOS), list(SCENARIOS))
+    return run_all(runs(arguments), arguments)
+
+
 if __name__ == "__main__":
-    sys.exit(main(SCENARIOS))
+    sys.exit(main())

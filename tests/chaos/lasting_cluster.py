@@ -14,6 +14,7 @@ from typing import Any
 from chaos import Node
 from discovery import LAUNCH, NAME
 from network import Network
+from soak_cluster import fields
 from workloads import Connection, ErrorReply
 
 PATIENCE_SECONDS = 150
@@ -54,6 +55,7 @@ class Layout:
     level: str
     settings: tuple[str, ...]
     fakes_time: bool
+    groups: int = 1
 
     def program(self, project: str, name: str) -> str:
         return str(self.build / "src" / project / "bin/Release/net10.0" / name)
@@ -65,8 +67,8 @@ class Cluster:
     def __init__(self, layout: Layout, work: pathlib.Path) -> None:
         self.layout = layout
         self.work = work
-        self.hosts = list(range(1, layout.size + 1))
-        self.network = Network(layout.size + 1)
+        self.hosts = list(range(1, layout.size * layout.groups + 1))
+        self.network = Network(len(self.hosts) + 1)
         self.network.enter(0)
         program = [layout.program("KvStore.Host", "KvStore.Host")]
         settings = [*SETTINGS, *(LINEARIZABLE if layout.level == "linearizable" else ()), *layout.settings]
@@ -77,12 +79,16 @@ class Cluster:
             settings += [f"kv.discovery.name={NAME}", f"kv.discovery.founders={layout.size}"]
         self.nodes = {host: Node(self.network, host, layout.size, str(work), settings, layout.fakes_time, program,
                                  has_seeds=not layout.uses_dns) for host in self.hosts}
-        for node in self.nodes.values():
+        for host, node in self.nodes.items():
+            node.command += ["--set", f"kv.group=g{(host - 1) // layout.size + 1}"] * (host > layout.size)
             node.environment |= {"DOTNET_TieredPGO": "0", "DOTNET_EnableWriteXorExecute": "0",
                                  "KV__CLUSTER__SECRET": SECRET}
 
     def others(self, *hosts: int) -> list[int]:
         return [host for host in self.hosts if host not in hosts]
+
+    def group_of(self, host: int) -> list[int]:
+        return [other for other in self.hosts if (other - 1) // self.layout.size == (host - 1) // self.layout.size]
 
     def running(self) -> list[int]:
         return [host for host, node in self.nodes.items() if node.process and node.process.poll() is None]
@@ -134,8 +140,16 @@ class Cluster:
         return next((host for host in self.hosts if name == f"n{host}"), None)
 
     def make_leader(self, host: int) -> None:
-        wait_until(f"n{host} leads", lambda: all(self.leader(other) == host for other in self.hosts)
+        wait_until(f"n{host} leads", lambda: all(self.leader(other) == host for other in self.group_of(host))
                    or not self.ask(host, f"KVCLUSTER LEADER n{host}"))
+
+    def spread_slots(self) -> None:
+        def rebalance() -> Any:
+            return fields(fields(self.ask(1, "KVSHARDS STATUS"))["rebalance"])
+
+        if self.layout.groups > 1:
+            wait_until("a rebalance starts", lambda: rebalance()["number"] or not self.ask(1, "KVSHARDS START"))
+            wait_until("the rebalance ends", lambda: not rebalance()["running"] and not rebalance()["error"])
 
     def is_ready(self, host: int) -> bool:
         web = http.client.HTTPConnection(Network.address(host), WEB_PORT, timeout=PROBE_SECONDS)
@@ -147,7 +161,7 @@ class Cluster:
     def await_whole(self) -> None:
         def is_whole(host: int) -> bool:
             return (self.is_ready(host) and self.info(host)["kvstore_members_reachable"] == str(len(self.hosts))
-                    and names(self.hosts) == " ".join(sorted(self.ask(host, "KVDATA VOTERS")))
+                    and names(self.group_of(host)) == " ".join(sorted(self.ask(host, "KVDATA VOTERS")))
                     and not self.ask(host, "KVDATA VOTERS PENDING") and self.leader(host) is not None)
         wait_until("all nodes are ready, connected and voters", lambda: all(map(is_whole, self.hosts)))
 

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from lasting_cluster import Cluster, wait_until
 
 Fault = contextlib.AbstractContextManager[None]
+Event = threading.Event
 
 SYNCS = "fsync,fdatasync"
 WRITES = "pwrite64,pwritev,fallocate"
@@ -27,23 +28,15 @@ def cut(cluster: Cluster, senders: list[int], receivers: list[int], one_way: boo
         cluster.network.heal()
 
 
-@contextlib.contextmanager
-def flapping(cluster: Cluster, host: int, seed: float) -> Iterator[None]:
+def flapping(cluster: Cluster, host: int, seed: float) -> Fault:
     """Cuts a host off from none, some or all of its peers, and changes which every few seconds."""
-    rng, peers, over = random.Random(seed), cluster.others(host), threading.Event()
+    rng, peers = random.Random(seed), cluster.others(host)
 
-    def flap() -> None:
-        while not over.is_set():
-            with cut(cluster, [host], rng.sample(peers, rng.randint(0, len(peers)))):
-                over.wait(rng.uniform(0.5, 8))
+    def flap(over: Event) -> None:
+        with cut(cluster, [host], rng.sample(peers, rng.randint(0, len(peers)))):
+            over.wait(rng.uniform(0.5, 8))
 
-    thread = threading.Thread(target=flap)
-    thread.start()
-    try:
-        yield
-    finally:
-        over.set()
-        thread.join()
+    return repeated(flap)
 
 
 @contextlib.contextmanager
@@ -108,13 +101,13 @@ def paused(cluster: Cluster, *hosts: int) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def repeated(action: Callable[[], None]) -> Iterator[None]:
-    """Calls an action again and again in another thread."""
-    over = threading.Event()
+def repeated(action: Callable[[Event], None]) -> Iterator[None]:
+    """Calls an action again and again in another thread. Its argument is set when the block ends."""
+    over = Event()
 
     def repeat() -> None:
         while not over.is_set():
-            action()
+            action(over)
 
     thread = threading.Thread(target=repeat)
     thread.start()
@@ -127,7 +120,7 @@ def repeated(action: Callable[[], None]) -> Iterator[None]:
 
 def starved(cluster: Cluster, host: int, running_ms: int, period_ms: int) -> Fault:
     """Lets a node run for only a part of each period, as a CPU quota does."""
-    def period() -> None:
+    def period(_: Event) -> None:
         with paused(cluster, host):
             time.sleep((period_ms - running_ms) / 1000)
         time.sleep(running_ms / 1000)

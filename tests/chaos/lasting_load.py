@@ -52,7 +52,9 @@ LEVELS = {"linearizable": LINEARIZABLE, "default": DEFAULT, "mixed": LINEARIZABL
 class Load:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
-        self.kinds = LEVELS[cluster.layout.level]
+        # The transactions of these two would span groups.
+        omitted = (Transactor, Producer) if cluster.layout.groups > 1 else ()
+        self.kinds = [kind for kind in LEVELS[cluster.layout.level] if kind not in omitted]
         self.clients: list[Client] = [kind(cluster.network, host) for kind in self.kinds for host in cluster.hosts]
         for client in self.clients:
             client.think_seconds = THINK_SECONDS
@@ -94,11 +96,16 @@ class Load:
         is_short = seconds <= MAX_PAUSE_SECONDS
         return is_short, f"pause {seconds:.1f} s" + ("" if is_short else f" ({details})")
 
+    def repeated_numbers(self, kind: type[Client]) -> int:
+        numbers = [number for client in self.clients if type(client) is kind for number in client.results]
+        return len(numbers) - len(set(numbers))
+
     def judge_safety(self) -> list[Verdict]:
         self.stop()
         for client in self.clients:
             client.join()
         hosts = self.cluster.running()
-        wait_until("the nodes converge", lambda: len({self.cluster.ask(host, "DEBUG DIGEST") for host in hosts}) == 1)
+        wait_until("the nodes converge", lambda: self.cluster.layout.groups == len(
+            {(self.cluster.group_of(host)[0], self.cluster.ask(host, "DEBUG DIGEST")) for host in hosts}))
         with Connection(Network.address(hosts[0])) as connection:
             return [kind.check([one for one in self.clients if type(one) is kind], connection) for kind in self.kinds]

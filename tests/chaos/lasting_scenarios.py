@@ -26,6 +26,7 @@ class Scenario:
     settings: tuple[str, ...] = ()
     fakes_time: bool = False
     size: int | None = None
+    groups: int = 1
 
 
 SCENARIOS: dict[str, Scenario] = {}

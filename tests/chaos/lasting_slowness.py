@@ -47,7 +47,7 @@ def all_slow(cluster: Cluster, _: Load) -> Iterator[Verdict]:
 
 
 def sends_slowly(cluster: Cluster, load: Load, host: int) -> Iterator[Verdict]:
-    def write() -> None:
+    def write(_: faults.Event) -> None:
         due = time.monotonic() + 1
         with contextlib.suppress(ErrorReply, OSError):
             cluster.ask(host, ["SET", "page", "x" * 100_000])

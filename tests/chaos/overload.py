@@ -1,96 +1,184 @@
-"""Overloads healthy nodes with redis-benchmark, beside the light load of ./lasting; see ./overload."""
+"""Overloads nodes with heavy clients, beside the light load of ./lasting; see ./overload."""
 
-import contextlib
+import argparse
+import dataclasses
 import functools
 import os
-import pathlib
-import re
-import subprocess
 import sys
 import time
 from collections.abc import Iterator
 
 import lasting
 import lasting_faults as faults
-from lasting_cluster import Cluster, names
-from lasting_load import LeaderCounter, Load, Verdict
+import overload_clients as heavy
+from lasting_cluster import Cluster, holds_within, names
+from lasting_load import MAX_PAUSE_SECONDS, LeaderCounter, Load, Verdict
 from lasting_scenarios import Scenario, scenario
 from network import Network
+from overload_soak import soak
+from workloads import Connection, Counter
 
-LOAD_SECONDS = 20
-MAX_PAUSE_SECONDS = 1
-MEMORY_BYTES = 1 << 30
+LOAD_SECONDS = float(os.environ.get("KV_LOAD_SECONDS", "20"))
+COMMANDS = 600_000
+# The fewest clients that reach this share of the peak rate saturate the cluster.
+SATURATED_SHARE = 0.9
+MIN_USEFUL_SHARE = 0.8
 SCENARIOS: dict[str, Scenario] = {}
 
 overload = functools.partial(scenario, registry=SCENARIOS)
 
 
-@contextlib.contextmanager
-def benchmark(cluster: Cluster, host: int, options: str) -> Iterator[subprocess.Popen[bytes]]:
-    command = ["redis-benchmark", "-h", Network.address(host), "-p", "6100", "-q", "-n", "2000000000", *options.split()]
-    with (cluster.work / f"benchmark{host}.log").open("w") as log, \
-            subprocess.Popen(command, stdout=log, stderr=log) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
-
-
-def peak_bytes(cluster: Cluster, host: int) -> int:
-    status = pathlib.Path(f"/proc/{cluster.nodes[host].process.pid}/status").read_text()
-    return 1024 * int(re.findall(r"VmHWM:\s*(\d+)", status)[0])
-
-
-def endures(cluster: Cluster, load: Load, hosts: list[int], options: str) -> Iterator[Verdict]:
+def endures(cluster: Cluster, load: Load, work: Iterator[Verdict], max_pause_seconds: float = 1) -> Iterator[Verdict]:
+    """Judges the nodes and their light clients while some work is done."""
     def leader_changes() -> int:
         return sum(cluster.log(host).count("command leader:") for host in cluster.hosts)
 
     since, before = time.monotonic(), leader_changes()
-    with contextlib.ExitStack() as stack:
-        heavy = [stack.enter_context(benchmark(cluster, host, options)) for host in hosts]
-        time.sleep(LOAD_SECONDS)
-        # It exits at its first error.
-        failed = sum(process.poll() is not None for process in heavy)
-        seconds, details = load.pause(cluster.hosts, since)
-    rates = [re.findall(r"overall: ([\d.]+)\) avg", log.read_text()) for log in cluster.work.glob("benchmark*.log")]
-    yield not failed, f"{sum(float(rate[-1]) for rate in rates if rate):.0f} requests/s, {failed} benchmarks failed"
+    yield from work
+    seconds, details = load.pause(cluster.hosts, since)
     yield cluster.running() == cluster.hosts, f"running: {names(cluster.running())}"
-    peak = max((peak_bytes(cluster, host) for host in cluster.running()), default=0)
-    yield peak < MEMORY_BYTES, f"peak {peak >> 20} MiB"
+    peak = heavy.peak_bytes(cluster)
+    yield peak < heavy.MEMORY_BYTES, f"peak {peak >> 20} MiB"
     yield leader_changes() == before, f"{leader_changes() - before} changes of a node's leader"
-    yield seconds <= MAX_PAUSE_SECONDS, f"pause {seconds:.1f} s" + f" ({details})" * (seconds > MAX_PAUSE_SECONDS)
+    yield seconds <= max_pause_seconds, f"pause {seconds:.1f} s" + f" ({details})" * (seconds > max_pause_seconds)
     errors = sum(bool(call.error) for client in load.clients for call in client.calls if call.end >= since)
-    numbers = [number for client in load.clients if isinstance(client, LeaderCounter) for number in client.results]
-    repeated = len(numbers) - len(set(numbers))
+    repeated = load.repeated_numbers(LeaderCounter) + load.repeated_numbers(Counter)
     yield errors + repeated == 0, f"{errors} errors, {repeated} repeated numbers"
+
+
+def measure(cluster: Cluster, hosts: list[int], options: str, seconds: float) -> tuple[float, int]:
+    """The total rate of one benchmark at each host, and how many of them failed."""
+    with heavy.benchmarks(cluster, hosts, options) as running:
+        # Thousands of clients take a while to connect.
+        holds_within(30, lambda: all(one.rate() or one.has_failed() for one in running))
+        time.sleep(seconds)
+        return sum(one.rate() for one in running), sum(one.has_failed() for one in running)
+
+
+def flood(cluster: Cluster, hosts: list[int], options: str) -> Iterator[Verdict]:
+    rate, failed = measure(cluster, hosts, options, LOAD_SECONDS)
+    yield rate > 0 and not failed, f"{rate:.0f} requests/s, {failed} benchmarks failed"
+
+
+def pipeline(commands: list[str], expected: list[object]) -> Iterator[Verdict]:
+    """Sends all commands to a follower before it reads a reply."""
+    requests, began = "".join(f"{Connection.encode(command)}\r\n" for command in commands).encode(), time.monotonic()
+    with Connection(Network.address(2)) as connection:
+        connection.socket.sendall(requests)
+        wrong = sum(connection.read() != reply for reply in expected)
+    yield not wrong, f"{len(expected)} replies in {time.monotonic() - began:.1f} s, {wrong} wrong"
 
 
 @overload()
 def popular_page(cluster: Cluster, load: Load) -> Iterator[Verdict]:
-    """300 clients of each follower pipeline linearizable reads of one value of 500 kB."""
-    cluster.ask(1, ["SET", "page", "x" * 500_000])
-    return endures(cluster, load, cluster.others(1), "-c 300 -P 8 GET page")
+    """300 clients of each node but the first pipeline reads of one value of 500 kB."""
+    heavy.store_page(cluster)
+    return endures(cluster, load, flood(cluster, cluster.others(1), heavy.PAGE_READS))
 
 
-@overload(level="default")
+@overload()
 def large_writers(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """50 clients of each node write values of 500 kB."""
-    return endures(cluster, load, cluster.hosts, "-t set -c 50 -d 500000")
+    return endures(cluster, load, flood(cluster, cluster.hosts, heavy.LARGE_WRITES))
 
 
-@overload(level="default")
+@overload()
 def deep_pipelines(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """50 clients of each node pipeline 200 small writes."""
-    return endures(cluster, load, cluster.hosts, "-t set -c 50 -P 200 -d 200")
+    return endures(cluster, load, flood(cluster, cluster.hosts, heavy.DEEP_PIPELINES))
 
 
-@overload(level="default")
+@overload()
 def narrow_links(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """50 clients of the leader write values of 100 kB, and each node can send 200 Mbit/s."""
     with faults.slow_link(cluster, cluster.hosts, kilobits=200_000, only_sending=True):
-        yield from endures(cluster, load, [1], "-t set -c 50 -d 100000")
+        yield from endures(cluster, load, flood(cluster, [1], "-t set -c 50 -d 100000"))
+
+
+@overload()
+def long_pipeline(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """A client sends 600,000 GETs before it reads."""
+    cluster.ask(2, ["SET", "line", "x" * 100])
+    return endures(cluster, load, pipeline(["GET line"] * COMMANDS, ["x" * 100] * COMMANDS))
+
+
+@overload()
+def long_transaction(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """MULTI, 600,000 SETs and EXEC. It is atomic, so the others may wait for up to 5 s."""
+    commands = ["MULTI", *(f"SET {{job}}{number} 1" for number in range(COMMANDS)), "EXEC"]
+    replies: list[object] = ["OK", *["QUEUED"] * COMMANDS, ["OK"] * COMMANDS]
+    return endures(cluster, load, pipeline(commands, replies), MAX_PAUSE_SECONDS)
+
+
+@overload()
+def slow_subscribers(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """20 clients of each node publish messages of 10 kB, which ten subscribers of each hardly read."""
+    with heavy.slow_subscribers(cluster.hosts):
+        yield from endures(cluster, load, flood(cluster, cluster.hosts, heavy.MESSAGES))
+
+
+@overload()
+def many_clients(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """The rate of SET at ten times the saturating number of clients, as a share of the peak."""
+    def rate(clients: int) -> float:
+        total, failed = measure(cluster, cluster.hosts, f"-t set -c {clients}", LOAD_SECONDS / 5)
+        if failed or not total:
+            raise ChildProcessError(f"a benchmark with {clients} clients failed")
+        return total
+
+    def compare() -> Iterator[Verdict]:
+        measure(cluster, cluster.hosts, "-t set -c 16", LOAD_SECONDS / 2)  # warms the nodes up
+        rates = {clients: rate(clients) for clients in (4, 8, 16, 32, 64, 128, 256)}
+        peak = max(rates.values())
+        enough = min(clients for clients, total in rates.items() if total >= SATURATED_SHARE * peak)
+        share = rate(10 * enough) / peak
+        yield share >= MIN_USEFUL_SHARE, f"{share:.2f} of the peak of {peak:.0f}/s at 10 x {enough} clients a node"
+
+    return endures(cluster, load, compare())
+
+
+@overload()
+def joining_node(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """An empty node loads 100 MB, which 50 clients of each other node keep overwriting."""
+    for number in range(1000):
+        cluster.ask(1, ["SET", f"key:{number:012}", "x" * 100_000])
+    cluster.stop(3)
+    cluster.wipe(3)
+    with heavy.benchmarks(cluster, cluster.others(3), "-t set -c 50 -d 100000 -r 1000") as running:
+        since = time.monotonic()
+        cluster.start(3)
+        is_ready = holds_within(60, lambda: cluster.is_ready(3))
+        yield is_ready, f"n3 is {'ready' if is_ready else 'not ready'} after {time.monotonic() - since:.0f} s"
+        time.sleep(LOAD_SECONDS / 4)
+        failed = sum(one.has_failed() for one in running)
+        yield not failed, f"{failed} benchmarks failed"
+        yield load.judge_pause(cluster.others(3), since)
+    yield cluster.running() == cluster.hosts, f"running: {names(cluster.running())}"
+    yield (peak := heavy.peak_bytes(cluster)) < heavy.MEMORY_BYTES, f"peak {peak >> 20} MiB"
+
+
+def runs(arguments: argparse.Namespace) -> Iterator[tuple[str, Scenario]]:
+    """Each scenario at both levels, with one group and with two, unless the options choose."""
+    for name in SCENARIOS if "all" in arguments.scenarios else filter(SCENARIOS.get, arguments.scenarios):
+        for groups in [arguments.groups] if arguments.groups else [1, 2]:
+            for level in [arguments.level] if arguments.level else ["default", "linearizable"]:
+                yield name, dataclasses.replace(SCENARIOS[name], level=level, groups=groups)
+    if "soak" in arguments.scenarios or arguments.minutes is not None:
+        levels = [arguments.level] if arguments.level else ["mixed", "linearizable"]
+        minutes = 30 if arguments.minutes is None else arguments.minutes
+        print(f"seed {arguments.seed}, {minutes:g} minutes", flush=True)
+        steps = functools.partial(soak, kinds=arguments.faults, minutes=minutes / len(levels), seed=arguments.seed)
+        for level in levels:
+            yield "soak", Scenario(steps, level, groups=arguments.groups or 1)
+
+
+def main() -> int:
+    os.environ["DOTNET_GCTotalPhysicalMemory"] = f"{heavy.MEMORY_BYTES:x}"
+    parser = lasting.parser_of(SCENARIOS)
+    parser.add_argument("--groups", type=int, choices=(1, 2), help="default: both, and 1 for 'soak'")
+    arguments = lasting.parse(parser, [*SCENARIOS, "soak"])
+    return lasting.run_all(runs(arguments), arguments)
 
 
 if __name__ == "__main__":
-    os.environ["DOTNET_GCTotalPhysicalMemory"] = f"{MEMORY_BYTES:x}"
-    sys.exit(lasting.main(SCENARIOS))
+    sys.exit(main())
