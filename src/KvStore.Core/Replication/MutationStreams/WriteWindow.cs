@@ -16,6 +16,9 @@ public sealed class WriteWindow
     /// <summary>The largest window is this many of the smallest.</summary>
     private const int Range = 64;
 
+    /// <summary>A request's head and a few short commands, which are light however small the window is.</summary>
+    private const int ShortRequestBytes = 512;
+
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
 
@@ -74,8 +77,8 @@ public sealed class WriteWindow
 
     private bool AwaitsPeers => _sentBytes - _applied.EndBytes >= LimitBytes;
 
-    /// <summary>Whether a write of this size may use the reserve.</summary>
-    public bool IsLight(long bytes) => bytes * LightWrites <= LeastBytes;
+    /// <summary>Whether a request of this size for a round may use the reserve.</summary>
+    public bool IsLight(long bytes) => bytes <= Math.Max(LeastBytes / LightWrites, ShortRequestBytes);
 
     /// <summary>
     /// Whether a write may join a round of consensus. Writers at the lower levels fill the window as soon as it opens,
