@@ -8,7 +8,7 @@ import lasting
 from lasting_cluster import Cluster, holds_within, names, wait_until
 from lasting_load import MAX_PAUSE_SECONDS, Load, Verdict
 from lasting_scenarios import Scenario, scenario
-from overload import benchmark, peak_bytes
+from overload_clients import benchmarks, peak_bytes
 from workloads import ErrorReply
 
 LIMIT_BYTES = 256 << 20
@@ -34,10 +34,10 @@ def refuses(cluster: Cluster, host: int) -> bool:
 def full_cache(cluster: Cluster, _: Load) -> Iterator[Verdict]:
     """50 clients write twice the limit to a cache of 256 MiB."""
     empty = {host: peak_bytes(cluster, host) for host in cluster.hosts}
-    with benchmark(cluster, 1, WRITES) as writers:
-        wait_until("the cache has turned over", lambda: writers.poll() is not None
+    with benchmarks(cluster, [1], WRITES) as (writers,):
+        wait_until("the cache has turned over", lambda: writers.has_failed()
                    or int(cluster.info(1)["evicted_keys"]) > LIMIT_BYTES / len(VALUE))
-        yield writers.poll() is None, "no write is refused"
+        yield not writers.has_failed(), "no write is refused"
     for host, before in empty.items():
         growth = (peak_bytes(cluster, host) - before) / LIMIT_BYTES
         yield growth <= MAX_GROWTH, f"n{host} peaks at {before >> 20} MiB + {growth:.2f} x the limit"

@@ -73,8 +73,8 @@ def store_page(cluster: Cluster) -> None:
     cluster.ask(1, ["SET", "page", "x" * 500_000])
 
 
-def peak_bytes(cluster: Cluster) -> int:
-    """The most memory that a running node has ever had."""
+def peak_bytes(cluster: Cluster, *hosts: int) -> int:
+    """The most memory that one of these nodes, or any running one, has ever had."""
     status = "".join(pathlib.Path(f"/proc/{cluster.nodes[host].process.pid}/status").read_text()
-                     for host in cluster.running())
+                     for host in hosts or cluster.running())
     return 1024 * max(map(int, re.findall(r"VmHWM:\s*(\d+)", status)), default=0)

@@ -5,6 +5,7 @@ using KvStore.Commands.Remote.Callee;
 using KvStore.Commands.Remote.Caller;
 using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -82,6 +83,10 @@ public sealed class RemoteExecution
 
     /// <summary>True if the clients of the last round may be about to send requests for the next.</summary>
     public bool ExpectsRequests => _rounds.ExpectsRequests;
+
+    /// <summary>The connections, of any node, whose writes the write window keeps out of this node's rounds.</summary>
+    public IEnumerable<ClientSession> HeldWriters =>
+        _rounds.Waiting.Where(static remote => remote.AwaitsWindow).Select(static remote => remote.Session);
 
     internal Router Router { get; }
 

@@ -86,6 +86,8 @@ internal sealed class NodeServices : IDisposable
     /// <summary>Shares subscriptions, scripts and the notification setting with peers.</summary>
     public PeerLinks Links => _links.Links;
 
+    public SlowedClients Slowed => _info.Slowed!;
+
     public bool IsStopping => _node.Endpoints.IsStopping;
 
     /// <summary>Passes the gateway's address, which is known only once it is bound, to the replica's status.</summary>

@@ -1,3 +1,4 @@
+using KvStore.Commands.Remote;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Node.Clients;
@@ -16,11 +17,18 @@ internal sealed class SlowedClients(ClientRegistry clients, Shard shard, LinkDri
     /// <summary>A client may choose a name of any length.</summary>
     private const int MaxNameLength = 40;
 
+    public RemoteExecution? Remote { get; set; }
+
+    private IEnumerable<ClientSession> ShortOfMemory =>
+        clients.WaitingForMemory > 0 ? clients.Sessions.Where(static s => s.SlowedBy == SlowReason.Memory) : [];
+
+    private IEnumerable<ClientSession> Writers => SessionsOf(shard.Gate.Writers).Concat(Remote?.HeldWriters ?? []);
+
     /// <summary>One figure for each reason. The queues also have the forwarded commands of other nodes.</summary>
     public SlowedFigure[] Report() =>
     [
-        Figure(SlowReason.Memory, clients.WaitingForMemory > 0 ? clients.Sessions : [], []),
-        Figure(SlowReason.Writes, SessionsOf(shard.Gate.Writers), shard.Replica.Window.AwaitedPeers),
+        Figure(SlowReason.Memory, ShortOfMemory, []),
+        Figure(SlowReason.Writes, Writers, shard.Replica.Window.Awaited),
         Figure(SlowReason.Messages, SessionsOf(shard.Gate.Publishers), links.AwaitedNodes),
     ];
 
@@ -41,7 +49,7 @@ internal sealed class SlowedClients(ClientRegistry clients, Shard shard, LinkDri
 
     private static SlowedFigure Figure(SlowReason reason, IEnumerable<ClientSession> all, IEnumerable<string> awaits)
     {
-        var slowed = all.Where(session => session.SlowedBy == reason).ToList();
+        var slowed = all.ToList();
         return new(
             reason.ToString().ToLowerInvariant(),
             slowed.Count,

@@ -41,6 +41,7 @@ internal sealed record StoreParts(
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
         var publishers = new Publishers(services.Links, services.Messages.Subscriptions, shard.Gate.Publishers);
         var batches = new BatchRunner(shard, services.Commands, services.Links, publishers, store);
+        services.Slowed.Remote = batches.Dispatcher.Remote;
         var busy = new BusySignal(
             shard.Peers, (log as StoreDisk)?.Log.Calls, node.Endpoints, node.Time,
             node.Settings.Scripts.TimeLimit + HungAfter);

@@ -48,6 +48,8 @@ internal sealed class Rounds
 
     public bool HasWork => _waiting.Count > 0 || _waiters.HasReadyForRound || _asksAll;
 
+    public IEnumerable<RemoteSession> Waiting => _waiting.Select(static w => w.Session);
+
     private long NowMs => _replica.Groups.RunningMs;
 
     private DueFields DueFields => field ??= new(_replica);
