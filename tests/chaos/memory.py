@@ -55,8 +55,8 @@ def full_container(cluster: Cluster, _: Load) -> Iterator[Verdict]:
     restart_small_node()
     spare = [f"spare:{number}" for number in range(100)]
     cluster.ask(1, *(["SET", key, VALUE * 300] for key in spare))
-    with benchmark(cluster, 1, WRITES) as first, benchmark(cluster, 2, WRITES) as second:
-        wait_until("the writers are refused", lambda: None not in (first.poll(), second.poll())
+    with benchmarks(cluster, [1, 2], WRITES) as writers:
+        wait_until("the writers are refused", lambda: all(one.has_failed() for one in writers)
                    or peak_bytes(cluster, 3) > CONTAINER_BYTES)
     full = [host for host in cluster.hosts if holds_within(MAX_PAUSE_SECONDS, lambda at=host: refuses(cluster, at))]
     yield full == cluster.hosts, f"OOM from {names(full)}"
@@ -70,5 +70,11 @@ def full_container(cluster: Cluster, _: Load) -> Iterator[Verdict]:
         "writes resume"
 
 
+def main() -> int:
+    arguments = lasting.parse(lasting.parser_of(SCENARIOS), list(SCENARIOS))
+    chosen = (item for item in SCENARIOS.items() if {"all", item[0]} & set(arguments.scenarios))
+    return lasting.run_all(chosen, arguments)
+
+
 if __name__ == "__main__":
-    sys.exit(lasting.main(SCENARIOS))
+    sys.exit(main())
