@@ -33,6 +33,7 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     private readonly PushEncoder _encoder = new();
     private readonly List<ClientSession> _overrun = [];
     private readonly List<ClientSession> _monitors = [];
+    private readonly List<byte[]> _matches = [];
 
     /// <inheritdoc/>
     public long CutOff { get; private set; }
@@ -232,13 +233,19 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
 
     private int DeliverByPattern(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message, bool skipsClusterClients)
     {
-        var receivers = 0;
-        foreach (var (pattern, subscribers) in Of(SubscriptionKind.Pattern).All)
+        var (receivers, patterns) = (0, Of(SubscriptionKind.Pattern));
+        _matches.Clear();
+        foreach (var (pattern, _) in patterns.All)
         {
-            if (!GlobPattern.IsMatch(pattern, channel))
-                continue;
+            if (GlobPattern.IsMatch(pattern, channel))
+                _matches.Add(pattern);
+        }
+        foreach (var pattern in _matches)
+        {
+            // Each pattern has its own copy of the message, so room is made before each.
+            CloseOverrun();
             _encoder.Begin();
-            foreach (var session in subscribers)
+            foreach (var session in patterns.Of(pattern))
             {
                 if (skipsClusterClients && !session.WantsForwarding)
                     continue;

@@ -27,24 +27,45 @@ internal sealed class BufferClaims(MemoryBudget budget, TimeProvider time)
         private ITimer? _turnTimer;
         private bool _hasTurn;
 
-        public async Task CoverAsync(long sizeBytes, CancellationToken cancellation)
+        public Task CoverAsync(long sizeBytes, CancellationToken cancellation)
+        {
+            var before = _bytes;
+            Count(sizeBytes);
+            return _bytes > before ? AwaitTurnAsync(cancellation) : Task.CompletedTask;
+        }
+
+        public void Count(long sizeBytes)
         {
             var more = (Copies * (sizeBytes - ReadAhead.LightBytes)) - _bytes;
             if (more <= 0)
                 return;
             _bytes += more;
             budget.AddInput(more);
-            if (_turnTimer is not null || !budget.IsInputShort)
-                return;
-            await turn.Writer.WriteAsync(item: true, cancellation);
-            _hasTurn = true;
-            _turnTimer = time.CreateTimer(_ => EndTurn(), state: null, LongestTurn, Timeout.InfiniteTimeSpan);
+        }
+
+        public async Task AwaitTurnAsync(CancellationToken cancellation)
+        {
+            if (_turnTimer is null && budget.IsInputShort)
+            {
+                await turn.Writer.WriteAsync(item: true, cancellation);
+                _hasTurn = true;
+                _turnTimer = time.CreateTimer(_ => EndTurn(), state: null, LongestTurn, Timeout.InfiniteTimeSpan);
+            }
+            // After the shortage each passes the turn on, which empties the queue.
+            if (!budget.IsInputShort)
+                Leave();
         }
 
         public void Dispose()
         {
             budget.AddInput(-Interlocked.Exchange(ref _bytes, 0));
+            Leave();
+        }
+
+        private void Leave()
+        {
             _turnTimer?.Dispose();
+            _turnTimer = null;
             EndTurn();
         }
 

@@ -42,6 +42,12 @@ public interface IBufferClaim : IDisposable
 {
     /// <summary>Notes that the buffer has reached a size, and waits until it may grow further.</summary>
     Task CoverAsync(long sizeBytes, CancellationToken cancellation);
+
+    /// <summary>Notes that the buffer has reached a size, without waiting.</summary>
+    void Count(long sizeBytes);
+
+    /// <summary>Waits until the buffer may grow, for a caller that cannot wait later.</summary>
+    Task AwaitTurnAsync(CancellationToken cancellation);
 }
 
 /// <summary>The client's end of an in-memory connection. Writes never wait, so the caller must bound them.</summary>

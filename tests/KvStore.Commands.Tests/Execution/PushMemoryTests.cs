@@ -57,6 +57,24 @@ public sealed class PushMemoryTests : IDisposable
     }
 
     [Fact]
+    public void The_copies_for_many_patterns_exceed_the_budget_by_at_most_one()
+    {
+        var peakBytes = 0L;
+        _store.Channels.Subscriptions.Memory = new(_budget, () =>
+        {
+            peakBytes = Math.Max(peakBytes, _budget.UsedBytes);
+            return _clients;
+        });
+        for (var i = 0; i < 20; i++)
+            Connect($"PSUBSCRIBE [a{i}]");
+
+        Publish("a", 300_000);
+
+        peakBytes.ShouldBeInRange(LimitBytes, LimitBytes + 300_000);
+        _clients.Count(static client => !client.Closing).ShouldBe(3);
+    }
+
+    [Fact]
     public void A_subscribers_own_limit_holds_even_above_the_budget()
     {
         Connect("SUBSCRIBE a", maxBytes: 3 * LimitBytes);

@@ -1,5 +1,9 @@
+using System.IO.Pipelines;
+using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Hosting.Web.Access;
 using KvStore.Node.Gateway;
+using KvStore.Node.Observation;
 
 namespace KvStore.Node.Tests.Gateway;
 
@@ -25,6 +29,48 @@ public sealed class BufferClaimTests
         first.Dispose();
         second.Dispose();
         budget.UsedBytes.ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task The_whole_queue_proceeds_once_the_shortage_has_ended()
+    {
+        var claims = new BufferClaims(new MemoryBudget(1 << 20), new ManualTimer());
+        using IBufferClaim first = claims.Open(), second = claims.Open(), third = claims.Open();
+        await first.CoverAsync(1 << 20, CancellationToken.None);
+        var waiting = Task.WhenAll(
+            second.CoverAsync(70_000, CancellationToken.None), third.CoverAsync(70_000, CancellationToken.None));
+        waiting.IsCompleted.ShouldBeFalse();
+
+        first.Dispose();
+
+        await waiting.WaitAsync(NodeFixture.Patience);
+    }
+
+    [Fact]
+    public async Task A_write_waits_before_it_is_sent_and_never_for_its_reply()
+    {
+        var claims = new BufferClaims(new MemoryBudget(1 << 20), new ManualTimer());
+        using IBufferClaim other = claims.Open(), own = claims.Open();
+        var (requests, replies) = (new Pipe(), new Pipe(new(pauseWriterThreshold: 0)));
+        await using var store = new StoreConnection(
+            new Connection(replies.Reader, requests.Writer), TimeProvider.System, 1 << 20, CancellationToken.None);
+        store.Claim = own;
+        var sent = store.AskAsync("LPOP", "a");
+        requests.Reader.AdvanceTo((await requests.Reader.ReadAsync()).Buffer.End);
+        await other.CoverAsync(1 << 20, CancellationToken.None);
+
+        await replies.Writer.WriteAsync(Encoding.UTF8.GetBytes($"$99999\r\n{new string('v', 99_999)}\r\n$-1\r\n"));
+
+        (await sent.WaitAsync(NodeFixture.Patience)).Bytes.Length.ShouldBe(99_999);
+        var held = store.AskAsync("LPOP", "a");
+        requests.Reader.TryRead(out _).ShouldBeFalse();
+        other.Dispose();
+        await held.WaitAsync(NodeFixture.Patience);
+    }
+
+    private sealed record Connection(PipeReader Input, PipeWriter Output) : ILocalConnection
+    {
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 
     private sealed class ManualTimer : TimeProvider

@@ -24,6 +24,12 @@ internal sealed class StoreConnection(
     /// <summary>Counts the replies in the node's memory budget.</summary>
     public IBufferClaim? Claim { get; set; }
 
+    /// <summary>
+    /// True if the commands only read, so that a long reply may wait for memory. Other commands wait before they are
+    /// sent, because their reply may be the only copy of a value.
+    /// </summary>
+    public bool IsRepeatable { get; set; }
+
     /// <summary>Runs one command.</summary>
     /// <exception cref="ApiException">The reply is an error, or none came.</exception>
     public async Task<Reply> AskAsync(params KvValue[] command) =>
@@ -38,6 +44,8 @@ internal sealed class StoreConnection(
     public async Task<IReadOnlyList<Reply>> SendAsync(
         IReadOnlyList<KvValue[]> commands, Func<KvValue[], bool>? isBarrier = null)
     {
+        if (Claim is not null && !IsRepeatable)
+            await Claim.AwaitTurnAsync(aborted);
         var replies = new List<Reply>(commands.Count);
         var received = 0L;
         for (var sent = 1; sent <= commands.Count; sent++)
@@ -73,8 +81,7 @@ internal sealed class StoreConnection(
                     received += await ReceiveAsync(replies, either.Token);
                     if (received > _maxBytes)
                         throw TooLarge();
-                    if (Claim is not null)
-                        await Claim.CoverAsync(received, either.Token);
+                    await CoverAsync(received, deadline);
                 }
                 else if (reply.Kind != ReplyKind.Push)
                 {
@@ -91,6 +98,20 @@ internal sealed class StoreConnection(
         catch (ReplyFormatException)
         {
             throw TooLarge();
+        }
+    }
+
+    private async Task CoverAsync(long received, CancellationTokenSource deadline)
+    {
+        if (!IsRepeatable)
+        {
+            Claim?.Count(received);
+        }
+        else if (Claim?.CoverAsync(received, aborted) is { IsCompletedSuccessfully: false } turn)
+        {
+            deadline.CancelAfter(System.Threading.Timeout.InfiniteTimeSpan);
+            await turn;
+            deadline.CancelAfter(Timeout);
         }
     }
 

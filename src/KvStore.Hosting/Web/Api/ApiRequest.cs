@@ -27,7 +27,7 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
     public async Task<StoreConnection> ConnectAsync()
     {
         _store ??= await access.ConnectAsync(http);
-        _store.Claim = _claim;
+        (_store.Claim, _store.IsRepeatable) = (_claim, HttpMethods.IsGet(http.Request.Method));
         return _store;
     }
 
