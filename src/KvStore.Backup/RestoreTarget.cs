@@ -30,7 +30,7 @@ public sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
     /// <summary>Says that the entries do not fit in memory; null if they do.</summary>
     public string? Excess => NumberOf(Node, "memory-limit") is > 0 and var limit && _bytesBeforeLast > limit
         ? $"the backup needs {_memory.Bytes} bytes of memory{(Group is null ? "" : $" in group {Group}")}, "
-            + $"and kv.limits.memory is {limit}"
+            + $"and kv.limits.memory or the ceiling is {limit}"
         : null;
 
     /// <summary>The error with which the node would refuse an entry for its size, or null.</summary>

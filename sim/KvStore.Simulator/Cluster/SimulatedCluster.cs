@@ -21,6 +21,9 @@ internal sealed class SimulatedCluster
 
     private const int Port = 4053;
 
+    /// <summary>Used unless the plan has a size, so that no run depends on the memory of its host.</summary>
+    private const long MachineMemoryBytes = 8L << 30;
+
     private readonly RunPlan _plan;
     private readonly Streams _streams;
     private readonly EventQueue _queue;
@@ -254,6 +257,8 @@ internal sealed class SimulatedCluster
     {
         var replica = _plan.Replica with { Name = machine.Name, ChunkedAboveBytes = RunPlan.ChunkedAboveBytes };
         replica = replica with { NewestProtocol = machine.Build.Protocol };
+        if (replica.MachineMemoryBytes == 0)
+            replica = replica with { MachineMemoryBytes = MachineMemoryBytes };
         if (machine.IsSpare)
             replica = replica with { Group = replica.Group with { ReplicationFactor = _plan.GroupSize } };
         var durability = machine.Disk is null ? null : _plan.Durability! with { AcceptDamage = machine.AcceptsDamage };

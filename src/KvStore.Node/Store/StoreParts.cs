@@ -54,14 +54,18 @@ internal sealed record StoreParts(
     /// <summary>Creates a replica that does not know its cluster member yet.</summary>
     public static Replica CreateReplica(NodeSettings node, string group, NodeIdentity identity, TimeProvider time)
     {
+        var (machineBytes, physicalBytes) = node.Replica.MachineMemoryBytes is > 0 and var bytes
+            ? (bytes, bytes)
+            : (MachineMemory.Bytes, MachineMemory.PhysicalBytes);
         var settings = node.Replica with
         {
             LongestBytes = (node.Limits.MaxKeyBytes, node.Limits.MaxValueBytes),
             Group = node.Replica.Group with { Name = group },
             HasSetAsideFolder = node.SetAsideFolder is not null,
-            MachineMemoryBytes = node.Replica.MachineMemoryBytes is > 0 and var bytes ? bytes : MachineMemory.Bytes,
-            CapacityBytes = MachineMemory.Capacity(
-                MachineMemory.PhysicalBytes, node.Replica.BacklogBytes, node.Gateway?.BufferBytes ?? 0),
+            MachineMemoryBytes = machineBytes,
+            CapacityBytes = node.Replica.CapacityBytes is > 0 and var capacity
+                ? capacity
+                : MachineMemory.Capacity(physicalBytes, node.Replica.BacklogBytes, node.Gateway?.BufferBytes ?? 0),
         };
         var replica = new Replica(settings, identity.Incarnation, identity.HashSeed, member: "", identity.ReplicaId);
         Advance(replica, time, time.GetTimestamp());

@@ -11,6 +11,15 @@ public sealed class MemoryLimitTests
 {
     private const string Refused = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
 
+    [Fact]
+    public void A_restore_is_told_the_ceiling_and_that_it_evicts_nothing()
+    {
+        using var store = new TestStore(
+            settings: new() { CapacityBytes = 1 << 20, Eviction = EvictionPolicy.AllKeysLru });
+
+        store.Resp("KVDATA", "IMPORT", "CHECK").ShouldContain("memory-limit\r\n:1048576\r\n$6\r\nevicts\r\n:0\r\n");
+    }
+
     [Theory]
     [InlineData("SET k v")]
     [InlineData("SET k v BAD")]

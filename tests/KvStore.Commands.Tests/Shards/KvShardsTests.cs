@@ -62,12 +62,14 @@ public sealed class KvShardsTests
         cluster["g1-1"].Replica.Groups.Map.Plan.Number.ShouldBe(0);
     }
 
-    [Fact]
-    public void A_plan_must_fit_the_memory_of_the_receiver()
+    [Theory]
+    [InlineData(10_000, 0)]
+    [InlineData(0, 10_000)]
+    public void A_plan_must_fit_the_memory_of_the_receiver(int limit, int ceiling)
     {
         using var cluster = new ShardCluster("g1-1");
         cluster.Fill(1_000);
-        cluster.Settings = static settings => settings with { MemoryLimitBytes = 10_000 };
+        cluster.Settings = settings => settings with { MemoryLimitBytes = limit, CapacityBytes = ceiling };
         cluster.Start("g2-1");
         cluster.Ask("g1-1", "KVSHARDS START").ShouldStartWith("ERR the plan does not fit: group g2 would need about");
     }

@@ -28,10 +28,12 @@ public sealed class ChunkedStringTests : IDisposable
         WrittenBy(change).ShouldHaveSingleItem().Records.Length.ShouldBeLessThan(Chunks.Bytes + 64);
     }
 
-    [Fact]
-    public void A_transaction_that_keeps_inverting_a_sparse_string_is_undone_at_the_memory_limit()
+    [Theory]
+    [InlineData(1 << 20, 0)]
+    [InlineData(0, 1 << 20)]
+    public void A_transaction_that_keeps_inverting_a_sparse_string_is_undone_at_the_memory_limit(int limit, int ceiling)
     {
-        using var store = new TestStore(settings: new() { MemoryLimitBytes = 1 << 20 });
+        using var store = new TestStore(settings: new() { MemoryLimitBytes = limit, CapacityBytes = ceiling });
         store.Send("SETBIT s 100000000 1\n");
 
         store.Send("MULTI\nBITOP NOT a s\nBITOP NOT b s\nEXEC\n").ShouldContain("OOM");

@@ -247,6 +247,17 @@ public sealed class MoveTests
     }
 
     [Fact]
+    public void A_receiver_that_reaches_its_ceiling_stops_the_rebalance()
+    {
+        using var cluster = new GroupCluster(groups: 2, replicas: 1, new() { CapacityBytes = 1 << 20 });
+        for (var number = 0; number < 40; number++)
+            cluster.Set($"k{number}", new string('v', 100_000));
+        cluster.Rebalance();
+        cluster.Map.Plan.Error.ShouldBe("group g2 has reached its ceiling");
+        cluster.Net.Replicas.Select(static r => r.Data.Count).ShouldBe([40, 0]);
+    }
+
+    [Fact]
     public void A_complete_group_gets_its_share_automatically()
     {
         var settings = new ReplicaSettings { Group = new() { RebalancesAutomatically = true, ReplicationFactor = 3 } };

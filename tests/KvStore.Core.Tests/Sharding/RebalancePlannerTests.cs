@@ -31,6 +31,6 @@ public sealed class RebalancePlannerTests
         var receiver = new NodeHeartbeat(new(2), 1, "", "b", "g2") { MemoryBytes = 100, MemoryLimitBytes = 600 };
         RebalancePlanner.RefusalByMemory(groups, [donor, receiver]).ShouldBeNull();
         RebalancePlanner.RefusalByMemory(groups, [donor, receiver with { MemoryLimitBytes = 599 }])
-            .ShouldBe("group g2 would need about 600 bytes, and kv.limits.memory is 599 on b");
+            .ShouldBe("group g2 would need about 600 bytes, and kv.limits.memory or the ceiling is 599 on b");
     }
 }

@@ -1,7 +1,9 @@
 using KvStore.Core.Log;
 using KvStore.Core.Log.Reading;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Node.Disk;
+using KvStore.Node.Log;
 
 namespace KvStore.Node.Tests.Disk;
 
@@ -217,6 +219,28 @@ public sealed class FileDiskTests : IDisposable
             disk.Until(() => log.Synced == log.Written, log, snapshots);
         }
         Directory.GetFiles(_folder, "snapshot-*").ShouldHaveSingleItem();
+    }
+
+    [Theory]
+    [InlineData(1_000, 999, false)]
+    [InlineData(1_000, 1_000, true)]
+    [InlineData(-1_000, 0, true)]
+    public void The_next_snapshot_waits_out_the_time_that_the_last_one_saved(int savedMs, int passedMs, bool isDue)
+    {
+        using var disk = new RecordingDisk(_folder);
+        using var recovery = new Recovery(disk.Disk, disk.Disk.Identify(new(1)).Replica);
+        while (!recovery.Step(1 << 20, new ClockReservations()))
+        {
+        }
+        using var log = new LogWriter(disk.Disk, recovery.Tail!, new() { SegmentBytes = 4096 });
+        using var replica = new Replica(new(), new(1), hashSeed: 1, member: "", new(1));
+        var schedule = new SnapshotSchedule(disk.Disk, new() { SnapshotAfterBytes = 1 }, replica, log, 100);
+        replica.Advance(1_000_000);
+
+        schedule.OnPublished(TimeSpan.FromMilliseconds(savedMs));
+        replica.Advance(1_000_000 + passedMs);
+
+        schedule.CheckDue().ShouldBe(isDue);
     }
 
     [Fact]

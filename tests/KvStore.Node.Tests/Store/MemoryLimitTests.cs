@@ -1,4 +1,5 @@
 using KvStore.Node.Observation;
+using KvStore.Node.Store;
 
 namespace KvStore.Node.Tests.Store;
 
@@ -37,6 +38,19 @@ public sealed class MemoryLimitTests : NodeSpec
     [InlineData(1024, 4096, 768)]
     public void The_capacity_leaves_room_for_the_runtime_and_buffers(long machineMb, long buffersMb, long capacityMb) =>
         MachineMemory.Capacity(machineMb << 20, 16 << 20, buffersMb << 20).ShouldBe(capacityMb << 20);
+
+    [Theory]
+    [InlineData(0, 64)]
+    [InlineData(10, 10)]
+    public void Configured_sizes_replace_those_of_the_host(long capacityMb, long ceilingMb)
+    {
+        var settings = new NodeSettings
+        {
+            Replica = new() { MachineMemoryBytes = 128 << 20, CapacityBytes = capacityMb << 20 },
+        };
+        using var replica = StoreParts.CreateReplica(settings, "g1", NodeIdentity.Create(), TimeProvider.System);
+        replica.Status.EffectiveLimitBytes.ShouldBe(ceilingMb << 20);
+    }
 
     [Theory]
     [InlineData(100, 900)]

@@ -17,9 +17,11 @@ internal static class StagingRoom
         var info = pipeline.Ask("INFO"u8, "memory"u8).ToString().Split('\n');
         if (size >= MaxRenameBytes)
             return "it is too large to rename";
-        var limit = NumberOf(info, "maxmemory:");
+        var (limit, name) = NumberOf(info, "maxmemory:") is > 0 and var configured
+            ? (configured, "maxmemory")
+            : (NumberOf(info, "dataset_ceiling_bytes:"), "the ceiling");
         return limit > 0 && NumberOf(info, "used_memory:") + (2 * size) > limit
-            ? "maxmemory leaves no room for two more copies"
+            ? $"{name} leaves no room for two more copies"
             : null;
     }
 

@@ -100,8 +100,9 @@ public static class KvImportCommand
         context.Reply.Field("key-limit", context.Limits.MaxKeyBytes);
         context.Reply.Field("value-limit", context.Limits.MaxValueBytes);
         context.Reply.Field("request-limit", context.Limits.MaxRequestBytes);
-        context.Reply.Field("memory-limit", memoryBytes);
-        context.Reply.Field("evicts", eviction != EvictionPolicy.NoEviction && !eviction.IsVolatile());
+        context.Reply.Field("memory-limit", context.Replica.Status.EffectiveLimitBytes);
+        context.Reply.Field(
+            "evicts", memoryBytes > 0 && eviction != EvictionPolicy.NoEviction && !eviction.IsVolatile());
         context.Reply.Field(
             "backup-format", TakesDeletions(ref context) ? BackupFormat.ConfigurationVersion : BackupFormat.Version);
     }

@@ -64,7 +64,7 @@ internal static class BitOperationCommand
             Compute(in context, operation, 0, result.Bytes);
             context.Keyspace.Set(context[2], result.Bytes);
         }
-        else if (context.Replica.Administration.Settings.MemoryLimitBytes is > 0 and var limit
+        else if (context.Replica.Status.EffectiveLimitBytes is > 0 and var limit
             && context.Keyspace.MemoryBytes - limit > context.Keyspace.LongestPlainBytes)
         {
             // A transaction checks the limit only once, and each NOT may turn one chunk into 512 MiB.

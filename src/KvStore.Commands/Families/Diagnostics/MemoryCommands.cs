@@ -37,7 +37,7 @@ internal static class MemoryCommands
         var limit = long.Parse(context.Settings["maxmemory"]);
         var size = $"The data takes {MemorySize.Human(data)} in {context.Keyspace.Count} keys";
         var advice = limit == 0
-            ? $"{size}. There is no limit (maxmemory), so it may grow until the machine runs out of memory."
+            ? $"{size}. There is no limit (maxmemory), so it may grow until it nearly fills the machine."
             : $"{size}, of at most {MemorySize.Human(limit)} (maxmemory). "
                 + (data < limit * NearLimit ? "There is room." : $"Beyond it {Consequence(context.Settings)}.");
         context.Reply.Verbatim(Encoding.UTF8.GetBytes(advice + "\n"));

@@ -38,7 +38,7 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
     /// <summary>The memory that its data takes on one node.</summary>
     public long MemoryBytes => Sample?.MemoryBytes ?? 0;
 
-    /// <summary>The lowest <c>kv.limits.memory</c> of its nodes; 0 for no limit.</summary>
+    /// <summary>The lowest <c>kv.limits.memory</c> or ceiling of its nodes; 0 for neither.</summary>
     public long MemoryLimitBytes =>
         Nodes.Select(static n => n.Heartbeat.MemoryLimitBytes).Where(static limit => limit > 0).DefaultIfEmpty().Min();
 

@@ -37,7 +37,7 @@ internal sealed class Contents : IDisposable
         Conflicts = new(context, Keyspace, Displaced);
         Patches = new(context.Outbox, this);
         TombstoneBudget = new(context, this);
-        Ceiling = new(context, Keyspace);
+        Ceiling = new(context, Keyspace, TombstoneBudget);
     }
 
     public Keyspace Keyspace { get; }

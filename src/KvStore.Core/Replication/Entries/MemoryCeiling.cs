@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Entries;
 /// Keeps the data of a group without a memory limit within its smallest machine. Replicated writes are always applied,
 /// so each replica reports its own ceiling, and all refuse their clients' writes at the lowest. Nothing is evicted.
 /// </summary>
-internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace)
+internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, TombstoneBudget tombstones)
 {
     /// <summary>Holes in slabs, and the tombstones of deletions, may exceed the capacity by this part of it.</summary>
     private const int SlackPart = 16;
@@ -22,7 +22,11 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace)
     /// <summary>The name of the node with the lowest ceiling.</summary>
     public string Node { get; private set; } = "";
 
-    public bool IsExceeded => Bytes is > 0 and var bytes && keyspace.MemoryBytes > bytes;
+    /// <summary>The memory limit, or the ceiling without one; 0 for neither.</summary>
+    public long EffectiveLimitBytes => context.Settings.MemoryLimitBytes is > 0 and var limit ? limit : _lowestBytes;
+
+    public bool IsExceeded => Bytes is > 0 and var bytes && keyspace.MemoryBytes > bytes
+        && keyspace.MemoryBytes > bytes + tombstones.MostExemptBytes;
 
     /// <summary>Exchanges ceilings with the group. An absent peer restricts nobody.</summary>
     public void Tick(HealthTracker health)

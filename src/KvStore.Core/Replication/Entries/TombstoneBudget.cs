@@ -8,6 +8,9 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     /// <summary>Even with a small limit, this lasts until the voters may forget the replica.</summary>
     private const long MinAllowanceBytes = 256L * 1024 * 1024;
 
+    /// <summary>Little memory is left above the ceiling, so the allowance is only this part of it.</summary>
+    private const int CeilingPart = 32;
+
     /// <summary>
     /// Generous for what the keyspace does not count as a tombstone's: its bucket, and the record of an emptied
     /// collection.
@@ -42,10 +45,10 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
 
     /// <summary>
     /// True once the tombstones are a reason to forget the replica: the measured size of the keyspace presses on the
-    /// limit or the machine. Their estimated size only says whether they can be the cause.
+    /// limit, the ceiling or the machine. Their estimated size only says whether they can be the cause.
     /// </summary>
     public bool IsSpent =>
-        Fills(context.Settings.MemoryLimitBytes) || Fills(context.Settings.MachineMemoryBytes / 4);
+        Fills(context.Settings.MemoryLimitBytes) || Fills(context.Settings.MachineMemoryBytes / 4) || FillsCeiling;
 
     /// <summary>Whether any tombstones wait. If so, every replica syncs, whatever its fsync policy is.</summary>
     public bool HasAny => contents.Tombstones > 0;
@@ -72,7 +75,12 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     private long UncountedBytes => contents.Keyspace.TombstoneBytes
         - (Math.Max(context.Settings.MemoryLimitBytes, Keyspace.DigestBytes) / CountedPart);
 
-    private long AllowanceBytes => Math.Max(MinAllowanceBytes, context.Settings.MemoryLimitBytes);
+    private long AllowanceBytes => contents.Ceiling.Bytes is > 0 and var ceiling
+        ? ceiling / CeilingPart
+        : Math.Max(MinAllowanceBytes, context.Settings.MemoryLimitBytes);
+
+    private bool FillsCeiling => contents.Ceiling.Bytes is > 0 and var ceiling
+        && contents.Keyspace.MemoryBytes > ceiling && MostBytes > AllowanceBytes / 2;
 
     private long MostBytes => contents.Keyspace.TombstoneBytes + (OverheadBytes * contents.Tombstones)
         + Math.Max(_nameBytes.Last, _nameBytes.Current);

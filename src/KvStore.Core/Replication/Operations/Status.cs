@@ -60,6 +60,9 @@ public sealed class Status
     public (long Bytes, EvictionPolicy Eviction) MemoryLimit =>
         (_context.Settings.MemoryLimitBytes, _context.Settings.Eviction);
 
+    /// <summary>The memory limit, or the ceiling without one; 0 for neither.</summary>
+    public long EffectiveLimitBytes => _contents.Ceiling.EffectiveLimitBytes;
+
     /// <inheritdoc cref="Storage.Keyspace.NativeBytes"/>
     public long NativeBytes => _contents.Keyspace.NativeBytes;
 

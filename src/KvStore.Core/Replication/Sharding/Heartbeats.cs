@@ -44,7 +44,7 @@ internal sealed class Heartbeats(
                 NowMs = _context.Time.ReportedMs(parts.Context.Stage.IsServing),
                 WallMs = _context.Time.WallMs,
                 MemoryBytes = keyspace.MemoryBytes,
-                MemoryLimitBytes = settings.MemoryLimitBytes,
+                MemoryLimitBytes = parts.Contents.Ceiling.EffectiveLimitBytes,
                 Users = definitions.Current.Hash,
                 Move = mover.Report,
                 Protocol = _context.Protocol(),

@@ -89,7 +89,7 @@ public static class RebalancePlanner
             if (full is not null)
             {
                 return $"group {full.Group} would need about {full.MemoryBytes + bytes} bytes, "
-                    + $"and kv.limits.memory is {full.MemoryLimitBytes} on {full.Name}";
+                    + $"and kv.limits.memory or the ceiling is {full.MemoryLimitBytes} on {full.Name}";
             }
         }
         return null;

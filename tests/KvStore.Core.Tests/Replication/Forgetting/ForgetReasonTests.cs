@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage;
 using static KvStore.Core.Tests.Replication.Forgetting.AbsenceStage;
@@ -36,6 +37,34 @@ public sealed class ForgetReasonTests
         stage.Cluster.Run(15_000);
 
         Voters(stage.Nodes[0]).ShouldBe(voters);
+    }
+
+    [Theory]
+    [InlineData(30_000, 40, 3)]
+    [InlineData(1_000_000, 2_000, 2)]
+    public void Tombstones_do_not_keep_a_group_above_its_ceiling(int freeBytes, int deletions, int voters)
+    {
+        // The slack of a smaller capacity is less than the holes that compaction leaves.
+        using var stage = new AbsenceStage(durable: false, memoryBytes: 0, with: static settings =>
+            settings with { ForgetAfterMs = ReplicaSettings.WhenNeeded, CapacityBytes = 64 * MiB });
+        stage.Cluster.Kill(stage.Nodes[2]);
+        for (var i = 0; stage.Nodes[0].Data.MemoryBytes < (64 * MiB) - freeBytes; i++)
+            stage.Cluster.Turn(stage.Nodes[0], r => r.Writes.Set(Encoding.UTF8.GetBytes($"k{i}"), new byte[25_000]));
+
+        stage.Cluster.Turn(stage.Nodes[0], r =>
+        {
+            for (var i = 0; i < deletions; i++)
+            {
+                var key = Encoding.UTF8.GetBytes($"{i}".PadRight(1_000));
+                r.Writes.Set(key, []);
+                r.Writes.Delete(key);
+            }
+        });
+        stage.Nodes[0].Data.MemoryBytes.ShouldBeGreaterThan(64 * MiB);
+        stage.Cluster.Run(30_000);
+
+        var node = stage.Nodes[0];
+        (Voters(node), node.Writes.MakeRoom()).ShouldBe((voters, true), $"used and reserved: {node.Data.Memory}");
     }
 
     [Fact]

@@ -187,6 +187,18 @@ public sealed class MemoryLimitTests
     }
 
     [Fact]
+    public void Data_above_the_ceiling_still_loads()
+    {
+        using var cluster = Machines(8 * Limit);
+        cluster.Turn(cluster.Replicas[0], static r => Write(r, 0, 2_000));
+        cluster.Told = static settings => settings with { CapacityBytes = Limit };
+        var small = cluster.Start("small");
+        cluster.Run(3_000);
+        small.Data.Count.ShouldBe(2_000);
+        (small.Ready, small.Writes.MakeRoom()).ShouldBe((true, false));
+    }
+
+    [Fact]
     public void Indexes_take_from_the_capacity()
     {
         using var cluster = Machines(2 * Limit);

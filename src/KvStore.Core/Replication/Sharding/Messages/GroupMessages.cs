@@ -75,7 +75,7 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
     /// <summary>The memory that counts towards its limit.</summary>
     public long MemoryBytes { get; init; }
 
-    /// <summary>Its <c>kv.limits.memory</c>; 0 for no limit.</summary>
+    /// <summary>Its <c>kv.limits.memory</c>, or its ceiling without one; 0 for neither.</summary>
     public long MemoryLimitBytes { get; init; }
 
     /// <summary>The hash of its users, settings and libraries.</summary>
