@@ -84,7 +84,7 @@ public sealed partial class KvClient
 
     private void Wait(Request request)
     {
-        request.WaitsSince = _options.Time.GetTimestamp();
+        request.WaitsSince = _options.TimeoutClock.GetTimestamp();
         _waiting.Enqueue(request);
     }
 
@@ -131,7 +131,8 @@ public sealed partial class KvClient
         lock (_gate)
         {
             while (_waiting.TryPeek(out var request)
-                && (request.IsCompleted || Time.GetElapsedTime(request.WaitsSince) >= _options.FailOverTimeout))
+                && (request.IsCompleted
+                    || _options.TimeoutClock.GetElapsedTime(request.WaitsSince) >= _options.FailOverTimeout))
             {
                 _waiting.Dequeue();
                 request.Fail(NoNode(_endpoints));

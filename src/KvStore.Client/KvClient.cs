@@ -67,7 +67,8 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
         _endpoints = new Endpoints(options);
         _subscriptions = new Subscriptions(options, _disposed.Token);
         var period = options.FailOverTimeout / 8;
-        _patience = options.Time.CreateTimer(static client => ((KvClient)client!).GiveUp(), this, period, period);
+        _patience = options.TimeoutClock.CreateTimer(
+            static client => ((KvClient)client!).GiveUp(), this, period, period);
         _running = RunAsync();
         if (!options.DiscoversNodes)
             return;
@@ -128,7 +129,7 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     {
         // It begins with the node that this client uses, so that both see the same writes.
         var endpoints = new Endpoints(_options, _connection?.Endpoint);
-        using var patience = new CancellationTokenSource(_options.FailOverTimeout, _options.Time);
+        using var patience = new CancellationTokenSource(_options.FailOverTimeout, _options.TimeoutClock);
         using var either =
             CancellationTokenSource.CreateLinkedTokenSource(patience.Token, _disposed.Token, cancellation);
         try

@@ -16,7 +16,7 @@ internal static class Dialer
     public static async Task<(Stream Stream, string Address)> DialAsync(
         KvEndpoint endpoint, KvClientOptions options, CancellationToken cancellation)
     {
-        using var deadline = new CancellationTokenSource(options.ConnectTimeout, options.Time);
+        using var deadline = new CancellationTokenSource(options.ConnectTimeout, options.TimeoutClock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellation);
         try
         {

@@ -78,7 +78,7 @@ internal sealed class Endpoints
         var endpoint = _nodes[at];
         KvConnection? connection = null;
         // The system of a node that hangs accepts connections still.
-        using var patience = new CancellationTokenSource(_options.ConnectTimeout, _options.Time);
+        using var patience = new CancellationTokenSource(_options.ConnectTimeout, _options.TimeoutClock);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
         try
         {

@@ -83,12 +83,19 @@ public sealed class KvClientOptions
 
     /// <summary>
     /// Opens a connection instead of TCP and TLS, for example to a node in this process. It reports a failure with an
-    /// <see cref="IOException"/>. Disposing the stream must end a pending read.
+    /// <see cref="IOException"/>. Disposing the stream must end a pending read. The timeouts of such a client do not
+    /// count time that it waits for the thread pool.
     /// </summary>
     public Func<KvEndpoint, CancellationToken, ValueTask<Stream>>? ConnectCallback { get; set; }
 
     /// <summary>The clock that times are taken from.</summary>
     public TimeProvider Time { get; set; } = TimeProvider.System;
+
+    /// <summary>The clock of the three timeouts. Leases and expiry need <see cref="Time"/> itself.</summary>
+    internal TimeProvider TimeoutClock
+    {
+        get => ConnectCallback is not null && Time == TimeProvider.System ? field : Time;
+    } = new PoolClock();
 
     /// <summary>The discovered nodes behind <see cref="Endpoints"/>; empty if those are configured.</summary>
     internal IReadOnlyList<AdvertisedNode> Advertised { get; private set; } = [];

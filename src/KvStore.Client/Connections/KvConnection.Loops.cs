@@ -116,7 +116,8 @@ public sealed partial class KvConnection
         if (_options.ReplyTimeout == Timeout.InfiniteTimeSpan)
             return;
         var period = _options.ReplyTimeout / TicksPerTimeout;
-        _watch = _options.Time.CreateTimer(static state => ((KvConnection)state!).Watch(), this, period, period);
+        _watch = _options.TimeoutClock.CreateTimer(
+            static state => ((KvConnection)state!).Watch(), this, period, period);
     }
 
     // A connection that is broken without a sign shows it by a reply that does not come. Where none is due, one is

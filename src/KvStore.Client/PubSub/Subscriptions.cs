@@ -32,7 +32,7 @@ internal sealed class Subscriptions(KvClientOptions options, CancellationToken d
         }
         try
         {
-            await subscription.Confirmed.WaitAsync(options.FailOverTimeout, options.Time, cancellation)
+            await subscription.Confirmed.WaitAsync(options.FailOverTimeout, options.TimeoutClock, cancellation)
                 .ConfigureAwait(false);
             return subscription;
         }
