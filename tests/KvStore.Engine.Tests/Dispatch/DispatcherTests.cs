@@ -38,6 +38,23 @@ public sealed class DispatcherTests() : TestKit(ActorEngine.Defaults(HoconObject
         await system.Terminate();
     }
 
+    [Fact]
+    public async Task A_store_without_a_loop_runs_on_the_executor_that_it_names()
+    {
+        var chosen = HoconDocument.Parse($"kv.gateway.transport = sockets, {Store}.executor = fork-join-executor");
+
+        await A_dispatcher_without_a_type_runs_on_the_executor_that_it_names(
+            chosen.WithFallback(ActorEngine.Defaults(chosen)).Render(), Store);
+    }
+
+    [Fact]
+    public async Task An_applications_actor_runs_on_the_thread_pool()
+    {
+        var actor = await StartAsync("akka.actor.default-dispatcher");
+        actor.Tell(new Action(() => TestActor.Tell(Thread.CurrentThread.IsThreadPoolThread)));
+        (await ExpectMsgAsync<bool>()).ShouldBeTrue();
+    }
+
     [LinuxFact]
     public async Task The_store_runs_only_on_the_loop_whoever_tells_it()
     {
