@@ -57,8 +57,14 @@ public static class PolledSockets
     private static async Task WaitAsync(Socket socket, PollEvents events, CancellationToken cancellation)
     {
         var watch = new SocketWatch(PollLoop.Current!, socket);
-        await watch.Until(events, cancellation);
-        await watch.CloseAsync();
+        try
+        {
+            await watch.Until(events, cancellation);
+        }
+        finally
+        {
+            await watch.CloseAsync();
+        }
         cancellation.ThrowIfCancellationRequested();
     }
 }

@@ -37,6 +37,16 @@ public sealed class PolledStream : NetworkStream
     /// <summary>Completes when the socket has taken all of the last write. Read by the writer.</summary>
     public Task Drained { get; private set; } = Task.CompletedTask;
 
+    /// <summary>
+    /// While set, it runs the continuations of reads and writes in place of the loop, and <see cref="DisposeAsync"/>
+    /// leaves the stream open for its owner to close. Set on the loop.
+    /// </summary>
+    public Action<Action>? Borrower
+    {
+        get => _watch.Borrower;
+        set => _watch.Borrower = value;
+    }
+
     /// <summary>Waits on another loop from the next read on. Called by the reader, between two reads.</summary>
     public async Task MoveToAsync(PollLoop loop)
     {
@@ -87,6 +97,8 @@ public sealed class PolledStream : NetworkStream
     /// <inheritdoc/>
     public override async ValueTask DisposeAsync()
     {
+        if (Borrower is not null)
+            return;
         await StopWatchingAsync();
         await base.DisposeAsync();
     }

@@ -51,7 +51,17 @@ internal sealed class SelectPoller : IPoller
         }
         // Windows reports a failed connect only in this list.
         _failed.AddRange(_writable);
-        Socket.Select(_readable, _writable, _failed, timeoutMs < 0 ? -1 : timeoutMs * 1000);
+        try
+        {
+            Socket.Select(_readable, _writable, _failed, timeoutMs < 0 ? -1 : timeoutMs * 1000);
+        }
+        catch (SocketException error) when (error.SocketErrorCode == SocketError.Interrupted)
+        {
+            // A signal ended the wait, and the lists still hold every socket.
+            _readable.Clear();
+            _writable.Clear();
+            _failed.Clear();
+        }
         if (_readable.Remove(_waker))
             _waker.Receive(stackalloc byte[1], SocketFlags.None, out _);
         _ready.Clear();

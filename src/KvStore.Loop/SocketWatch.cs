@@ -18,6 +18,7 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
     private Action? _writer;
     private volatile bool _isInterrupted;
     private volatile bool _isClosing;
+    private volatile IOException? _failure;
 
     // Used on the loop only.
     private PollEvents _watched;
@@ -32,9 +33,13 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
 
     public PollLoop Loop => _loop;
 
+    /// <summary>Runs the continuations in place of the loop, if set.</summary>
+    public Action<Action>? Borrower { get; set; }
+
     /// <summary>Waits until the socket is ready. The result is false if the wait was interrupted.</summary>
     /// <param name="events">Either <see cref="PollEvents.Read"/> or <see cref="PollEvents.Write"/>.</param>
     /// <param name="cancellation">Interrupts this wait, and all that follow.</param>
+    /// <exception cref="IOException">The system refuses to watch the socket.</exception>
     public Wait Until(PollEvents events, CancellationToken cancellation) =>
         new(this, events, cancellation.UnsafeRegister(static watch => ((SocketWatch)watch!).Interrupt(), this));
 
@@ -76,7 +81,15 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
             _loop.Release();
     }
 
-    private static void Resume(ref Action? waiter) => Interlocked.Exchange(ref waiter, null)?.Invoke();
+    private void Resume(ref Action? waiter)
+    {
+        if (Interlocked.Exchange(ref waiter, null) is not { } continuation)
+            return;
+        if (Borrower is { } post)
+            post(continuation);
+        else
+            continuation();
+    }
 
     private void Interrupt()
     {
@@ -88,6 +101,22 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
     {
         if (wanted == _watched)
             return;
+        try
+        {
+            Change(wanted);
+        }
+        catch (IOException error)
+        {
+            // An exception from OnCompleted would end the process, so the waiters get it.
+            if (_failure is not null)
+                return;
+            _failure = error;
+            Interrupt();
+        }
+    }
+
+    private void Change(PollEvents wanted)
+    {
         if (_watched == PollEvents.None)
             _name = _loop.Watch(_socket, wanted, this);
         else if (wanted == PollEvents.None)
@@ -114,7 +143,7 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
         public bool GetResult()
         {
             interruption.Unregister();
-            return !watch._isInterrupted;
+            return watch._failure is { } error ? throw new IOException(error.Message, error) : !watch._isInterrupted;
         }
     }
 }

@@ -49,6 +49,29 @@ internal sealed class ControlLoop(bool usesEpoll, Action<Exception> onError)
     public static Task DelayAsync(TimeSpan time, CancellationToken cancellation) =>
         WaitAsync(new TaskCompletionSource().Task, time, cancellation);
 
+    /// <summary>
+    /// Runs the steps of a handshake on worker threads, because validating a certificate may download its issuers. No
+    /// thread is held while the peer is silent. The stream is closed if the handshake fails.
+    /// </summary>
+    public static async Task<T> HandshakeAsync<T>(PolledStream stream, Func<Task<T>> handshake)
+    {
+        // If a read completed while the previous step was still starting to await it, .NET would continue on its pool.
+        var steps = new SerialQueue();
+        stream.Borrower = steps.Post;
+        var running = RunStepsAsync();
+        await WaitAsync(running, CancellationToken.None);
+        stream.Borrower = null;
+        if (!running.IsCompletedSuccessfully)
+            await stream.DisposeAsync();
+        return await running;
+
+        async Task<T> RunStepsAsync()
+        {
+            await new ThreadSwitch(Task.CompletedTask, first => steps.Post(first.Execute), CancellationToken.None);
+            return await handshake();
+        }
+    }
+
     /// <summary>Runs work on the loop, at once if the caller is there. Any thread.</summary>
     public Task RunAsync(Func<Task> work) => RunAsync(async () =>
     {

@@ -110,7 +110,8 @@ internal sealed class PeerDialer(Address self, TransportContext context)
             try
             {
                 var network = await ConnectAsync(hello.Target, dialling.Token);
-                var call = await PeerCall.OpenAsync(settings, hello, network, calling.Token);
+                var call = await ControlLoop.HandshakeAsync(
+                    network, () => PeerCall.OpenAsync(settings, hello, network, calling.Token));
                 var counters = context.Peers.CountersOf(hello.Target, hello.Channel);
                 return new PeerConnection(network, call.Stream, call.Reader, context, counters);
             }

@@ -138,7 +138,8 @@ internal sealed class PeerListener : IDisposable
         {
             caller = $"{socket.RemoteEndPoint}";
             stream = plain = new PolledStream(socket, ControlLoop.Current);
-            stream = await TcpStreams.AcceptAsync(plain, _context.Settings, patience.Token);
+            stream = await ControlLoop.HandshakeAsync(
+                plain, () => TcpStreams.AcceptAsync(plain, _context.Settings, patience.Token).AsTask());
             var handshake = new HandshakeStream(stream, reader, _context.Settings.Secret);
             var hello = await AuthenticateAsync(handshake, patience.Token);
             if (hello.Channel == Channel.Data && _storeLoop is not null)

@@ -1,3 +1,4 @@
+using KvStore.Engine.Dispatch;
 using KvStore.Engine.Seam;
 using KvStore.Engine.Wire;
 
@@ -14,7 +15,7 @@ internal sealed class TransportContext
     /// <summary>About a second of replication at full speed. A peer that lags by more catches up by backfill.</summary>
     private const int LeastQueueBytes = 32 * 1024 * 1024;
 
-    private readonly ILoggingAdapter _log;
+    private readonly QueuedLog _log;
 
     // Two gates, so that strangers at the port can't hide the trouble of a peer.
     private readonly LogGate _peerWarnings = new(TimeProvider.System);
@@ -24,8 +25,8 @@ internal sealed class TransportContext
     /// <exception cref="ConfigurationException">A setting is out of range, or a certificate can't be used.</exception>
     public TransportContext(Config config, string systemName, ILoggingAdapter log)
     {
-        _log = log;
-        Peers = new PeerTraffic(Counters, log);
+        _log = new QueuedLog(log, LogQueue);
+        Peers = new PeerTraffic(Counters, _log);
         Settings = RemoteSettings.Read(config, systemName, uid: 0);
         // Messages are not split, so a frame may be as large as the largest message.
         MaxMessageBytes =
@@ -35,7 +36,7 @@ internal sealed class TransportContext
         IsUntrustedMode = config.GetBoolean("akka.remote.untrusted-mode");
         Counters.Budgets = [FrameBuffers];
         Settings.Tls?.RenewalFailed = error =>
-            log.Warning("the renewed certificate can't be used, so the previous one stays: {0}", error.Message);
+            _log.Warning("the renewed certificate can't be used, so the previous one stays: {0}", error.Message);
     }
 
     public TransportSettings Settings { get; }
@@ -51,6 +52,9 @@ internal sealed class TransportContext
     public ReassemblyBudget FrameBuffers { get; }
 
     public TransportCounters Counters { get; } = new();
+
+    /// <summary>The lines that wait for the logger.</summary>
+    public SerialQueue LogQueue { get; } = new();
 
     public PeerTraffic Peers { get; }
 

@@ -40,7 +40,19 @@ internal sealed class TestNode : IAsyncDisposable
 
     public TransportCounters Counters => Endpoint.Context.Counters;
 
-    public IReadOnlyCollection<string> Warnings => _log.Lines;
+    public IReadOnlyCollection<string> Warnings
+    {
+        get
+        {
+            var written = new ManualResetEventSlim();
+            Endpoint.Context.LogQueue.Post(written.Set);
+            written.Wait(Patience).ShouldBeTrue();
+            return _log.Lines;
+        }
+    }
+
+    /// <summary>The thread that last called the logger.</summary>
+    public string? LoggingThread => _log.LastThread;
 
     /// <summary>The actor at the store's path, whose messages <see cref="ReceiveAsync"/> returns.</summary>
     public IActorRef Inbox { get; private set; } = ActorRefs.Nobody;
@@ -122,6 +134,8 @@ internal sealed class TestNode : IAsyncDisposable
     {
         public ConcurrentQueue<string> Lines { get; } = new();
 
+        public string? LastThread { get; private set; }
+
         public override bool IsDebugEnabled => false;
 
         public override bool IsInfoEnabled => false;
@@ -130,7 +144,10 @@ internal sealed class TestNode : IAsyncDisposable
 
         public override bool IsErrorEnabled => true;
 
-        protected override void NotifyLog(LogLevel logLevel, object message, Exception? cause = null) =>
+        protected override void NotifyLog(LogLevel logLevel, object message, Exception? cause = null)
+        {
+            LastThread = Thread.CurrentThread.Name;
             Lines.Enqueue($"{message}");
+        }
     }
 }

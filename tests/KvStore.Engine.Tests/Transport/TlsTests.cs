@@ -39,6 +39,7 @@ public sealed class TlsTests : IDisposable
         (await node.FirstWarningAsync()).ShouldContain("the certificate 'CN=node' is not trusted");
         (await node.RefusalByAsync(stranger)).ShouldContain("the certificate 'CN=node' is not trusted");
         node.Endpoint.Context.Statistics(0, 0).RefusedPeers.ShouldBe(2);
+        node.LoggingThread.ShouldBe("kv-worker");
     }
 
     [Fact]
