@@ -14,6 +14,15 @@ internal sealed class Reminder(IActorRef actor, object message) : IThreadPoolWor
             Execute();
     }
 
+    /// <summary>The same after all sockets that are ready, which may take many rounds.</summary>
+    public void TellAfterReadySockets()
+    {
+        if (PollLoop.Current is { } loop)
+            loop.Post(this);
+        else
+            Execute();
+    }
+
     /// <inheritdoc/>
     public void Execute() => actor.Tell(message, actor);
 }

@@ -27,6 +27,11 @@ internal sealed class BatchRunner(
     /// <summary>A client's timeout may be longer than a timer can be.</summary>
     private const long MaxTimerMs = 60_000;
 
+    /// <summary>About 10 ms of copying and sending. Fast readers never fill the budget, but take all the time.</summary>
+    private const long MaxBurstBytes = 16 * 1024 * 1024;
+
+    private readonly MemoryBudget _memory = commands.Memory;
+    private readonly Reminder _burstOver = new(store, BurstOver.Instance);
     private readonly ReplyGate _gate = shard.Gate;
     private readonly WriteWindow _window = shard.Replica.Window;
     private readonly ClientWrites _writes = shard.Replica.Writes;
@@ -38,6 +43,7 @@ internal sealed class BatchRunner(
     private readonly CommandDispatcher _dispatcher = new(commands);
     private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
+    private bool _isInBurst;
     private bool _hasTicked;
 
     // When the timer for blocking commands fires, on the replica's clock.
@@ -50,7 +56,7 @@ internal sealed class BatchRunner(
     /// <summary>Call it before the first batch.</summary>
     public void Start(ITimerScheduler timers)
     {
-        (_timers, _blocked.Woken) = (timers, _gate.Wake);
+        (_timers, _blocked.Woken, _memory.MaxBurstBytes) = (timers, _gate.Wake, MaxBurstBytes);
         Remote.Connect(shard.Peers.Send, QueueLinkFlush);
         shard.Departure.HasCallers = () => Remote.HasCallers;
     }
@@ -101,6 +107,7 @@ internal sealed class BatchRunner(
             ExtendClockReservation();
         if ((_removals.HasWork && !shard.AwaitsClockReservation) || shard.Replica.HasTombstonesToCollect)
             QueueSlice();
+        EndBurstSoon();
         _gate.ReturnAnnounced(shard.Log.Answerable);
     }
 
@@ -123,6 +130,10 @@ internal sealed class BatchRunner(
                 return true;
             case BlockedDue:
                 _timerAtMs = long.MaxValue;
+                return true;
+            case BurstOver:
+                _isInBurst = false;
+                _memory.EndBurst();
                 return true;
             case NextSlice:
                 _isSliceQueued = false;
@@ -221,6 +232,15 @@ internal sealed class BatchRunner(
         _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
         if (_removals.HasWork || (status == BatchStatus.Suspended && batch.Session.Waiting is SliceWait))
             QueueSlice();
+        EndBurstSoon();
+    }
+
+    private void EndBurstSoon()
+    {
+        if (_isInBurst || !_memory.IsInBurst)
+            return;
+        _isInBurst = true;
+        _burstOver.TellAfterReadySockets();
     }
 
     private void QueueLinkFlush()

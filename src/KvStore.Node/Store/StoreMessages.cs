@@ -23,3 +23,9 @@ internal sealed record BlockedDue : INoSerializationVerificationNeeded
 
 /// <summary>The host has read the node's settings again. If it is lost, they apply from the next start.</summary>
 internal sealed record SettingsRead(NodeSettings Settings) : INoSerializationVerificationNeeded;
+
+/// <summary>The other connections were served after long replies, so more of those may follow.</summary>
+internal sealed record BurstOver : INoSerializationVerificationNeeded
+{
+    public static readonly BurstOver Instance = new();
+}

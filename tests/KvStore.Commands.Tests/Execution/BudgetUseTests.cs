@@ -32,6 +32,20 @@ public sealed class BudgetUseTests : IDisposable
         (_store.Send("GET n\n"), _store.Session.SlowedBy).ShouldBe(("2\n", SlowReason.None));
     }
 
+    [Fact]
+    public void After_a_burst_of_long_replies_only_short_ones_go_on_until_it_is_ended()
+    {
+        _budget.MaxBurstBytes = 100_000;
+        _store.Resp("SET", "a", new string('v', 100_000));
+        _store.Send("GET a\n").Length.ShouldBe(100_001);
+
+        _store.Send("STRLEN a\n").ShouldBe("100000\n");
+        (_store.Send("GET a\n").Length, _store.Session.Waiting!.IsOver).ShouldBe((0, false));
+
+        _budget.EndBurst();
+        _store.Resume().Length.ShouldBe(100_001);
+    }
+
     [Theory]
     [InlineData("BLPOP q 0\r\n")]
     [InlineData("HELLO 3\r\nCLIENT TRACKING ON\r\nGET a\r\n")]

@@ -11,19 +11,20 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
     /// <summary>Holes in slabs, and the tombstones of deletions, may exceed the capacity by this part of it.</summary>
     private const int SlackPart = 16;
 
-    private long _lowestBytes = context.Settings.CapacityBytes;
+    /// <summary>The lowest ceiling of the group, even if a limit replaces it; 0 for none.</summary>
+    public long LowestBytes { get; private set; } = context.Settings.CapacityBytes;
 
     /// <summary>The size of the indexes, which share the capacity with the keyspace.</summary>
     public long DerivedBytes { get; set; }
 
     /// <summary>The size that the keyspace may reach, as of the last tick; 0 for none. A limit replaces it.</summary>
-    public long Bytes => context.Settings.MemoryLimitBytes == 0 ? _lowestBytes : 0;
+    public long Bytes => context.Settings.MemoryLimitBytes == 0 ? LowestBytes : 0;
 
     /// <summary>The name of the node with the lowest ceiling.</summary>
     public string Node { get; private set; } = "";
 
     /// <summary>The memory limit, or the ceiling without one; 0 for neither.</summary>
-    public long EffectiveLimitBytes => context.Settings.MemoryLimitBytes is > 0 and var limit ? limit : _lowestBytes;
+    public long EffectiveLimitBytes => context.Settings.MemoryLimitBytes is > 0 and var limit ? limit : LowestBytes;
 
     public bool IsExceeded => Bytes is > 0 and var bytes && keyspace.MemoryBytes > bytes
         && keyspace.MemoryBytes > bytes + tombstones.MostExemptBytes;
@@ -32,12 +33,12 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
     public void Tick(HealthTracker health)
     {
         health.CeilingBytes = OwnBytes();
-        (_lowestBytes, Node) = (health.CeilingBytes, context.Identity.Name);
+        (LowestBytes, Node) = (health.CeilingBytes, context.Identity.Name);
         foreach (var peer in health.All)
         {
             if (peer is { IsInGroup: true, IsPresent: true, Trips.Last.Verdict.CeilingBytes: > 0 and var bytes }
-                && (_lowestBytes == 0 || bytes < _lowestBytes))
-                (_lowestBytes, Node) = (bytes, peer.Name);
+                && (LowestBytes == 0 || bytes < LowestBytes))
+                (LowestBytes, Node) = (bytes, peer.Name);
         }
     }
 

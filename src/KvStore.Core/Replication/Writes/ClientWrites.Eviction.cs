@@ -30,10 +30,10 @@ public sealed partial class ClientWrites
     /// <summary>True while that later call is not worth making yet.</summary>
     public bool IsEvictionPaused => IsMakingRoom && _context.ElapsedMs < _retryAtMs;
 
-    /// <summary>True if <see cref="MakeRoom"/> would succeed and have nothing to do.</summary>
+    /// <summary>True only if <see cref="MakeRoom"/> would succeed and have nothing to do.</summary>
     public bool HasRoom => !Scope.IsOpen && !IsMakingRoom && _missedSinceMs is null
-        && KeyspaceLimitBytes is var limit
-        && (limit == 0 ? !_contents.Ceiling.IsExceeded : _contents.Keyspace.MemoryBytes <= limit);
+        && (_context.Settings.MemoryLimitBytes == 0 ? _contents.Ceiling.LowestBytes : KeyspaceLimitBytes) is var limit
+        && (limit == 0 || _contents.Keyspace.MemoryBytes <= limit);
 
     private bool MayBeEvictedByPeer => _context.Settings.Eviction.IsVolatile() && _stream.HasPeers;
 
