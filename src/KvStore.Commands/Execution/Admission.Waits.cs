@@ -63,7 +63,7 @@ internal sealed partial class Admission
     {
         var isRecovering = _sequencer.IsRecovering();
         if (!(isRecovering || (spec.MayWrite && _sequencer.Undecided is not null))
-            || context.Session.Waiting is not (null or RoundWait or KeyLockWait or OfferWait))
+            || context.Session.Waiting is not (null or RoundWait or KeyLockWait or OfferWait or { HasBegun: false }))
             return false;
         var waits = isRecovering || spec.ExecutesOthers || !spec.HasKeys;
         foreach (var i in spec.KeysIn(context.Arguments))

@@ -36,8 +36,8 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     private bool _waitsAhead;
 
     /// <inheritdoc/>
-    public bool IsOver => _isAbandoned || (!budget.IsBurstSpent
-        && (budget.HasRoomForReply || MayTakePass || (_lostPlaces >= MaxLostPlaces && !budget.IsExhausted)));
+    public bool IsOver => (!budget.IsBurstSpent && (budget.HasRoomForReply || MayTakePass)) || _isAbandoned
+        || (_lostPlaces >= MaxLostPlaces && !budget.IsExhausted);
 
     /// <inheritdoc/>
     public bool IsBlocked => false;

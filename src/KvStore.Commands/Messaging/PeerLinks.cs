@@ -199,5 +199,7 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     private sealed class Wait(PeerLinks links, long change, long untilMs) : ISuspension
     {
         public bool IsOver => links.IsWaitOver(change, untilMs);
+
+        public bool HasBegun => false;
     }
 }

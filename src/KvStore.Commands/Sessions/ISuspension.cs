@@ -12,6 +12,9 @@ public interface ISuspension
     /// <summary>True if the reply may contain data that was read before the command resumes.</summary>
     bool HasRead => false;
 
+    /// <summary>False if the command has no state yet, so that another wait may replace this one.</summary>
+    bool HasBegun => true;
+
     /// <summary>False while it is not yet known whether a blocking command has to wait.</summary>
     bool IsBlocked => true;
 

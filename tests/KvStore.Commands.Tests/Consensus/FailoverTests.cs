@@ -57,6 +57,37 @@ public sealed class FailoverTests : RoundSpec
     }
 
     [Fact]
+    public void A_write_at_level_leader_that_has_waited_for_the_election_follows_the_last_commit()
+    {
+        var writer = Connect("n2", "leader");
+        Nodes.Net.Loses = static (_, _, message) => message is Mutations;
+        Connect("n1").Lines("INCR n").ShouldBe("1");
+        Nodes.Net.Crash(Nodes["n1"].Replica);
+        Heal();
+        Nodes.RunUntil(() => Nodes["n2"].Replica.Leadership.Followed is null);
+
+        writer.Lines("INCR n").ShouldBe("2");
+    }
+
+    [Fact]
+    public void A_write_at_level_all_fails_without_a_voter_although_the_write_window_holds_it()
+    {
+        var (writer, log) = (Connect("n1", "all"), Nodes["n1"].Replica.Window.Log);
+        Nodes.Net.Crash(Nodes["n2"].Replica);
+        log.Report(long.MaxValue);
+        writer.Begin($"SET page {new string('v', 10_000)}");
+
+        for (var second = 0; second < 8; second++, Nodes.Run(1_000))
+        {
+            log.Report(0);
+            log.Report(long.MaxValue);
+        }
+
+        writer.IsWaiting.ShouldBeFalse();
+        writer.AwaitLines().ShouldContain("NOQUORUM");
+    }
+
+    [Fact]
     public void A_waiter_that_was_served_unseen_gets_that_element_from_the_next_leader()
     {
         var pusher = Connect("n2");

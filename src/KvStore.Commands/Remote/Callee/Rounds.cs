@@ -115,7 +115,7 @@ internal sealed class Rounds
         {
             var session = _waiting[i].Session;
             // That is no wait for the voters, so its timeout starts again.
-            if (!session.HasCredit(_draft.ReplyBytes))
+            if (!session.HasCredit(_draft.ReplyBytes) && (hearsAll || !NeedsAll(session)))
             {
                 _waiting[kept++] = (session, NowMs);
                 continue;
@@ -152,7 +152,7 @@ internal sealed class Rounds
     {
         _waiting.Find(w => !w.Session.HasCredit(_draft.ReplyBytes)).Session?.Promote();
         for (var i = 0; i < _waiting.Count; i++)
-            _waiting[i] = _waiting[i].Session.HasCredit() ? _waiting[i] : (_waiting[i].Session, NowMs);
+            _waiting[i] = AwaitsCredit(_waiting[i].Session) ? (_waiting[i].Session, NowMs) : _waiting[i];
         var dueMs = NowMs - _replica.Administration.Settings.QuorumTimeoutMs - _replica.Disks.PatienceMs;
         foreach (var (session, _) in Take(_waiting, w => IsDue(w.Session, w.SinceMs)))
             Fail(session, mayHaveRun: session.Request!.Value.IsRepeat);
@@ -170,8 +170,9 @@ internal sealed class Rounds
 
         // Voters that are alive and busy will still answer.
         bool IsDue(RemoteSession session, long sinceMs) => sinceMs <= dueMs
-            && (sinceMs <= dueMs - _replica.Health.QuorumPatienceMs
-                || !_sequencer.HearsVoters(session.Request?.Level ?? ConsistencyLevel.Quorum));
+            && (sinceMs <= dueMs - _replica.Health.QuorumPatienceMs || !HasVoters(session));
+        bool AwaitsCredit(RemoteSession session) => !session.HasCredit() && HasVoters(session);
+        bool HasVoters(RemoteSession s) => _sequencer.HearsVoters(s.Request?.Level ?? ConsistencyLevel.Quorum);
     }
 
     // In a round such a request would get a receipt without replies, and its repeat could no longer run.

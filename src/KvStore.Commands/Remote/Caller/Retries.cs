@@ -163,6 +163,8 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
 
         public bool IsBlocked => false;
 
+        public bool HasBegun => false;
+
         public bool IsWoken => true;
 
         public void End()

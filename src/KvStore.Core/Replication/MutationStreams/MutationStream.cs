@@ -29,7 +29,9 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     private long _acknowledgeAtMs;
     private (long Added, long AtMs) _backlogCheck;
     private bool _isAsked;
+    private bool _isAskedByClient;
     private bool _asks;
+    private bool _asksForClient;
     private long _askedCommit;
 
     public Origins Origins { get; } = new(context, peers.Registrations);
@@ -63,10 +65,10 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     /// <summary>False for the only replica. It needs no backlog, since a joiner copies the contents first.</summary>
     public bool HasPeers => peers.HasMembers || peers.Registry.Entries.Count > 1;
 
-    // While the log or an index is behind, only statuses acknowledge, which slows the peers' writers too.
+    // While the log or an index is behind, only statuses and WAIT acknowledge, which slows the peers' writers too.
     private bool MayAcknowledge => context.Stage.IsServing
         && _acknowledge.Count > 0
-        && !Window.AwaitsThisNode
+        && (_isAskedByClient || !Window.AwaitsThisNode)
         && (_isAsked || context.ElapsedMs >= _acknowledgeAtMs);
 
     /// <summary>Queues the mutation of a write outside any transaction.</summary>
@@ -138,16 +140,16 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
         context.Outbox.Flush();
         PublishPending();
         if (_asks)
-            AskAcknowledgementsOf(context.Identity.Incarnation, number: 0);
+            AskAcknowledgementsOf(context.Identity.Incarnation, _asksForClient ? 0 : Origins.Pending.Last);
         if (_askedCommit > 0)
             AskAcknowledgementsOf(peers.Registrations.CommitOrigin, _askedCommit);
-        (_asks, _askedCommit) = (false, 0);
+        (_asks, _asksForClient, _askedCommit) = (false, false, 0);
         if (MayAcknowledge)
             AcknowledgeOrigins();
     }
 
     /// <summary>Asks the peers for acknowledgements with the next flush: a client waits for them.</summary>
-    public void AskAcknowledgements() => _asks = true;
+    public void AskAcknowledgements() => _asks = _asksForClient = true;
 
     /// <summary>Asks the peers now how much they have of an origin.</summary>
     public void AskAcknowledgementsOf(IncarnationId origin, long number) =>
@@ -165,6 +167,8 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
             return;
         _acknowledge.Add(request.Replica);
         _isAsked = true;
+        // The write window's requests have a number.
+        _isAskedByClient |= request.Number == 0;
     }
 
     public void PublishPending()
@@ -277,7 +281,7 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
                 origin, new Acknowledge(context.Identity.Incarnation, origin, Origins.AppliedOf(origin)));
         context.Counters.Acknowledgements += _acknowledge.Count;
         _acknowledge.Clear();
-        _isAsked = false;
+        _isAsked = _isAskedByClient = false;
         _acknowledgeAtMs = context.ElapsedMs + AcknowledgeIntervalMs;
     }
 }

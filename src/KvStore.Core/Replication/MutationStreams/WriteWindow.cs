@@ -29,7 +29,7 @@ public sealed class WriteWindow
     private long _markedBytes;
     private long? _fullAtMs;
 
-    // By how much the lower levels have written more than the rounds, up to a window.
+    // By how much the lower levels have written more than the rounds, within a window either way.
     private long _owedBytes;
 
     // What light requests have added to a full window since the last tick.
@@ -85,7 +85,7 @@ public sealed class WriteWindow
     /// so rounds may add as much as those have.
     /// </summary>
     public bool AdmitsToRound(long bytes) =>
-        !IsFull || (IsLight(bytes) && _passedBytes < LeastBytes) || _owedBytes >= Math.Min(bytes, LimitBytes);
+        !IsFull || (IsLight(bytes) && _passedBytes < LeastBytes) || _owedBytes > 0;
 
     /// <summary>Renews the reserve, and gives up on the peers that have been waited for long enough.</summary>
     internal void Tick()
@@ -98,8 +98,8 @@ public sealed class WriteWindow
     internal bool Add(Mutations message)
     {
         var (length, isCommit) = (message.Records.Length, message.Origin != _context.Identity.Incarnation);
-        _passedBytes += isCommit && IsFull ? Math.Max(length - _owedBytes, 0) : 0;
-        _owedBytes = Math.Clamp(_owedBytes + (isCommit ? -length : length), 0, LimitBytes);
+        _passedBytes += isCommit && IsFull ? Math.Max(length - Math.Max(_owedBytes, 0), 0) : 0;
+        _owedBytes = Math.Clamp(_owedBytes + (isCommit ? -length : length), -LimitBytes, LimitBytes);
         _sentBytes += length;
         _fullAtMs = AwaitsPeers ? _context.RunningMs : _fullAtMs;
         if (_sentBytes - _markedBytes < Math.Min(LimitBytes / 4, LeastBytes))

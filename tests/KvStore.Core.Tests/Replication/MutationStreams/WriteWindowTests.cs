@@ -99,14 +99,26 @@ public sealed class WriteWindowTests : IDisposable
     }
 
     [Fact]
-    public void A_full_window_admits_light_writes_to_rounds_and_as_much_as_the_lower_levels_have_written()
+    public void Such_a_peer_still_answers_WAIT_at_once()
+    {
+        _net[3].Window.Indexes.Report(long.MaxValue);
+        Fill();
+
+        _net.Cluster.Turn(_net[1], static r => r.Quorum.AskAcknowledgements());
+        _net.Cluster.DeliverAll();
+
+        _net[1].Quorum.CountHolding(_net[1].Status.LastNumber).ShouldBe(2);
+    }
+
+    [Fact]
+    public void A_full_window_admits_light_writes_to_rounds_and_any_write_once_the_lower_levels_are_ahead()
     {
         Window.Log.Report(long.MaxValue);
         (Window.AdmitsToRound(100), Window.AdmitsToRound(Value.Length)).ShouldBe((true, false));
 
         _net.Cluster.Turn(_net[1], static r => ReplicaCluster.Set(r, "page", Value));
 
-        (Window.AdmitsToRound(Value.Length), Window.AdmitsToRound(2 * Value.Length)).ShouldBe((true, false));
+        Window.AdmitsToRound(100 * Value.Length).ShouldBeTrue();
     }
 
     private int Fill()

@@ -39,7 +39,9 @@ public sealed record Acknowledge(IncarnationId Replica, IncarnationId Origin, lo
 /// </summary>
 /// <param name="Replica">The replica that asks.</param>
 /// <param name="Origin">Whose mutations: its own, or those of the leader to which it forwarded writes.</param>
-/// <param name="Number">For a leader's mutations, the number to acknowledge once it is applied.</param>
+/// <param name="Number">
+/// For a leader's mutations, the number to acknowledge once it is applied. For its own, 0 if WAIT asks.
+/// </param>
 public sealed record AcknowledgeRequest(IncarnationId Replica, IncarnationId Origin, long Number) : PeerMessage;
 
 /// <summary>
