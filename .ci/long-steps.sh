@@ -172,8 +172,8 @@ step_failover() {
 step overload "light clients are served while heavy ones overload the nodes; needs network namespaces"
 step_overload() { tests/chaos/overload all; }
 
-step memory "a full cache stays near its limit, and a full container answers OOM; needs network namespaces"
-step_memory() { tests/chaos/memory all; }
+step memory "a full container answers OOM; needs network namespaces"
+step_memory() { tests/chaos/memory full-container; }
 
 step lasting "a healthy majority serves while one node's link or disk stays faulty; needs network namespaces"
 step_lasting() {

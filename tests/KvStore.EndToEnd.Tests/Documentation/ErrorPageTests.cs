@@ -45,7 +45,8 @@ public sealed partial class ErrorPageTests
             + "The command did not run.", NotApplied + ", later or on another node"),
         ("NOSCRIPT", "This node has no script with that SHA-1.", NotApplied + ", with EVAL or after SCRIPT LOAD"),
         ("NOTBUSY", "SCRIPT KILL or FUNCTION KILL found no script beyond busy-reply-threshold.", "Yes"),
-        ("OOM", "The data has reached `kv.limits.memory`, and the command could make it grow.",
+        ("OOM", "The data has reached `kv.limits.memory` or the [ceiling](memory.md#without-a-limit), "
+                + "and the command could make it grow.",
             NotApplied + ", once memory is free"),
         ("SESSIONLOST", "SESSION: a write that the token covers was lost with the node that accepted it.",
             "Yes, but the write is gone: continue without the token"),
