@@ -37,4 +37,43 @@ public sealed class LinkCreditTests
         heavy.ForEach(client => client.AwaitLines().ShouldEndWith(page));
         observer.Lines("GET ran").ShouldBe($"{Clients}");
     }
+
+    [Theory]
+    [InlineData("one")]
+    [InlineData("linearizable")]
+    public void A_new_light_client_of_another_group_passes_a_crowd_of_new_heavy_ones(string level)
+    {
+        using var nodes = new TestGroups(
+            replicas: 1, settings: new() { LongestMessageBytes = 16_000, LinkCreditBytes = 50_000 });
+        var (keys, observer) = (nodes.KeysOf("g2", 2), nodes.Connect("g2-1"));
+        nodes.Connect("g1-1").Lines($"SET {keys[0]} {new string('v', 12_000)}");
+        var callee = nodes["g2-1"].Replica.Incarnation;
+        nodes.Net.Loses = (from, _, message) => from == callee && message is LinkSegment { Number: > 0 };
+        for (var i = 0; i < Clients; i++)
+            nodes.Connect("g1-1").Begin($"CONSISTENCY {level}", $"GET {keys[0]}");
+        nodes.Run(3_000);
+
+        nodes.Connect("g1-1").Begin($"CONSISTENCY {level}", $"INCR {keys[1]}");
+        nodes.Run(200);
+
+        observer.Lines($"GET {keys[1]}").ShouldBe("1");
+    }
+
+    [Fact]
+    public void The_replies_of_unfinished_requests_take_credit_too()
+    {
+        using var nodes = new TestGroups(replicas: 1);
+        var page = nodes.KeyOf("g2");
+        nodes.Connect("g2-1").Lines($"SETRANGE {page} 599999 x");
+        var callee = nodes["g2-1"].Replica.Incarnation;
+        nodes.Net.Loses = (from, _, message) => from == callee && message is LinkSegment { Bytes.Length: > 1_000 };
+
+        // They all start in one turn, when the new link gets its lease.
+        for (var i = 0; i < 30; i++)
+            nodes.Connect("g1-1").Begin($"GET {page}", $"GET {page}", $"GET {page}");
+        nodes.Run(500);
+
+        // The link's window and three times its credit are 16 MiB.
+        nodes["g2-1"].Store.Parts.Statistics.Counters.Hits.ShouldBeInRange(8, 30);
+    }
 }

@@ -39,6 +39,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     private readonly PositionQueue<(RemoteSession Session, long Number)> _forReplica = new(replica, isStrict: false);
     private int _blocked;
     private long _lastProbe;
+    private long _lastHeavySegment;
     private bool _hasSaidLeaving;
     private bool _isOverrun;
     private bool _hasEnded;
@@ -78,11 +79,22 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
 
     public WriteWindow Window => replica.Window;
 
+    /// <summary>The replies that its sessions have made outside rounds, and not yet written to the link.</summary>
+    public long HeldBytes { get; set; }
+
+    /// <summary>True until the caller has taken the last reply that was not light.</summary>
+    public bool HasHeavyReplies => link.Acknowledged < _lastHeavySegment;
+
+    /// <summary>Whether the replies to a session's request will probably be light; null if unknown.</summary>
+    public bool? ExpectsLight(RemoteSession session) =>
+        ReplyEstimate.Of(session.Commands, session.Session.Database, replica.Data) is { } bytes ? IsLight(bytes) : null;
+
     /// <summary>Whether a reply of this size takes little of the link's credit.</summary>
     public bool IsLight(long replyBytes) => replyBytes * LightReplies <= _creditBytes;
 
     /// <summary>Whether the replies that wait for the link, and for the current round, are within its credit.</summary>
-    public bool HasCredit(long draftedBytes, int shares) => link.BacklogBytes + draftedBytes < shares * _creditBytes;
+    public bool HasCredit(long draftedBytes, int shares) =>
+        link.BacklogBytes + HeldBytes + draftedBytes < shares * _creditBytes;
 
     public bool HasAnswered(long probe) => link.Acknowledged >= probe;
 
@@ -162,6 +174,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
             to.Rest(replies);
         to.Rest(session.Commands.Output.Written);
         transport.EndFrame(link);
+        _lastHeavySegment = IsLight(session.ReplyBytes) ? _lastHeavySegment : link.NextSegment;
         transport.AppendPosition(link);
     }
 

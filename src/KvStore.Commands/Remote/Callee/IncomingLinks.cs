@@ -31,6 +31,7 @@ internal sealed class IncomingLinks(
     private readonly List<IncomingLink> _waiting = [];
     private readonly Queue<RemoteSession> _ready = new();
     private readonly Queue<RemoteSession> _withoutCredit = new();
+    private RemoteSession? _taken;
     private (long Changes, long Number, long AtMs) _confirmed;
 
     public RequestReader Reader => reader;
@@ -92,8 +93,11 @@ internal sealed class IncomingLinks(
 
     public bool TryTake([NotNullWhen(true)] out RemoteSession? session)
     {
+        // The last one has run by now, but its replies may wait for the log or for the rest of its request.
+        _taken?.CountHeldReplies();
         while (_ready.TryDequeue(out session) && !session.HasCredit())
             _withoutCredit.Enqueue(session);
+        _taken = session;
         return session is not null;
     }
 

@@ -16,6 +16,7 @@ namespace KvStore.Commands.Remote.Callee;
 /// </summary>
 public sealed class RemoteSession : IRemoteSession
 {
+    private const int NewShares = 2;
     private const int MostShares = 3;
 
     private readonly IncomingLink _link;
@@ -24,6 +25,7 @@ public sealed class RemoteSession : IRemoteSession
     private readonly long _maxReplyBytes;
     private readonly List<byte[]> _replies = [];
     private long _replyBytes;
+    private long _heldBytes;
     private long _watchNumber;
     private bool _isBlocked;
     private bool _isAbandoned;
@@ -81,7 +83,7 @@ public sealed class RemoteSession : IRemoteSession
     /// Its claim on the link's credit: most after a light reply, and least after a heavy one. So neither heavy nor new
     /// sessions hold up the light ones.
     /// </summary>
-    internal int Shares { get; private set; } = 2;
+    internal int Shares { get; private set; } = NewShares;
 
     /// <summary>True if its request is for a round, and writes much.</summary>
     internal bool IsHeavyWrite => Request is { MayWrite: true } request && !_link.Window.IsLight(request.SizeBytes);
@@ -147,13 +149,22 @@ public sealed class RemoteSession : IRemoteSession
     internal bool HasCredit(long draftedBytes = 0) => (_link.HasCredit(draftedBytes, Shares) && !AwaitsWindow)
         || Commands.Next > 0 || Session is not { Waiting: null, Closing: false };
 
-    /// <summary>Lets its request compete with the light ones, which could otherwise starve it.</summary>
-    internal void Promote() => Shares = MostShares;
+    /// <summary>Charges its replies so far to the link's credit.</summary>
+    internal void CountHeldReplies()
+    {
+        _link.HeldBytes += ReplyBytes - _heldBytes;
+        _heldBytes = ReplyBytes;
+    }
+
+    /// <summary>Lets its request compete with those that could starve it. Only one joins the light ones.</summary>
+    internal void Promote() => Shares = Math.Max(Shares, _link.HasHeavyReplies ? NewShares : MostShares);
 
     /// <summary>Accepts a request that has been read into the session and the batch.</summary>
     internal void Begin(Request request)
     {
         (Request, Session.IsGone, Definitions) = (request, false, null);
+        if (Shares == NewShares && _link.ExpectsLight(this) is { } isLight)
+            Shares = isLight ? MostShares : 1;
 
         // A watch that began in another session, or has ended here, has missed changes. The keys that this session
         // has may be those of an earlier watch, and must not count as slots of the transaction.
@@ -235,6 +246,7 @@ public sealed class RemoteSession : IRemoteSession
         if (request.IsLarge)
             Arguments.Release();
         (Request, HasStarted, _replyBytes, _stoppedAs, Session.Transaction) = (null, false, 0, null, null);
+        CountHeldReplies();
         if (Session.Closing)
             _connections.End(Session);
     }

@@ -99,13 +99,11 @@ internal sealed class Rounds
         if (hasAnswered || _open is not null || !HasWork || !MayBegin())
             return;
         var hearsAll = _sequencer.HearsVoters(ConsistencyLevel.All);
-        // Large replies may take all the time of each round, so the light requests go first.
+        // Large replies or writes may fill each round, so the light requests go first.
         if (_draft.ReplyBytes >= _replica.Administration.Settings.LinkCreditBytes / 16)
             _waiting.AddRange(Take(_waiting, static _ => true).OrderByDescending(static w => w.Session.Shares));
-        // So may heavy writes. They have waited for each other and not for the voters, so their timeout starts again.
         if (_draft.IsFilledByWrite)
-            Take(_waiting, w => w.Session.IsHeavyWrite && (hearsAll || !NeedsAll(w.Session)))
-                .ForEach(w => _waiting.Add((w.Session, NowMs)));
+            _waiting.AddRange(Take(_waiting, static w => w.Session.IsHeavyWrite));
         _running.ClearRound();
         _draft.Begin(MayWrite());
         RenewWaitsForRoom();
@@ -115,13 +113,13 @@ internal sealed class Rounds
         {
             var session = _waiting[i].Session;
             // That is no wait for the voters, so its timeout starts again.
-            if (!session.HasCredit(_draft.ReplyBytes) && (hearsAll || !NeedsAll(session)))
+            if ((_draft.IsFull || !session.HasCredit(_draft.ReplyBytes)) && (hearsAll || !NeedsAll(session)))
             {
                 _waiting[kept++] = (session, NowMs);
                 continue;
             }
 
-            if (culprit is not null || _draft.IsFull || AwaitsRoom(session) || !MayRun(_waiting[i], hearsAll))
+            if (culprit is not null || AwaitsRoom(session) || !MayRun(_waiting[i], hearsAll))
             {
                 _waiting[kept++] = _waiting[i];
                 continue;
