@@ -220,6 +220,8 @@ public sealed partial class Replica : IDisposable
         _collector.Closer.CloseGone(
             _repairs.Receiver.SyncSession?.Donor ?? IncarnationId.None, _contents.TombstoneBudget.IsSpent);
         _repairs.Scheduler.StartDue();
+        if (Quorum.Electorate.IsInstalling)
+            _repairs.Scheduler.Hurry();
         _contents.TombstoneBudget.Tick();
         _collector.Collect(Copies.CollectionLimit);
         // After a restart, renewals may be later in the log, or among the mutations that are yet to be fetched.

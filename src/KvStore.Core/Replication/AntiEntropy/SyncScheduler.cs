@@ -60,7 +60,7 @@ internal sealed class SyncScheduler(
     /// <summary>No backlog reaches what is missing here, and the peer holds it.</summary>
     public void OnGap(Peer peer)
     {
-        receiver.SyncSession?.DelaysGap = true;
+        Hurry();
         if (context.Stage.IsServing)
             peer.ScheduleSync(SyncSessionReason.Gap);
         else if (receiver.SyncSession is null && registrations.IsAgreed(peer.Replica))
@@ -124,6 +124,9 @@ internal sealed class SyncScheduler(
         || (!contents.Keyspace.RangesWithMissing.Within(ranges).IsEmpty
             && peers.All.Any(p => MayFetchMissing(p) || !peers.IsReachable(p)));
 
+    /// <summary>Lets the running session go on without pauses, because commits may wait for it or the next.</summary>
+    public void Hurry() => receiver.SyncSession?.DelaysGap = true;
+
     /// <summary>Begins the session that is due, where none is under way.</summary>
     public void StartDue()
     {
@@ -143,6 +146,8 @@ internal sealed class SyncScheduler(
             .ThenBy(static p => p.LastSyncSession)
             .ThenBy(static p => p.Replica)
             .FirstOrDefault();
+        if (due is { DueSync: SyncSessionReason.Gap })
+            Hurry();
         // A round may wait for the gap, so a donor behind a bad link must not keep the only session.
         if (due is { DueSync: SyncSessionReason.Gap } && receiver.SyncSession is { } running
             && peers.Find(running.Donor)?.Health.Promptness < due.Health.Promptness)

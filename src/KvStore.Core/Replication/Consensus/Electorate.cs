@@ -86,6 +86,9 @@ internal sealed class Electorate(
     /// <summary>Whether this replica votes at the moment.</summary>
     public bool IsVoting => context.Stage.IsServing && VotesUnder == Epoch && Self is { Votes: true };
 
+    /// <summary>True while this voter needs sync sessions before it can vote.</summary>
+    public bool IsInstalling => VotesUnder != Epoch && Self is { Votes: true };
+
     /// <summary>Whether this replica may lack writes that it has acknowledged.</summary>
     public bool IsDamaged => _damaged == context.Identity.ReplicaId;
 
