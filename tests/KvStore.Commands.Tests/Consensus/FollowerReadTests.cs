@@ -188,9 +188,14 @@ public sealed class FollowerReadTests : RoundSpec
     {
         var worker = Connect("n2").Begin("BLPOP jobs 0");
         Nodes.Run(300);
+        Nodes.Delays = (to, message) => to == Nodes["n2"].Replica && message is LinkSegment;
         _writer.Lines("RPUSH jobs a").ShouldBe("1");
 
-        Client.Lines("LLEN jobs").ShouldBe("0");
+        Client.Begin("LLEN jobs");
+        Nodes.Run(100);
+        Nodes.Delays = static (_, _) => false;
+
+        Client.AwaitLines().ShouldBe("0");
         worker.AwaitLines().ShouldEndWith("a");
     }
 

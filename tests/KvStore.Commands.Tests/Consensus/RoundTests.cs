@@ -151,6 +151,21 @@ public sealed class RoundTests : RoundSpec
     }
 
     [Fact]
+    public void Voters_hold_their_heavy_writers_while_a_round_waits_for_them_to_catch_up()
+    {
+        var window = Nodes["n2"].Replica.Window;
+        Nodes.Delays = static (_, message) => message is Mutations or Marker or BackfillRequest;
+        Connect("n1", "one").Lines("SET page 1");
+        Client.Begin("INCR n");
+        Nodes.Run(500);
+        window.Awaited.ShouldBe(["(vote)"]);
+
+        Nodes.Delays = static (_, _) => false;
+
+        (Client.AwaitLines(), window.IsFull).ShouldBe(("1", false));
+    }
+
+    [Fact]
     public void Requests_that_arrive_during_a_round_share_the_next()
     {
         var clients = Enumerable.Range(0, 9).Select(i => Connect($"n{1 + (i % 3)}")).ToList();

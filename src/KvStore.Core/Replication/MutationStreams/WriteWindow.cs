@@ -41,7 +41,14 @@ public sealed class WriteWindow
         // One half is written while the other is synced.
         Log = new(context, "(log)", 2 * context.Settings.WriteWindowBytes);
         Indexes = new(context, "(indexes)", context.Settings.WriteWindowBytes);
+        Vote = new(context, "(vote)", limitBytes: 1);
     }
+
+    /// <summary>
+    /// Behind while a round waits for this voter to get the leader's mutations. Voters that are too far behind to be
+    /// waited for could otherwise keep each other there, and so stop all commits.
+    /// </summary>
+    internal LocalConsumer Vote { get; }
 
     /// <summary>The log, whose backlog is what it has not synced.</summary>
     public LocalConsumer Log { get; }
@@ -69,11 +76,11 @@ public sealed class WriteWindow
         ? _peers.All.Where(peer => IsAwaited(peer, mark)).Select(static peer => peer.Name)
         : [];
 
-    /// <summary>The names of all that keep it full: those peers, the log and the indexes.</summary>
+    /// <summary>The names of all that keep it full: those peers, and the parts of this node.</summary>
     public IEnumerable<string> Awaited =>
-        AwaitedPeers.Concat(new[] { Log, Indexes }.Where(static c => c.IsAwaited).Select(static c => c.Name));
+        AwaitedPeers.Concat(new[] { Log, Indexes, Vote }.Where(static c => c.IsAwaited).Select(static c => c.Name));
 
-    internal bool AwaitsThisNode => Log.IsAwaited || Indexes.IsAwaited;
+    internal bool AwaitsThisNode => Log.IsAwaited || Indexes.IsAwaited || Vote.IsAwaited;
 
     private bool AwaitsPeers => _sentBytes - _applied.EndBytes >= LimitBytes;
 
