@@ -70,7 +70,8 @@ internal sealed class CommitForks(
         _notices.Add((notice.Replica, notice.Abandoned));
         // One node that has committed alone, from an old copy of its folder, must not overrule a majority.
         if (2 * _notices.Count >= registrations.Registry.Current.Count(static entry => entry.Votes))
-            registrar.BeginRebuild($"its peers have a later history, in which commit {notice.Number} is another");
+            registrar.BeginRebuild(DiscardCause.Forked,
+                $"its peers have a later history, in which commit {notice.Number} is another");
     }
 
     // The notice must go first. After the answer a peer takes this history's commits, and one that the voters forgot

@@ -17,6 +17,9 @@ internal sealed class Registrar(
     /// <summary>Why this replica gave up what it had the last time, for the log; null where it never has.</summary>
     public string? RebuildReason { get; private set; }
 
+    /// <inheritdoc cref="Administration.RebuildCause"/>
+    public DiscardCause? RebuildCause { get; private set; }
+
     /// <summary>Whether this store was part of its generation, under this process or an earlier one.</summary>
     private bool HasTakenPart =>
         peers.Registrations.HasRegistered
@@ -121,14 +124,13 @@ internal sealed class Registrar(
         var id = context.Identity.ReplicaId;
         if (!context.Stage.IsRecovering
             && (peers.Registry.Find(id) is { Forgotten: true } || returns.Held.Find(id) is not null))
-            BeginRebuild("it was forgotten");
+            BeginRebuild(DiscardCause.Forgotten, "it was forgotten");
     }
 
     /// <summary>Gives up what this replica has.</summary>
-    /// <param name="why">What it can no longer tell, behind "since".</param>
-    public void BeginRebuild(string why)
+    public void BeginRebuild(DiscardCause cause, string why)
     {
-        RebuildReason = why;
+        (RebuildCause, RebuildReason) = (cause, why);
         // A process that has only just started cannot be in a loop of rebuilds, and its vote may be needed.
         var isStarting = context.Stage is { IsComplete: true, IsServing: false } && context.Counters.Rebuilds == 0;
         _registersAtMs = context.ElapsedMs + (context.Settings.StatusIntervalMs / (isStarting ? 5 : 1));
@@ -165,7 +167,7 @@ internal sealed class Registrar(
         returns.Abandon(MergeObstacle.OtherDatabase);
         // A keyspace that is complete, and empty, would else pass for a complete one of the other generation.
         if (HasTakenPart || context.Stage.IsComplete)
-            BeginRebuild(why);
+            BeginRebuild(DiscardCause.OtherDatabase, why);
         peers.Registrations.ForgetReports();
         Set(ReplicaRegistry.Empty);
     }
@@ -186,7 +188,8 @@ internal sealed class Registrar(
             return false;
         Set(merged);
         if (isOutdated)
-            BeginRebuild($"more than {ReplicaRegistry.MaxEntries} replicas came and were forgotten while it was away");
+            BeginRebuild(DiscardCause.Forgotten,
+                $"more than {ReplicaRegistry.MaxEntries} replicas came and were forgotten while it was away");
         // What the sender does not know yet it gets at once, and not with its next status.
         if (peers.Registry.Hash != update.Registry.Hash)
             context.Outbox.SendAtOnce(

@@ -122,7 +122,7 @@ internal sealed class ReplicaLife(
         stream.NoteAcknowledged(peer, status.Applied[context.Identity.Incarnation].Number);
         Register(peer, status);
         if (collector.OnCollected(status) is { } loss)
-            Registrar.BeginRebuild(loss);
+            Registrar.BeginRebuild(DiscardCause.Outdated, loss);
         return true;
     }
 

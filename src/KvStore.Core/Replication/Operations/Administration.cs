@@ -47,6 +47,9 @@ public sealed class Administration
     /// <summary>Why this replica last discarded its data; null if it never has.</summary>
     public string? RebuildReason => _life.Registrar.RebuildReason;
 
+    /// <summary>The kind of that reason; null if this process has discarded nothing.</summary>
+    public DiscardCause? RebuildCause => _life.Registrar.RebuildCause;
+
     /// <summary>
     /// Changes the memory limit until the process ends. Peers are told at once: while limits differ, the nodes in the
     /// minority reject writes.

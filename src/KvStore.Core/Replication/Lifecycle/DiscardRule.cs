@@ -1,0 +1,56 @@
+namespace KvStore.Core.Replication.Lifecycle;
+
+/// <summary>Whether a replica may give up its data, and why.</summary>
+public enum DiscardVerdict
+{
+    /// <summary>It keeps the data, and asks an operator.</summary>
+    Keep,
+
+    /// <summary>The survivors have all of it.</summary>
+    Covered,
+
+    /// <summary>The survivors have every commit. The other writes are merged, or set aside.</summary>
+    Outvoted,
+
+    /// <summary>It belongs to a second database that was founded by accident, and is set aside.</summary>
+    Superseded,
+
+    /// <summary>An operator has chosen the survivors, so it is set aside.</summary>
+    Chosen,
+}
+
+/// <summary>A replica's data, compared with that of the peers that would survive it. Unknown facts are false.</summary>
+public readonly record struct DiscardEvidence
+{
+    /// <summary>They have every write that it has, including the intact records after any damage.</summary>
+    public bool IsCovered { get; init; }
+
+    /// <summary>They are intact voters of its database, and <see cref="DiscardRule.AreEnough">enough</see>.</summary>
+    public bool HasWitnesses { get; init; }
+
+    /// <summary>They have every commit that it is known to have.</summary>
+    public bool AreCommitsCovered { get; init; }
+
+    /// <summary>They serve an older database, beside which its own never became established.</summary>
+    public bool IsAccidental { get; init; }
+
+    /// <summary>An operator has decided for them.</summary>
+    public bool IsChosen { get; init; }
+}
+
+/// <summary>The only rule by which a replica gives up data; docs/internals/lifecycle.md explains it.</summary>
+public static class DiscardRule
+{
+    /// <summary>Decides from the evidence alone. Time is no evidence.</summary>
+    public static DiscardVerdict Decide(DiscardEvidence evidence) => evidence switch
+    {
+        { IsChosen: true } => DiscardVerdict.Chosen,
+        { IsCovered: true } => DiscardVerdict.Covered,
+        { HasWitnesses: true, AreCommitsCovered: true } => DiscardVerdict.Outvoted,
+        { IsAccidental: true } => DiscardVerdict.Superseded,
+        _ => DiscardVerdict.Keep,
+    };
+
+    /// <summary>Whether every majority of the voters has one of this many witnesses.</summary>
+    public static bool AreEnough(int witnesses, int voters) => witnesses > 0 && 2 * witnesses >= voters;
+}
