@@ -6,7 +6,8 @@ public sealed class VotersWarningTests
     private const string Discovery = "kv.discovery.name = kv\nkv.discovery.founders = ";
 
     [Theory]
-    [InlineData(Safe, "n1 n2 n3", true)]
+    [InlineData(Safe, "n1 n2 n3", false)]
+    [InlineData(Safe + "kv.consistency.voters = 1", "n1 n2 n3", true)]
     [InlineData(Safe, "n2", true)]
     [InlineData("kv.consistency.conditional = quorum", "n2", true)]
     [InlineData(Safe + Discovery + "3", "", true)]
@@ -19,13 +20,27 @@ public sealed class VotersWarningTests
     [InlineData("kv.consistency.level = leader", "n1 n2 n3", false)]
     public void A_node_warns_of_one_voter_if_it_needs_a_majority_of_several(string text, string seeds, bool warns)
     {
-        var settings = NodeSettings.From(
-            ConfigurationFactory.ParseString(text)
-                .WithFallback(ConfigurationFactory.ParseString(NodeSettings.Reference)));
-        var addresses = seeds.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(AddressOf);
-
-        (VotersWarning.Find(settings, addresses, AddressOf("n1")) is not null).ShouldBe(warns);
+        (VotersWarning.Find(Read(text, seeds), Addresses(seeds), AddressOf("n1")) is not null).ShouldBe(warns);
     }
+
+    [Theory]
+    [InlineData(Safe, "n1 n2 n3", 3)]
+    [InlineData(Safe, "n1 n1", 1)]
+    [InlineData(Safe, "", 1)]
+    [InlineData(Safe + "kv.replication-factor = 3", "n1 n2 n3 n4", 3)]
+    [InlineData(Safe + "kv.consistency.voters = 1", "n1 n2 n3", null)]
+    [InlineData("kv.consistency.level = quorum", "n1 n2 n3", 1)]
+    public void Seeds_count_as_voters_only_at_linearizable_without_a_number(string text, string seeds, int? voters) =>
+        Read(text, seeds).Replica.SeededVoters.ShouldBe(voters);
+
+    private static NodeSettings Read(string text, string seeds) => NodeSettings.From(
+        ConfigurationFactory
+            .ParseString(
+                $"{text}\nakka.cluster.seed-nodes = [{string.Join(',', Addresses(seeds).Select(a => $"\"{a}\""))}]")
+            .WithFallback(ConfigurationFactory.ParseString(NodeSettings.Reference)));
+
+    private static IEnumerable<Address> Addresses(string seeds) =>
+        seeds.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(AddressOf);
 
     private static Address AddressOf(string host) => Address.Parse($"akka.tcp://kv@{host}:1");
 }

@@ -103,7 +103,7 @@ internal sealed class SimulatedOperator(
             var voters = replica.Status.Registry.Current.Where(static e => e.Votes)
                 .Concat(replica.Status.Registry.ReservedVotes).ToList();
             var running = voters.Count(voter => complete.Exists(r => r.Status.ReplicaId == voter.ReplicaId));
-            return running > 1 && 2 * running > Math.Max(voters.Count, replica.Administration.Settings.LeastVoters);
+            return running > 1 && 2 * running > Math.Max(voters.Count, replica.Administration.LeastVoters);
         });
     }
 

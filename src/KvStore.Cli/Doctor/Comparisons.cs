@@ -8,9 +8,8 @@ internal static class Comparisons
     /// <summary>NTP keeps clocks much closer, so a larger difference means that it does not work.</summary>
     private const long ClockToleranceMs = 1000;
 
-    /// <summary>Groups may differ in their machines and in their number of nodes.</summary>
-    private static readonly string[] GroupSettings =
-        ["kv.limits.memory", "kv.limits.eviction", "kv.consistency.voters"];
+    /// <summary>Groups may differ in their machines.</summary>
+    private static readonly string[] GroupSettings = ["kv.limits.memory", "kv.limits.eviction"];
 
     private static readonly string[] ClusterSettings = ["kv.limits.key", "kv.limits.value", "kv.replication-factor"];
 
@@ -18,7 +17,7 @@ internal static class Comparisons
     [
         .. OfClocks(nodes),
         .. nodes.GroupBy(static n => n.Info["group"], StringComparer.Ordinal)
-            .SelectMany(static group => OfSettings([.. group], GroupSettings)),
+            .SelectMany(static group => OfSettings([.. group], GroupSettings).Concat(OfVoters(group))),
         .. OfSettings(nodes, ClusterSettings),
         .. OfVersions(nodes),
     ];
@@ -37,6 +36,10 @@ internal static class Comparisons
                     "synchronize the clocks with NTP, because each node expires keys by its own");
         }
     }
+
+    // The setting must agree only until the database has stored its number of voters.
+    private static IEnumerable<Concern> OfVoters(IEnumerable<NodeReport> group) =>
+        OfSettings([.. group.Where(static n => n.Info["stored_voters"] is null or "0")], ["kv.consistency.voters"]);
 
     private static IEnumerable<Concern> OfSettings(IReadOnlyList<NodeReport> nodes, string[] settings) =>
         from setting in settings

@@ -43,6 +43,7 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
         var warning = $"""
             The database of the node at {line.Endpoint} stays. The nodes of the other database set their keys aside
             in a backup in their data folders, and load this one. With kv.durability = off those keys are lost.
+            Data folders that were replaced are forgotten, with any commits that only they had.
             """;
         return await ConfirmAsync(warning, "keep", "to continue")
             ? ReplyOutput.Print(await connection.AskAsync("KVDATA", "KEEP"), line, terminal)

@@ -7,7 +7,7 @@ public sealed partial class Replica
     /// <exception cref="OutdatedBuildException">The cluster uses a protocol that this build lacks.</exception>
     public void Receive(PeerMessage message)
     {
-        if (!Upgrades.Admit(message) || !_life.Forks.Admit(message))
+        if (!Upgrades.Admit(message) || !_life.Divergences.Admit(message))
             return;
         if (message is Decided decided && Quorum.EntryOf(decided) is { } entry)
             message = entry;
@@ -67,7 +67,7 @@ public sealed partial class Replica
                 _life.Generations.OnClaim(claim);
                 break;
             case ForkNotice notice:
-                _life.Forks.OnNotice(notice);
+                _life.Divergences.OnNotice(notice);
                 break;
             case UsersUpdate update:
                 Definitions.OnUpdate(update);

@@ -81,7 +81,7 @@ internal static class NodeConfiguration
                 "kv.web.port",
                 "kv.conflicts.keep", "kv.discovery.founders", "kv.backup.keep",
                 "kv.limits.tracked-keys",
-                "kv.consistency.voters", "kv.cluster.protocol-limit",
+                "kv.cluster.protocol-limit",
                 "kv.replication-factor", "kv.rebalance.throttle",
                 "akka.remote.dot-netty.tcp.port",
             ];

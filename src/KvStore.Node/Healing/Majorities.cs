@@ -7,11 +7,8 @@ namespace KvStore.Node.Healing;
 internal static class Majorities
 {
     /// <summary>The number of voters in the replica's group.</summary>
-    public static int VotersOf(Replica replica) => Math.Max(
-        replica.Administration.Settings.LeastVoters,
-        replica.Status.Registry.Current.Where(static e => e.Complete && e.Votes)
-            .Concat(replica.Status.Registry.ReservedVotes)
-            .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count());
+    public static int VotersOf(Replica replica) =>
+        Math.Max(replica.Administration.LeastVoters, replica.Status.Registry.VotingNodes);
 
     /// <summary>Whether the replica hears most voters of its own group.</summary>
     public static bool HasOwn(Replica replica) => VotersOf(replica)

@@ -38,7 +38,7 @@ public static class Concerns
             yield return new("ready",
                 status.Membership == "removed" ? "the node is in no cluster" : $"the node is {status.Membership}",
                 "if this lasts, check its seeds and its log");
-        else if (status is { IsLoading: true, IsSpare: false, AwaitedMajority: null })
+        else if (status is { IsLoading: true, IsSpare: false, AwaitedMajority: null, Rival: null })
             yield return new("ready", "the node is loading", "wait; 'session' in INFO shows the progress");
         else if (status is { AwaitsVote: true, IsLoading: false })
             yield return new("ready", "the node does not vote yet", "stop no other voter; kv voters shows the reason");
@@ -57,12 +57,10 @@ public static class Concerns
                 "run kv verify, and report it", "repair");
         if (replication.DigestMismatches > 0)
             yield return new("data", "memory corruption detected", "check this machine's memory", "leave", status.Name);
+        if (status.Rival is { } rival)
+            yield return new("split", rival.Text, rival.Remedy, "keep", status.Name);
         foreach (var fork in status.Forks)
             yield return new("data", fork.Text, fork.Remedy);
-        if (status.Rival is { } rival)
-            yield return new("split",
-                $"{string.Join(", ", rival.Nodes)} in this cluster serve a separately founded database",
-                "run kv keep on a node of the database that you want to keep", "keep", status.Name);
         if (status.Log.SetAsideFailure is { } error)
             yield return new("disk", $"this node can't set its data aside, and does not load until it can: {error}",
                 "check the data folder's free space and permissions");
@@ -100,7 +98,8 @@ public static class Concerns
                     + $"; if it will not come back, you can run kv forget {name}";
             if (status.Members.Any(member => member.Name == name && member.State == "ready"))
                 yield return new(Concern.AbsentNode, $"{name} runs, but the replica of its former data folder is away",
-                    $"a majority of the voters forgets that replica; without one, run kv forget {name}", Target: name);
+                    "a majority of the voters forgets that replica; without one, run kv keep to accept that commits "
+                        + "may be lost with the folder", Target: name);
             else if (seconds >= LongAwaySeconds)
                 yield return new(Concern.AbsentNode,
                     $"{name} has been away for {seconds / 60} minutes, and tombstones are kept for it",

@@ -60,7 +60,7 @@ internal static class UpkeepConcerns
     {
         const string Add = "start another node, or give one a vote with kv voters add NODE";
         var (count, live, configured) = voters;
-        var size = Math.Max(count + voters.Reserved, configured);
+        var size = Math.Max(count + voters.Reserved, voters.Stored);
         var has = $"{group} has {count} {(count == 1 ? "voter" : "voters")}";
         if (live <= size / 2)
             return new("voters",
@@ -68,14 +68,14 @@ internal static class UpkeepConcerns
                 live < count + voters.Reserved
                     ? "restart the voters that kv replicas lists as away, or check the network"
                     : Add);
-        if (count < configured)
-            return new("voters", $"{has}, but kv.consistency.voters is {configured}", Add);
+        if (count < voters.Stored)
+            return new("voters", $"{has}, but expects {voters.Stored} (kv.consistency.voters)", Add);
         if (count < TolerantVoters)
             return new("voters", $"{has}, and needs {TolerantVoters} to keep a majority when one fails", Add)
             {
                 IsAdvice = true,
             };
-        return count == configured ? null : new("voters",
+        return configured >= TolerantVoters ? null : new("voters",
             $"{has}, but kv.consistency.voters is {configured}, so isolated new nodes could form a majority",
             $"set it to {count} on all nodes") { IsAdvice = true };
     }

@@ -54,6 +54,9 @@ public sealed record VoterFigures(int Count, int Live, int Configured)
 {
     /// <summary>The forgotten voters that still count towards the size of a majority.</summary>
     public int Reserved { get; init; }
+
+    /// <summary>The least number of voters that the database counts with.</summary>
+    public int Stored { get; init; } = Configured;
 }
 
 /// <summary>A certificate that the node depends on.</summary>

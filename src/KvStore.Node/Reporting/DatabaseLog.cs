@@ -88,9 +88,6 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
         if (replica.ElapsedMs < _rivalErrorAtMs)
             return;
         _rivalErrorAtMs = replica.ElapsedMs + RepeatMs;
-        log.Error(
-            "this cluster has two separately founded databases that do not replicate to each other: this node's, and "
-                + "that of {0}. Run 'kv keep --at NODE' with a node of the one to keep; the other is set aside",
-            string.Join(", ", rival.Nodes));
+        log.Error("{0}; {1}", rival.Text, rival.Remedy);
     }
 }

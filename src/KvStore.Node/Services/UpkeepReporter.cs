@@ -48,6 +48,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         info.Field("kv.limits.key", node.Settings.Limits.MaxKeyBytes);
         info.Field("kv.limits.value", node.Clients.Limits.MaxValueBytes);
         info.Field("kv.consistency.voters", settings.LeastVoters);
+        info.Field("stored_voters", replica.Status.Registry.Floor.Voters);
         info.Field("kv.replication-factor", settings.Group.ReplicationFactor);
         ConcernFields.Write(info, Concerns.OfReadiness(status).Concat(Concerns.All(status)));
     }
@@ -58,8 +59,10 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
     {
         var voters = replica.Status.Replicas.Where(static r => r.Votes).ToList();
         var live = voters.Count(static r => r.State == ReplicaState.Live);
-        return new(voters.Count, live, replica.Administration.Settings.LeastVoters)
+        var settings = replica.Administration.Settings;
+        return new(voters.Count, live, settings.SeededVoters ?? settings.LeastVoters)
         {
+            Stored = replica.Administration.LeastVoters,
             Reserved = replica.Status.Registry.ReservedVotes.Count(),
         };
     }

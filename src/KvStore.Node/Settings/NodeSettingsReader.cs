@@ -62,7 +62,8 @@ internal static class NodeSettingsReader
             Replica = new ReplicaSettings
             {
                 Group = GroupConfiguration.Read(config),
-                LeastVoters = Number(config, "kv.consistency.voters", 1, ReplicaRegistry.MaxEntries),
+                LeastVoters = VotersConfiguration.Read(config) ?? 1,
+                SeededVoters = VotersConfiguration.FromSeeds(config),
                 TakesVote = config.ReadSwitch("kv.consistency.votes"),
                 WaitsForMajority = config.ReadSwitch("kv.cluster.wait-for-majority"),
                 MayFoundDatabase = DiscoverySettings.From(config) is not { Founders: 0 },
@@ -225,7 +226,7 @@ internal static class NodeSettingsReader
     private static ConsistencyLevel DefaultLevel(Config config, string path) =>
         ConsistencyLevels.Stronger(Level(config, "kv.consistency.level"), Level(config, path));
 
-    private static ConsistencyLevel Level(Config config, string path) =>
+    public static ConsistencyLevel Level(Config config, string path) =>
         LevelNames.Find(Text(config, path)) ?? throw new NodeSettingsException(
             $"{path} is '{Text(config, path)}'; it may be one, leader, quorum, all or linearizable.");
 

@@ -3,8 +3,7 @@ using KvStore.Core.Replication.Consistency;
 namespace KvStore.Node;
 
 /// <summary>
-/// Warns of a level above leader with one configured voter, if the settings name more nodes. The number is not derived
-/// from them: all nodes must agree on it, and seeds differ between nodes and may be of other groups.
+/// Warns of a level above leader with one configured voter, if the settings name more nodes.
 /// </summary>
 internal static class VotersWarning
 {
@@ -14,7 +13,7 @@ internal static class VotersWarning
         var nodes = settings.Discovery?.Founders ?? seeds.Append(self).Distinct().Count();
         // Discovery implies a cluster, also once founders is back at 0.
         if (nodes == 1
-            || settings.Replica is { LeastVoters: > 1 } or { Group.ReplicationFactor: 1 }
+            || settings.Replica is { LeastVoters: > 1 } or { SeededVoters: > 1 } or { Group.ReplicationFactor: 1 }
             || settings.Gateway?.Levels is not var (read, write, conditional)
             || new[] { read, write, conditional }.Max() <= ConsistencyLevel.Leader)
             return null;

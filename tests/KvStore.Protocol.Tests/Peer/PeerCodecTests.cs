@@ -136,6 +136,7 @@ public sealed class PeerCodecTests
             new(1), Registry: 2, new(3, new(4)), Asker: new(5), Number: 6, Votes: false,
             new(new([new(new(7), new(8, 0))]), new(9, 10), new([new(new(7), new(6, 11))]), 12, 13, HoldsReads: true)),
         new KillScript(new(1), 2),
+        new RegistryUpdate(new(1), ReplicaRegistry.Begin(5).With(new VoterFloor(Voters: 3, Version: 4))),
         new ForkNotice(new(1), new(2), Number: 3),
         new KeysRead([[1, 2], []]),
         new UsersUpdate(new(1), DefinitionSet.Empty.With(DefinitionKind.Index, 2, ("i", "x\xff"))),

@@ -154,7 +154,8 @@ public sealed class ShardStatus
         var (groups, settings) = (replica.Groups, replica.Administration.Settings);
         ShardNode[] nodes =
             [.. groups.Nodes.Select(node => new ShardNode(node, groups.Health.IsPresent(node.Replica)))];
-        return new(groups.Map, groups.Name, nodes, Math.Max(settings.Group.ReplicationFactor, settings.LeastVoters))
+        var needed = Math.Max(settings.Group.ReplicationFactor, replica.Administration.LeastVoters);
+        return new(groups.Map, groups.Name, nodes, needed)
         {
             Stranger = groups.Stranger,
             Stall = groups is { Stall: { } stall, Map.Move: { } move } ? Describe(move, stall) : null,

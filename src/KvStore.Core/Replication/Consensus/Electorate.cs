@@ -67,20 +67,22 @@ internal sealed class Electorate(
     }
 
     /// <summary>How many voters there are, those included that are only said to be.</summary>
-    public int Size => Math.Max(Voters.Count + _reserved, context.Settings.LeastVoters);
+    public int Size => Math.Max(Voters.Count + _reserved, context.LeastVoters);
 
     /// <summary>The acknowledgements that level all needs. A forgotten voter has no copy to wait for.</summary>
-    public int Everyone => Math.Max(Voters.Count, context.Settings.LeastVoters);
+    public int Everyone => Math.Max(Voters.Count, context.LeastVoters);
 
     /// <inheritdoc cref="Quorum.AwaitsVote"/>
     public bool AwaitsVote => Self is { } self && (self.Votes ? VotesUnder == 0 : IsReplacement(self));
 
     /// <summary>
     /// The hash of the registry that this replica knows, and would know after a power cut; 0 while that is another one.
-    /// Replicas that were told of unlike numbers of voters have unlike hashes.
+    /// Until it has a floor, replicas must share the setting too, as release 0.4.0 requires.
     /// </summary>
     public ulong Registry => registrations.Synced.Hash == registrations.Registry.Hash
-        ? ByteHash.Mix(registrations.Registry.Hash, HashSeed + (ulong)context.Settings.LeastVoters)
+        ? ByteHash.Mix(
+            registrations.Registry.Hash,
+            HashSeed + (ulong)(registrations.Registry.Floor.Voters > 0 ? 0 : context.Settings.LeastVoters))
         : 0;
 
     /// <summary>Whether this replica votes at the moment.</summary>

@@ -32,13 +32,15 @@ internal sealed class ReservedVote(
     }
 
     /// <summary>Returns a registry in which this replica has its vote again; null unless it may take it now.</summary>
-    public ReplicaRegistry? TryResume()
+    /// <param name="isChangePending">If true, even a dropped vote resumes: the old voters need it to move on.</param>
+    public ReplicaRegistry? TryResume(bool isChangePending)
     {
         var (registry, id) = (registrations.Registry, context.Identity.ReplicaId);
         if (tail.Suspended is not { } owed
             || !context.Stage.IsServing
             || registry.Find(id) is not { VoteChanges: 0, Forgotten: false } self
-            || registry.ReservedVotes.FirstOrDefault(e => e.ReplicaId == owed.Id) is not { } former)
+            || registry.EverVoted.FirstOrDefault(e => e.ReplicaId == owed.Id) is not { KeepsVote: true } former
+            || !(former.Votes || isChangePending))
             return null;
         if (_caughtUp.Written != id)
         {
@@ -47,8 +49,9 @@ internal sealed class ReservedVote(
             tail.Resume(owed);
             _caughtUp.Written = id;
         }
+        var changes = former.VoteChanges + (former.Votes ? 0 : 1);
         return _caughtUp.Claimed == id
-            ? registry.With(self with { FirstId = former.VoterId, VoteChanges = former.VoteChanges })
+            ? registry.With(self with { FirstId = former.VoterId, VoteChanges = changes })
             : null;
     }
 }

@@ -51,7 +51,7 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
     /// even number of voters has a majority of the rest, so that vote could never complete one.
     /// </summary>
     public ReplicaRegistry? DropSurplusVote(Electorate electorate) =>
-        electorate.Size % 2 == 0 && electorate.Size > context.Settings.LeastVoters && electorate.IsVoting
+        electorate.Size % 2 == 0 && electorate.Size > context.LeastVoters && electorate.IsVoting
         && Unclaimed.FirstOrDefault() is { } reserved && !Registry.Current.Any(e => e.Name == reserved.Name)
         && HasMajority(electorate) && FindAbsent(Registry) is null
             ? Registry.Release([reserved])
@@ -80,12 +80,20 @@ internal sealed class VoterRoll(ReplicaContext context, Registrations registrati
             return $"Changing the voters requires all of them to be reachable, and '{absent.Name}' is not: "
                 + $"'kv forget {absent.Name}' if it is gone for good.";
         var left = changed.Current.Count(static e => e.Votes);
-        var size = Math.Max(left, context.Settings.LeastVoters);
+        if (left == 0)
+            return $"'{removed}' is the last voter.";
+        if (added is null)
+            changed = changed.Shrunk();
+        var size = Math.Max(left, changed.Floor.Voters > 0 ? changed.Floor.Voters : context.LeastVoters);
         // Where most were forgotten, those that come step by step are not a majority yet.
         return left > size / 2 || left >= Registry.Current.Count(static e => e.Votes)
             ? null
             : $"Only {left} would remain, which is not a majority of {size} (kv.consistency.voters).";
     }
+
+    /// <summary>Whether voters are present, but none of them could install the current epoch so far.</summary>
+    public bool IsChangePending(Electorate electorate) =>
+        electorate.Voters.Any(IsPresent) && !electorate.Voters.Any(electorate.HasInstalled);
 
     /// <summary>
     /// One that votes, or has voted, and serves nobody at the moment, or does not know yet what this replica knows.

@@ -57,6 +57,9 @@ internal sealed class ReplicaStage
     /// <inheritdoc cref="Persistence.NeedsDonor"/>
     public bool NeedsDonor { get; private set; }
 
+    /// <summary>True on the smaller side of diverged histories, which takes no writes and does not start.</summary>
+    public bool IsDisputed { get; set; }
+
     /// <summary>The address of a node outside the cluster that has a complete copy; null if none is known.</summary>
     public string? OutsideCopy { get; set; }
 

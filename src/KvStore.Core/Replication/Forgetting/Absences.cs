@@ -16,8 +16,8 @@ internal sealed class Absences(
         _all.Values.Any(a => context.ElapsedMs - Math.Min(a.TargetMs, _agreedMs) > context.Times.PatienceMs);
 
     /// <summary>By its data, so a restarted node counts while it still reads its log.</summary>
-    public bool IsHeard(ReplicaId replica) =>
-        replica == context.Identity.ReplicaId || peers.All.Any(p => p.ReplicaId == replica && p.Health.IsHeard);
+    public bool IsHeard(ReplicaId replica) => replica == context.Identity.ReplicaId
+        || peers.All.Any(p => p.ReplicaId == replica && p is { Health.IsHeard: true, Divergence: null });
 
     public long SilentMs(ReplicaId replica) => _all.GetValueOrDefault(replica)?.SilentMs ?? 0;
 

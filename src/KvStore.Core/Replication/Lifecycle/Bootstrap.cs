@@ -41,6 +41,8 @@ internal sealed class Bootstrap(
             || returns.Held.BlocksLoading
             || context.Stage.IsSettingAside)
             return;
+        if (context.Stage is { IsDisputed: true, IsComplete: true })
+            return;
         // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
         // A repair needs all of them first, and so does a merge, which could overwrite them.
         if (_quorum.IsMajorityHeldUp && _target is not null

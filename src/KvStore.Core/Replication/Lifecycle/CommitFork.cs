@@ -8,10 +8,11 @@ namespace KvStore.Core.Replication.Lifecycle;
 public sealed record CommitFork(ReplicaId ReplicaId, string Node, long Number, long FoundMs)
 {
     /// <summary>The problem, for an operator.</summary>
-    public string Text => $"histories have diverged: {Node} had committed writes that the database has lost, probably "
+    public string Text => $"histories have diverged: {Node} had committed writes that other nodes lacked, probably "
         + "because a voter started from an older copy of its folder";
 
     /// <summary>The remedy.</summary>
     public string Remedy =>
-        $"restore the set-aside file of {Node} into a scratch node, and compare it with the database";
+        $"after kv keep has chosen for or against {Node}, restore the set-aside file into a scratch node, "
+        + "and compare it with the database";
 }

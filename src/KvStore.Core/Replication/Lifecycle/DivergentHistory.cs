@@ -8,7 +8,7 @@ internal enum GenerationVerdict
     /// <summary>Its replicas set their data aside and load the other generation.</summary>
     Discarded,
 
-    /// <summary>Both are established, and an operator has to choose.</summary>
+    /// <summary>Neither may be discarded, so an operator has to choose.</summary>
     Undecided,
 }
 
@@ -18,32 +18,31 @@ internal enum GenerationVerdict
 /// </summary>
 internal static class DivergentHistory
 {
-    public static GenerationVerdict Judge(GenerationStanding mine, GenerationStanding theirs)
-    {
-        var (older, younger) = IsOlder(mine, theirs) ? (mine, theirs) : (theirs, mine);
-        if (FindSurvivor(older, younger) is not { } survivor)
-            return GenerationVerdict.Undecided;
-        return survivor == mine ? GenerationVerdict.Stays : GenerationVerdict.Discarded;
-    }
+    public static GenerationVerdict Judge(GenerationStanding mine, GenerationStanding theirs) =>
+        DiscardRule.Decide(Against(mine, theirs)) != DiscardVerdict.Keep ? GenerationVerdict.Discarded
+        : DiscardRule.Decide(Against(theirs, mine)) != DiscardVerdict.Keep ? GenerationVerdict.Stays
+        : GenerationVerdict.Undecided;
 
     public static bool IsOlder(GenerationStanding one, GenerationStanding other) =>
         (one.FoundedMs, one.Generation).CompareTo((other.FoundedMs, other.Generation)) < 0;
 
-    private static GenerationStanding? FindSurvivor(GenerationStanding older, GenerationStanding younger)
+    /// <summary>The evidence for discarding one generation. It never suffices against both.</summary>
+    public static DiscardEvidence Against(GenerationStanding one, GenerationStanding other)
     {
-        if (older.Replaces == younger.Generation)
-            return older;
-        if (younger.Replaces == older.Generation)
-            return younger;
-        // A generation that was never written has nothing to lose.
-        if (older.IsWritten != younger.IsWritten)
-            return older.IsWritten ? older : younger;
+        var isOlder = IsOlder(one, other);
+        var isChosen = other.Replaces == one.Generation;
+        if (one.Replaces == other.Generation)
+            return new() { IsChosen = isChosen && !isOlder };
+        var (older, younger) = isOlder ? (one, other) : (other, one);
         // With the default of one voter, a single node on a new disk would be established by itself.
-        if (!IsEstablished(younger) || (younger.Nodes == 1 && older.Nodes > 1))
-            return older;
-        if (!IsEstablished(older))
-            return younger;
-        return older.IsWritten ? null : older;
+        var isAccident = !IsEstablished(younger) || (younger.Nodes == 1 && older.Nodes > 1);
+        var losesIfBothEmpty = isOlder == (!isAccident && !IsEstablished(older));
+        return new()
+        {
+            IsChosen = isChosen,
+            IsCovered = !one.IsWritten && (other.IsWritten || losesIfBothEmpty),
+            IsAccidental = !isOlder && isAccident && other.IsWritten,
+        };
     }
 
     private static bool IsEstablished(GenerationStanding generation) => generation.Nodes > generation.Voters / 2;

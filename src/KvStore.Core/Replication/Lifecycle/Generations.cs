@@ -10,22 +10,7 @@ internal sealed class Generations(
     // In memory only: a choice that is lost before it takes effect is asked for again.
     private (ulong Kept, ulong Replaced) _choice;
 
-    /// <inheritdoc cref="Administration.Rival"/>
-    public RivalDatabase? Rival
-    {
-        get
-        {
-            if (FindRival() is not { } theirs)
-                return null;
-            string[] names = [.. Serving(theirs.Generation).Select(static p => p.Name).Order(StringComparer.Ordinal)];
-            var servingHere = peers.Serving().Count() + (context.Stage.IsServing ? 1 : 0);
-            return new RivalDatabase(
-                names,
-                names.Length == servingHere ? DivergentHistory.IsOlder(theirs, Standing) : names.Length > servingHere);
-        }
-    }
-
-    private GenerationStanding Standing
+    public GenerationStanding Standing
     {
         get
         {
@@ -41,7 +26,7 @@ internal sealed class Generations(
                 registry.Generation,
                 registry.FoundedMs,
                 nodes,
-                context.Settings.LeastVoters,
+                context.LeastVoters,
                 isWritten,
                 _choice.Kept == registry.Generation ? _choice.Replaced : 0);
         }
@@ -60,29 +45,22 @@ internal sealed class Generations(
         if (context.Stage.IsRecovering
             || peers.Find(claim.Replica) is not { Ready: true } peer
             || peer.Generation != claim.Standing.Generation
-            || !peers.HasDivergentHistory(peer))
+            || !peers.Registry.DivergesFrom(peer.Generation))
             return;
         peer.Standing = claim.Standing;
         // A replica that is still loading has no say: it follows its donors for as long as it has any.
-        var isDiscarded = context.Stage.IsComplete
-            ? DivergentHistory.Judge(Standing, claim.Standing) == GenerationVerdict.Discarded
-            : !peers.Serving().Any();
-        if (isDiscarded)
-            registrar.LeaveGeneration($"'{peer.Name}' serves a separately founded database that takes precedence");
+        registrar.LeaveGeneration(
+            context.Stage.IsComplete
+                ? DivergentHistory.Against(Standing, claim.Standing)
+                : new() { IsAccidental = !peers.Serving().Any() && !context.Stage.NeedsDonor },
+            $"'{peer.Name}' serves a separately founded database that takes precedence");
     }
 
-    /// <inheritdoc cref="Administration.KeepGeneration"/>
-    public string? Keep()
-    {
-        if (FindRival() is not { } theirs)
-            return "This node sees no second database, so there is nothing to choose.";
-        if (!context.Stage.IsServing)
-            return "This node is still loading; try again when it is ready.";
-        _choice = (peers.Registry.Generation, theirs.Generation);
-        return null;
-    }
+    /// <summary>Takes an operator's choice of this generation over another.</summary>
+    public void Replace(ulong generation) => _choice = (peers.Registry.Generation, generation);
 
-    private GenerationStanding? FindRival()
+    /// <summary>A generation that neither replaces this one nor yields to it; null for none.</summary>
+    public GenerationStanding? FindRival()
     {
         if (!context.Stage.IsComplete)
             return null;
@@ -90,14 +68,11 @@ internal sealed class Generations(
         {
             if (peer is { Ready: true, Standing: { } theirs }
                 && theirs.Generation == peer.Generation
-                && peers.HasDivergentHistory(peer)
+                && peers.Registry.DivergesFrom(peer.Generation)
                 && peers.IsReachable(peer)
                 && DivergentHistory.Judge(Standing, theirs) == GenerationVerdict.Undecided)
                 return theirs;
         }
         return null;
     }
-
-    private IEnumerable<Peer> Serving(ulong generation) =>
-        peers.All.Where(p => p.Ready && p.Generation == generation && peers.IsReachable(p));
 }

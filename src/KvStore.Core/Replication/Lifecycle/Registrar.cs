@@ -37,12 +37,18 @@ internal sealed class Registrar(
             return $"No replica is registered as '{name}'.";
         if (away.Count == 0 && !isDone)
             return $"'{name}' is a live member of the cluster: only a replica that is away can be forgotten.";
-        // The voters that an operator leaves must be able to go on by themselves.
-        var released = peers.Registry.Release(
-            peers.Registry.ReservedVotes.Where(e => e.Name == name || away.Exists(static a => a.Votes)));
-        Announce(away.Aggregate(released, static (registry, entry) => registry.Forget(entry.ReplicaId)));
+        var registry = Without(away).Release(peers.Registry.ReservedVotes.Where(e => e.Name == name));
+        // A node that runs on another folder is being replaced, not removed.
+        var isRemoved = away.Count == named.Count && registry.EverVoted.Any(e => e.Name == name);
+        Announce(isRemoved ? registry.Shrunk() : registry);
         return null;
     }
+
+    /// <summary>The registry after an operator has given up on some replicas.</summary>
+    public ReplicaRegistry Without(List<RegisteredReplica> replicas) => replicas.Aggregate(
+        // The voters that an operator leaves must be able to go on by themselves.
+        peers.Registry.Release(replicas.Exists(static e => e.Votes) ? peers.Registry.ReservedVotes : []),
+        static (registry, entry) => registry.Forget(entry.ReplicaId));
 
     /// <inheritdoc cref="Administration.ChangeVoters"/>
     public string? ChangeVoters(string? added, string? removed)
@@ -58,7 +64,8 @@ internal sealed class Registrar(
     {
         if (context.Stage.IsServing
             && peers.Registrations.IsRegistered
-            && (own.TryResume() ?? (own.AwaitsSync ? null : voters.Take(electorate))
+            && (own.TryResume(!electorate.IsVoting && voters.IsChangePending(electorate))
+                ?? (own.AwaitsSync ? null : voters.Take(electorate))
                 ?? voters.DropSurplusVote(electorate)) is { } registry)
             Announce(registry);
     }
@@ -122,14 +129,22 @@ internal sealed class Registrar(
     {
         // The log has the held writes before the registry that caused them.
         var id = context.Identity.ReplicaId;
-        if (!context.Stage.IsRecovering
-            && (peers.Registry.Find(id) is { Forgotten: true } || returns.Held.Find(id) is not null))
-            BeginRebuild(DiscardCause.Forgotten, "it was forgotten");
+        var entry = peers.Registry.Find(id);
+        if (context.Stage.IsRecovering || (entry is not { Forgotten: true } && returns.Held.Find(id) is null))
+            return;
+        // Forgetting by vote is a commit, so its majority has all earlier ones.
+        var isByVote = entry is not { Forgotten: true, IsForgottenByVote: false };
+        TryRebuild(
+            DiscardCause.Forgotten,
+            new() { IsChosen = !isByVote, HasWitnesses = isByVote, AreCommitsCovered = isByVote },
+            "it was forgotten");
     }
 
-    /// <summary>Gives up what this replica has.</summary>
-    public void BeginRebuild(DiscardCause cause, string why)
+    /// <summary>Gives up this replica's data if <see cref="DiscardRule"/> allows it. No other way does.</summary>
+    public bool TryRebuild(DiscardCause cause, DiscardEvidence evidence, string why)
     {
+        if (DiscardRule.Decide(evidence) == DiscardVerdict.Keep)
+            return false;
         (RebuildCause, RebuildReason) = (cause, why);
         // A process that has only just started cannot be in a loop of rebuilds, and its vote may be needed.
         var isStarting = context.Stage is { IsComplete: true, IsServing: false } && context.Counters.Rebuilds == 0;
@@ -146,6 +161,7 @@ internal sealed class Registrar(
             && !peers.Registry.ReservedVotes.Any())
             Announce(peers.Registry.Forget(given));
         status.Send();
+        return true;
     }
 
     /// <summary>Begins a generation of its own, where there is nothing to load from.</summary>
@@ -159,15 +175,16 @@ internal sealed class Registrar(
         Set(ReplicaRegistry.Begin(context.Identity.Incarnation.Value, Math.Max(context.NowMs, 1)));
     }
 
-    /// <summary>Leaves this generation in order to load another.</summary>
-    /// <param name="why">The reason, for the log.</param>
-    public void LeaveGeneration(string why)
+    /// <summary>Leaves this generation in order to load another, if <see cref="DiscardRule"/> allows it.</summary>
+    public void LeaveGeneration(DiscardEvidence evidence, string why)
     {
+        if (DiscardRule.Decide(evidence) == DiscardVerdict.Keep)
+            return;
         _leftGeneration = peers.Registry.Generation;
         returns.Abandon(MergeObstacle.OtherDatabase);
         // A keyspace that is complete, and empty, would else pass for a complete one of the other generation.
         if (HasTakenPart || context.Stage.IsComplete)
-            BeginRebuild(DiscardCause.OtherDatabase, why);
+            TryRebuild(DiscardCause.OtherDatabase, evidence, why);
         peers.Registrations.ForgetReports();
         Set(ReplicaRegistry.Empty);
     }
@@ -187,8 +204,9 @@ internal sealed class Registrar(
         if (!returns.Prepare(merged))
             return false;
         Set(merged);
+        // The registry drops only forgotten entries, so the decision against this replica was made long ago.
         if (isOutdated)
-            BeginRebuild(DiscardCause.Forgotten,
+            TryRebuild(DiscardCause.Forgotten, new() { IsChosen = true },
                 $"more than {ReplicaRegistry.MaxEntries} replicas came and were forgotten while it was away");
         // What the sender does not know yet it gets at once, and not with its next status.
         if (peers.Registry.Hash != update.Registry.Hash)

@@ -5,7 +5,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// <list type="number">
 /// <item>A peer answers its status with the registry (<see cref="OnRegistry"/>). It logs its vote, and holds the writes
 /// that the majority lacks (<see cref="Returns.Prepare"/>).</item>
-/// <item>It stops serving, and takes a new identity (<see cref="Registrar.BeginRebuild"/>).</item>
+/// <item>It stops serving, and takes a new identity (<see cref="Registrar.TryRebuild"/>).</item>
 /// <item>Like any new replica, it registers and loads a donor's keyspace (<see cref="Bootstrap.Load"/>).</item>
 /// <item>It merges the held writes, and serves (<see cref="Bootstrap.BecomeReady"/>).</item>
 /// <item>It takes its vote back (<see cref="Registrar.TakeVote"/>).</item>
@@ -34,11 +34,18 @@ internal sealed class ReplicaLife(
     public Generations Generations =>
         field ??= new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar);
 
-    public CommitForks Forks => field ??= new(context, peers.Registrations, peers, stream.Origins, Registrar);
+    public Divergences Divergences => field ??= new(context, peers, stream.Origins, Registrar);
+
+    public Disputes Disputes => field ??= new(context, peers, board, quorum.Tail, Generations, Divergences, Registrar);
+
+    private VoterSetting VoterSetting => field ??= new(context, peers, quorum.Tail, returns.Rebuild, groups);
 
     public void Tick()
     {
-        Forks.Tick();
+        Divergences.Tick();
+        if (VoterSetting.Apply() is { } registry)
+            Registrar.Announce(registry);
+        Disputes.Check();
         if (context.Stage.IsServing)
             Registrar.EnsureRegistered();
         else
@@ -52,8 +59,7 @@ internal sealed class ReplicaLife(
         var wasHeard = peers.Find(status.Replica) is { Health.IsHeard: true };
         if (!TryNote(status))
             return;
-        if (!context.Stage.IsServing)
-            Bootstrap.Load();
+        Load();
         // The peer has dropped any status that came before it saw this member, or that called it unheard.
         if (!wasHeard)
             board.Send();
@@ -72,8 +78,7 @@ internal sealed class ReplicaLife(
         if (!Registrar.OnUpdate(update))
             return;
         upgrades.FollowPeers();
-        if (!context.Stage.IsServing)
-            Bootstrap.Load();
+        Load();
         // Little goes on between replicas until each has said that it knows the same registry.
         board.Send();
     }
@@ -86,6 +91,14 @@ internal sealed class ReplicaLife(
         repairs.Receiver.InviteIfMore(session);
         stream.Backfills.RequestAll();
         repairs.Scheduler.StartDue();
+    }
+
+    private void Load()
+    {
+        if (context.Stage.IsServing)
+            return;
+        Disputes.Check();
+        Bootstrap.Load();
     }
 
     // False if the status is outdated, of no peer, or of one with another history.
@@ -103,7 +116,7 @@ internal sealed class ReplicaLife(
         var hasBegun = status.Ready && !peer.Ready;
         peer.Note(status);
         peers.Guard.Note(peer, status);
-        var isRejected = Forks.Rejects(peer);
+        var isRejected = Divergences.Rejects(peer, status);
         peers.Health.OnStatus(status, isOfThisDatabase: !peers.HasDivergentHistory(peer));
         if (isRejected)
             return false;
@@ -121,8 +134,8 @@ internal sealed class ReplicaLife(
         stream.Origins.Observe(status);
         stream.NoteAcknowledged(peer, status.Applied[context.Identity.Incarnation].Number);
         Register(peer, status);
-        if (collector.OnCollected(status) is { } loss)
-            Registrar.BeginRebuild(DiscardCause.Outdated, loss);
+        if (!collector.TryAdopt(status))
+            Divergences.OnMissedDeletions(peer);
         return true;
     }
 

@@ -52,7 +52,7 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
         var votes = registrations.Registry.Current.Where(static e => e.Complete)
             .Concat(registrations.Registry.ReservedVotes)
             .ToLookup(static e => e.Name, static e => e.Votes, StringComparer.Ordinal);
-        var voters = Math.Max(context.Settings.LeastVoters, votes.Count(static node => node.Contains(true)));
+        var voters = Math.Max(context.LeastVoters, votes.Count(static node => node.Contains(true)));
         string[] names = [context.Identity.Name, .. others.Select(static p => p.Name)];
         // Nodes without a vote count only when nobody is missing: some may have stopped before they could take it.
         var present = votes.All(node => names.Contains(node.Key, StringComparer.Ordinal))
@@ -81,6 +81,6 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
             .Select(static p => (p.ReplicaId, p.Name)).Append((context.Identity.ReplicaId, context.Identity.Name))
             .Where(node => voters.Exists(v => v.ReplicaId == node.ReplicaId || (v.KeepsVote && v.Name == node.Name)))
             .DistinctBy(static node => node.Name, StringComparer.Ordinal).Count();
-        return context.Stage.IsComplete && 2 * present > Math.Max(voters.Count, context.Settings.LeastVoters);
+        return context.Stage.IsComplete && 2 * present > Math.Max(voters.Count, context.LeastVoters);
     }
 }

@@ -85,8 +85,11 @@ internal sealed class Peer(IncarnationId replica, string member, HealthTracker h
     /// <summary>Its last claim as a replica of another generation; null if it has made none.</summary>
     public GenerationStanding? Standing { get; set; }
 
-    /// <summary>Set while it has commits that were decided again, and must set its data aside.</summary>
-    public ForkNotice? Fork { get; set; }
+    /// <summary>Set while its data and this replica's are of one database, but cannot be merged.</summary>
+    public Divergence? Divergence { get; set; }
+
+    /// <summary>Its last status.</summary>
+    public ReplicaStatus? Status { get; private set; }
 
     /// <summary>Its process's start by its own clock; by this the earlier of two is found.</summary>
     public long StartedMs { get; set; }
@@ -136,6 +139,6 @@ internal sealed class Peer(IncarnationId replica, string member, HealthTracker h
         (Vector, ReplicaId, Generation, Limits) = (status.Applied, status.ReplicaId, status.Generation, status.Limits);
         (Synced, Vote, DefinitionsHash) = (status.Synced, status.Vote, status.Users);
         MapEpoch = Math.Max(MapEpoch, status.MapEpoch);
-        Protocol = status.Protocol;
+        (Protocol, Status) = (status.Protocol, status);
     }
 }

@@ -40,9 +40,9 @@ internal sealed class Peers(ReplicaContext context)
     /// <summary>Whether a peer is present, and serves the same database.</summary>
     public bool IsLive(Peer? peer) => peer is { Ready: true, Health.IsPresent: true } && !HasDivergentHistory(peer);
 
-    /// <summary>Whether a peer is of another generation, or of an abandoned fork: no data is exchanged.</summary>
+    /// <summary>Whether a peer is of another generation, or has diverged in this one: no data is exchanged.</summary>
     public bool HasDivergentHistory(Peer peer) =>
-        peer.Fork is not null || Registrations.Registry.DivergesFrom(peer.Generation);
+        peer.Divergence is not null || Registrations.Registry.DivergesFrom(peer.Generation);
 
     /// <summary>A forgotten peer may stay a member, for example if only its store hangs.</summary>
     public bool IsForgotten(Peer peer) => Registrations.Registry.Find(peer.ReplicaId) is { Forgotten: true };

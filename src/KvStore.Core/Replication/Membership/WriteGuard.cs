@@ -21,7 +21,8 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
         peer.ClockMs = status.NowMs;
     }
 
-    public void Check() => Refusal = DuplicateRefusal() ?? RegistrationRefusal() ?? ClockRefusal() ?? LimitsRefusal();
+    public void Check() => Refusal =
+        DisputeRefusal() ?? DuplicateRefusal() ?? RegistrationRefusal() ?? ClockRefusal() ?? LimitsRefusal();
 
     /// <summary>
     /// A status of a process that is gone may be late. So a duplicate is one that reports twice, an interval apart and
@@ -45,6 +46,10 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
         var mine = (!context.Stage.IsServing, context.StartedMs, context.Identity.Incarnation);
         peer.IsDuplicateIdentity = (!status.Ready, status.StartedMs, status.Replica).CompareTo(mine) < 0;
     }
+
+    private string? DisputeRefusal() => context.Stage.IsDisputed
+        ? "This node's data has diverged from the other nodes'. Run 'kv doctor', and choose a side with 'kv keep'."
+        : null;
 
     private string? DuplicateRefusal() => peers.Duplicate is not { } duplicate ? null
         : duplicate.ReplicaId == context.Identity.ReplicaId

@@ -19,6 +19,9 @@ public sealed class Administration
     /// <summary>The current limits and intervals.</summary>
     public ReplicaSettings Settings => _context.Settings;
 
+    /// <summary>The number of voters that a majority is counted from, even while fewer are registered.</summary>
+    public int LeastVoters => _context.LeastVoters;
+
     /// <summary>The address that this node advertises for clients; empty if it has none.</summary>
     public string Gateway
     {
@@ -29,11 +32,11 @@ public sealed class Administration
     /// <summary>The latest requested repair for each peer, ordered by name.</summary>
     public IReadOnlyList<RepairView> Repairs => _scheduler.Repairs;
 
-    /// <summary>A second established database in this cluster; null if there is none.</summary>
-    public RivalDatabase? Rival => _life.Generations.Rival;
+    /// <summary>A second history in this cluster, for which an operator must choose; null if there is none.</summary>
+    public RivalDatabase? Rival => _life.Disputes.Rival;
 
     /// <summary>The diverged histories that this replica found, or was told of, in the last hour.</summary>
-    public IReadOnlyList<CommitFork> Forks => _life.Forks.Recent;
+    public IReadOnlyList<CommitFork> Forks => _life.Divergences.Forks;
 
     /// <summary>Why this replica waits for a majority, or for a node with data; null if it does not.</summary>
     public string? AwaitedMajority => _context.Stage.IsServing ? null : _life.Bootstrap.AwaitedMajority;
@@ -79,7 +82,7 @@ public sealed class Administration
 
     /// <summary>Keeps this replica's database, and makes the nodes of the <see cref="Rival"/> discard theirs.</summary>
     /// <returns>Null on success, otherwise the reason.</returns>
-    public string? KeepGeneration() => _life.Generations.Keep();
+    public string? KeepGeneration() => _life.Disputes.Keep();
 
     /// <summary>Adds a voter, removes one, or both in one step. All present and past voters must be live.</summary>
     /// <param name="added">The name of the new voter; null for none.</param>

@@ -120,10 +120,13 @@ public sealed record ReplicaSettings
     public long RequestTimeoutMs { get; init; } = 2_000;
 
     /// <summary>
-    /// The voters are as many at least, though fewer are registered: a node that was started apart from the others, and
-    /// knows of none, has no majority by itself; <c>kv.consistency.voters</c>.
+    /// The number of voters that a new database counts its majority from, so that a node that starts apart from the
+    /// others commits nothing; <c>kv.consistency.voters</c>. The database stores it.
     /// </summary>
     public int LeastVoters { get; init; } = 1;
+
+    /// <summary>That number as the seeds imply it, if <c>kv.consistency.voters</c> is auto; otherwise null.</summary>
+    public int? SeededVoters { get; init; }
 
     /// <summary>
     /// Whether the replica takes the vote by itself when it has loaded; else an operator gives it. The first one always

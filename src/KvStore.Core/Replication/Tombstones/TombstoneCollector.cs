@@ -102,22 +102,20 @@ internal sealed class TombstoneCollector(
     /// Takes over a peer's watermark. Every registered replica was asked for it, so one that does not cover it has lost
     /// what it had said to be on disk, and with it deletions that no replica has any more.
     /// </summary>
-    /// <returns>Null, or why this replica has to rebuild.</returns>
-    public string? OnCollected(ReplicaStatus status)
+    /// <returns>False if a serving peer shows such a loss.</returns>
+    public bool TryAdopt(ReplicaStatus status)
     {
         // What is still being read from disk is neither behind nor covered.
         if (!context.Stage.IsComplete
             || context.Stage.IsRecovering
             || !peers.Registrations.IsRegistered
             || !peers.Registrations.IsAgreed(status.Replica))
-            return null;
+            return true;
         if (!origins.Vector().CoversCollected(status.Collected))
-            return status.Ready
-                ? $"it lost synced data, and '{status.Name}' has already collected tombstones based on that data"
-                : null;
+            return !status.Ready;
         context.Watermark.Adopt(status.Collected, status.CollectedClock);
         contents.Expiry.Final.Adopt(status.FinalExpiry);
-        return null;
+        return true;
     }
 
     /// <summary>The keyspace is empty: the walk begins anew.</summary>

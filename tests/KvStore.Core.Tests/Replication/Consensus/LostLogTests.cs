@@ -30,13 +30,13 @@ public sealed class LostLogTests
     [InlineData(1)]
     [InlineData(LostWrites)]
     [InlineData(4 * LostWrites)]
-    public void Commits_that_were_decided_again_are_reported_and_set_aside(int writes)
+    public void Commits_that_were_decided_again_stay_until_an_operator_chooses(int writes)
     {
         using var stage = AfterFork(Settings, writes);
 
         Start(stage, 1);
 
-        ShouldHaveSetAside(stage);
+        ShouldAskAndSetAside(stage);
         stage.Cluster.NowMs += 3_600_000;
         stage.Cluster.Run(1_000);
         stage.Cluster.Replicas.ShouldAllBe(static r => r.Administration.Forks.Count == 0);
@@ -53,11 +53,11 @@ public sealed class LostLogTests
 
         Start(stage, 1);
 
-        ShouldHaveSetAside(stage);
+        ShouldAskAndSetAside(stage);
     }
 
     [Fact]
-    public void A_replica_that_the_voters_forgot_sets_its_lost_commits_aside_too()
+    public void A_replica_that_the_voters_forgot_keeps_its_lost_commits_too()
     {
         using var stage = AfterFork(Settings with { ForgetAfterMs = 30_000 }, 4 * LostWrites);
         stage.Cluster.Run(40_000);
@@ -67,7 +67,34 @@ public sealed class LostLogTests
         Start(stage, 1);
         stage.Heal(10_000);
 
-        ShouldHaveSetAside(stage);
+        stage.N1.Administration.KeepGeneration().ShouldNotBeNull().ShouldContain("may have forgotten this node");
+        ShouldAskAndSetAside(stage);
+    }
+
+    [Fact]
+    public void Being_forgotten_while_it_asks_costs_a_replica_no_commit()
+    {
+        using var stage = AfterFork(Settings with { ForgetAfterMs = 30_000 }, 4 * LostWrites);
+        Start(stage, 1);
+
+        stage.Cluster.Run(40_000);
+
+        stage.N2.Status.Counters.ForgottenByVote.ShouldBe(1);
+        ShouldAskAndSetAside(stage);
+    }
+
+    [Fact]
+    public void An_operator_can_keep_the_commits_of_the_single_intact_voter()
+    {
+        using var stage = AfterFork(Settings, writes: 1);
+        Start(stage, 1);
+
+        stage.Cluster.Turn(stage.N1, static r => r.Administration.KeepGeneration().ShouldBeNull());
+        stage.Cluster.Run(15_000);
+
+        stage.Client.Get(stage.N3, "k").ShouldBe("old");
+        stage.Cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting && r.Data.Count == LostWrites + 1);
+        stage.Cluster.SetAside(stage.N3).ShouldHaveSingleItem().Keys.ShouldBe(["k"]);
     }
 
     [Fact]
@@ -80,7 +107,7 @@ public sealed class LostLogTests
 
         stage.Client.Get(stage.N2, $"lost{LostWrites}").ShouldBe("(nil)");
         stage.Heal(10_000);
-        ShouldHaveSetAside(stage);
+        ShouldAskAndSetAside(stage);
     }
 
     [Fact]
@@ -106,10 +133,17 @@ public sealed class LostLogTests
         stage.N1.Status.Counters.Rebuilds.ShouldBe(0);
     }
 
-    private static void ShouldHaveSetAside(ConsensusStage stage)
+    private static void ShouldAskAndSetAside(ConsensusStage stage)
     {
         stage.N1.Administration.Forks.ShouldHaveSingleItem().Node.ShouldBe("n1");
         stage.N2.Administration.Forks.Concat(stage.N3.Administration.Forks).ShouldNotBeEmpty();
+        (stage.N1.Status.Counters.Rebuilds, stage.N1.Data.Count).ShouldBe((0, LostWrites + 1));
+        stage.N1.Administration.Rival.ShouldNotBeNull().IsPreferred.ShouldBeTrue();
+        stage.Client.Get(stage.N3, "k").ShouldBe("new");
+
+        stage.Cluster.Turn(stage.N2, static r => r.Administration.KeepGeneration().ShouldBeNull());
+        stage.Cluster.Run(10_000);
+
         stage.Cluster.SetAside(stage.N1).ShouldHaveSingleItem().Count.ShouldBe(LostWrites + 1);
         stage.Values().ShouldAllBe(static value => value == "new");
         stage.Cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting && r.Data.Count == 1);

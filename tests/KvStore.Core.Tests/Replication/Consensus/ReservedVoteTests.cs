@@ -257,6 +257,22 @@ public sealed class ReservedVoteTests
     }
 
     [Fact]
+    public void A_dropped_vote_resumes_if_another_voter_died_before_the_change_was_installed()
+    {
+        using var stage = new AbsenceStage(replicas: 4);
+        stage.Cut(3);
+        stage.StepUntil(() => Reserved(stage.Nodes[0]).Any());
+        stage.StepUntil(() => !Reserved(stage.Nodes[0]).Any());
+        stage.Cluster.Kill(stage.Nodes[2]);
+        stage.Cluster.Run(5_000);
+        stage.Nodes[0].Quorum.PendingVoters.ShouldNotBeNull();
+
+        stage.Heal();
+
+        new QuorumClient(stage.Cluster).Set(stage.Nodes[0], "k", "v").ShouldBe("OK");
+    }
+
+    [Fact]
     public void Level_all_does_not_wait_for_a_forgotten_voter()
     {
         using var stage = new AbsenceStage();

@@ -103,8 +103,9 @@ public sealed class VoterRollTests : IDisposable
         Change(one, null, "n2");
         one.Administration.ChangeVoters(null, "n2").ShouldBe("'n2' is not a voter.");
         _cluster.Run(5_000);
-        one.Administration.ChangeVoters(null, "n3").ShouldBe(
-            "Only 1 would remain, which is not a majority of 3 (kv.consistency.voters).");
+        Change(one, null, "n3");
+        _cluster.Run(2_000);
+        one.Administration.ChangeVoters(null, "n1").ShouldBe("'n1' is the last voter.");
         Isolate(_cluster.Replicas[2]);
         one.Administration.ChangeVoters("n2", null).ShouldBe(
             "Changing the voters requires all of them to be reachable, and 'n3' is not: "

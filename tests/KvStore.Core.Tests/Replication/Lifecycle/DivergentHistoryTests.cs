@@ -13,7 +13,7 @@ public sealed class DivergentHistoryTests
     [InlineData(3, 1, 3, "Stays")]
     [InlineData(3, 1, 1, "Stays")]
     [InlineData(2, 1, 1, "Stays")]
-    [InlineData(1, 2, 3, "Discarded")]
+    [InlineData(1, 2, 3, "Undecided")]
     [InlineData(1, 1, 3, "Stays")]
     [InlineData(1, 2, 5, "Stays")]
     [InlineData(3, 2, 3, "Undecided")]
@@ -21,7 +21,7 @@ public sealed class DivergentHistoryTests
     [InlineData(5, 2, 1, "Undecided")]
     [InlineData(1, 1, 1, "Undecided")]
     [InlineData(1, 3, 1, "Undecided")]
-    public void The_established_generation_stays_and_then_the_older(
+    public void An_older_written_generation_is_never_discarded(
         int olderNodes, int youngerNodes, int voters, string verdictOfOlder) =>
         DivergentHistory.Judge(
                 Older with { Nodes = olderNodes, Voters = voters },

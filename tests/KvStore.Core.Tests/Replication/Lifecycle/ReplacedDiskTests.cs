@@ -2,6 +2,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Replication.Consensus;
 using KvStore.Core.Tests.Replication.Tombstones;
 
 namespace KvStore.Core.Tests.Replication.Lifecycle;
@@ -48,6 +49,52 @@ public sealed class ReplacedDiskTests
         cluster.ShouldHaveSetAside(keepsOld ? newcomer : survivor, keepsOld ? "new" : "old", keepsOld ? 200 : 100);
         cluster.Replicas.ShouldAllBe(static r => r.Administration.Rival == null);
         survivor.Administration.KeepGeneration().ShouldNotBeNull().ShouldContain("nothing to choose");
+        new QuorumClient(cluster).Set(survivor, "k", "v").ShouldBe("OK");
+        cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting && r.Administration.LeastVoters == 3);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_single_node_keeps_its_data_beside_an_empty_pair_that_started_first(int foundedWith)
+    {
+        using var cluster = CollectionTests.Started(1, new() { LeastVoters = foundedWith }, durable: true);
+        cluster.Write(cluster.Replicas[0], "old", 100);
+        var stopped = cluster.StopAll()[0];
+        cluster.Told = static settings => settings with { LeastVoters = 3 };
+        cluster.Start("n2");
+        cluster.Start("n3");
+        cluster.Run(3_000);
+        cluster.Write(cluster.Replicas[0], "new", 1);
+
+        var old = cluster.Restart(stopped);
+        old.Administration.Gateway = "first:6100";
+        cluster.Run(10_000);
+
+        var rival = old.Administration.Rival.ShouldNotBeNull();
+        rival.Text.ShouldContain("n1 with 100 entries");
+        rival.Remedy.ShouldStartWith("to keep the data of n1, run kv keep --at first:6100;");
+        cluster.Turn(old, static r => r.Administration.KeepGeneration().ShouldBeNull());
+        cluster.Run(10_000);
+        cluster.ShouldAllServe("old", 100);
+    }
+
+    [Fact]
+    public void After_two_lost_disks_commits_wait_for_one_command()
+    {
+        using var cluster = Started(voters: 3);
+        var survivor = cluster.Restart(cluster.StopAll()[2]);
+        cluster.Start("n1");
+        cluster.Start("n2");
+        cluster.Run(10_000);
+        var client = new QuorumClient(cluster);
+        client.Get(survivor, "old:0").ShouldStartWith("NOQUORUM");
+
+        cluster.Turn(survivor, static r => r.Administration.KeepGeneration().ShouldBeNull());
+        cluster.Run(10_000);
+
+        client.Get(survivor, "old:0").ShouldBe("v");
+        cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
     }
 
     [Fact]

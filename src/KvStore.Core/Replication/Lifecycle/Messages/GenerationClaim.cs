@@ -10,7 +10,7 @@ public sealed record GenerationClaim(IncarnationId Replica, GenerationStanding S
 /// <param name="Generation">See <see cref="ReplicaRegistry.Generation"/>.</param>
 /// <param name="FoundedMs">See <see cref="ReplicaRegistry.FoundedMs"/>.</param>
 /// <param name="Nodes">The nodes that have a complete copy of it, whether they are running or not.</param>
-/// <param name="Voters">The replica's <c>kv.consistency.voters</c>.</param>
+/// <param name="Voters">Its <see cref="VoterFloor"/>.</param>
 /// <param name="IsWritten">Whether a client has ever written to it.</param>
 /// <param name="Replaces">The generation that an operator chose to discard in favour of this one; 0 for none.</param>
 public readonly record struct GenerationStanding(

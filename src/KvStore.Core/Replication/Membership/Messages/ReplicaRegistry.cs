@@ -9,13 +9,15 @@ namespace KvStore.Core.Replication.Messages;
 /// that only grows: the same whatever the order in which changes arrive, never shrunk by silence, and what was
 /// forgotten stays so. Immutable. Its bytes:
 /// <code>
-///   version     1   6
+///   version     1   7
 ///   generation  8   little-endian like all below
 ///   founded     8   Unix milliseconds
+///   floor      10   voters 2, version 8
 ///   count       2
 /// entry store 8, incarnation id 8, clock 8, donor 8, flags 1 (1 durable, 2 forgotten, 4 complete, 8 keeps its vote),
 /// vote changes 2, name 1 + UTF-8, cutoff 16, first identity 8; ordered by store
 /// </code>
+/// Version 6 has no floor, and is written until one is stored.
 /// Version 5 has neither flag 8 nor first identities, and is written while no entry needs them.
 /// Version 4 has no cutoffs, and is written while no entry has one.
 /// Version 3 has no founding time, and is written for a generation that was founded without one.
@@ -31,7 +33,8 @@ public sealed class ReplicaRegistry
     /// </summary>
     public const int MaxEntries = 1024;
 
-    private const byte FormatVersion = 6;
+    private const byte FormatVersion = 7;
+    private const byte VersionWithoutFloor = 6;
     private const byte VersionWithoutReservedVotes = 5;
     private const byte VersionWithoutCutoffs = 4;
     private const byte VersionWithoutFoundingTime = 3;
@@ -47,17 +50,18 @@ public sealed class ReplicaRegistry
     private const ulong HashSeed = 0x5851f42d4c957f2d;
 
     /// <summary>Knows no replica.</summary>
-    public static readonly ReplicaRegistry Empty = new(0, 0, []);
+    public static readonly ReplicaRegistry Empty = new(0, 0, default, []);
 
     private readonly RegisteredReplica[] _entries;
     private readonly Dictionary<ReplicaId, RegisteredReplica> _byReplica;
     private readonly Dictionary<IncarnationId, RegisteredReplica> _byIncarnation = [];
     private readonly byte[] _bytes;
 
-    private ReplicaRegistry(ulong generation, long foundedMs, IEnumerable<RegisteredReplica> entries)
+    private ReplicaRegistry(ulong generation, long foundedMs, VoterFloor floor, IEnumerable<RegisteredReplica> entries)
     {
         Generation = generation;
         FoundedMs = foundedMs;
+        Floor = floor;
         _entries = [.. entries.OrderBy(static e => e.ReplicaId)];
         _byReplica = _entries.ToDictionary(static e => e.ReplicaId);
         foreach (var entry in Current)
@@ -75,6 +79,9 @@ public sealed class ReplicaRegistry
     /// <summary>When the generation was founded, in Unix milliseconds; 0 if an earlier release founded it.</summary>
     public long FoundedMs { get; }
 
+    /// <summary>The least number of voters.</summary>
+    public VoterFloor Floor { get; }
+
     /// <summary>Whether every replica but the founder has a donor: false where it grew from version 1.</summary>
     public bool NamesDonors => Generation != GenerationWithoutDonors;
 
@@ -90,13 +97,18 @@ public sealed class ReplicaRegistry
     /// <summary>The forgotten voters that still count towards the size of a majority.</summary>
     public IEnumerable<RegisteredReplica> ReservedVotes => EverVoted.Where(static e => e.KeepsVote && e.Votes);
 
+    /// <summary>The nodes with a vote, reserved or not. One whose disk was replaced counts once.</summary>
+    public int VotingNodes => Current.Where(static e => e.Votes).Concat(ReservedVotes)
+        .DistinctBy(static e => e.Name, StringComparer.Ordinal).Count();
+
     /// <inheritdoc cref="VoteHolders.Of"/>
     internal IReadOnlyList<RegisteredReplica> EverVoted => field ??= VoteHolders.Of(_entries);
 
     /// <summary>The first protocol version that can read it.</summary>
     internal byte? SinceProtocol => _bytes[0] switch
     {
-        FormatVersion => ProtocolVersion.LastingFaults,
+        FormatVersion => ProtocolVersion.PeerHealth,
+        VersionWithoutFloor => ProtocolVersion.LastingFaults,
         VersionWithoutReservedVotes => ProtocolVersion.AutomaticForgetting,
         _ => null,
     };
@@ -121,7 +133,8 @@ public sealed class ReplicaRegistry
     public bool IsFull => Current.Count() >= MaxEntries;
 
     /// <summary>A registry in which no replica is registered yet, of a generation that begins.</summary>
-    public static ReplicaRegistry Begin(ulong generation, long foundedMs = 0) => new(generation, foundedMs, []);
+    public static ReplicaRegistry Begin(ulong generation, long foundedMs = 0) =>
+        new(generation, foundedMs, default, []);
 
     /// <summary>
     /// Whether the other is of another generation: the two grew apart from the beginning, and are never merged.
@@ -140,11 +153,21 @@ public sealed class ReplicaRegistry
                 $"A registry of generation {other.Generation:x} is none of {Generation:x}.", nameof(other));
         return other.Hash == Hash
             ? this
-            : Merge(Math.Max(Generation, other.Generation), Math.Max(FoundedMs, other.FoundedMs), other.Entries);
+            : Merge(Math.Max(Generation, other.Generation), Math.Max(FoundedMs, other.FoundedMs), other.Entries)
+                .With(other.Floor);
     }
 
     /// <summary>With one entry added or changed.</summary>
     public ReplicaRegistry With(RegisteredReplica entry) => Merge(Generation, FoundedMs, [entry]);
+
+    /// <summary>With a floor, unless it has a later one.</summary>
+    public ReplicaRegistry With(VoterFloor floor) =>
+        VoterFloor.Later(Floor, floor) == Floor ? this : new(Generation, FoundedMs, floor, _entries);
+
+    /// <summary>With no higher floor than it has voters. This wins over a concurrent change by a setting.</summary>
+    internal ReplicaRegistry Shrunk() => Floor.Voters > Math.Max(VotingNodes, 1)
+        ? With(new VoterFloor(Math.Max(VotingNodes, 1), Floor.Version + 2))
+        : this;
 
     /// <summary>With a store marked as forgotten; the same where it is unknown.</summary>
     public ReplicaRegistry Forget(ReplicaId replicaId) =>
@@ -161,6 +184,7 @@ public sealed class ReplicaRegistry
             : new(
                 Generation,
                 FoundedMs,
+                Floor,
                 _entries.Select(static e => e.Clock < HybridClock.Limit ? e : e with { Clock = 0 }));
 
     /// <summary>Reads the bytes of a registry.</summary>
@@ -173,6 +197,9 @@ public sealed class ReplicaRegistry
             throw from.Malformed($"version {version}");
         var generation = version > VersionWithoutGeneration ? from.UInt64() : GenerationWithoutDonors;
         var foundedMs = version > VersionWithoutFoundingTime ? from.Number() : 0;
+        var floor = version > VersionWithoutFloor ? new VoterFloor(from.UInt16(), from.Number()) : default;
+        if (version > VersionWithoutFloor && floor.Voters is 0 or > MaxEntries)
+            throw from.Malformed($"a floor of {floor.Voters} voters");
         var entries = new RegisteredReplica[from.ShortCount(SmallestEntryBytes)];
         for (var i = 0; i < entries.Length; i++)
         {
@@ -181,7 +208,7 @@ public sealed class ReplicaRegistry
                 throw from.Malformed("entries out of order");
         }
         from.End();
-        return new ReplicaRegistry(generation, foundedMs, entries);
+        return new ReplicaRegistry(generation, foundedMs, floor, entries);
     }
 
     private static RegisteredReplica ReadEntry(ref ByteReader from, byte version)
@@ -223,7 +250,7 @@ public sealed class ReplicaRegistry
             byReplica[entry.ReplicaId] =
                 byReplica.TryGetValue(entry.ReplicaId, out var known) ? Later(known, entry) : entry;
         }
-        var merged = new ReplicaRegistry(generation, foundedMs, Bound(VoteHolders.Reconcile(byReplica.Values)));
+        var merged = new ReplicaRegistry(generation, foundedMs, Floor, Bound(VoteHolders.Reconcile(byReplica.Values)));
         return merged.Hash == Hash ? this : merged;
     }
 
@@ -250,7 +277,8 @@ public sealed class ReplicaRegistry
     private byte[] Encode()
     {
         var to = new ByteWriter(HeadBytes + _entries.Sum(static e => SmallestEntryBytes + 10 + e.Name.Length));
-        var version = Array.Exists(_entries, static e => e.KeepsVote || e.FirstId != ReplicaId.None) ? FormatVersion
+        var version = Floor.Voters > 0 ? FormatVersion
+            : Array.Exists(_entries, static e => e.KeepsVote || e.FirstId != ReplicaId.None) ? VersionWithoutFloor
             : Array.Exists(_entries, static e => e.IsForgottenByVote) ? VersionWithoutReservedVotes
             : FoundedMs != 0 ? VersionWithoutCutoffs
             : Array.Exists(_entries, static e => e.VoteChanges != (e.Complete ? 1 : 0)) ? VersionWithoutFoundingTime
@@ -259,6 +287,11 @@ public sealed class ReplicaRegistry
         to.UInt64(Generation);
         if (version > VersionWithoutFoundingTime)
             to.Int64(FoundedMs);
+        if (version > VersionWithoutFloor)
+        {
+            to.UInt16(Floor.Voters);
+            to.Int64(Floor.Version);
+        }
         to.UInt16(_entries.Length);
         foreach (var entry in _entries)
         {

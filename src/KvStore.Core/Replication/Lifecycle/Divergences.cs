@@ -1,0 +1,212 @@
+namespace KvStore.Core.Replication.Lifecycle;
+
+/// <summary>
+/// Finds the peers of this database whose data cannot be merged with this replica's, and keeps the two apart. That
+/// happens after a replica has lost data unnoticed, in two ways:
+/// <list type="bullet">
+/// <item>A commit number was decided twice. In one history, clocks grow with the numbers, so a peer that has reached a
+/// number, but not that commit's clock, has an earlier decision. Each side has commits that the other lacks.</item>
+/// <item>A peer has collected tombstones that this replica never applied. Either of the two may be the old copy.</item>
+/// </list>
+/// </summary>
+internal sealed class Divergences(ReplicaContext context, Peers peers, Origins origins, Registrar registrar)
+{
+    /// <summary>Long enough for an alert. The set-aside file is reported until it is removed.</summary>
+    private const long ReportedMs = 3_600_000;
+
+    /// <summary>More than a minority of any group.</summary>
+    private const int MaxReported = 16;
+
+    // The notices that came before their senders' statuses, or during recovery.
+    private readonly List<ForkNotice> _notices = [];
+
+    /// <inheritdoc cref="Administration.Forks"/>
+    public IReadOnlyList<CommitFork> Forks { get; private set; } = [];
+
+    private bool HasHistory => context.Stage.IsComplete && !context.Stage.IsRecovering;
+
+    private ReplicaId Self => context.Identity.ReplicaId;
+
+    private IncarnationId CommitOrigin => peers.Registrations.CommitOrigin;
+
+    /// <summary>Judges the statuses that came during recovery, before anything is fetched from their senders.</summary>
+    public void Tick()
+    {
+        if (Forks is [var oldest, ..] && context.ElapsedMs - oldest.FoundMs >= ReportedMs)
+            Forks = [.. Forks.Skip(1)];
+        if (!context.Stage.IsServing)
+            JudgeAll();
+    }
+
+    /// <summary>Judges a peer's status. If the peer has diverged, answers it and returns true.</summary>
+    public bool Rejects(Peer peer, ReplicaStatus status)
+    {
+        Judge(peer);
+        if (peer.Divergence is not { } divergence)
+            return false;
+        Notify(peer);
+        if (MayHearRegistry(peer))
+            registrar.Answer(status);
+        if (!divergence.IsFork)
+            RebuildIfOutdated(peer);
+        return true;
+    }
+
+    /// <summary>False for a message that would mix two histories.</summary>
+    public bool Admit(PeerMessage message)
+    {
+        if (message is RegistryUpdate update)
+            return MayMerge(update);
+        var sender = message switch
+        {
+            Mutations mutations => mutations.Sender,
+            MutationsPart part => part.Part.Sender,
+            BackfillRequest request => request.Replica,
+            QuorumMessage vote => vote.Replica,
+            _ => IncarnationId.None,
+        };
+        return sender == IncarnationId.None || peers.Find(sender)?.Divergence is null;
+    }
+
+    /// <summary>Takes the finding that a peer has collected tombstones which this replica never applied.</summary>
+    public void OnMissedDeletions(Peer peer)
+    {
+        Separate(peer, new(Self, peer.ReplicaId, ForkNumber: 0));
+        RebuildIfOutdated(peer);
+    }
+
+    public void OnNotice(ForkNotice notice)
+    {
+        if (notice.Abandoned != Self)
+            return;
+        if (notice.Number != ForkNotice.Choice)
+        {
+            if (_notices.Count == MaxReported)
+                _notices.RemoveAt(0);
+            _notices.Add(notice);
+            JudgeAll();
+        }
+        else if (peers.All.FirstOrDefault(p => p.ReplicaId == notice.Replica && p.Divergence?.Own == Self) is { } kept)
+        {
+            registrar.TryRebuild(
+                kept.Divergence!.IsFork ? DiscardCause.Forked : DiscardCause.Outdated,
+                new() { IsChosen = !peers.IsForgotten(kept) },
+                $"its data had diverged from that of '{kept.Name}', which an operator has kept");
+        }
+    }
+
+    /// <summary>Tells a peer that an operator has kept this history. One that has not diverged ignores it.</summary>
+    public void Overrule(Peer peer)
+    {
+        if (peer.Divergence is { } divergence)
+            peer.Divergence = divergence with { IsKept = true };
+        // Release 0.4.0 would take it for a fork.
+        if (peer.Protocol.Newest >= ProtocolVersion.PeerHealth
+            && context.ActiveProtocol >= ProtocolVersion.LastingFaults)
+            context.Outbox.SendAtOnce(peer.Replica, new ForkNotice(Self, peer.ReplicaId, ForkNotice.Choice));
+    }
+
+    private void Notify(Peer peer)
+    {
+        if (peer.Divergence is { IsLater: true, ForkNumber: var number })
+            context.Outbox.SendAtOnce(peer.Replica, new ForkNotice(Self, peer.ReplicaId, number));
+        if (peer.Divergence is { IsKept: true })
+            Overrule(peer);
+    }
+
+    // A replica that hears that the voters forgot it keeps none of its commits.
+    private bool MayHearRegistry(Peer peer) =>
+        peer.Divergence is not { IsFork: true } || !IsOutvoted(peer.ReplicaId, peers.Registry);
+
+    private bool MayMerge(RegistryUpdate update)
+    {
+        if (peers.Find(update.Replica) is not { } peer)
+            return !update.Registry.Current.Any(entry => IsOutvoted(entry.ReplicaId, peers.Registry));
+        Judge(peer);
+        Notify(peer);
+        return MayHearRegistry(peer)
+            && !(IsOutvoted(Self, update.Registry)
+                && peers.All.Any(p => p.Divergence is { IsFork: true } fork && fork.Own == Self));
+    }
+
+    private static bool IsOutvoted(ReplicaId replica, ReplicaRegistry registry) =>
+        registry.Find(replica) is { IsForgottenByVote: true };
+
+    private void RebuildIfOutdated(Peer peer)
+    {
+        if (peer.Status is not { Ready: true } status || peers.IsForgotten(peer))
+            return;
+        var own = origins.Vector();
+        var witnesses = peers.All.Count(p => p.Divergence is { IsFork: false }
+            && p.Status is { Ready: true, Vote.IsDamaged: false }
+            && peers.Registry.FindCurrent(p.Replica) is { Votes: true });
+        // Half of the voters suffice only against a replica that knows of its loss.
+        var voters = peers.Registry.VotingNodes + (peers.Registrations.Vote.IsDamaged ? 0 : 1);
+        var isInMajority = context.Stage.IsServing
+            && peers.Health.AreMajority(peers.All.Where(peers.IsLive).Select(static p => p.Replica));
+        var hasFork = peers.All.Any(static p => p.Divergence is { IsFork: true });
+        registrar.TryRebuild(
+            DiscardCause.Outdated,
+            new()
+            {
+                // By number, because an old copy closes origins that it has only in part.
+                IsCovered = !hasFork && !isInMajority && own.All(o => status.Applied[o.Key].Number >= o.Value.Number),
+                HasWitnesses = DiscardRule.AreEnough(witnesses, voters),
+                AreCommitsCovered = !hasFork && status.Applied[CommitOrigin].Number >= own[CommitOrigin].Number,
+            },
+            $"it lost synced data, and '{peer.Name}' has already collected tombstones based on that data");
+    }
+
+    private void JudgeAll()
+    {
+        foreach (var peer in peers.All)
+            Judge(peer);
+    }
+
+    // A finding lasts until either side has other data, since later commits that reach the peer would hide the fork.
+    private void Judge(Peer peer)
+    {
+        if (peer.Divergence is { } old && (old.Theirs != peer.ReplicaId || old.Own != Self))
+            peer.Divergence = null;
+        if (HasHistory && peer.Divergence is not { IsFork: true })
+            FindFork(peer);
+        if (peer.Divergence is null)
+            return;
+        peer.ForgetProgress();
+        _notices.RemoveAll(notice => notice.Replica == peer.ReplicaId);
+    }
+
+    private void FindFork(Peer peer)
+    {
+        if (FindConflict(peer.Vector[CommitOrigin]) is > 0 and var number)
+        {
+            Report(peer.ReplicaId, peer.Name, number);
+            if (context.ActiveProtocol >= ProtocolVersion.LastingFaults)
+                Separate(peer, new(Self, peer.ReplicaId, number) { IsLater = true });
+        }
+        else if (_notices.Find(n => n.Replica == peer.ReplicaId && n.Abandoned == Self) is { } notice)
+        {
+            Report(Self, context.Identity.Name, notice.Number);
+            Separate(peer, new(Self, peer.ReplicaId, notice.Number));
+        }
+    }
+
+    private void Separate(Peer peer, Divergence divergence)
+    {
+        peer.Divergence = divergence;
+        peer.ForgetProgress();
+        origins.Find(CommitOrigin)?.ForgetAnnounced();
+    }
+
+    // Returns 0 for none. The last commit counts too, because a sync session brings no starts of terms.
+    private long FindConflict(OriginMark theirs) => origins.Find(CommitOrigin) is { } commits
+        ? commits.Terms.All.Append(commits.Mark)
+            .FirstOrDefault(own => own.Number <= theirs.Number && own.Clock > theirs.Clock).Number
+        : 0;
+
+    private void Report(ReplicaId replica, string name, long number)
+    {
+        if (!Forks.Any(fork => fork.ReplicaId == replica))
+            Forks = [.. Forks.TakeLast(MaxReported - 1), new(replica, name, number, context.ElapsedMs)];
+    }
+}

@@ -1,0 +1,36 @@
+namespace KvStore.Core.Replication.Lifecycle;
+
+/// <summary>
+/// Stores <c>kv.consistency.voters</c> as the database's <see cref="VoterFloor"/>. Afterwards a setting moves the floor
+/// only towards the real number of voters, so it never stops commits, and different settings come to rest.
+/// </summary>
+internal sealed class VoterSetting(ReplicaContext context, Peers peers, Tail tail, Rebuild rebuild, Groups groups)
+{
+    // Seeds may be of any group.
+    private bool HasForeignSeeds => context.Settings is { SeededVoters: > 1, Group.ReplicationFactor: 0 }
+        && groups.Directory.HasOtherGroups;
+
+    private bool IsNewDatabase => new IncarnationId(peers.Registry.Generation) is var founder
+        && (founder == context.Identity.Incarnation
+            || (tail.Committed == 0 && (!rebuild.WasWritten || peers.Find(founder) is not null)));
+
+    /// <summary>Returns a registry with another floor; null if it stays.</summary>
+    public ReplicaRegistry? Apply()
+    {
+        var (registry, settings) = (peers.Registry, context.Settings);
+        var (floor, version) = registry.Floor;
+        if (floor == 0)
+            context.IgnoresSeeds = HasForeignSeeds || !IsNewDatabase;
+        if (!context.Stage.IsServing
+            || context.ActiveProtocol < ProtocolVersion.PeerHealth
+            || registry.FindCurrent(context.Identity.Incarnation) is not { Votes: true })
+            return null;
+        if (floor == 0)
+            return registry.With(new VoterFloor(context.LeastVoters, Version: 1));
+        if (floor == settings.LeastVoters || (settings.SeededVoters is not null && !HasForeignSeeds))
+            return null;
+        var voters = registry.VotingNodes;
+        var next = Math.Clamp(settings.LeastVoters, Math.Min(floor, voters), Math.Max(floor, voters));
+        return next == floor ? null : registry.With(new VoterFloor(next, version + 1));
+    }
+}
