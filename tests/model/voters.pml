@@ -23,8 +23,11 @@
 #define REMOVE_A 4
 /* An operator forgets C, which may still be running. */
 #define FORGET_C 8
-/* D takes the reserved vote of C, which may have taken it back meanwhile. */
+/* D takes the reserved vote of C, which may have taken it back meanwhile. If D votes already, the vote is dropped. */
 #define REPLACE_C 16
+/* C returns after that, and votes again as the voter that it was. */
+#define RESUME_C 32
+#define REMOVE_B 64
 #define NONE 255
 
 /* The changes that may happen, the first voters, and how many lose their log or are forgotten by vote. */
@@ -45,10 +48,12 @@
 #endif
 
 #define WHEN(e, changes, nodes) ((((e) & (changes)) != 0) * (nodes))
-#define ADDED(e) (WHEN(e, ADD_D | REPLACE_C, D) | WHEN(e, ADD_E, E))
-#define CHANGED(e) (ADDED(e) | WHEN(e, REMOVE_A, A) | WHEN(e, REPLACE_C, C))
-#define EVER_VOTED(e) ((FIRST | ADDED(e)) & ~WHEN(e, FORGET_C | REPLACE_C, C))
-#define VOTERS(e) (EVER_VOTED(e) & ~WHEN(e, REMOVE_A, A))
+#define ADDED(e) ((WHEN(e, ADD_D | REPLACE_C, D) | WHEN(e, ADD_E, E)) & ~(FIRST))
+#define REMOVED(e) (WHEN(e, REMOVE_A, A) | WHEN(e, REMOVE_B, B))
+#define CHANGED(e) (ADDED(e) | REMOVED(e) | WHEN(e, REPLACE_C | RESUME_C, C))
+#define GONE(e) (WHEN(e, FORGET_C, C) | (WHEN(e, REPLACE_C, C) & ~WHEN(e, RESUME_C, C)))
+#define EVER_VOTED(e) ((FIRST | ADDED(e)) & ~GONE(e))
+#define VOTERS(e) (EVER_VOTED(e) & ~REMOVED(e))
 #define IS_MAJORITY(s, of) (2 * COUNT((s) & (of)) > COUNT(of))
 #define MAX(a, b) ((a) > (b) -> (a) : (b))
 
@@ -61,7 +66,7 @@ byte losses, rebuilds;
 byte epoch[3], entry[3], acknowledged[3];
 byte committed;
 /* The epochs that were ever installed. */
-int chain;
+int chain[4];
 
 /* The choices of one step, which are cleared after it, and its scratch values. */
 byte node, term, target, among, partners;
@@ -126,7 +131,8 @@ inline check_rules() {
 inline install() {
   target = known[node];
   MAYBE(target, ADD_D, CHANGES); MAYBE(target, ADD_E, CHANGES); MAYBE(target, REMOVE_A, CHANGES);
-  MAYBE(target, FORGET_C, CHANGES); MAYBE(target, REPLACE_C, CHANGES);
+  MAYBE(target, FORGET_C, CHANGES); MAYBE(target, REPLACE_C, CHANGES); MAYBE(target, REMOVE_B, CHANGES);
+  MAYBE(target, RESUME_C, WHEN(target, REPLACE_C, CHANGES));
   partners = BIT(node);
   d_step {
     for (k : 0 .. N - 1) {
@@ -140,10 +146,10 @@ inline install() {
     check_rules();
     ok = ok && among;
 #if !TERMS
-    for (k : 0 .. 31) {
-      assert(!(ok && (chain >> k & 1) && (k & ~target) && (target & ~k)))
+    for (k : 0 .. 127) {
+      assert(!(ok && (chain[k / 32] >> (k % 32) & 1) && (k & ~target) && (target & ~k)))
     }
-    chain = chain | (ok << target);
+    chain[target / 32] = chain[target / 32] | (ok << (target % 32));
 #endif
     for (k : 0 .. N - 1) {
       if
