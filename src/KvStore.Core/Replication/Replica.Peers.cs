@@ -66,6 +66,9 @@ public sealed partial class Replica
             case GenerationClaim claim:
                 _life.Generations.OnClaim(claim);
                 break;
+            case TermHistory history:
+                _life.Divergences.OnHistory(history);
+                break;
             case ForkNotice notice:
                 _life.Divergences.OnNotice(notice);
                 break;

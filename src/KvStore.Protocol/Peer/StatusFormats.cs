@@ -28,6 +28,7 @@ internal static class StatusFormats
         new ByteFormat<PeerMessage, KeysRead>(
             (byte)'r', Write, ReadKeys, static m => m.Keys.Sum(static key => sizeof(int) + key.Length) + sizeof(int)),
         new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes),
+        new ByteFormat<PeerMessage, TermHistory>((byte)'^', Write, ReadTerms),
         new ByteFormat<PeerMessage, ForkNotice>(
             (byte)'Y',
             Write,
@@ -173,6 +174,26 @@ internal static class StatusFormats
                 throw from.Malformed("a registration at a time more than a century ahead of this node's clock");
         }
         return message;
+    }
+
+    // replica 8, count 2, and for each: number 8, clock 8
+    private static void Write(ByteWriter to, TermHistory history)
+    {
+        to.Incarnation(history.Replica);
+        to.UInt16(history.Starts.Length);
+        foreach (var start in history.Starts)
+        {
+            to.Int64(start.Number);
+            to.UInt64(start.Clock);
+        }
+    }
+
+    private static TermHistory ReadTerms(ref ByteReader from)
+    {
+        var history = new TermHistory(from.Incarnation(), new OriginMark[from.ShortCount(2 * sizeof(long))]);
+        for (var i = 0; i < history.Starts.Length; i++)
+            history.Starts[i] = new(from.Number(), from.UInt64());
+        return history;
     }
 
     private static void Write(ByteWriter to, ForkNotice notice)

@@ -137,6 +137,7 @@ public sealed class PeerCodecTests
             new(new([new(new(7), new(8, 0))]), new(9, 10), new([new(new(7), new(6, 11))]), 12, 13, HoldsReads: true)),
         new KillScript(new(1), 2),
         new RegistryUpdate(new(1), ReplicaRegistry.Begin(5).With(new VoterFloor(Voters: 3, Version: 4))),
+        new TermHistory(new(1), [new(2, 3), new(4, 5)]),
         new ForkNotice(new(1), new(2), Number: 3),
         new KeysRead([[1, 2], []]),
         new UsersUpdate(new(1), DefinitionSet.Empty.With(DefinitionKind.Index, 2, ("i", "x\xff"))),

@@ -154,7 +154,8 @@ public sealed class ShardStatus
         var (groups, settings) = (replica.Groups, replica.Administration.Settings);
         ShardNode[] nodes =
             [.. groups.Nodes.Select(node => new ShardNode(node, groups.Health.IsPresent(node.Replica)))];
-        var needed = Math.Max(settings.Group.ReplicationFactor, replica.Administration.LeastVoters);
+        var needed = Math.Max(
+            settings.Group.ReplicationFactor, Math.Min(settings.LeastVoters, replica.Administration.LeastVoters));
         return new(groups.Map, groups.Name, nodes, needed)
         {
             Stranger = groups.Stranger,

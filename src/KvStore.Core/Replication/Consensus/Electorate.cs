@@ -86,7 +86,8 @@ internal sealed class Electorate(
         : 0;
 
     /// <summary>Whether this replica votes at the moment.</summary>
-    public bool IsVoting => context.Stage.IsServing && VotesUnder == Epoch && Self is { Votes: true };
+    public bool IsVoting =>
+        context.Stage is { IsServing: true, IsDisputed: false } && VotesUnder == Epoch && Self is { Votes: true };
 
     /// <summary>True while this voter needs sync sessions before it can vote.</summary>
     public bool IsInstalling => VotesUnder != Epoch && Self is { Votes: true };

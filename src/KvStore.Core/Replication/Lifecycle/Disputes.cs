@@ -28,8 +28,7 @@ internal sealed class Disputes(
         var (rival, diverged) = (generations.FindRival(), Diverged.ToList());
         if (!context.Stage.IsServing && diverged.Count == 0)
             return "This node is still loading; try again when it is ready.";
-        // Registries merge, and a forgetting is final.
-        if (diverged.Find(p => !peers.IsForgotten(p) && p.Status?.Registry != peers.Registry.Hash) is { } unaware)
+        if (diverged.Find(MayHaveForgottenSelf) is { } unaware)
             return $"'{unaware.Name}' may have forgotten this node. If this error lasts, run kv keep there, "
                 + "and restore the file that this node then sets aside.";
         // Only such a peer itself knows whether it has lost data, or just reports late.
@@ -47,6 +46,13 @@ internal sealed class Disputes(
         Check();
         return null;
     }
+
+    // Registries merge in the end, and a forgetting is final. A peer withholds a registry that has forgotten this one.
+    private bool MayHaveForgottenSelf(Peer peer) =>
+        peer.Status?.Registry != peers.Registry.Hash
+        && (peer.Divergence!.Registry is { } theirs && theirs.Hash == peer.Status?.Registry
+            ? theirs.Find(context.Identity.ReplicaId) is { Forgotten: true }
+            : peer.Divergence.IsFork || !peers.IsForgotten(peer));
 
     // Its node runs on another data folder, and this replica is not it.
     private bool IsReplaced(RegisteredReplica entry) =>

@@ -9,7 +9,8 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// <item>A peer has collected tombstones that this replica never applied. Either of the two may be the old copy.</item>
 /// </list>
 /// </summary>
-internal sealed class Divergences(ReplicaContext context, Peers peers, Origins origins, Registrar registrar)
+internal sealed class Divergences(
+    ReplicaContext context, Peers peers, Origins origins, StatusBoard board, Registrar registrar)
 {
     /// <summary>Long enough for an alert. The set-aside file is reported until it is removed.</summary>
     private const long ReportedMs = 3_600_000;
@@ -24,6 +25,8 @@ internal sealed class Divergences(ReplicaContext context, Peers peers, Origins o
     public IReadOnlyList<CommitFork> Forks { get; private set; } = [];
 
     private bool HasHistory => context.Stage.IsComplete && !context.Stage.IsRecovering;
+
+    private bool HasFork => peers.All.Any(p => p.Divergence is { IsFork: true } fork && fork.Own == Self);
 
     private ReplicaId Self => context.Identity.ReplicaId;
 
@@ -41,6 +44,7 @@ internal sealed class Divergences(ReplicaContext context, Peers peers, Origins o
     /// <summary>Judges a peer's status. If the peer has diverged, answers it and returns true.</summary>
     public bool Rejects(Peer peer, ReplicaStatus status)
     {
+        SendHistory(peer, status);
         Judge(peer);
         if (peer.Divergence is not { } divergence)
             return false;
@@ -75,6 +79,14 @@ internal sealed class Divergences(ReplicaContext context, Peers peers, Origins o
         RebuildIfOutdated(peer);
     }
 
+    public void OnHistory(TermHistory history)
+    {
+        if (peers.Find(history.Replica) is not { } peer || peers.Registry.DivergesFrom(peer.Generation))
+            return;
+        peer.TermStarts = history.Starts;
+        Judge(peer);
+    }
+
     public void OnNotice(ForkNotice notice)
     {
         if (notice.Abandoned != Self)
@@ -88,10 +100,7 @@ internal sealed class Divergences(ReplicaContext context, Peers peers, Origins o
         }
         else if (peers.All.FirstOrDefault(p => p.ReplicaId == notice.Replica && p.Divergence?.Own == Self) is { } kept)
         {
-            registrar.TryRebuild(
-                kept.Divergence!.IsFork ? DiscardCause.Forked : DiscardCause.Outdated,
-                new() { IsChosen = !peers.IsForgotten(kept) },
-                $"its data had diverged from that of '{kept.Name}', which an operator has kept");
+            YieldTo(kept, kept.Divergence!);
         }
     }
 
@@ -100,23 +109,56 @@ internal sealed class Divergences(ReplicaContext context, Peers peers, Origins o
     {
         if (peer.Divergence is { } divergence)
             peer.Divergence = divergence with { IsKept = true };
-        // Release 0.4.0 would take it for a fork.
-        if (peer.Protocol.Newest >= ProtocolVersion.PeerHealth
-            && context.ActiveProtocol >= ProtocolVersion.LastingFaults)
-            context.Outbox.SendAtOnce(peer.Replica, new ForkNotice(Self, peer.ReplicaId, ForkNotice.Choice));
+        Send(peer, ForkNotice.Choice);
+    }
+
+    private void YieldTo(Peer kept, Divergence divergence)
+    {
+        // Once this replica is forgotten, it would take those that loaded from it for strangers, unless it knows them.
+        var registry = peers.Registry.Merge(divergence.Registry ?? ReplicaRegistry.Empty);
+        if (registry.Find(kept.ReplicaId) is not { Forgotten: false }
+            || (divergence is { IsFork: true, Registry: null } && kept.Status?.Registry != registry.Hash))
+            return;
+        peers.Registrations.Set(registry);
+        registrar.TryRebuild(
+            divergence.IsFork ? DiscardCause.Forked : DiscardCause.Outdated,
+            new() { IsChosen = true },
+            $"its data had diverged from that of '{kept.Name}', which an operator has kept");
     }
 
     private void Notify(Peer peer)
     {
         if (peer.Divergence is { IsLater: true, ForkNumber: var number })
-            context.Outbox.SendAtOnce(peer.Replica, new ForkNotice(Self, peer.ReplicaId, number));
+            Send(peer, number);
         if (peer.Divergence is { IsKept: true })
-            Overrule(peer);
+            Send(peer, ForkNotice.Choice);
+    }
+
+    // Release 0.4.0 would discard its data after any notice.
+    private void Send(Peer peer, long number)
+    {
+        if (peer.Protocol.Newest >= ProtocolVersion.PeerHealth
+            && context.ActiveProtocol >= ProtocolVersion.LastingFaults)
+            context.Outbox.SendAtOnce(peer.Replica, new ForkNotice(Self, peer.ReplicaId, number));
+    }
+
+    // It must precede the registry, after which the peer takes this history's commits.
+    private void SendHistory(Peer peer, ReplicaStatus status)
+    {
+        if ((peer.Health.IsHeard && status.Registry == peers.Registry.Hash)
+            || !HasHistory
+            || context.ActiveProtocol < ProtocolVersion.PeerHealth
+            || status.Applied[CommitOrigin].Number == 0
+            || origins.Find(CommitOrigin) is not { } commits)
+            return;
+        if (!peer.Health.IsHeard)
+            board.SendTo(peer.Replica);
+        context.Outbox.SendAtOnce(peer.Replica, new TermHistory(context.Identity.Incarnation, [.. commits.Terms.All]));
     }
 
     // A replica that hears that the voters forgot it keeps none of its commits.
     private bool MayHearRegistry(Peer peer) =>
-        peer.Divergence is not { IsFork: true } || !IsOutvoted(peer.ReplicaId, peers.Registry);
+        peer.Divergence is not { IsFork: true, IsKept: false } || !IsOutvoted(peer.ReplicaId, peers.Registry);
 
     private bool MayMerge(RegistryUpdate update)
     {
@@ -124,9 +166,12 @@ internal sealed class Divergences(ReplicaContext context, Peers peers, Origins o
             return !update.Registry.Current.Any(entry => IsOutvoted(entry.ReplicaId, peers.Registry));
         Judge(peer);
         Notify(peer);
-        return MayHearRegistry(peer)
-            && !(IsOutvoted(Self, update.Registry)
-                && peers.All.Any(p => p.Divergence is { IsFork: true } fork && fork.Own == Self));
+        var self = update.Registry.Find(Self);
+        if (peer.Divergence is not { IsFork: true } fork || peers.Registry.DivergesFrom(update.Registry.Generation))
+            return self is not { IsForgottenByVote: true } || !HasFork;
+        // The other side's voters would enlarge this side's majority, so only an operator's decision crosses.
+        peer.Divergence = fork with { Registry = update.Registry };
+        return self is { Forgotten: true, IsForgottenByVote: false };
     }
 
     private static bool IsOutvoted(ReplicaId replica, ReplicaRegistry registry) =>
@@ -144,15 +189,14 @@ internal sealed class Divergences(ReplicaContext context, Peers peers, Origins o
         var voters = peers.Registry.VotingNodes + (peers.Registrations.Vote.IsDamaged ? 0 : 1);
         var isInMajority = context.Stage.IsServing
             && peers.Health.AreMajority(peers.All.Where(peers.IsLive).Select(static p => p.Replica));
-        var hasFork = peers.All.Any(static p => p.Divergence is { IsFork: true });
         registrar.TryRebuild(
             DiscardCause.Outdated,
             new()
             {
                 // By number, because an old copy closes origins that it has only in part.
-                IsCovered = !hasFork && !isInMajority && own.All(o => status.Applied[o.Key].Number >= o.Value.Number),
+                IsCovered = !HasFork && !isInMajority && own.All(o => status.Applied[o.Key].Number >= o.Value.Number),
                 HasWitnesses = DiscardRule.AreEnough(witnesses, voters),
-                AreCommitsCovered = !hasFork && status.Applied[CommitOrigin].Number >= own[CommitOrigin].Number,
+                AreCommitsCovered = !HasFork && status.Applied[CommitOrigin].Number >= own[CommitOrigin].Number,
             },
             $"it lost synced data, and '{peer.Name}' has already collected tombstones based on that data");
     }
@@ -178,16 +222,24 @@ internal sealed class Divergences(ReplicaContext context, Peers peers, Origins o
 
     private void FindFork(Peer peer)
     {
-        if (FindConflict(peer.Vector[CommitOrigin]) is > 0 and var number)
+        if (origins.Find(CommitOrigin) is not { } commits
+            || peer.Status?.Applied[CommitOrigin] is not { Number: > 0 } last)
+            return;
+        // The last commits count too, because a sync session brings no starts of terms.
+        var own = commits.Terms.All.Append(commits.Mark);
+        var starts = peer.TermStarts;
+        peer.TermStarts = [];
+        if (FindLater(own, starts.Append(last)) is > 0 and var number)
         {
             Report(peer.ReplicaId, peer.Name, number);
             if (context.ActiveProtocol >= ProtocolVersion.LastingFaults)
                 Separate(peer, new(Self, peer.ReplicaId, number) { IsLater = true });
         }
-        else if (_notices.Find(n => n.Replica == peer.ReplicaId && n.Abandoned == Self) is { } notice)
+        else if ((_notices.Find(n => n.Replica == peer.ReplicaId && n.Abandoned == Self)?.Number
+            ?? FindLater(starts, own)) is > 0 and var earlier)
         {
-            Report(Self, context.Identity.Name, notice.Number);
-            Separate(peer, new(Self, peer.ReplicaId, notice.Number));
+            Report(Self, context.Identity.Name, earlier);
+            Separate(peer, new(Self, peer.ReplicaId, earlier));
         }
     }
 
@@ -198,11 +250,10 @@ internal sealed class Divergences(ReplicaContext context, Peers peers, Origins o
         origins.Find(CommitOrigin)?.ForgetAnnounced();
     }
 
-    // Returns 0 for none. The last commit counts too, because a sync session brings no starts of terms.
-    private long FindConflict(OriginMark theirs) => origins.Find(CommitOrigin) is { } commits
-        ? commits.Terms.All.Append(commits.Mark)
-            .FirstOrDefault(own => own.Number <= theirs.Number && own.Clock > theirs.Clock).Number
-        : 0;
+    // The first of these commits that is later than another's with the same or a higher number; 0 for none.
+    private static long FindLater(IEnumerable<OriginMark> commits, IEnumerable<OriginMark> others) =>
+        commits.FirstOrDefault(one => others.Any(other => one.Number <= other.Number && one.Clock > other.Clock))
+            .Number;
 
     private void Report(ReplicaId replica, string name, long number)
     {

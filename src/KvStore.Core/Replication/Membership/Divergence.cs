@@ -8,8 +8,11 @@ internal sealed record Divergence(ReplicaId Own, ReplicaId Theirs, long ForkNumb
 {
     public bool IsFork => ForkNumber > 0;
 
-    /// <summary>This replica has the later decision, and only that side can tell.</summary>
+    /// <summary>This replica has the later decision.</summary>
     public bool IsLater { get; init; }
+
+    /// <summary>The peer's registry, which is not merged across a fork; null until it comes.</summary>
+    public ReplicaRegistry? Registry { get; init; }
 
     /// <summary>An operator has chosen this replica's side.</summary>
     public bool IsKept { get; init; }

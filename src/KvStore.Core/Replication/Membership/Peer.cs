@@ -88,6 +88,9 @@ internal sealed class Peer(IncarnationId replica, string member, HealthTracker h
     /// <summary>Set while its data and this replica's are of one database, but cannot be merged.</summary>
     public Divergence? Divergence { get; set; }
 
+    /// <summary>Its <see cref="TermHistory"/>, until that has been compared.</summary>
+    public OriginMark[] TermStarts { get; set; } = [];
+
     /// <summary>Its last status.</summary>
     public ReplicaStatus? Status { get; private set; }
 

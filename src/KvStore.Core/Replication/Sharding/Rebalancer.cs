@@ -257,7 +257,7 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
     private SlotMap? AddCompleteGroups(SlotMap map, IReadOnlyList<NodeHeartbeat> nodes)
     {
         var settings = context.Settings;
-        var needed = Math.Max(settings.Group.ReplicationFactor, context.LeastVoters);
+        var needed = Math.Max(settings.Group.ReplicationFactor, settings.LeastVoters);
         GroupSlots[] added =
         [
             .. nodes.Where(n => n.Is(NodeTraits.Eligible) && !map.Groups.Any(g => g.Name == n.Group))

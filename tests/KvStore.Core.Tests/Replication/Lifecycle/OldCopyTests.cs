@@ -13,8 +13,9 @@ public sealed class OldCopyTests
     [InlineData(10, true, true)]
     [InlineData(10, false, true)]
     [InlineData(0, false, true)]
+    [InlineData(10, true, false, true)]
     public void The_majority_keeps_its_data_and_commits_while_an_operator_is_asked(
-        int realCommits, bool commits, bool deletes)
+        int realCommits, bool commits, bool deletes, bool isMajorityBusy = false)
     {
         using var cluster = CollectionTests.Started(1, new(), durable: true);
         var (first, client) = (cluster.Replicas[0], new QuorumClient(cluster));
@@ -32,6 +33,9 @@ public sealed class OldCopyTests
         var apart = StartApart(cluster, first.Incarnation);
         if (commits)
             client.Set(apart[0], "k", "copy").ShouldBe("OK");
+        cluster.Run(1_000);
+        if (isMajorityBusy)
+            client.Set(majority[0], "k", "real").ShouldBe("OK");
         if (deletes)
             cluster.Turn(apart[0], static r => r.Writes.Delete("old:0"u8));
         cluster.Run(5_000);
