@@ -19,7 +19,7 @@ internal static class IndexChanges
         foreach (var (name, _) in changes)
             undo.Add((name, before.GetValueOrDefault(name, "")));
         context.Running.OnRollback(() => definitions.PutIndexes(undo));
-        context.Session.Announcement = context.Scripts.AwaitRoundTrip();
+        SharedChanges.AwaitDefinitions(in context);
         return null;
     }
 
@@ -38,10 +38,13 @@ internal static class IndexChanges
     /// <summary>
     /// Drops all indexes if the command, which has succeeded, is such a flush. The client's node does so, because only
     /// it learns that all groups have committed. In a transaction or script, the next command must see the change.
+    /// A flush that is one entry of consensus includes the drop, since it may commit after its client has gone.
     /// </summary>
     public static void DropIfFlushed(ref readonly CommandContext context)
     {
-        if (DropsAll(in context) && (context.IsNested || context.Session.Remote is null))
+        var isOneEntry = context.Replica is { Scope.IsDrafting: true, Quorum.Sequencer.CarriesDefinitions: true }
+            && (context.Session.ExpectedRegion.IsEmpty || context.Replica.Groups.Map.Groups.Count == 1);
+        if (DropsAll(in context) && (context.IsNested || isOneEntry || context.Session.Remote is null))
             Put(in context, [.. context.Replica.Definitions.Current.Indexes.Select(static index => (index.Name, ""))]);
     }
 }

@@ -21,8 +21,8 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
     private readonly Queue<(Action Effect, bool SurvivesRollback)> _held = new();
     private readonly List<NamedEvent> _roundEvents = [];
     private readonly List<Action> _roundMessages = [];
+    private readonly List<Action> _afterRound = [];
     private readonly Stack<Action> _undo = new();
-    private int _earlierUndos;
     private long _heldBytes;
     private bool _isBegun;
     private bool _hasKeptWrites;
@@ -48,13 +48,16 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
     /// <summary>Publishes the events of a committed round; null while notifications are off.</summary>
     public Action<NamedMutations>? Announce { get; set; }
 
+    /// <summary>The scripts that the draft has loaded after a SCRIPT FLUSH; null if it has not flushed.</summary>
+    public HashSet<object>? ScriptsSinceFlush { get; set; }
+
     /// <summary>Begins one. Returns false, and does nothing, inside another.</summary>
     public bool TryBegin()
     {
         if (_isBegun)
             return false;
         scope.BeginTransaction();
-        (_isBegun, HoldsEffects, _earlierUndos) = (true, true, _undo.Count);
+        (_isBegun, HoldsEffects) = (true, true);
         return true;
     }
 
@@ -86,8 +89,23 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
             _undo.Push(undo);
     }
 
-    /// <summary>Undoes such changes for a draft that is not proposed. Later, others may have built on them.</summary>
-    public void UndoDraft() => UndoTo(0);
+    /// <summary>Runs an effect that no rollback undoes: at once, or in a draft when its round has succeeded.</summary>
+    public void AfterRound(Action effect)
+    {
+        if (scope.IsDrafting)
+            _afterRound.Add(effect);
+        else
+            effect();
+    }
+
+    /// <summary>Runs or drops those effects, before the round's requests are answered.</summary>
+    public void EndRound(bool hasSucceeded)
+    {
+        if (hasSucceeded)
+            _afterRound.ForEach(static effect => effect());
+        _afterRound.Clear();
+        ScriptsSinceFlush = null;
+    }
 
     /// <summary>Has a message published at the commit, which for a draft is that of its round.</summary>
     public void HoldMessage(Action publish, int copiedBytes)
@@ -112,6 +130,7 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
     /// <summary>Gives up a round that was not committed.</summary>
     public void DiscardRound()
     {
+        EndRound(hasSucceeded: false);
         ClearRound();
         undone();
     }
@@ -120,7 +139,6 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
     {
         _roundEvents.Clear();
         _roundMessages.Clear();
-        _undo.Clear();
     }
 
     /// <summary>
@@ -158,20 +176,15 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
         {
             var hasWritten = HasWritten;
             scope.RollBack();
-            UndoTo(_earlierUndos);
+            while (_undo.TryPop(out var undo))
+                undo();
             if (hasWritten)
                 undone();
         }
-        if (_undo.Count > 0 && !scope.IsDrafting)
+        if (_undo.Count > 0)
             _undo.Clear();
         Release(isRolledBack: excess is not null);
         return excess;
-    }
-
-    private void UndoTo(int count)
-    {
-        while (_undo.Count > count)
-            _undo.Pop()();
     }
 
     private void AddToRound<T>(List<T> effects, T effect, int copiedBytes)

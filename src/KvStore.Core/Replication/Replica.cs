@@ -66,7 +66,7 @@ public sealed partial class Replica : IDisposable
         _peers = new(_context);
         Definitions = new(_context, _peers);
         _contents = new(_context);
-        _stream = new(_context, _peers, _contents);
+        _stream = new(_context, _peers, _contents, Definitions);
         Data = new(_context, _peers, _contents, _stream);
         _repairs = new(_context, _peers, _contents, _stream);
         Leadership = new(_context, _peers, _stream, _repairs);

@@ -20,6 +20,9 @@ internal sealed class IndexCatalog(Replica replica)
     private OrderedDictionary<string, CatalogEntry> _entries = new(StringComparer.Ordinal);
     private List<IndexSchema> _schemas = [];
 
+    // The last entries outside a draft. One that a draft drops in vain must stay the same instance, for its cursors.
+    private OrderedDictionary<string, CatalogEntry>? _committed;
+
     /// <summary>The indexes by name. The list and each schema stay the same instance while unchanged.</summary>
     public IReadOnlyList<IndexSchema> Schemas
     {
@@ -115,12 +118,22 @@ internal sealed class IndexCatalog(Replica replica)
 
     private void Follow()
     {
-        if (_parsed == replica.Definitions.Current)
-            return;
+        if (_parsed != replica.Definitions.Current)
+            Parse();
+        if (!replica.Scope.IsDrafting)
+            _committed = _entries;
+    }
+
+    private void Parse()
+    {
         var known = _entries;
         (_parsed, _entries) = (replica.Definitions.Current, new(StringComparer.Ordinal));
         foreach (var (name, text) in _parsed.Indexes)
-            _entries[name] = known.TryGetValue(name, out var old) && old.Text == text ? old : CatalogEntry.Parse(text);
+        {
+            _entries[name] = _committed?.GetValueOrDefault(name) is { } kept && kept.Text == text ? kept
+                : known.TryGetValue(name, out var old) && old.Text == text ? old
+                : CatalogEntry.Parse(text);
+        }
         var schemas = _entries.Values.Select(static entry => entry.Schema).OfType<IndexSchema>().ToList();
         if (!schemas.SequenceEqual(_schemas, ReferenceEqualityComparer.Instance))
             _schemas = schemas;

@@ -55,13 +55,22 @@ public sealed class DefinitionTests : RoundSpec
 
     [Theory]
     [InlineData("FUNCTION FLUSH")]
-    [InlineData("MULTI\nFUNCTION FLUSH\nEXEC")]
     [InlineData("MULTI\nACL DELUSER old\nACL DELUSER default\nEXEC")]
     public void A_change_that_reaches_no_other_voter_has_an_unknown_outcome(string command)
     {
         Nodes.Net.Loses = static (_, _, message) => message is UsersUpdate;
 
         Client.Lines(command).ShouldContain("TIMEOUT needed acknowledgements from 2 of 3 voters");
+    }
+
+    [Fact]
+    public void The_entry_of_a_transaction_brings_its_change_to_the_voters()
+    {
+        Nodes.Net.Loses = static (_, _, message) => message is UsersUpdate;
+
+        Client.Resp("MULTI", "FUNCTION FLUSH", "EXEC").ShouldEndWith("*1 +OK");
+
+        Nodes.Hosts.SelectMany(static host => host.Replica.Definitions.Current.Libraries).ShouldBeEmpty();
     }
 
     [Fact]

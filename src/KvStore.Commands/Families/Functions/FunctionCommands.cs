@@ -119,7 +119,7 @@ internal static class FunctionCommands
     {
         if (error is not null)
             return context.Refuse(error);
-        context.Session.Announcement = context.Scripts.AwaitRoundTrip();
+        SharedChanges.AwaitDefinitions(in context);
         return true;
     }
 }

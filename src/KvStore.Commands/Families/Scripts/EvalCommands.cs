@@ -40,7 +40,7 @@ internal static class EvalCommands
     {
         if (!TryKeyCount(ref context, out var keys))
             return;
-        if (context.Scripts.Load(context[1], out var error) is { } script)
+        if (SharedChanges.LoadScript(in context, context[1], out var error) is { } script)
             Run(ref context, script, function: null, keys, isReadOnly);
         else
             context.Reply.Error(error);
@@ -52,7 +52,7 @@ internal static class EvalCommands
         // Redis looks at the length of the digest first, and at the rest after the number of keys.
         if (context[1].Length == 40 && !TryKeyCount(ref context, out keys))
             return;
-        if (context.Scripts.Find(context[1]) is { } script)
+        if (SharedChanges.FindScript(in context, context[1]) is { } script)
             Run(ref context, script, function: null, keys, isReadOnly);
         else
             context.Reply.Error("NOSCRIPT No matching script. Please use EVAL."u8);

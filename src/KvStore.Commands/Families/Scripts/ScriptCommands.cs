@@ -7,15 +7,12 @@ internal static class ScriptCommands
 {
     public static void Load(ref CommandContext context)
     {
-        if (context.Scripts.Load(context[2], out var error) is not { } script)
+        if (SharedChanges.LoadScript(in context, context[2], out var error) is not { } script)
         {
             context.Reply.Error(error);
             return;
         }
-        context.Scripts.Keep(script);
-        // Even a known script: the client may be here because the leader has answered NOSCRIPT.
-        context.Scripts.Share(script);
-        context.Session.Announcement = context.Scripts.AwaitPeers();
+        SharedChanges.KeepScript(in context, script);
         context.Reply.Bulk(script.Digest);
     }
 
@@ -23,12 +20,12 @@ internal static class ScriptCommands
     {
         context.Reply.Array(context.Count - 2);
         for (var i = 2; i < context.Count; i++)
-            context.Reply.Integer(context.Scripts.Find(context[i]) is null ? 0 : 1);
+            context.Reply.Integer(SharedChanges.FindScript(in context, context[i]) is null ? 0 : 1);
     }
 
     public static void Show(ref CommandContext context)
     {
-        if (context.Scripts.Find(context[2]) is { } script)
+        if (SharedChanges.FindScript(in context, context[2]) is { } script)
             context.Reply.Bulk(script.Text.Span);
         else
             context.Reply.Error("NOSCRIPT No matching script."u8);
@@ -42,8 +39,7 @@ internal static class ScriptCommands
             context.Reply.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option"u8);
             return;
         }
-        context.Scripts.Flush();
-        context.Session.Announcement = context.Scripts.AwaitPeers();
+        SharedChanges.FlushScripts(in context);
         context.Reply.Ok();
     }
 

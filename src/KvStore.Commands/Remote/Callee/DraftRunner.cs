@@ -4,6 +4,7 @@ using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
+using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Callee;
@@ -13,7 +14,8 @@ internal delegate BatchStatus BatchExecutor(CommandBatch batch, ClientSession se
 
 /// <summary>Runs the requests of a round in its draft, each at most once in all rounds of all leaders.</summary>
 internal sealed class DraftRunner(
-    Replica replica, Sequencer sequencer, Receipts receipts, BatchExecutor execute, BatchBudget budget)
+    Replica replica, Sequencer sequencer, Receipts receipts, RunningTransaction running, BatchExecutor execute,
+    BatchBudget budget)
 {
     /// <summary>The requests in the draft. One without an outcome is blocked.</summary>
     public List<(RemoteSession Session, RunOutcome? Outcome)> Ran { get; private set; } = [];
@@ -56,16 +58,30 @@ internal sealed class DraftRunner(
         Ran.Add((session, outcome));
         ReplyBytes += session.ReplyBytes;
         IsFilledByWrite |= session.IsHeavyWrite && IsFull;
+        var hasDefined = replica.Definitions.Current != definitions;
+        if (hasDefined)
+            AddDefinitions(session, request, definitions);
         if (outcome is null || !request.MayWrite)
             return;
 
         // The first attempt may still arrive, and must not write where this one has found nothing to do.
         NeedsEntry |= request.IsRepeat;
         var roomBytes = outcome == RunOutcome.Failed ? -1 : (sequencer.RoomBytes - receipts.Drafted.Length) / 2;
-        // The next leader may lack the libraries, so it must not replay their acknowledgement.
-        if (replica.Definitions.Current != definitions)
-            (session.Definitions, NeedsEntry, roomBytes) = (replica.Quorum.ConfirmDefinitions(request.Level), true, -1);
+        // The next leader may lack the change, and must not replay its acknowledgement then.
+        if (hasDefined && !sequencer.CarriesDefinitions)
+            roomBytes = -1;
         receipts.Add(request.Client, request.Number, session.Replies(), roomBytes - Receipts.HeadBytes);
+    }
+
+    private void AddDefinitions(RemoteSession session, Request request, DefinitionSet before)
+    {
+        sequencer.AddDefinitions(before);
+        NeedsEntry = true;
+        running.AfterRound(() =>
+        {
+            if (session.Request?.Number == request.Number)
+                session.Definitions = replica.Quorum.ConfirmDefinitions(request.Level);
+        });
     }
 
     // Null if the request has not been committed before.

@@ -62,7 +62,7 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>True once the store has been given that request.</summary>
     internal bool HasStarted { get; set; }
 
-    /// <summary>Set if that request has changed definitions in a round, whose entry does not contain them.</summary>
+    /// <summary>Set if that request has changed definitions in a round that is committed.</summary>
     internal Confirmation? Definitions { get; set; }
 
     /// <summary>True until the voters have confirmed that change, and the other live nodes have it too.</summary>

@@ -40,7 +40,7 @@ internal sealed class Rounds
         (_replica, _transport, _running, _waiters) = (replica, transport, running, waiters);
         _sequencer = replica.Quorum.Sequencer;
         _receipts = new(_sequencer);
-        _draft = new(replica, _sequencer, _receipts, execute, budget);
+        _draft = new(replica, _sequencer, _receipts, running, execute, budget);
     }
 
     /// <summary>True if the last round had several requests, whose clients may be about to send their next.</summary>
@@ -71,6 +71,7 @@ internal sealed class Rounds
         if (_open is { Round.State: not RoundState.Open } ended)
         {
             (_open, _hasAnswered, ExpectsRequests) = (null, ended.Ran.Count > 0, ended.Ran.Count + _waiting.Count > 1);
+            _running.EndRound(hasSucceeded: ended.Round.State != RoundState.InDoubt);
             foreach (var (session, outcome) in ended.Ran)
                 Answer(session, outcome, ended.Round);
         }
@@ -247,7 +248,6 @@ internal sealed class Rounds
     private void Discard(RemoteSession culprit)
     {
         _sequencer.Discard();
-        _running.UndoDraft();
         _running.DiscardRound();
         foreach (var (session, _) in _draft.Ran)
         {

@@ -69,6 +69,9 @@ public sealed class Sequencer
     /// <summary>True once the draft has written.</summary>
     public bool HasWritten => _scope.DraftBytes > 0;
 
+    /// <summary>False if only the leader that drafted a change of definitions can apply it.</summary>
+    public bool CarriesDefinitions => _context.ActiveProtocol >= ProtocolVersion.PeerHealth;
+
     /// <summary>Counts the voters that are alive, and finds the leader that a majority follows.</summary>
     public MajorityView CountVoters() => _leadership.Among(_electorate.Voters, _electorate.Size);
 
@@ -104,7 +107,20 @@ public sealed class Sequencer
 
     /// <summary>Begins a round, after <see cref="TryPrepare"/>.</summary>
     /// <param name="mayWrite">True to make room first, by evictions at level one.</param>
-    public void BeginDraft(bool mayWrite) => _scope.BeginDraft(Origin, hasRoom: !mayWrite || _writes.MakeRoom());
+    public void BeginDraft(bool mayWrite)
+    {
+        _scope.BeginDraft(Origin, hasRoom: !mayWrite || _writes.MakeRoom());
+        _stream.Definitions.BeginDraft();
+    }
+
+    /// <summary>Adds a request's changes of definitions to the entry, so that any leader can commit them.</summary>
+    /// <param name="before">The definitions when the request began.</param>
+    public void AddDefinitions(DefinitionSet before)
+    {
+        var changes = _stream.Definitions.Current.ChangesSince(before);
+        if (CarriesDefinitions)
+            _scope.Add(EntryRecord.OfReceipt(_writes.NextStamp(), DefinitionRecord.Encode(changes)));
+    }
 
     /// <summary>
     /// Writes tombstones over the keys that the draft has found expired, because a later leader's clock may be behind.
@@ -119,13 +135,19 @@ public sealed class Sequencer
     {
         if (receipts is { } bytes)
             _scope.Add(EntryRecord.OfReceipt(_writes.NextStamp(), bytes.Span));
+        if (_stream.Definitions.EndDraft() is { } changes && !CarriesDefinitions)
+            onCommitted = CommitOf(changes) + onCommitted;
         var round = _proposer.Propose(_scope.EndDraft(Committed + 1), onCommitted, asksAll);
         _proposer.Settle();
         return round;
     }
 
     /// <summary>Undoes the draft's writes, and forgets them.</summary>
-    public void Discard() => _scope.EndDraft(Committed + 1);
+    public void Discard()
+    {
+        _stream.Definitions.EndDraft();
+        _scope.EndDraft(Committed + 1);
+    }
 
     /// <summary>Whether every voter has applied a committed round. One with an entry needs a later round.</summary>
     public bool IsEverywhere(Round round) => _proposer.IsEverywhere(round);
@@ -173,6 +195,9 @@ public sealed class Sequencer
         : Term == VersionStamp.None ? "is still waiting for a majority to store its term"
         : !_writes.MayStamp ? "is waiting for its disk"
         : "is busy with earlier requests";
+
+    private Action<Mutations> CommitOf(DefinitionSet changes) =>
+        _ => _stream.Definitions.Commit(changes, isLeader: true);
 
     // At level all, a round that a majority has committed still waits for the others.
     private IEnumerable<RegisteredReplica> Answering(ConsistencyLevel level)

@@ -8,19 +8,22 @@ namespace KvStore.Core.Replication.Metadata;
 /// </summary>
 /// <remarks>
 /// Invariants: the last change of a name wins, and is logged in the turn that applies it. A replica that joins a
-/// cluster takes that cluster's definitions and discards its own.
+/// cluster takes that cluster's definitions and discards its own. The changes of a draft are visible only within it.
 /// </remarks>
 public sealed class Definitions
 {
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
 
+    // Null outside a draft.
+    private DefinitionSet? _drafted;
+
     internal Definitions(ReplicaContext context, Peers peers) => (_context, _peers) = (context, peers);
 
     /// <summary>The definitions; another instance after each change.</summary>
     public DefinitionSet Current
     {
-        get;
+        get => _drafted ?? field;
         private set => (field, _context.StoredDefinitions.Written) = (value, value.Hash);
     } = DefinitionSet.Empty;
 
@@ -84,11 +87,33 @@ public sealed class Definitions
         // A returning replica makes no such backup, also if its writes are not merged.
         var keepsOwn = _context.Stage is { IsComplete: true } or { HasUnmergedWrites: true } or { IsRestOnPeers: true };
         if (_peers.Find(update.Replica) is { } peer && !_peers.HasDivergentHistory(peer))
-            Set(keepsOwn ? Current.Merge(update.Definitions) : update.Definitions);
+            Set(keepsOwn ? Current.Merge(Accepted(update)) : update.Definitions);
     }
 
     /// <summary>Merges the definitions of another node of this cluster.</summary>
     internal void Merge(DefinitionSet theirs) => Set(Current.Merge(theirs));
+
+    /// <summary>Until <see cref="EndDraft"/>, changes are neither logged, sent nor reported.</summary>
+    internal void BeginDraft() => _drafted = Current;
+
+    /// <summary>Undoes the draft's changes, and returns them; null for none.</summary>
+    internal DefinitionSet? EndDraft()
+    {
+        (var drafted, _drafted) = (_drafted, null);
+        return drafted == Current ? null : drafted?.ChangesSince(Current);
+    }
+
+    /// <summary>Applies the changes of a committed draft. The leader also sends them, for the other groups.</summary>
+    internal void Commit(DefinitionSet changes, bool isLeader)
+    {
+        if (isLeader)
+            Publish(Current.Merge(changes));
+        else
+            Merge(changes);
+    }
+
+    /// <summary>Lets the peers' indexes return, because the flush that dropped them will not be merged.</summary>
+    internal void RevokeIndexDrops() => Set(Current.WithoutIndexDrops());
 
     /// <summary>Discards this node's definitions for those of the cluster that it joins.</summary>
     internal void Replace(DefinitionSet theirs)
@@ -104,6 +129,10 @@ public sealed class Definitions
         Current = definitions;
         Changed?.Invoke();
     }
+
+    // A forgotten replica's drops may belong to a flush. It sends those that it keeps once it has registered again.
+    private DefinitionSet Accepted(UsersUpdate update) =>
+        _peers.Registry.IsCurrent(update.Replica) ? update.Definitions : update.Definitions.WithoutIndexDrops();
 
     private string? PutWithin(
         DefinitionKind kind, string noun, int maxCount, int maxBytes, IReadOnlyList<(string Name, string Text)> changes)
@@ -145,6 +174,11 @@ public sealed class Definitions
     {
         if (next.Hash == Current.Hash)
             return;
+        if (_drafted is not null)
+        {
+            _drafted = next;
+            return;
+        }
         Set(next, isOwnChange: true);
         var update = new UsersUpdate(_context.Identity.Incarnation, Current);
         if (HasMap)

@@ -298,7 +298,7 @@ internal sealed partial class MutationStream
                 && !contents.Live.ExpireFieldSlice(record.Key))
                 contents.Live.Exists(record.Key);
             if (record.Kind == RecordKind.Receipt)
-                context.Clock.Observe(clock);
+                ApplyReceipt(record, message, isLast: number == message.Last);
             else if (progress.Holds(number))
                 context.Counters.Superseded++;
             else if (record.IsRun)
@@ -311,6 +311,14 @@ internal sealed partial class MutationStream
                 contents.Conflicts.NoteSuperseded(record, previous);
         }
         return clock;
+    }
+
+    // The definitions are logged before the entry, so recovery need not look for them.
+    private void ApplyReceipt(in EntryRecord record, Mutations entry, bool isLast)
+    {
+        context.Clock.Observe(record.WrittenClock);
+        if (!isLast)
+            definitions.Commit(DefinitionRecord.Read(record.Value), entry.Sender == context.Identity.Incarnation);
     }
 
     private void ApplyRun(in EntryRecord record)

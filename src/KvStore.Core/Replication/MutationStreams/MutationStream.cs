@@ -10,7 +10,8 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// Invariants: an origin's applied number never crosses a gap. This replica's own mutations leave only after they are
 /// written to its log.
 /// </remarks>
-internal sealed partial class MutationStream(ReplicaContext context, Peers peers, Contents contents)
+internal sealed partial class MutationStream(
+    ReplicaContext context, Peers peers, Contents contents, Definitions definitions)
 {
     /// <summary>
     /// Acknowledgements leave no more often than that, unless an origin asks: nothing else waits for them.
@@ -35,6 +36,8 @@ internal sealed partial class MutationStream(ReplicaContext context, Peers peers
     private long _askedCommit;
 
     public Origins Origins { get; } = new(context, peers.Registrations);
+
+    public Definitions Definitions => definitions;
 
     public WriteWindow Window { get; } = new(context, peers);
 

@@ -181,7 +181,10 @@ public sealed class Returns
         var pages = unreplicated.Find();
         var isFlushed = cutoffs.IsUnseen(_contents.Keyspace.FlushVersion);
         if (isFlushed)
+        {
             UnreplicatedFlush = _contents.Keyspace.FlushVersion;
+            _stream.Definitions.RevokeIndexDrops();
+        }
         var obstacle =
             _context.StoredProtocol.Written.Required < ProtocolVersion.LastingFaults ? MergeObstacle.OldProtocol
             : isFlushed ? MergeObstacle.Flush

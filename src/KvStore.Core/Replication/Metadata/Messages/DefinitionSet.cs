@@ -138,6 +138,14 @@ public sealed class DefinitionSet
         return new DefinitionSet(definitions);
     }
 
+    /// <summary>The definitions and deletions whose text differs from that in an earlier set.</summary>
+    internal DefinitionSet ChangesSince(DefinitionSet earlier) =>
+        Empty.Merge(_byStoredName.Values.Where(d => d.Text != (earlier.Find(d.Kind, d.Name)?.Text ?? "")));
+
+    /// <summary>The set without its deletions of indexes and aliases.</summary>
+    internal DefinitionSet WithoutIndexDrops() =>
+        Empty.Merge(_byStoredName.Values.Where(static d => d is not { Kind: DefinitionKind.Index, IsDeleted: true }));
+
     /// <summary>The last change of a name, which may be its deletion; null if none is remembered.</summary>
     internal Definition? Find(DefinitionKind kind, string name) =>
         _byStoredName.GetValueOrDefault(StoredName(kind, name));
