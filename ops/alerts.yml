@@ -112,6 +112,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Memory corruption detected on {{ $labels.instance }}."
+      - alert: KvStoreFileDamaged
+        expr: kvstore_scrub_damaged > 0 or increase(kvstore_scrub_findings_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} found a damaged data file."
       - alert: KvStoreDataSetAside
         expr: kvstore_set_aside_backups > 0
         labels: {severity: critical}

@@ -42,12 +42,24 @@ public sealed record PersistenceInfo
     /// <summary>Snapshots that failed since the start.</summary>
     public long FailedSnapshots { get; init; }
 
+    /// <summary>The background check of the files.</summary>
+    public ScrubInfo Scrub { get; init; }
+
     /// <summary>The paths of the backups in which the node has set discarded data aside.</summary>
     public IReadOnlyList<string> SetAsideBackups { get; init; } = [];
 
     /// <summary>Why such a backup can't be written at the moment; null if none is failing.</summary>
     public string? SetAsideFailure { get; init; }
 }
+
+/// <summary>The results of the background check of a node's files, since its start.</summary>
+/// <param name="Passes">The passes that have ended.</param>
+/// <param name="CheckedBytes">The bytes that they have checked.</param>
+/// <param name="Findings">The passes that found damage.</param>
+/// <param name="IsDamaged">True until a snapshot has replaced the damaged file.</param>
+/// <param name="LastDamage">The last finding; null for none.</param>
+public readonly record struct ScrubInfo(
+    long Passes, long CheckedBytes, long Findings, bool IsDamaged, string? LastDamage);
 
 /// <summary>
 /// The snapshots that SAVE and BGSAVE begin, and the log beside them. Called on the store's turn only.

@@ -32,6 +32,7 @@ public sealed partial class LogWriter
     private string? _roomError;
     private IDiskFile? _spare;
     private bool _sealing;
+    private long _retired;
 
     /// <summary>
     /// About how many bytes the next snapshot takes, or what is left of one under way. While it has room no segment is
@@ -58,12 +59,21 @@ public sealed partial class LogWriter
     /// <summary>Segments in the folder, the spare one not counted.</summary>
     public int Segments => _segments.Count;
 
+    internal ReplicaId Replica => _tail.Replica;
+
+    /// <summary>The least length of the current segment's file.</summary>
+    internal long ReservedBytes => _size;
+
+    /// <summary>The next segment; null until it exists.</summary>
+    internal SegmentMarker? Spare => _spare is null ? null : new(_created, _spareSize);
+
     private bool IsOutOfRoom => AwaitsSnapshot && (Written.Offset >= _size || BytesBeyondSize > _settings.RecordBytes);
 
     // Of the items that wait, so much finds no room in what the current segment has reserved.
     private long BytesBeyondSize => Math.Clamp(Written.Offset + BufferedBytes - _size, 0, BufferedBytes);
 
-    private bool IsPastSize => Written.Offset >= _size && _spare is not null && !_stopped;
+    private bool IsPastSize =>
+        (Written.Offset >= _size || Written.Segment == _retired) && _spare is not null && !_stopped;
 
     /// <summary>
     /// Deletes the segments before the one that <paramref name="replayFrom"/> is in. Only behind a published snapshot.
@@ -76,6 +86,23 @@ public sealed partial class LogWriter
             Delete(LogFormat.SegmentName(_segments[0]));
             _segments.RemoveAt(0);
         }
+    }
+
+    /// <summary>Has the current segment sealed early, and returns its number; null to try again later.</summary>
+    internal long? RetireSegment()
+    {
+        if (!CanWrite)
+            return null;
+        _retired = Written.Segment;
+        // The next one may be damaged too. Its creation ends in the rotation.
+        if (_spare is not null)
+        {
+            _spare.Dispose();
+            _spare = null;
+            Delete(LogFormat.SegmentName(_created));
+            CreateSegment(_created, _before);
+        }
+        return _retired;
     }
 
     // What was read may have been in the page cache only: it is synced before a segment says that the log ends behind

@@ -49,7 +49,11 @@ public sealed class SnapshotWriter : IDisposable
         _replica = tail.Replica;
         _older = [.. tail.Snapshots];
         _number = tail.NextSnapshot - 1;
+        Published = (_older.Max(static name => LogFormat.TrySnapshot(name, out var n) ? n : (long?)null) ?? 0, 0);
     }
+
+    /// <summary>The newest snapshot, or 0; and the first segment that it needs, if this process wrote it.</summary>
+    internal (long Number, long FirstSegment) Published { get; private set; }
 
     /// <summary>True from <see cref="Begin"/> until the snapshot is published, has failed or was abandoned.</summary>
     public bool IsActive => _creation is not null || _file is not null;
@@ -196,6 +200,7 @@ public sealed class SnapshotWriter : IDisposable
             Delete(name);
         _log.Truncate(ReplayFrom);
         _log.Counters.Snapshots++;
+        Published = (_number, ReplayFrom.Segment);
         _log.Counters.LastSnapshotBytes = _offset;
     }
 

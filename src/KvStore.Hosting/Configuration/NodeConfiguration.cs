@@ -90,7 +90,7 @@ internal static class NodeConfiguration
             "kv.gateway.write-timeout",
             "kv.gateway.tcp-keepalive",
             "kv.limits.subscriber-soft-time",
-            "kv.log.fsync-interval", "kv.backup.interval",
+            "kv.log.fsync-interval", "kv.log.scrub-interval", "kv.backup.interval",
             "kv.anti-entropy.interval",
             "kv.anti-entropy.pause",
             "kv.clock.max-drift", "kv.clock.step-delay",

@@ -124,6 +124,10 @@ internal sealed class NodeInstruments : IDisposable
             "Total time spent in log fsync calls.");
         Counter("snapshots", "Snapshots completed.", static s => s.Log.Snapshots);
         Counter("snapshot.failures", "Snapshots that failed.", static s => s.Log.FailedSnapshots);
+        Counter("scrub.passes", "Background checks of the data files.", static s => s.Log.Scrub.Passes);
+        Counter("scrub.checked", "Bytes verified by background checks.", static s => s.Log.Scrub.CheckedBytes, "By");
+        Counter("scrub.findings", "Background checks that found damage.", static s => s.Log.Scrub.Findings);
+        Gauge("scrub.damaged", "1 until a damaged file is replaced.", static s => s.Log.Scrub.IsDamaged ? 1 : 0);
         Gauge("set.aside.backups", "Backups of data set aside by a rebuild.", static s => s.Log.SetAsideBackups.Count);
         Gauge("backup.interval", "Time between scheduled backups; 0 without a schedule.", static s =>
             s.Backups.IntervalSeconds, "s");

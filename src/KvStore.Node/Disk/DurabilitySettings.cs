@@ -35,6 +35,9 @@ public sealed record DurabilitySettings
     /// </summary>
     public long SnapshotAfterBytes { get; init; } = 64L * 1024 * 1024;
 
+    /// <summary>How often the files are checked in the background; zero for never.</summary>
+    public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromHours(12);
+
     /// <summary>Start from a damaged log by dropping what is damaged and everything behind it.</summary>
     public bool AcceptDamage { get; init; }
 }

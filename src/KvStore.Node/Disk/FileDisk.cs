@@ -1,5 +1,6 @@
 using KvStore.Core;
 using KvStore.Core.Log;
+using KvStore.Core.Log.Scrubbing;
 using KvStore.Core.Replication.Messages;
 using KvStore.Loop;
 using Microsoft.Win32.SafeHandles;
@@ -284,6 +285,9 @@ public sealed class FileDisk : IDisk
         {
             case Hint hint:
                 WriteAtomically(hint.Name, hint.Bytes);
+                return null;
+            case FileCheck check:
+                check.Step(name => OpenFile.ForCheck(check, OpenHandle(name, FileMode.Open)));
                 return null;
             case CreateFile create:
                 return Create(create);

@@ -1,4 +1,5 @@
 using KvStore.Core.Log;
+using KvStore.Core.Log.Scrubbing;
 using Microsoft.Win32.SafeHandles;
 
 namespace KvStore.Node.Disk;
@@ -24,6 +25,9 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
 
     /// <summary>A log that grows by this much between two syncs would soon fill the page cache.</summary>
     internal const int LargeSyncBytes = 16 * 1024 * 1024;
+
+    /// <summary>The kernel drops only whole runs of cached pages, which are up to this long.</summary>
+    private const int FolioBytes = 2 * 1024 * 1024;
 
     private static readonly byte[] Zeros = new byte[ZeroBytes];
 
@@ -52,6 +56,14 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
     public long Length => RandomAccess.GetLength(handle);
 
     private bool IsSyncedOften => Math.Max(_bytesOfLastSync, _bytesSinceSync) <= SmallSyncBytes;
+
+    /// <summary>Has the check's next slice come from the device. The pages that the log still writes stay.</summary>
+    public static OpenFile ForCheck(FileCheck check, SafeFileHandle file)
+    {
+        SystemCalls.DisableReadAhead(file);
+        SystemCalls.DropCached(file, Math.Min(check.End, check.Offset + check.SliceBytes + FolioBytes));
+        return new(check.Name, file);
+    }
 
     /// <inheritdoc/>
     public int Read(long offset, Span<byte> destination)

@@ -11,6 +11,7 @@ internal static partial class SystemCalls
 {
     private const int LockExclusiveNow = 2 | 4; // LOCK_EX | LOCK_NB
     private const int NotSupported = 95;
+    private const int RandomReads = 1; // POSIX_FADV_RANDOM
     private const int NotNeeded = 4; // POSIX_FADV_DONTNEED
 
     /// <summary>See random(4).</summary>
@@ -70,6 +71,13 @@ internal static partial class SystemCalls
     {
         if (OperatingSystem.IsLinux())
             _ = posix_fadvise(file, 0, end, NotNeeded);
+    }
+
+    /// <summary>Asks Linux to read only the requested bytes through this handle.</summary>
+    public static void DisableReadAhead(SafeFileHandle file)
+    {
+        if (OperatingSystem.IsLinux())
+            _ = posix_fadvise(file, 0, 0, RandomReads);
     }
 
     /// <summary>Creates a hard link; false where the system cannot.</summary>

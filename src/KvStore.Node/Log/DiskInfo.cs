@@ -7,7 +7,8 @@ namespace KvStore.Node.Log;
 internal static class DiskInfo
 {
     public static PersistenceInfo Summarize(
-        WriteAheadLog log, Snapshotter? snapshots, SetAsideBackups setAside, long changes) => new()
+        WriteAheadLog log, Snapshotter? snapshots, BackgroundScrub? scrub, SetAsideBackups setAside, long changes) =>
+        new()
         {
             HasLog = true,
             LogFailure = log.Writer?.BlockedBy,
@@ -22,6 +23,7 @@ internal static class DiskInfo
             SyncTime = log.SyncTime,
             Snapshots = log.Writer?.Counters.Snapshots ?? 0,
             FailedSnapshots = log.Writer?.Counters.SnapshotsFailed ?? 0,
+            Scrub = scrub?.Info ?? default,
             SetAsideBackups = setAside.Paths,
             SetAsideFailure = setAside.Failure,
         };

@@ -30,6 +30,7 @@ internal sealed class StoreDisk : IStoreLog
 
     // Null until recovery has finished.
     private Snapshotter? _snapshots;
+    private BackgroundScrub? _scrub;
 
     private StoreDisk(
         IDisk disk,
@@ -81,7 +82,7 @@ internal sealed class StoreDisk : IStoreLog
 
     public long LastSnapshotMs => _snapshots?.PublishedAtMs ?? 0;
 
-    public PersistenceInfo Info => DiskInfo.Summarize(Log, _snapshots, _setAside, _replica.Status.Changes);
+    public PersistenceInfo Info => DiskInfo.Summarize(Log, _snapshots, _scrub, _setAside, _replica.Status.Changes);
 
     /// <summary>
     /// Returns the log on a disk, or <see cref="NoLog"/> if there is no disk. Recovery reports its progress from 0
@@ -127,6 +128,7 @@ internal sealed class StoreDisk : IStoreLog
         _repair.Tick(Log);
         _setAside.Tick();
         Log.Writer?.Tick();
+        _scrub?.Tick();
         if (Log.TakeReading() is { } reading)
             _replica.Disks.Observe(reading with { HasUnreadSync = Volatile.Read(ref _unreadSyncs) > 0 });
     }
@@ -180,6 +182,7 @@ internal sealed class StoreDisk : IStoreLog
         if (Log.Writer is { } writer)
             DiskInfo.AppendLog(info, writer, _snapshots!);
         info.Field("replies_held", repliesHeld);
+        _scrub?.AppendInfo(info);
         _setAside.AppendInfo(info);
         DiskInfo.AppendRecovery(info, Recovery);
     }
@@ -203,11 +206,14 @@ internal sealed class StoreDisk : IStoreLog
         _operatorLog.Recovered(report, Recovery.Duration, _settings.Folder, _disk is FileDisk { WasUsed: true });
         var writer = Log.Open(tail);
         var schedule = new SnapshotSchedule(_disk, _settings, _replica, writer, report.LogBytes);
-        _snapshots = new(new(_disk, writer, tail), schedule, writer, _replica, _operatorLog, _time, _timers!)
+        var file = new SnapshotWriter(_disk, writer, tail);
+        _snapshots = new(file, schedule, writer, _replica, _operatorLog, _time, _timers!)
         {
             Latency = Log.Latency,
             Calls = Log.Calls,
         };
+        var scrubIntervalMs = (long)_settings.ScrubInterval.TotalMilliseconds;
+        _scrub = new(new(_disk, writer, file, scrubIntervalMs), _snapshots, _replica, _operatorLog);
         // A snapshot removes the skipped damage from the folder before anything builds on what is left.
         if (report.AcceptedDamage)
             _snapshots.Request();
@@ -217,7 +223,7 @@ internal sealed class StoreDisk : IStoreLog
     private void OnDone(DiskDone done)
     {
         Interlocked.Add(ref _unreadSyncs, done.Request is SyncFile ? -1 : 0);
-        if (_setAside.OnDone(done) || Log.Writer is not { } writer)
+        if (_setAside.OnDone(done) || Log.Writer is not { } writer || _scrub!.OnDone(done))
             return;
         Log.Calls.Begin();
         var isKnown = writer.OnDone(done) || _snapshots!.OnDone(done);

@@ -126,6 +126,12 @@ public static class Concerns
     private static IEnumerable<Concern> OfLimits(NodeStatus status)
     {
         var (data, clients) = (status.Data, status.Clients);
+        if (status.Log.Scrub is { IsDamaged: true } scrub)
+            yield return new("disk", $"a data file is damaged ({scrub.LastDamage})",
+                "keep this node running, with free disk space, until its new snapshot has replaced the file");
+        else if (status.Log.Scrub.LastDamage is { } damage)
+            yield return new("disk", $"a new snapshot has replaced a damaged file ({damage})",
+                "check the disk, and that no other program changes the data folder") { IsAdvice = true };
         if (status.SnapshotFailure is { } failure)
             yield return new("disk", $"the last snapshot failed, and the log grows until one succeeds: {failure}",
                 "resolve that, and run BGSAVE", "snapshot");

@@ -166,6 +166,11 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     public void SnapshotFailed(string why) =>
         log.Error("the snapshot failed: {0}; the log cannot be compacted until a snapshot succeeds", why);
 
+    public void FileDamaged(string damage) => log.Error(
+        "a data file is damaged ({0}): writing a new snapshot from memory; do not stop this node until then", damage);
+
+    public void FileReplaced() => log.Warning("a new snapshot has replaced the damaged file; check the disk");
+
     /// <summary>Says so when the log can't be written, and when it can again.</summary>
     public void Blocked(string? refusal)
     {

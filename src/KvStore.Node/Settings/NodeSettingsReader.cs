@@ -182,6 +182,7 @@ internal static class NodeSettingsReader
         FsyncInterval = TimeSpan.FromMilliseconds(Milliseconds(config, "kv.log.fsync-interval", 10)),
         SegmentBytes = Bytes(config, "kv.log.segment", 1 << 20, 1 << 30),
         SnapshotAfterBytes = Bytes(config, "kv.log.snapshot-after", 1 << 20, int.MaxValue),
+        ScrubInterval = TimeSpan.FromMilliseconds(Milliseconds(config, "kv.log.scrub-interval", 0, int.MaxValue)),
         AcceptDamage = config.ReadSwitch("kv.log.accept-damage"),
     };
 

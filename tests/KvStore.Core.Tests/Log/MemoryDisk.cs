@@ -1,4 +1,5 @@
 using KvStore.Core.Log;
+using KvStore.Core.Log.Scrubbing;
 
 namespace KvStore.Core.Tests.Log;
 
@@ -176,6 +177,9 @@ internal sealed class MemoryDisk : IDisk
                 create.Head.Span.CopyTo(bytes);
                 _files[create.Name] = new Content(bytes);
                 return Open(create.Name);
+            case FileCheck check:
+                check.Step(Open);
+                return null;
             case SyncFile sync:
                 Sync((OpenFile)sync.File);
                 return null;
