@@ -1,3 +1,5 @@
+using KvStore.Commands.Views.Health;
+
 namespace KvStore.Commands.Views;
 
 /// <summary>What INFO and metrics tell of log and snapshots.</summary>
@@ -47,6 +49,9 @@ public sealed record PersistenceInfo
 
     /// <summary>The paths of the backups in which the node has set discarded data aside.</summary>
     public IReadOnlyList<string> SetAsideBackups { get; init; } = [];
+
+    /// <summary>The cause and remedy of each such backup.</summary>
+    public IReadOnlyList<Concern> SetAsideConcerns { get; init; } = [];
 
     /// <summary>Why such a backup can't be written at the moment; null if none is failing.</summary>
     public string? SetAsideFailure { get; init; }

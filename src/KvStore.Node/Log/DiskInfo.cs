@@ -25,6 +25,7 @@ internal static class DiskInfo
             FailedSnapshots = log.Writer?.Counters.SnapshotsFailed ?? 0,
             Scrub = scrub?.Info ?? default,
             SetAsideBackups = setAside.Paths,
+            SetAsideConcerns = setAside.Concerns,
             SetAsideFailure = setAside.Failure,
         };
 

@@ -48,8 +48,12 @@ internal sealed class NoLog(IDisk? disk = null, SetAsideBackups? setAside = null
     public long LastSnapshotMs => 0;
 
     /// <inheritdoc/>
-    public PersistenceInfo Info =>
-        new() { SetAsideBackups = setAside?.Paths ?? [], SetAsideFailure = setAside?.Failure };
+    public PersistenceInfo Info => new()
+    {
+        SetAsideBackups = setAside?.Paths ?? [],
+        SetAsideConcerns = setAside?.Concerns ?? [],
+        SetAsideFailure = setAside?.Failure,
+    };
 
     /// <summary>Returns one that creates a folder when it has something to set aside.</summary>
     public static NoLog WithFolder(string folder, Replica replica, SetAsideLog log, IActorRef store)

@@ -1,8 +1,10 @@
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Health;
 using KvStore.Core.Backup;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Returning;
 using KvStore.Node.Polling;
 using KvStore.Node.Reporting;
 
@@ -26,11 +28,16 @@ internal sealed class SetAsideBackups(
 
     private readonly Reminder _nextStep = new(store, SetAsideStep.Instance);
     private SetAsideWriter? _writer;
+    private CreateFile? _marker;
+    private IReadOnlyList<string> _files = [];
     private long _retryAtMs;
     private long? _listAtMs = 0;
 
     /// <summary>The paths of the backups in the data folder.</summary>
     public IReadOnlyList<string> Paths { get; private set; } = [];
+
+    /// <summary>The cause and remedy of each.</summary>
+    public IReadOnlyList<Concern> Concerns => Paths.Count == 0 ? [] : [.. Paths.Select(ConcernOf)];
 
     /// <summary>Why the last attempt failed; null if it did not.</summary>
     public string? Failure { get; private set; }
@@ -44,13 +51,16 @@ internal sealed class SetAsideBackups(
     public void Tick()
     {
         if (replica.ElapsedMs >= _listAtMs)
+        {
             List();
+            log.Remind(Concerns);
+        }
         if (_writer is not null || replica.ElapsedMs < _retryAtMs)
             return;
         if (replica.Returns.MustSetAside)
             SetAside();
         else if (replica.Returns.UnsavedReturn is { } held)
-            _writer = new(disk, replica, NameOf(held.Item), held);
+            Begin(NameOf(held.Item), SetAsideCause.Of(held.Item.Obstacle), held);
     }
 
     /// <summary>Writes the next part of the backup.</summary>
@@ -63,7 +73,9 @@ internal sealed class SetAsideBackups(
     /// <summary>Takes a completion of the disk; false if it is another writer's.</summary>
     public bool OnDone(DiskDone done)
     {
-        if (_writer?.OnDone(done) != true)
+        if (ReferenceEquals(done.Request, _marker))
+            done.File?.Dispose();
+        else if (_writer?.OnDone(done) != true)
             return false;
         Continue();
         return true;
@@ -74,7 +86,10 @@ internal sealed class SetAsideBackups(
     {
         info.Field("set_aside_backups", Paths.Count);
         for (var i = 0; i < Paths.Count; i++)
+        {
             info.Field($"set_aside_backup{i}", Paths[i]);
+            info.Field($"set_aside_cause{i}", CauseOf(Paths[i]).Name);
+        }
         info.Field("set_aside_error", Failure ?? "");
     }
 
@@ -92,8 +107,21 @@ internal sealed class SetAsideBackups(
         if (Failure is null && Paths.Contains(Path.Combine(folder, name), StringComparer.Ordinal))
             replica.Returns.CompleteSetAside();
         else
-            _writer = new(disk, replica, name, held: null);
+            Begin(name, SetAsideCause.Of(replica.Administration.RebuildCause), held: null);
     }
+
+    // The cause comes first, so that a restart finds it. If it can't be stored, the remedy is the cautious one.
+    private void Begin(string name, SetAsideCause cause, HeldReturn? held)
+    {
+        if (IsBackup(name))
+            disk.Submit(_marker = new(cause.MarkerOf(name), ReadOnlyMemory<byte>.Empty, ReserveBytes: 0));
+        _writer = new(disk, replica, name, held);
+    }
+
+    private SetAsideCause CauseOf(string path) => SetAsideCause.Find(Path.GetFileName(path), _files);
+
+    private Concern ConcernOf(string path) =>
+        CauseOf(path).ToConcern(path, replica.Administration.Gateway, replica.Groups.IsActive);
 
     private void Continue()
     {
@@ -120,8 +148,9 @@ internal sealed class SetAsideBackups(
                 replica.Returns.Release(held);
             else
                 replica.Returns.CompleteSetAside();
-            log.Written(Path.Combine(folder, written.Name), written.Entries, written.Held?.Item.Obstacle);
             List();
+            var path = Path.Combine(folder, written.Name);
+            log.Written(path, written.Entries, ConcernOf(path), written.Held?.Item.Obstacle);
         }
     }
 
@@ -130,15 +159,20 @@ internal sealed class SetAsideBackups(
         _listAtMs = replica.ElapsedMs + IntervalMs;
         try
         {
-            Paths = [.. disk.Files.Where(IsBackup).Select(name => Path.Combine(folder, name))];
+            _files = disk.Files;
+            Paths = [.. _files.Where(IsBackup).Select(name => Path.Combine(folder, name))];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // The last list stands until the next attempt; the log reports a folder that is really unusable.
             return;
         }
-        if (Paths.Count == 0)
+        var orphans = _files.Where(name =>
+            SetAsideCause.BackupOf(name) is { } backup && !_files.Contains(backup, StringComparer.Ordinal)).ToList();
+        if (Paths.Count + orphans.Count == 0)
             _listAtMs = null;
-        log.Remind(Paths);
+        // Until then, a cause may still get its backup.
+        if (replica.Ready && _writer is null && replica.Returns.UnsavedReturn is null)
+            orphans.ForEach(name => disk.Submit(new DeleteFile(name)));
     }
 }

@@ -64,10 +64,8 @@ public static class Concerns
         if (status.Log.SetAsideFailure is { } error)
             yield return new("disk", $"this node can't set its data aside, and does not load until it can: {error}",
                 "check the data folder's free space and permissions");
-        foreach (var path in status.Log.SetAsideBackups)
-            yield return new("data", "data was set aside",
-                $"merge it back with kv restore --newer {path}, then delete that file",
-                "merge", Path.GetFileName(path));
+        foreach (var setAside in status.Log.SetAsideConcerns)
+            yield return setAside;
         if (status.AwaitedMajority is { } awaited)
             yield return new("ready", $"this node is not serving yet: {awaited}",
                 "start the other nodes, or check the seeds and the network");

@@ -1,3 +1,4 @@
+using KvStore.Commands.Views.Health;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 
@@ -10,10 +11,10 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
 
     private long _remindAtMs;
 
-    public void Written(string path, long entries, MergeObstacle? obstacle)
+    public void Written(string path, long entries, Concern concern, MergeObstacle? obstacle)
     {
         _remindAtMs = replica.ElapsedMs + ReminderIntervalMs;
-        log.Warning("set aside {0} entries in {1}; {2}", entries, path, Advice(path));
+        log.Warning("set aside {0} entries in {1}; {2}", entries, path, concern.Remedy);
         if (obstacle is { } known)
             log.Warning("they were not merged automatically, because {0}", Describe(known));
     }
@@ -30,13 +31,13 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
         replica.Returns.MustSetAside ? ", answers LOADING," : "");
 
     /// <summary>Names the backups at the start, and then once an hour.</summary>
-    public void Remind(IReadOnlyList<string> paths)
+    public void Remind(IReadOnlyList<Concern> concerns)
     {
-        if (paths.Count == 0 || replica.ElapsedMs < _remindAtMs)
+        if (concerns.Count == 0 || replica.ElapsedMs < _remindAtMs)
             return;
         _remindAtMs = replica.ElapsedMs + ReminderIntervalMs;
-        foreach (var path in paths)
-            log.Warning("set-aside data is waiting in {0}; {1}", path, Advice(path));
+        foreach (var concern in concerns)
+            log.Warning("{0}", concern.Text);
     }
 
     private static string Describe(MergeObstacle obstacle) => obstacle switch
@@ -48,13 +49,4 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
         MergeObstacle.MovedSlots => "slots have moved since",
         _ => "this node now belongs to a separately founded database",
     };
-
-    private string Advice(string path) =>
-        $"to merge it back: kv restore --newer {path}"
-        + (replica.Administration.Gateway is { Length: > 0 } gateway ? $" --at {gateway}; " : "; ")
-            + (replica.Groups.IsActive
-                ? "if slots moved while this node was away, their keys have new versions and need --merge instead, "
-                    + "which also overwrites later writes; "
-                : "")
-            + "then, or to drop it, delete the file";
 }

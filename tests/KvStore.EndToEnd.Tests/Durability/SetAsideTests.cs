@@ -80,6 +80,46 @@ public sealed class SetAsideTests
 
         await Eventually.AreTrueAsync(async () => await older.AskAsync("DBSIZE") == "200", () => older.Output);
         (await older.InfoAsync())["set_aside_backups"].ShouldBe("1");
+        await SetAsideRemedy.RunAsync(older.GatewayPort);
+        (await older.AskAsync("DBSIZE")).ShouldBe("300");
+    }
+
+    [Fact]
+    public async Task The_remedy_for_an_outdated_copy_restores_no_deleted_key_even_after_a_restart()
+    {
+        await using var cluster = await ClusterUnderTest.StartAsync(2);
+        var (first, node) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await WriteAsync(first, "old", 100);
+        await cluster.WaitUntilIdenticalAsync(keys: 100);
+        await node.KillAsync();
+        var folder = Path.Combine(node.DataFolder, node.Name);
+        var copy = Directory.CreateDirectory(folder + "-copy");
+        foreach (var file in new DirectoryInfo(folder).GetFiles())
+            file.CopyTo(Path.Combine(copy.FullName, file.Name));
+        node = await cluster.RestartAsync(node);
+        await cluster.WaitUntilReadyAsync();
+        await first.AskAllAsync(Enumerable.Range(0, 90).Select(static i => $"DEL old:{i}"));
+        await cluster.WaitUntilIdenticalAsync(keys: 10);
+        await UntilInfoAsync(first, "tombstones", "0");
+        await node.KillAsync();
+        Directory.Delete(folder, recursive: true);
+        copy.MoveTo(folder);
+        node = await cluster.RestartAsync(node);
+        await UntilInfoAsync(node, "set_aside_cause0", "outdated");
+        await cluster.WaitUntilIdenticalAsync(keys: 10);
+        await node.KillAsync();
+        node = await cluster.RestartAsync(node);
+        await UntilInfoAsync(node, "set_aside_cause0", "outdated");
+        await using var scratch = await NodeUnderTest.StartAsync("scratch");
+        await scratch.WaitUntilWritableAsync();
+
+        await SetAsideRemedy.RunAsync(node.GatewayPort, scratch);
+
+        (await scratch.AskAsync("DBSIZE")).ShouldBe("100");
+        await cluster.WaitUntilIdenticalAsync(keys: 10);
+        File.Delete((await node.InfoAsync())["set_aside_backup0"]);
+        await Eventually.AreTrueAsync(
+            () => Task.FromResult(Directory.GetFiles(folder, "cause-*") is []), () => node.Output);
     }
 
     [Fact]
@@ -103,6 +143,10 @@ public sealed class SetAsideTests
         await returned.WaitForLineAsync(static l => l.Contains("set aside 100 entries", StringComparison.Ordinal));
         await returned.WaitUntilWritableAsync();
 
+        await using var scratch = await NodeUnderTest.StartAsync("scratch");
+        await scratch.WaitUntilWritableAsync();
+        await SetAsideRemedy.RunAsync(returned.GatewayPort, scratch);
+        (await scratch.AskAsync("DBSIZE"), await majority.AskAsync("DBSIZE")).ShouldBe(("100", "0"));
         await KvAsync(majority, "restore", "--newer", (await returned.InfoAsync())["set_aside_backup0"]);
         (await majority.AskAsync("DBSIZE")).ShouldBe("100");
     }
@@ -132,6 +176,9 @@ public sealed class SetAsideTests
         (await node.AskAllAsync(Enumerable.Range(0, keys).Select(i => $"SET {prefix}:{i} v")))
             .ShouldAllBe(static reply => reply == "OK");
     }
+
+    private static Task UntilInfoAsync(NodeUnderTest node, string name, string value) => Eventually.AreTrueAsync(
+        async () => (await node.InfoAsync()).GetValueOrDefault(name) == value, () => node.Output);
 
     private static async Task KvAsync(NodeUnderTest node, params string[] arguments)
     {

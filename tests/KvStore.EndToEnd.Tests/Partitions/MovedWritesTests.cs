@@ -6,8 +6,6 @@ namespace KvStore.EndToEnd.Tests.Partitions;
 [Trait("Category", "Slow")]
 public sealed class MovedWritesTests
 {
-    private const string BackupField = "set_aside_backup0:";
-
     [NetworkFact]
     public async Task A_node_without_durability_sets_them_aside_and_a_merge_brings_them_to_the_new_owner()
     {
@@ -37,16 +35,7 @@ public sealed class MovedWritesTests
 
         alone.Output.ShouldContain("need --merge");
         (await majority.AskAsync("HEXISTS h old")).ShouldBe("1");
-        var backup = (await alone.AskAsync("INFO")).Split('\n', StringSplitOptions.TrimEntries)
-            .Single(static line => line.StartsWith(BackupField, StringComparison.Ordinal))[BackupField.Length..];
-        await KvAsync(cluster, "restore", "--merge", backup);
+        await SetAsideRemedy.RunAsync(6100, launcher: cluster.Network.LauncherOf(3));
         (await majority.AskAsync("HEXISTS h old\nHGET h new\nHLEN s\nEXISTS gone rewritten")).ShouldBe("0\nv\n1\n0");
-    }
-
-    private static async Task KvAsync(RoutedCluster cluster, params string[] arguments)
-    {
-        await using var kv =
-            ProductProcess.StartBy(cluster.Network.LauncherOf(1), "kv", [.. arguments, "--at", "6100"]);
-        (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
     }
 }

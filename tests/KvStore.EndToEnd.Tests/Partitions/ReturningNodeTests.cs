@@ -63,13 +63,10 @@ public sealed class ReturningNodeTests
                 && (await cluster.Nodes[0].AskAsync("FUNCTION LIST")).Contains("own", StringComparison.Ordinal),
             () => cluster.Nodes[0].Output);
         (await cluster.Nodes[0].AskAsync("LLEN todo\nEXISTS doing\nFUNCTION FLUSH")).ShouldBe($"{Count}\n0\nOK");
-        var backup = await FieldAsync(cluster.Nodes[2], "set_aside_backup0");
 
-        await using var kv = ProductProcess.StartBy(
-            cluster.Network.LauncherOf(1), "kv", ["restore", "--newer", backup, "--at", "6100"]);
+        var output = await SetAsideRemedy.RunAsync(6100, launcher: cluster.Network.LauncherOf(3));
 
-        (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
-        kv.Output.ShouldContain("function library own restored");
+        output.ShouldContain("function library own restored");
         await ShouldBeWholeAsync(cluster);
     }
 

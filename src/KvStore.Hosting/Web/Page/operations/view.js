@@ -21,7 +21,7 @@ function start(name, target, kind) {
 function taskCards() {
   const { rebalance, warnings, groups } = cluster;
   const card = (title, text, ...buttons) => panel(title, empty(text), h("div", { class: "buttons" }, buttons));
-  const setAside = warnings.filter(({ action }) => action === "merge");
+  const setAside = warnings.filter(({ problem }) => problem.startsWith("data was set aside"));
   return [
     card("Backup", "Download all keys as a file that kv restore reads.", start("backup")),
     card("Repair", "Compare the replicas of each group, and exchange what differs.", start("repair")),
@@ -37,8 +37,8 @@ function taskCards() {
     setAside.length > 0
       ? card(
           "Set-aside data",
-          "This node saved its data before it loaded another database.",
-          setAside.map(({ target }) => start("merge", target)),
+          setAside.map(({ target, text }) => `${target}: ${text}.`).join(" "),
+          setAside.filter(({ action }) => action === "merge").map(({ target }) => start("merge", target)),
         )
       : card("Set-aside data", "This node has none. It saves its data before it loads another database."),
   ];
