@@ -1,4 +1,5 @@
 using KvStore.Core.Log;
+using KvStore.Core.Log.Scrubbing;
 
 namespace KvStore.Simulator.Disk;
 
@@ -27,6 +28,8 @@ internal sealed partial class SimulatedDisk
             Sync(synced);
             return null;
         }
+        if (request is FileCheck check)
+            Check(mount, check);
         try
         {
             foreach (var step in StepsOf(request))
@@ -42,8 +45,18 @@ internal sealed partial class SimulatedDisk
         return request is CreateFile created ? new MountedFile(mount, created.Name, _folder.Find(created.Name)!) : null;
     }
 
+    // The scrubber itself ignores a file that a snapshot has deleted.
+    private void Check(DiskMount mount, FileCheck check)
+    {
+        check.Step(mount.Open);
+        if (check.Damage is { } damage && _folder.Find(check.Name) is not null
+            && Counters is { RottenBits: 0, Restores: 0 })
+            throw new InvalidOperationException($"The scrubber found damage that no fault explains: {damage}.");
+    }
+
     private IReadOnlyList<Action> StepsOf(DiskRequest request) => request switch
     {
+        FileCheck => [],
         CreateFile create => StepsOf(create),
         SyncFile { File: MountedFile file } => [() => Sync(file)],
         TrimFile { File: MountedFile file, Length: var length } => [() => Cut(file, length), () => Sync(file)],

@@ -109,6 +109,7 @@ internal sealed class PlanGenerator(long seed)
         FsyncInterval = TimeSpan.FromMilliseconds(_random.Next(50, 1_500)),
         SegmentBytes = Pick(32, 128, 512) * 1024,
         SnapshotAfterBytes = Pick(32, 256, 4096) * 1024,
+        ScrubInterval = TimeSpan.FromSeconds(5),
     };
 
     private LinkFaults Links()
