@@ -59,17 +59,36 @@ public sealed class DraftEffectTests : RoundSpec
         using var nodes = TestGroups.OfDefaultGroup(["n1", "n2"], null, static () => new TestScripts());
         nodes.Run(2_000);
         var (writer, reader) = (nodes.Connect("n1"), nodes.Connect("n1"));
-        var exists = $"SCRIPT EXISTS {reader.Lines("SCRIPT LOAD a", "SCRIPT LOAD b")}";
+        var exists = $"SCRIPT EXISTS {reader.Lines("SCRIPT LOAD a", "SCRIPT LOAD bb")}";
         writer.Lines("CONSISTENCY linearizable", "SET k v");
         nodes.Net.Loses = static (_, _, message) => message is Accept;
 
-        writer.Begin("MULTI", "INCR n", "SCRIPT FLUSH", "SCRIPT LOAD b", exists, "EXEC");
+        writer.Begin("MULTI", "INCR n", "SCRIPT FLUSH", "SCRIPT LOAD bb", exists, "EXEC");
         nodes.RunUntil(() => nodes["n1"].Replica.Quorum.Sequencer.HasTail);
         reader.Resp(exists).ShouldBe("*2 :1 :1");
         nodes.Net.Loses = static (_, _, _) => false;
 
         writer.AwaitLines().ShouldEndWith(" 0 1");
         reader.Resp(exists).ShouldBe("*2 :0 :1");
+    }
+
+    [Fact]
+    public void Before_protocol_17_the_leader_applies_the_definitions_at_its_commit()
+    {
+        using var nodes = TestGroups.OfDefaultGroup(settings: new() { ProtocolLimit = 16 }, "n1", "n2");
+        nodes.Run(2_000);
+        nodes["n1"].Turn(() => nodes["n1"].Replica.Definitions.PutIndexes(("index", "text")));
+        var writer = nodes.Connect("n2");
+        writer.Lines("CONSISTENCY linearizable", "SET k v");
+        nodes.Net.Loses = static (_, _, message) => message is Accept;
+
+        writer.Begin("MULTI", "FLUSHALL", "EXEC");
+        nodes.RunUntil(() => nodes["n1"].Replica.Quorum.Sequencer.HasTail);
+        nodes.Hosts.ShouldAllBe(static host => host.Replica.Definitions.Current.HasIndexes);
+        nodes.Net.Loses = static (_, _, _) => false;
+
+        writer.AwaitLines().ShouldBe("OK QUEUED OK");
+        nodes.Hosts.ShouldAllBe(static host => !host.Replica.Definitions.Current.HasIndexes);
     }
 
     private TestClient Propose<TLost>(string commands)

@@ -59,6 +59,25 @@ public sealed class LevelTests : IDisposable
         Ask("n3", "linearizable", "MULTI", "FT.AGGREGATE i * WITHCURSOR", "EXEC").ShouldContain("not supported");
     }
 
+    [Fact]
+    public void An_uncommitted_flush_keeps_the_index_and_its_cursors()
+    {
+        var first = Ask("n1", "linearizable", "HSET b t y", "FT.AGGREGATE i * SORTBY 1 @t WITHCURSOR COUNT 1");
+        CutOff("n1");
+        _cluster.Connect("n1", "linearizable").Begin("MULTI", "FLUSHALL", Keys, "EXEC");
+        _cluster.Run(300);
+        Ask("n1", "one", Keys).ShouldBe("2 a b");
+        Ask("n1", "one", $"FT.CURSOR READ i {first.Split(' ')[^1]}").ShouldContain("t y");
+    }
+
+    [Fact]
+    public void A_transaction_queries_the_index_that_it_creates()
+    {
+        Ask("n3", "linearizable", "MULTI", "FLUSHALL", "FT.CREATE j SCHEMA t TAG", "FT.ALIASADD i j", "HSET b t x",
+            Keys, "EXEC").ShouldEndWith("OK OK OK 1 1 b");
+        Ask("n2", "linearizable", "FT._LIST", Keys).ShouldBe("j 1 b");
+    }
+
     public void Dispose() => _cluster.Dispose();
 
     private string Ask(string node, string level, params string[] lines) =>
