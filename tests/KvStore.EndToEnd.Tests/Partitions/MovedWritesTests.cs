@@ -35,7 +35,7 @@ public sealed class MovedWritesTests
 
         alone.Output.ShouldContain("need --merge");
         (await majority.AskAsync("HEXISTS h old")).ShouldBe("1");
-        await SetAsideRemedy.RunAsync(6100, launcher: cluster.Network.LauncherOf(3));
+        await SetAsideRemedy.RunAsync(6100, launcher: cluster.Network.LauncherOf(1));
         (await majority.AskAsync("HEXISTS h old\nHGET h new\nHLEN s\nEXISTS gone rewritten")).ShouldBe("0\nv\n1\n0");
     }
 }

@@ -73,8 +73,9 @@ public sealed class LevelTests : IDisposable
     [Fact]
     public void A_transaction_queries_the_index_that_it_creates()
     {
-        Ask("n3", "linearizable", "MULTI", "FLUSHALL", "FT.CREATE j SCHEMA t TAG", "FT.ALIASADD i j", "HSET b t x",
-            Keys, "EXEC").ShouldEndWith("OK OK OK 1 1 b");
+        _cluster.Connect("n3", "linearizable")
+            .Resp("MULTI", "FLUSHALL", "FT.CREATE j SCHEMA t TAG", "FT.ALIASADD i j", "HSET b t x", Keys, "EXEC")
+            .ShouldEndWith(":1 $1 b");
         Ask("n2", "linearizable", "FT._LIST", Keys).ShouldBe("j 1 b");
     }
 
