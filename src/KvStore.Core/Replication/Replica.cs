@@ -210,6 +210,7 @@ public sealed partial class Replica : IDisposable
         Upgrades.FollowPeers();
         _life.Tick();
         _absent.Tick();
+        Returns.Tick();
         _peers.Guard.Check();
         _stream.Tick();
         _stream.Backfills.RequestAll();

@@ -91,6 +91,24 @@ public sealed unsafe partial class Keyspace
         return outcome;
     }
 
+    /// <summary>
+    /// The deadline that a renewal written at a time replaces, also if it has passed since, and the version of the
+    /// key's last write or renewal. Null if nothing shows it.
+    /// </summary>
+    internal (long Ms, VersionStamp SetBy)? DeadlineOfKey(ReadOnlySpan<byte> key, long atMs)
+    {
+        var place = Find(key, out var partition);
+        var members = partition.MembersOf(place.Key);
+        var own = place.Exists ? place.Read(_codec) : default;
+        var rule = members.Rule;
+        var setBy = own.Version > rule.Version ? own.Version : rule.Version;
+        if (members.VisibleAt(atMs) is { Exists: true } set)
+            return (members.ExpiresAtMs(set), setBy);
+        if (place.Exists && own.Kind != EntryKind.Deleted && !members.WithValues.Exists)
+            return (rule.DeadlineOf(own.Version, own.ExpiresAtMs), setBy);
+        return rule.Exists ? (rule.DeadlineMs, setBy) : null;
+    }
+
     internal PackedBuilder CreateBuilder() => new(_codec);
 
     /// <summary>Whether a key has no entry of any kind, and nobody needs to see its members one by one.</summary>

@@ -145,6 +145,10 @@ public readonly ref struct StorageKey
         return WritePrefix(database, key, type, buffer);
     }
 
+    /// <summary>False, without parsing, unless a name has the tag of a key's or field's deadline entry.</summary>
+    internal static bool MayNameDeadline(ReadOnlySpan<byte> name) =>
+        IsMarked(name) && TypeOf(name[1]) >= KeyTypes.FieldDeadline;
+
     private static KeyType TypeOf(byte tag) => KeyType.String + (byte)(tag >> TypeShift);
 
     private int WriteMarked(Span<byte> destination)

@@ -37,6 +37,7 @@ public sealed class LogItemTests
         new HeldWritesItem(2, new byte[] { 1, 2, 3 }),
         new ReturnItem(new(5), 3, Vector, VersionVector.Empty, ReturnPhase.Saving, MergeObstacle.Flush),
         new AcknowledgedItem(new(5), Vector, NeedsValues: true, Tail: null),
+        new RenewalsItem(Vector, [new(1, new(2, new(3)), new(4, new(5)), 6)]),
     ];
 
     [Theory]
@@ -61,6 +62,7 @@ public sealed class LogItemTests
             .ShouldBe("2DB443E28B3DC63C", "since format 5");
         Convert.ToHexString(Encode(items[19])).ShouldBe("13D2040000000000006300000000000000", "since format 6");
         Convert.ToHexString(Encode(items[20])).ShouldBe("1CD2040000000000006300000000000000", "since protocol 16");
+        Convert.ToHexString(SHA256.HashData(Encode(items[24])))[..16].ShouldBe("FDA1E3BB30ED3854", "protocol 17");
     }
 
     [Theory]

@@ -13,7 +13,6 @@ public static class SavedPlanTests
     private static readonly Dictionary<string, string> Allowed = new()
     {
         ["a-merged-write-may-replace-a-collected-key"] = "a merged write replaced a collected key",
-        ["a-returned-string-loses-to-later-fields"] = "a merge brought back a renewed key",
         ["a-crash-loop-behind-a-broken-link-does-not-stop-collection"] =
             "a crash or a second rebuild interrupted a return",
         ["a-slow-disk-beside-a-crash-loop-does-not-stop-collection"] =

@@ -13,7 +13,8 @@ namespace KvStore.Simulator.Checks.Answers;
 /// <summary>
 /// When a replica that the voters forgot serves again, it has every value and deletion that the majority lacked, unless
 /// a later write has replaced it. A file does not count, except where versions cannot decide. The merge removes nothing
-/// that the replica showed, and brings back nothing that the majority had received.
+/// that the replica showed, and brings back nothing that the majority had received, unless a deadline that the
+/// majority knew has passed. It is one atomic write.
 /// </summary>
 internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
 {
@@ -79,6 +80,8 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         }
         Checked();
         View.Coverage.Hit("write merged on a return");
+        if (process.LastMerged is { First: > 1 } rest && rest.Origin == written.Origin)
+            Fail($"{machine} has merged in several writes, one of which begins at {rest.First}");
         var shown = open.Shown[Covering.KeyOf(written.Key)];
         if (written.Kind == RecordKind.Deleted)
         {
@@ -87,17 +90,18 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             if (removed is not null)
                 Fail($"{machine} showed {removed}, and its return removes that: {written}");
         }
-        else if (!Omit(TypeOf(written) == KeyType.Chunks ? "merged chunks" : null))
+        else if (TypeOf(written) == KeyType.Chunks)
+        {
+            var isChanged = shown.Any(value => !HasReceived(process.LastReplica!, value));
+            if (!Omit(isChanged ? "merged chunks" : null) && open.Stored.TryGetValue(written.Key, out var chunk))
+                CheckRestored(machine, process.LastReplica!, open, chunk);
+        }
+        else
         {
             var original = open.Stored.GetValueOrDefault(written.Key);
             if (original?.ValueHash != written.ValueHash)
                 Fail($"{machine} has merged {written}, but had {original}");
-            if (process.LastReplica!.Status.Vector()[original.Origin].Number >= original.Number)
-            {
-                FailUnless(
-                    WritesOf(written).Exists(IsDeadline) ? "a merge brought back a renewed key" : null,
-                    $"{machine} has brought back {original}, which the majority had received");
-            }
+            CheckRestored(machine, process.LastReplica!, open, original);
         }
     }
 
@@ -138,6 +142,39 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         && (later.Key == value.Key || TypeOf(later) == KeyType.None
             || (TypeOf(value) == KeyType.None && later.Kind == RecordKind.Value));
 
+    private static bool HasReceived(Replica loaded, Written written) =>
+        loaded.Status.Vector()[written.Origin].Number >= written.Number;
+
+    private void CheckRestored(Machine machine, Replica replica, Return open, Written original)
+    {
+        if (!HasReceived(replica, original))
+            return;
+        var field = StorageKey.Parse(Encoding.Latin1.GetBytes(original.Key)).As(KeyTypes.FieldDeadline);
+        var fieldName = Encoding.Latin1.GetString(field.ToArray());
+        var known = WritesOf(original).FindAll(w => w.Origin != replica.Incarnation && HasReceived(replica, w));
+        var ofKey = SinceShared(known.FindAll(static w => TypeOf(w) == KeyTypes.Expiry))
+            .Select(w => (w?.Rule ?? default).DeadlineOf(original.Version, original.ExpiresAtMs));
+        var ofField = SinceShared(known.FindAll(w => w.Key == fieldName && w.Version > original.Version))
+            .Select(static w => w?.ExpiresAtMs ?? 0);
+        // A renewed field is written again also if it is still there.
+        var isKept = open.Stored.ContainsKey(fieldName) && !known.Exists(later => Replaces(later, original));
+        if (!isKept && !ofKey.Concat(ofField).Any(ms => ms != 0 && ms <= View.LatestClockMs))
+            Fail($"{machine} has brought back {original}, which the majority had received and cannot have expired");
+
+        // The last deadline that both sides had, or null for none, and the majority's later ones.
+        IEnumerable<Written?> SinceShared(List<Written> deadlines)
+        {
+            var shared = deadlines.Where(w => w.Number <= open.Shared[w.Origin].Number).MaxBy(static w => w.Version);
+            return [shared, .. deadlines.Where(w => shared is null || w.Version > shared.Version)];
+        }
+    }
+
+    // A renewal may write a value again, which does not make it a new one.
+    private bool IsRewritten(Written value, VersionVector theirs) => value.Kind == RecordKind.Value
+        && WritesOf(value).Exists(old => old.Key == value.Key && old.ValueHash == value.ValueHash
+            && old.Version < value.Version && old.Number <= theirs[old.Origin].Number
+            && View.Keys.Of(old.Key).DeadlinesOf(old).Any(static ms => ms != 0));
+
     private Return Begin(Machine machine, Replica replica)
     {
         var (registry, keyspace) = (replica.Status.Registry, NodeInspection.KeyspaceOf(replica));
@@ -163,6 +200,7 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
             held.Id, replica.Status.ReplicaId, registry.Generation, DiskPast.Of(machine), stored,
             shown.ToLookup(static w => Covering.KeyOf(w.Key), StringComparer.Ordinal), owed, values)
         {
+            Shared = _applied[machine],
             IsOnly = replica.Returns.Held.All.Count == 1,
             Obstacle = held.Obstacle switch
             {
@@ -184,7 +222,8 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         var keyspace = NodeInspection.KeyspaceOf(replica);
         return open.Owed.Find(owed => owed.Kind == RecordKind.Deleted
             ? WritesOf(owed).Exists(old => Replaces(owed, old) && !IsDeadline(old) && Has(old, isCopy: false))
-            : !Has(owed, isCopy: true) && !MayHaveExpired(owed) && replica.Data.FlushVersion < owed.Version
+            : !IsRewritten(owed, replica.Status.Vector())
+                && !Has(owed, isCopy: true) && !MayHaveExpired(owed) && replica.Data.FlushVersion < owed.Version
                 && !WritesOf(owed).Exists(later => Replaces(later, owed) && !IsOwnMerge(later)));
 
         bool IsOwnMerge(Written written) => written.IsMerged && View.Origins[written.Origin].Machine == machine;
@@ -216,6 +255,9 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
     {
         /// <summary>False if the replica merges the writes of another return too.</summary>
         public bool IsOnly { get; set; }
+
+        /// <summary>Mutations that the replica is known to have had before it rebuilt.</summary>
+        public required VersionVector Shared { get; init; }
 
         /// <summary>The excuse for a file instead of a merge, if versions cannot decide.</summary>
         public string? Obstacle { get; init; }

@@ -110,14 +110,18 @@ internal static class ConflictCommands
 
     private static void WriteVersion(ref readonly CommandContext context, string field, VersionStamp version)
     {
-        context.Reply.Field(field, context.Replica.Status.NameOf(version.Incarnation));
+        context.Reply.Field(field, NameOf(in context, version));
         context.Reply.Field(field + "-version", version.ToString());
     }
 
+    // A key that a return has restored won over no known write.
+    private static string NameOf(ref readonly CommandContext context, VersionStamp version) =>
+        version == VersionStamp.None ? "expiry-or-deletion" : context.Replica.Status.NameOf(version.Incarnation);
+
     private static void WriteLine(ref readonly CommandContext context, Conflict conflict)
     {
-        var winner = context.Replica.Status.NameOf(conflict.Winner.Incarnation);
-        var loser = context.Replica.Status.NameOf(conflict.Loser.Incarnation);
+        var winner = NameOf(in context, conflict.Winner);
+        var loser = NameOf(in context, conflict.Loser);
         var kind = conflict.IsPossible ? "possible" : "conflict";
         var line = Encoding.UTF8.GetBytes(
             $"{DateTimeOffset.FromUnixTimeMilliseconds(conflict.AtMs):yyyy-MM-ddTHH:mm:ss.fffZ} {kind} {winner} over {loser} ");

@@ -9,6 +9,9 @@ namespace KvStore.Core.Replication.Context;
 /// </summary>
 internal sealed class Watermark(ReplicaContext context)
 {
+    /// <summary>The origin of a version that stands for everything collected up to its clock.</summary>
+    public static IncarnationId CollectedOrigin => new(ulong.MaxValue);
+
     /// <summary>What every registered replica had synced.</summary>
     public VersionVector Collected { get; private set; } = VersionVector.Empty;
 
@@ -44,7 +47,7 @@ internal sealed class Watermark(ReplicaContext context)
     /// <summary>The version up to which deletions may have left no entry.</summary>
     public VersionStamp Absent(VersionStamp flushVersion)
     {
-        var collected = Clock == 0 ? VersionStamp.None : new VersionStamp(Clock, new IncarnationId(ulong.MaxValue));
+        var collected = Clock == 0 ? VersionStamp.None : new VersionStamp(Clock, CollectedOrigin);
         return collected > flushVersion ? collected : flushVersion;
     }
 }

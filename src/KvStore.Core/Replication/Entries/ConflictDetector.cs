@@ -33,10 +33,23 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
     {
         if (keyspace.LastKeyHasSeveralSets)
             NoteTypeConflict(record, isPossible: false);
+        if (record.Replaced == record.Version && record.Kind == RecordKind.Value)
+            NoteRestored(record);
         if (previous <= record.Replaced || IsDeadline(record.Key))
             return;
         context.Counters.Conflicts++;
         AddOverwrite(record, previous, isPossible: false);
+    }
+
+    /// <summary>
+    /// A return has restored a key or field, which may have been deleted before its deadline. The first mutation says
+    /// so by naming its own version as the one that it replaced.
+    /// </summary>
+    public void NoteRestored(in EntryRecord record)
+    {
+        context.Counters.PossibleConflicts++;
+        var values = (ConflictValue.Of(record.Entry), new ConflictValue(Start: null, Length: 0, IsDeletion: true));
+        Journal.Add(record.Key, record.Version, VersionStamp.None, context.NowMs, isPossible: true, values);
     }
 
     /// <summary>A mutation has lost to what is here.</summary>

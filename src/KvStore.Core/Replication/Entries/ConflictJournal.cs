@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Entries;
 /// <param name="Key">The key, or its beginning.</param>
 /// <param name="IsCut">The key is longer than <see cref="ConflictJournal.MaxKeyBytes"/>.</param>
 /// <param name="Winner">The version that the key has.</param>
-/// <param name="Loser">The version that is lost.</param>
+/// <param name="Loser">The version that is lost; none if a return has restored an absent key or field.</param>
 /// <param name="AtMs">When it came to light here, in Unix milliseconds.</param>
 /// <param name="IsPossible">The overwrite was seen, but not whether its author knew what it replaced.</param>
 public sealed record Conflict(

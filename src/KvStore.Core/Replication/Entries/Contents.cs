@@ -34,6 +34,7 @@ internal sealed class Contents : IDisposable
         Expiry = new(context, Keyspace);
         Live = Expiry.Live;
         Renewals = new(context.Outbox, Keyspace, record => Apply(record, out _));
+        RenewalHistory = new(context, Keyspace, Live);
         Conflicts = new(context, Keyspace, Displaced);
         Patches = new(context.Outbox, this);
         TombstoneBudget = new(context, this);
@@ -49,6 +50,9 @@ internal sealed class Contents : IDisposable
     public KeyExpiry Expiry { get; }
 
     public UndecidedRenewals Renewals { get; }
+
+    /// <summary>It outlasts <see cref="Clear"/>, because a return needs it after its rebuild.</summary>
+    public RenewalHistory RenewalHistory { get; }
 
     public Patches Patches { get; }
 

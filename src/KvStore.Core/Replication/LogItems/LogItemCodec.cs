@@ -51,6 +51,7 @@ public static class LogItemCodec
         new ByteFormat<LogItem, ClockStepItem>(28, Write, static (ref from) => new(from.Number(), from.Number())),
         new ByteFormat<LogItem, HeldWritesItem>(24, Write, static (ref from) => new(from.Int32(), from.Block())),
         new ByteFormat<LogItem, ReturnItem>(25, ReturnItem.WriteFields, ReturnItem.ReadFields),
+        new ByteFormat<LogItem, RenewalsItem>(31, RenewalsItem.WriteFields, RenewalsItem.ReadFields),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));

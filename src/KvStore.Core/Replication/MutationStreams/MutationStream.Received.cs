@@ -120,6 +120,7 @@ internal sealed partial class MutationStream
                 record = FirstFormat.Convert(record);
                 isWhole = false;
             }
+            contents.RenewalHistory.Note(record);
             if (!contents.IsCollected(record))
                 contents.Apply(record, out _);
         }
@@ -292,6 +293,7 @@ internal sealed partial class MutationStream
         {
             var record = records.Read();
             clock = record.WrittenClock;
+            contents.RenewalHistory.Note(record);
             // A write may replace what has expired, which listeners must learn of as such.
             if (!(contents.Keyspace.UsesFieldDeadlines && contents.Live.ExpireReplacedField(record))
                 && record.Kind == RecordKind.Deleted && message.Origin == peers.Registrations.CommitOrigin

@@ -131,6 +131,9 @@ internal sealed class ReplicaRecovery(
             case ReturnItem state:
                 returns.Held.Restore(state);
                 break;
+            case RenewalsItem renewals:
+                contents.RenewalHistory.Restore(renewals);
+                break;
             case RebuildItem:
                 returns.Rebuild.Clear();
                 break;

@@ -65,6 +65,7 @@ internal sealed class ReplicaSnapshot(
         claims.AddRange(contents.Expiry.Expired);
         claims.AddRange(quorum.Tail.Items);
         claims.AddRange(returns.Items);
+        claims.AddRange(contents.RenewalHistory.BeginSnapshot());
         foreach (var (origin, progress) in origins.Others)
             claims.AddRange(progress.Beyond.Select(r => new BeyondItem(origin, r.First, r.Last, r.Clock)));
         // As ranges of one mutation, which earlier releases read and find covered.
@@ -91,7 +92,10 @@ internal sealed class ReplicaSnapshot(
             cursor = contents.Keyspace.ScanSlots(cursor, LastPartition, SlotSet.All, EntriesPerStep, ref writer);
         while (cursor != 0 && writer.Length < maxBytes && !writer.HasSpilled && ++steps < MaxStepsPerChunk);
         if (cursor == 0)
+        {
+            contents.RenewalHistory.CompleteSnapshot();
             End();
+        }
         var item = writer.Item;
         if (_chunk.Length > LargeChunkBytes)
             _chunk = [];

@@ -27,6 +27,8 @@ internal sealed class HeldReturns(ReplicaContext context)
     /// <summary>Only a node without a log runs on while it cannot write a file. It then drops the oldest.</summary>
     private const int MaxUnsaved = 16;
 
+    private const ulong PartBit = 1UL << 62;
+
     private readonly List<HeldReturn> _all = [];
     private readonly List<ReadOnlyMemory<byte>> _restored = [];
 
@@ -44,6 +46,8 @@ internal sealed class HeldReturns(ReplicaContext context)
     public bool BlocksLoading => context.Settings.Durable && _all.Exists(static held => !held.IsLogged);
 
     public IEnumerable<LogItem> Items => _all.SelectMany(static held => held.Items);
+
+    private bool HasFolder => context.Settings.Durable || context.Settings.HasSetAsideFolder;
 
     public HeldReturn? Find(ReplicaId id) => _all.Find(held => held.Item.Id == id);
 
@@ -66,7 +70,7 @@ internal sealed class HeldReturns(ReplicaContext context)
             _ => true,
         };
         CorruptStateException.ThrowUnless(isAllowed, "Held writes were merged again, or released too early.");
-        var hasFile = held.Pages.Count > 0 && (context.Settings.Durable || context.Settings.HasSetAsideFolder);
+        var hasFile = held.Pages.Count > 0 && HasFolder;
         Update(held, held.Item with { Phase = phase == ReturnPhase.Saving && !hasFile ? ReturnPhase.Done : phase });
         if (held.IsLogged)
             context.Outbox.Persist(held.Item);
@@ -76,6 +80,20 @@ internal sealed class HeldReturns(ReplicaContext context)
     {
         held.Item = held.Item with { Obstacle = obstacle };
         Enter(held, ReturnPhase.Saving);
+    }
+
+    /// <summary>Sets aside some writes of a return that is merged, as a return with an id of its own.</summary>
+    public void SetAsidePart(HeldReturn held, List<ReadOnlyMemory<byte>> pages)
+    {
+        var item = held.Item with
+        {
+            Id = new(held.Item.Id.Value ^ PartBit),
+            Pages = pages.Count,
+            Phase = ReturnPhase.Saving,
+            Obstacle = MergeObstacle.UnknownCutoff,
+        };
+        if (pages.Count > 0 && HasFolder && Find(item.Id) is null)
+            Add(new(item, pages));
     }
 
     public void Restore(HeldWritesItem page)

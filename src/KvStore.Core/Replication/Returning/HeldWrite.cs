@@ -45,6 +45,9 @@ internal readonly record struct HeldWrite(
     Deadline Field = default,
     ReadOnlyMemory<byte> Value = default)
 {
+    /// <summary>A page is one item of the log.</summary>
+    private const int PageBytes = 64 * 1024;
+
     public static IEnumerable<HeldWrite> ReadAll(IEnumerable<ReadOnlyMemory<byte>> pages)
     {
         foreach (var page in pages)
@@ -54,10 +57,26 @@ internal readonly record struct HeldWrite(
         }
     }
 
+    public static HeldWrite Read(ref ReadOnlyMemory<byte> rest)
+    {
+        var from = new ByteReader(rest, "held write");
+        var write = new HeldWrite(
+            (EntryKind)from.Byte(), from.Block(), from.Version(), from.Version(), ReadDeadline(ref from),
+            ReadDeadline(ref from), from.Block());
+        rest = rest[from.Position..];
+        return write;
+    }
+
+    public static IEnumerable<ReadOnlyMemory<byte>> BytesOf(List<ByteWriter> pages) =>
+        pages.Select(static page => (ReadOnlyMemory<byte>)page.ToArray());
+
     public bool HasExpired(long nowMs) => Key.HasPassed(nowMs) || Field.HasPassed(nowMs);
 
-    public void Write(ByteWriter to)
+    public void AppendTo(List<ByteWriter> pages)
     {
+        if (pages is [] or [.., { Length: >= PageBytes * 7 / 8 }])
+            pages.Add(new(PageBytes));
+        var to = pages[^1];
         to.Byte((byte)Kind);
         to.Block(Name.Span);
         to.Version(Version);
@@ -74,16 +93,6 @@ internal readonly record struct HeldWrite(
             return;
         to.Int64(deadline.Ms);
         to.Version(deadline.Version);
-    }
-
-    private static HeldWrite Read(ref ReadOnlyMemory<byte> rest)
-    {
-        var from = new ByteReader(rest, "held write");
-        var write = new HeldWrite(
-            (EntryKind)from.Byte(), from.Block(), from.Version(), from.Version(), ReadDeadline(ref from),
-            ReadDeadline(ref from), from.Block());
-        rest = rest[from.Position..];
-        return write;
     }
 
     private static Deadline ReadDeadline(ref ByteReader from) =>

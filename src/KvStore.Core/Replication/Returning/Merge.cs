@@ -1,3 +1,4 @@
+using KvStore.Core.Binary;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -11,10 +12,14 @@ namespace KvStore.Core.Replication.Returning;
 internal sealed class Merge(
     ReplicaContext context, Contents contents, ClientWrites writes, Cutoffs cutoffs, ulong floorClock)
 {
+    private readonly KnownDeadlines _known = new(contents.RenewalHistory, cutoffs);
+    private readonly List<ByteWriter> _undecided = [];
 
-    // The key of the last value, and whether it was absent before its first value.
+    // The current key from its first value on, whether it was absent before, and the fate of its earlier values.
     private byte[]? _key;
     private bool _wasAbsent;
+    private Restoration _restoration;
+    private bool _isReported;
 
     // The deadline of that key, if it has not taken the renewal.
     private long? _keptMs;
@@ -22,17 +27,23 @@ internal sealed class Merge(
     /// <summary>The clock of the last mutation.</summary>
     public ulong Clock { get; private set; } = Math.Max(floorClock, cutoffs.LastCopyClock);
 
+    /// <summary>Pages of the values that are <see cref="Restoration.SetAside"/>.</summary>
+    public List<ReadOnlyMemory<byte>> Undecided => [.. HeldWrite.BytesOf(_undecided)];
+
     private Keyspace Keyspace => contents.Keyspace;
 
     /// <summary>
-    /// Whether a slice may end before a write. A key that is brought back whole is one transaction, because a repeated
-    /// merge would take the rest of its members for deleted.
+    /// Merges one key. That must be one transaction, also because a repeated merge would take the rest of a restored
+    /// key for deleted.
     /// </summary>
-    public bool MayPauseBefore(in HeldWrite write) =>
-        !_wasAbsent || write.Kind != EntryKind.Value || !IsOfLastKey(write)
-        || (write.Cause == write.Version && StorageKey.Parse(write.Name.Span).Collection != KeyType.Chunks);
+    public void Apply(HeldKey key)
+    {
+        _key = null;
+        foreach (var write in key.Writes)
+            Apply(key, write);
+    }
 
-    public void Apply(in HeldWrite write)
+    private void Apply(HeldKey key, in HeldWrite write)
     {
         if (!cutoffs.IsUnseen(write.Cause) && !cutoffs.IsUnseen(write.Version)
             && !cutoffs.IsUnseen(write.Key.Version) && !cutoffs.IsUnseen(write.Field.Version))
@@ -42,8 +53,8 @@ internal sealed class Merge(
             Delete(write);
             return;
         }
-        if (write.Kind == EntryKind.Value && !IsOfLastKey(write))
-            EnterKey(write);
+        if (write.Kind == EntryKind.Value && _key is null)
+            EnterKey(key, write);
         var merged = WithLaterDeadlines(write);
         if (merged.HasExpired(context.NowMs))
             Delete(merged);
@@ -51,20 +62,39 @@ internal sealed class Merge(
             Put(merged);
     }
 
-    private bool IsOfLastKey(in HeldWrite write) =>
-        _key is not null && StorageKey.Parse(write.Name.Span).Owner.ToArray().AsSpan().SequenceEqual(_key);
-
-    private void EnterKey(in HeldWrite write)
+    private void EnterKey(HeldKey key, in HeldWrite write)
     {
-        (_key, _keptMs) = (StorageKey.Parse(write.Name.Span).Owner.ToArray(), null);
+        (_key, _keptMs, _isReported) = (key.Name, null, false);
         var isString = contents.Live.TryGet(_key, out var entry, out var type);
         var currentMs = isString ? entry.ExpiresAtMs : Keyspace.ExpiryOfCollection(_key);
         _wasAbsent = type == KeyType.None || contents.Expiry.Planner.MayBeCollected(_key, currentMs);
+        _restoration = !_wasAbsent ? Restoration.StaysAbsent
+            : key.Writes.Any(NeedsWholeKey) ? Restoration.Restored
+            : _known.Judge(StorageKey.Parse(_key).Expiry, write.Key, context.NowMs);
         // A new string carries its own deadline, unless it was renewed since.
         var isReplaced = !StorageKey.NamesMember(write.Name.Span) && cutoffs.IsUnseen(write.Version)
             && (write.Key.Version == write.Version || !IsLater(Keyspace.NewestVersion(_key), write.Version));
         if (!_wasAbsent && !isReplaced && write.Key.Ms != currentMs && cutoffs.IsUnseen(write.Key.Version))
             Renew(_key, write.Key, currentMs, isString);
+    }
+
+    // A changed chunk is a write of its string. And a tombstone that is still here shows that the key has expired.
+    private bool NeedsWholeKey(HeldWrite write) => write.Kind == EntryKind.Value && (_known.IsNew(write)
+        ? StorageKey.Parse(write.Name.Span).Collection == KeyType.Chunks
+        : Keyspace.TryGet(write.Name.Span, out var here) && here.Kind != EntryKind.Deleted
+            && here.Version <= write.Version
+            && contents.Live.DeadlineOf(write.Name.Span) is not 0 and var deadlineMs && deadlineMs <= context.NowMs);
+
+    // The majority has seen and removed the value. It comes back only if it may have expired in spite of a renewal.
+    private bool MayRestore(in HeldWrite write)
+    {
+        var name = write.Name.Span;
+        var ofField = _known.Judge(StorageKey.Parse(name).As(KeyTypes.FieldDeadline), write.Field, context.NowMs);
+        if (_restoration == Restoration.Restored || ofField == Restoration.Restored || Keyspace.HasLapsed(name))
+            return true;
+        if (_restoration == Restoration.SetAside || ofField == Restoration.SetAside)
+            write.AppendTo(_undecided);
+        return false;
     }
 
     private void Renew(byte[] key, Deadline deadline, long currentMs, bool isString)
@@ -117,8 +147,8 @@ internal sealed class Merge(
                 Delete(write);
             return;
         }
-        // The majority has seen and removed it. It comes back only if it may have expired in spite of a renewal.
-        if (!cutoffs.IsUnseen(write.Version) && !_wasAbsent && !isFieldRenewed && !Keyspace.HasLapsed(name))
+        var isRestored = !isLive && !_known.IsNew(write);
+        if (isRestored ? !MayRestore(write) : !cutoffs.IsUnseen(write.Version) && !_wasAbsent && !isFieldRenewed)
             return;
         // The key's expiry entry must not take the value for a part of a collection that has expired.
         var rule = Keyspace.RuleOf(name);
@@ -126,7 +156,10 @@ internal sealed class Merge(
         if (rule.HasPassed(context.NowMs))
             Clock = Math.Max(Clock, Math.Max(rule.Version.Clock, (ulong)rule.DeadlineMs << HybridClock.CounterBits));
         var deadlineMs = StorageKey.NamesMember(name) ? _keptMs ?? write.Key.Ms : write.Key.Ms;
-        Write(name, new(Stamp(write.Version), EntryKind.Value, deadlineMs, write.Value.Span));
+        var entry = new EntryView(Stamp(write.Version), EntryKind.Value, deadlineMs, write.Value.Span);
+        Write(name, entry, reportsRestored: isRestored && !_isReported);
+        // A whole key is reported once, and a field that was renewed by itself each time.
+        _isReported |= isRestored && (_restoration == Restoration.Restored || !isFieldRenewed);
         if (write.Field != default)
             WriteFieldDeadline(write);
         // The deadline of a collection that the majority has emptied would outlast the renewal.
@@ -187,10 +220,14 @@ internal sealed class Merge(
         return new(Clock, context.Identity.Incarnation);
     }
 
-    private void Write(ReadOnlySpan<byte> name, in EntryView entry)
+    private void Write(ReadOnlySpan<byte> name, in EntryView entry, bool reportsRestored = false)
     {
-        if (contents.Write(name, entry, out var replaced, out var stored) == ApplyOutcome.Applied)
-            writes.Publish(name, stored, replaced);
+        contents.RenewalHistory.Note(name, entry.Version);
+        if (contents.Write(name, entry, out var replaced, out var stored) != ApplyOutcome.Applied)
+            return;
+        writes.Publish(name, stored, reportsRestored ? entry.Version : replaced);
+        if (reportsRestored)
+            contents.Conflicts.NoteRestored(EntryRecord.Of(name, entry));
     }
 
     private sealed class Members(byte[] owner, KeyType type, Func<VersionStamp, bool> isWanted) : IEntryVisitor

@@ -13,11 +13,11 @@ namespace KvStore.Core.Replication.Returning;
 /// </remarks>
 public sealed class Returns
 {
-    /// <summary>A few milliseconds of a tick on each replica, and well below what the transport queues.</summary>
+    /// <summary>
+    /// For a merge that exceeds the largest atomic write: a few milliseconds of a tick on each replica, and well below
+    /// what the transport queues.
+    /// </summary>
     private const int BytesPerSlice = 1024 * 1024;
-
-    /// <summary>Counted for each write, so that a slice has at most 16,384.</summary>
-    private const int OverheadBytes = 64;
 
     /// <summary>Every status prompts a slice too, and a large group must not multiply the rate.</summary>
     private const long SliceIntervalMs = 50;
@@ -97,6 +97,13 @@ public sealed class Returns
         return holders.Count > 0 || Majority(registry).TrueForAll(HasLostData);
     }
 
+    /// <summary>Drops the history of the renewals that no return can need.</summary>
+    internal void Tick()
+    {
+        if (_context.Stage.IsServing && _contents.RenewalHistory.Notes.Count > 0)
+            _contents.RenewalHistory.DropReplicated(ReplicatedClock);
+    }
+
     /// <summary>The keyspace is discarded, with whatever was merged into it.</summary>
     internal void OnRebuild()
     {
@@ -118,7 +125,7 @@ public sealed class Returns
             Held.SetAside(unmerged, obstacle);
     }
 
-    /// <summary>Merges the next slice. The replica must have caught up, and have its group's slot map.</summary>
+    /// <summary>Merges all, or the next keys. The replica must have caught up, and have its slot map.</summary>
     /// <returns>After the last slice, a registry with the receipts, to be announced; otherwise null.</returns>
     internal ReplicaRegistry? MergeSlice(SlotMap map)
     {
@@ -135,25 +142,50 @@ public sealed class Returns
             || (_run ??= Start(next, map)) is not { } run)
             return null;
         _nextSliceMs = _context.ElapsedMs + SliceIntervalMs;
-        _writes.Scope.TryBeginCommand();
-        var hasMore = true;
-        for (var bytes = 0L; hasMore && (bytes < BytesPerSlice || !run.Merge.MayPauseBefore(run.Writes.Current));)
-        {
-            bytes += OverheadBytes + run.Writes.Current.Name.Length + run.Writes.Current.Value.Length;
-            run.Merge.Apply(run.Writes.Current);
-            hasMore = run.Writes.MoveNext();
-        }
-        _writes.Scope.EndTransaction();
-        _stream.PublishPending();
+        WriteSlice(run);
         _stampedClock = run.Merge.Clock;
-        if (hasMore)
+        if (run.Keys.Count > 0)
             return null;
         _run = null;
+        Held.SetAsidePart(next, run.Merge.Undecided);
         Held.Enter(next, ReturnPhase.Saving);
         var last = new VersionStamp(_stampedClock, _context.Identity.Incarnation);
         return next.Item.Own
             .Select(own => new MergeReceipt(new(own.Value.Clock, own.Key), last, _stream.Origins.Pending.Last))
             .Aggregate(_peers.Registry, static (registry, receipt) => registry.With(receipt.Entry));
+    }
+
+    private void WriteSlice(Run run)
+    {
+        _stream.PublishPending();
+        _writes.Scope.TryBeginCommand();
+        var bytes = 0L;
+        do
+        {
+            var key = run.Keys.Dequeue();
+            bytes += key.MaxBytes;
+            run.Merge.Apply(key);
+        }
+        while (run.Keys.TryPeek(out var next) && (run.MayBeAtomic || bytes < BytesPerSlice)
+            && _stream.Origins.Pending.Length + next.MaxBytes <= _context.LongestAtomicBytes);
+        _writes.Scope.EndTransaction();
+        _stream.PublishPending();
+    }
+
+    // Every majority that could forget this replica includes a voter that has the origin's writes up to this clock.
+    private ulong ReplicatedClock(IncarnationId origin)
+    {
+        var (voters, registrations) = (_peers.Registry.Current.Where(static e => e.Votes), _peers.Registrations);
+        // Under another registry, a voter may have closed the origin without this replica's writes.
+        var clocks = voters.Where(voter => voter.ReplicaId != _context.Identity.ReplicaId)
+            .Select(voter => registrations.IsAgreed(voter.Incarnation)
+                ? registrations.ReportOf(voter.ReplicaId)?.Status.Applied[origin].Clock ?? 0
+                : 0)
+            .Order().ToList();
+        var isDiscarded = origin != _context.Identity.Incarnation && _stream.Origins.Find(origin) is null;
+        return clocks.Count == 0 || isDiscarded
+            ? OriginMark.ClosedClock
+            : Math.Max(_context.Watermark.Clock, clocks[Math.Min(voters.Count() / 2, clocks.Count - 1)]);
     }
 
     private List<RegisteredReplica> Majority(ReplicaRegistry registry) =>
@@ -212,9 +244,9 @@ public sealed class Returns
         Held.Enter(next, ReturnPhase.Merging);
         _contents.Expiry.ExpireRestored();
         var cutoffs = new Cutoffs(next.Item, _peers.Registry, _stream.Origins);
-        var run = new Run(new(_context, _contents, _writes, cutoffs, floor), next.Writes.GetEnumerator());
-        run.Writes.MoveNext();
-        return run;
+        var keys = HeldKey.Group(next.Pages);
+        var mayBeAtomic = keys.Sum(static key => key.PayloadBytes) <= _context.LongestAtomicBytes;
+        return new(new(_context, _contents, _writes, cutoffs, floor), keys, mayBeAtomic);
     }
 
     private bool MayHaveMoved(in HeldWrite write, SlotMap map) =>
@@ -267,5 +299,5 @@ public sealed class Returns
                 || RegisteredReplica.ByAge.Compare(entry, registry.Find(_context.Identity.ReplicaId)) < 0);
     }
 
-    private sealed record Run(Merge Merge, IEnumerator<HeldWrite> Writes);
+    private sealed record Run(Merge Merge, Queue<HeldKey> Keys, bool MayBeAtomic);
 }

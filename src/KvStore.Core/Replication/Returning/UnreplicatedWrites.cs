@@ -6,15 +6,12 @@ using KvStore.Core.Versioning;
 namespace KvStore.Core.Replication.Returning;
 
 /// <summary>
-/// Copies the writes above the cutoffs out of a keyspace, in the order of their merge. First comes the rest of the keys
-/// that were renewed or are chunked, which the majority may have lost. Then come the values as they were written, which
-/// queues and consumer groups rely on. The deletions come last, so no moment shows a <c>RENAME</c> with neither key.
+/// Copies the writes above the cutoffs out of a keyspace. First comes the rest of the keys that were renewed or are
+/// chunked, which the majority may have lost. Then come the values as they were written, which queues and consumer
+/// groups rely on. The deletions come last.
 /// </summary>
 internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, long nowMs) : IEntryVisitor
 {
-    /// <summary>A page is one item of the log.</summary>
-    private const int PageBytes = 64 * 1024;
-
     private const int EntriesPerStep = 100_000;
 
     // By storage key in Latin-1: the newest write for which all of it is held.
@@ -39,9 +36,10 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
         while (cursor != 0);
         foreach (var (key, cause) in _wholeKeys)
             AddWhole(Encoding.Latin1.GetBytes(key), cause);
-        foreach (var write in HeldWrite.ReadAll(BytesOf(_unsorted)).Order(Comparer<HeldWrite>.Create(Compare)))
+        var unsorted = HeldWrite.ReadAll(HeldWrite.BytesOf(_unsorted));
+        foreach (var write in unsorted.Order(Comparer<HeldWrite>.Create(Compare)))
             Add(_values, write);
-        return [.. BytesOf(_values), .. BytesOf(_deletions)];
+        return [.. HeldWrite.BytesOf(_values), .. HeldWrite.BytesOf(_deletions)];
     }
 
     void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)
@@ -53,9 +51,6 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
             && StorageKey.Parse(key) is { IsExpiry: false, IsFieldDeadline: false })
             AddSingle(key, entry, renewal);
     }
-
-    private static IEnumerable<ReadOnlyMemory<byte>> BytesOf(List<ByteWriter> pages) =>
-        pages.Select(static page => (ReadOnlyMemory<byte>)page.ToArray());
 
     // The members of a run share a version, and a walk shows a queue's pages backwards.
     private static int Compare(HeldWrite one, HeldWrite other) => one.Cause != other.Cause
@@ -155,9 +150,7 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
     {
         AreExact &= cutoffs.IsExact(write.Cause)
             && (!cutoffs.IsUnseen(write.Version) || cutoffs.IsExact(write.Version));
-        if (pages is [] or [.., { Length: >= PageBytes * 7 / 8 }])
-            pages.Add(new(PageBytes));
-        write.Write(pages[^1]);
+        write.AppendTo(pages);
     }
 
     private readonly struct Members(

@@ -21,6 +21,7 @@ public sealed partial class ClientWrites
         // The bound for the whole hash saves two lookups.
         var mayBeDropped = MayBeDropped(new(_contents.Keyspace.EarliestFieldDeadline(field), 0))
             && MayBeDropped(_contents.Keyspace.ExpiryOfField(field));
+        using var rewrite = mayBeDropped ? _contents.RenewalHistory.NoteRewrite(field, NextStamp()) : null;
         if (mayBeDropped && _contents.Live.TryGet(field, out var entry))
             Set(field, entry.Value, entry.ExpiresAtMs);
         WriteFieldDeadline(field, deadlineMs);
@@ -84,7 +85,7 @@ public sealed partial class ClientWrites
             WriteFieldDeadline(name, 0);
     }
 
-    private void WriteFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs) => Write(
+    private void WriteFieldDeadline(ReadOnlySpan<byte> field, long deadlineMs) => WriteDeadline(
         StorageKey.Parse(field).As(KeyTypes.FieldDeadline).In(ref _expiry),
         new EntryView(NextStamp(), deadlineMs == 0 ? EntryKind.Deleted : EntryKind.Value, deadlineMs, []));
 }

@@ -160,6 +160,7 @@ public sealed partial class ClientWrites
         // An eviction that is in flight would take the value from under the entry.
         isAtRisk |= currentMs != 0 && expiresAtMs == 0 && MayBeEvictedByPeer;
         var mustRewrite = isAtRisk || _contents.Expiry.Planner.MayBeCollected(key, currentMs);
+        using var rewrite = mustRewrite ? _contents.RenewalHistory.NoteRewrite(key, NextStamp()) : null;
         if (isString && mustRewrite)
         {
             Set(key, entry.Value, expiresAtMs);
@@ -291,7 +292,13 @@ public sealed partial class ClientWrites
     {
         var value = rule.Write(stackalloc byte[ExpiryRule.MaxValueBytes]);
         var name = StorageKey.Parse(key).Expiry.In(ref _expiry);
-        Write(name, new EntryView(NextStamp(), EntryKind.Value, rule.DeadlineMs, value));
+        WriteDeadline(name, new EntryView(NextStamp(), EntryKind.Value, rule.DeadlineMs, value));
+    }
+
+    private void WriteDeadline(ReadOnlySpan<byte> name, in EntryView entry)
+    {
+        _contents.RenewalHistory.Note(name, entry.Version);
+        Write(name, entry);
     }
 
     private void Write(ReadOnlySpan<byte> key, in EntryView entry)

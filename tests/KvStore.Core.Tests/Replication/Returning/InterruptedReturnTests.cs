@@ -16,7 +16,7 @@ public sealed class InterruptedReturnTests : IDisposable
     private const int Keys = 60;
     private static readonly string Large = new('v', 50_000);
 
-    private readonly AbsenceStage _stage = new();
+    private readonly AbsenceStage _stage = new(with: static s => s with { LongestAtomicBytes = 2_000_000 });
 
     public InterruptedReturnTests()
     {

@@ -250,7 +250,7 @@ public sealed class ReturningReplicaTests
     public void Many_deletions_are_found_and_merged_in_slices()
     {
         const int writes = 350_000;
-        using var stage = new AbsenceStage(durable: false);
+        using var stage = new AbsenceStage(durable: false, with: static s => s with { LongestAtomicBytes = 2 << 20 });
         stage.Cluster.Turn(stage.Nodes[2], static r =>
         {
             for (var key = 0; key < writes; key++)

@@ -1,0 +1,52 @@
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+
+namespace KvStore.Core.Replication.Returning;
+
+/// <summary>The fate of a value that the majority has received and no longer has.</summary>
+internal enum Restoration
+{
+    /// <summary>It was deleted or evicted.</summary>
+    StaysAbsent,
+
+    /// <summary>The deadline that the majority knew is not on record.</summary>
+    SetAside,
+
+    /// <summary>It may have expired in spite of a renewal.</summary>
+    Restored,
+}
+
+/// <summary>The deadlines that the majority knew, of the keys and fields whose renewals it lacks.</summary>
+internal sealed class KnownDeadlines
+{
+    // By name: the first unseen renewal of the latest deadline or value that the majority has seen.
+    private readonly Dictionary<ulong, RenewalNote> _first = [];
+
+    // The unseen versions that derive from a seen one by renewals alone.
+    private readonly HashSet<(ulong NameHash, VersionStamp Version)> _derived = [];
+    private readonly Cutoffs _cutoffs;
+
+    public KnownDeadlines(RenewalHistory history, Cutoffs cutoffs)
+    {
+        _cutoffs = cutoffs;
+        foreach (var note in history.Notes.Where(n => cutoffs.IsUnseen(n.Version)).OrderBy(static n => n.Version))
+        {
+            var isFirst = !cutoffs.IsUnseen(note.Replaced);
+            if (isFirst && !(_first.TryGetValue(note.NameHash, out var other) && other.Replaced >= note.Replaced))
+                _first[note.NameHash] = note;
+            if (note.DeadlineMs == 0 && (isFirst || _derived.Contains((note.NameHash, note.Replaced))))
+                _derived.Add((note.NameHash, note.Version));
+        }
+    }
+
+    /// <summary>Whether the majority has never had a value. A renewal's copy of one that it had is not new.</summary>
+    public bool IsNew(in HeldWrite write) =>
+        _cutoffs.IsUnseen(write.Version) && !_derived.Contains((RenewalHistory.HashOf(write.Name.Span), write.Version));
+
+    /// <summary>Judges an absent key or field by the name of its deadline entry and its held deadline.</summary>
+    public Restoration Judge(StorageKey entry, Deadline held, long nowMs) =>
+        !_cutoffs.IsUnseen(held.Version) ? Restoration.StaysAbsent
+        : !_first.TryGetValue(RenewalHistory.HashOf(entry.ToArray()), out var known) ? Restoration.SetAside
+        : known.DeadlineMs != 0 && known.DeadlineMs <= nowMs ? Restoration.Restored
+        : Restoration.StaysAbsent;
+}

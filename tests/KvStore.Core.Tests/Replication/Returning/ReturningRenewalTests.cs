@@ -1,0 +1,258 @@
+using System.Text;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Expiry;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Replication.Forgetting;
+
+namespace KvStore.Core.Tests.Replication.Returning;
+
+/// <summary>
+/// A forgotten replica has renewed keys of every type, and fields. The majority has let some expire, and has deleted
+/// the others, which had a distant deadline or none.
+/// </summary>
+[Trait("Category", "Gate")]
+public sealed class ReturningRenewalTests : IDisposable
+{
+    private const long HourMs = 3_600_000;
+
+    private static readonly Subject[] Subjects =
+    [
+        .. from type in new[] { KeyType.None, KeyType.Hash, KeyType.List, KeyType.Chunks, KeyType.Json, Field }
+           from lifeMs in new[] { 0, 20_000, HourMs }
+           select new Subject(type, lifeMs),
+    ];
+
+    private AbsenceStage _stage = null!;
+    private Replica _alone = null!;
+
+    private static KeyType Field => KeyTypes.FieldDeadline;
+
+    private ReplicaCluster Cluster => _stage.Cluster;
+
+    [Theory]
+    [InlineData("renew diverge")]
+    [InlineData("persist diverge")]
+    [InlineData("shorten renew persist renew renew diverge renew")]
+    [InlineData("renew renew diverge restart renew")]
+    [InlineData("renew renew snapshot diverge restart renew")]
+    [InlineData("begin-snapshot renew renew snapshot diverge restart")]
+    [InlineData("renew diverge load restart")]
+    [InlineData("renew diverge load snapshot restart")]
+    [InlineData("flood renew renew diverge")]
+    public void Only_what_has_expired_is_restored(string steps)
+    {
+        Run(new(), $"cut {steps}");
+
+        ShouldHaveRestoredTheExpired();
+    }
+
+    [Fact]
+    public void A_replay_drops_the_notes_of_renewals_that_were_replicated()
+    {
+        Run(new(), "flood confirm cut renew diverge restart");
+
+        ShouldHaveRestoredTheExpired();
+    }
+
+    [Fact]
+    public void A_renewal_that_the_majority_has_not_acknowledged_counts_if_it_arrived()
+    {
+        Run(new(), "deafen renew cut renew delete-all diverge");
+
+        Present().ShouldBeEmpty();
+        Cluster.SetAside(_alone).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("cut persist diverge")]
+    [InlineData("cut renew persist renew persist diverge restart")]
+    public void A_value_that_PERSIST_writes_again_to_escape_eviction_is_not_a_new_write(string steps)
+    {
+        Run(new(memoryBytes: 1 << 30, with: static s => s with { Eviction = EvictionPolicy.VolatileTtl }), steps);
+
+        ShouldHaveRestoredTheExpired();
+    }
+
+    [Fact]
+    public void The_renewals_of_a_peer_on_its_side_are_judged_too()
+    {
+        Run(new(replicas: 5), "cut renew-at-peer diverge");
+
+        ShouldHaveRestoredTheExpired();
+    }
+
+    [Fact]
+    public void Without_the_old_deadline_the_values_are_set_aside_and_other_writes_are_merged()
+    {
+        Run(
+            new(with: static s => s with { ProtocolLimit = ProtocolVersion.LastingFaults }),
+            "cut renew write snapshot diverge restart");
+
+        Present().ShouldBeEmpty();
+        ReplicaCluster.Get(_stage.Nodes[0], "new").ShouldBe("v");
+        Cluster.SetAside(_alone).ShouldHaveSingleItem().Keys.ShouldBe(
+            Subjects.SelectMany(static s => s.Names).Select(Encoding.Latin1.GetString), ignoreOrder: true);
+        Cluster.Written(_alone).OfType<RenewalsItem>().ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_changed_chunk_brings_back_its_whole_string()
+    {
+        Run(new(), "cut change-chunks diverge");
+
+        Present().ShouldBe(Subjects.Where(static s => s is { Type: KeyType.Chunks, Expires: false }));
+    }
+
+    public void Dispose() => _stage.Dispose();
+
+    private void Run(AbsenceStage stage, string steps)
+    {
+        (_stage, _alone) = (stage, stage.Nodes[^1]);
+        stage.Write(0, "busy", "v");
+        Each(stage.Nodes[0], static (r, s) => s.Create(r));
+        foreach (var step in steps.Split(' '))
+            Step(step);
+        stage.Heal();
+        Cluster.CheckIdentical();
+        _alone.Ready.ShouldBeTrue();
+        _alone.Persistence.BeginSnapshot().OfType<RenewalsItem>().ShouldBeEmpty();
+    }
+
+    private void Step(string step) => (step switch
+    {
+        "cut" => () => Cluster.Loses = (from, to, _) => IsInMajority(from) != IsInMajority(to),
+        "deafen" => () => Cluster.Loses = (_, to, _) => !IsInMajority(to),
+        "renew" => () => Each(_alone, static (r, s) => s.Renew(r, r.NowMs + HourMs)),
+        "shorten" => () => Each(_alone, static (r, s) => s.Renew(r, r.NowMs + 5_000)),
+        "persist" => () => Each(_alone, static (r, s) => s.Renew(r, 0)),
+        "confirm" => () => Each(_alone, static (r, s) => s.Renew(r, s.DeadlineMs(r))),
+        "delete-all" => () => Each(_stage.Nodes[0], static (r, s) => s.Delete(r)),
+        "change-chunks" => () =>
+            Each(_alone, static (r, s) => r.Writes.Set(s.Names[0], "2"u8), static s => s.Type == KeyType.Chunks),
+        "renew-at-peer" => RenewAtPeer,
+        "write" => () => _stage.Write(2, "new", "v"),
+        "flood" => Flood,
+        "diverge" => Diverge,
+        "begin-snapshot" => () => Cluster.StepSnapshot(_alone),
+        "snapshot" => Snapshot,
+        "restart" => Restart,
+        "load" => (Action)Load,
+        _ => throw new ArgumentException(step, nameof(step)),
+    })();
+
+    private bool IsInMajority(IncarnationId node) =>
+        _stage.Nodes.Take((_stage.Nodes.Count / 2) + 1).Any(r => r.Incarnation == node);
+
+    private void Each(Replica node, Action<Replica, Subject> write, Func<Subject, bool>? isWanted = null)
+    {
+        Cluster.Turn(node, r => Subjects.Where(s => isWanted?.Invoke(s) != false).ToList().ForEach(s => write(r, s)));
+        Cluster.Run(1_000);
+    }
+
+    private void RenewAtPeer()
+    {
+        Each(_stage.Nodes[^2], static (r, s) => s.Renew(r, r.NowMs + HourMs));
+        Cluster.Kill(_stage.Nodes[^2]);
+    }
+
+    private void Flood()
+    {
+        Cluster.Turn(_alone, static r =>
+        {
+            for (var i = 0; i < RenewalHistory.MaxConsecutiveNotes; i++)
+                r.Writes.SetExpiry("busy"u8, r.NowMs + HourMs);
+        });
+        Cluster.Run(2_000);
+    }
+
+    private void Diverge()
+    {
+        Each(_stage.Nodes[0], static (r, s) => s.Delete(r), static s => !s.Expires);
+        Cluster.Run(AbsenceStage.BudgetMs + 15_000);
+        _stage.Nodes[0].Data.Tombstones.ShouldBe(0);
+    }
+
+    private void Snapshot()
+    {
+        do
+            Cluster.StepSnapshot(_alone);
+        while (Cluster.IsSnapshotting(_alone));
+        Cluster.Turn(_alone, static _ => { });
+    }
+
+    private void Restart()
+    {
+        Cluster.Kill(_alone);
+        _alone = Cluster.Join(Cluster.StartAgain(_alone.Incarnation));
+        Cluster.Run(20_000);
+    }
+
+    private void Load()
+    {
+        _stage.Cut();
+        _stage.StepUntil(() => _alone.Returns.Held.Unmerged is not null && _alone.Status.IsComplete);
+    }
+
+    private List<Subject> Present() => [.. Subjects.Where(subject => subject.Names
+        .Select(name => _stage.Nodes[0].Data.Live.Exists(name)).Distinct().ShouldHaveSingleItem())];
+
+    private void ShouldHaveRestoredTheExpired()
+    {
+        Present().ShouldBe(Subjects.Where(static s => s.Expires));
+        Cluster.SetAside(_alone).ShouldBeEmpty();
+        foreach (var replica in Cluster.Replicas)
+        {
+            replica.Status.Conflicts.Last(100).Select(static c => StorageKey.Parse(c.Key.Span).Key.ToArray())
+                .Select(Encoding.ASCII.GetString).ShouldBe(Present().Select(static s => $"{s}"), ignoreOrder: true);
+        }
+    }
+
+    private sealed record Subject(KeyType Type, long LifeMs)
+    {
+        public bool Expires => LifeMs is > 0 and < HourMs;
+
+        public byte[][] Names => Type switch
+        {
+            KeyType.None => [Key],
+            KeyType.Json => [new StorageKey(0, Key, Type, "$"u8).ToArray()],
+            KeyTypes.FieldDeadline => [AbsenceStage.Field(ToString(), "f")],
+            _ => [Member(0), Member(1)],
+        };
+
+        private byte[] Key => Encoding.ASCII.GetBytes(ToString());
+
+        public override string ToString() => $"{Type}:{LifeMs}";
+
+        public long DeadlineMs(Replica replica) => LifeMs == 0 ? 0 : replica.NowMs + LifeMs;
+
+        // Strings and lists have their deadline in their values, as after SET EX or a restore.
+        public void Create(Replica replica)
+        {
+            var ownMs = Type is KeyType.None or KeyType.List ? DeadlineMs(replica) : 0;
+            Array.ForEach(Names, name => replica.Writes.Set(name, "1"u8, ownMs));
+            if (Type == Field)
+                replica.Writes.Set(AbsenceStage.Field(ToString(), "lasting"), "1"u8);
+            if (LifeMs != 0 && ownMs == 0)
+                Renew(replica, DeadlineMs(replica));
+        }
+
+        public void Renew(Replica replica, long deadlineMs)
+        {
+            if (Type == Field)
+                replica.Writes.SetFieldDeadline(Names[0], deadlineMs);
+            else
+                replica.Writes.SetExpiry(Key, deadlineMs).ShouldBeTrue();
+        }
+
+        // A list is drained, as a queue of jobs is.
+        public void Delete(Replica replica) =>
+            Array.ForEach(Type == Field || Type == KeyType.List ? Names : [Key], name => replica.Writes.Delete(name));
+
+        private byte[] Member(int number) =>
+            new StorageKey(0, Key, Type, Chunks.NameOf(number, new byte[Chunks.NameBytes])).ToArray();
+    }
+}
