@@ -124,6 +124,20 @@ public sealed class UpgradeTests : FixtureSpec
     }
 
     [Fact]
+    public async Task A_folder_with_unreplicated_renewals_knows_the_deadlines_that_they_replaced()
+    {
+        using var disk = new FileDisk(Path.Combine(await ExtractAsync("protocol17-renewals"), "data", "n3"));
+        var id = FolderIdentity.Find(disk.Folder)!.Replica;
+        using var replica = new Replica(new() { Name = "n3", Durable = true }, new(1), hashSeed: 1, member: "", id);
+        using var recovery = new Recovery(disk, id);
+
+        recovery.Step(int.MaxValue, new ReplicaSink(replica)).ShouldBeTrue();
+
+        var notes = replica.Persistence.BeginSnapshot().OfType<RenewalsItem>().ShouldHaveSingleItem().Notes;
+        (notes.Count, notes[0].DeadlineMs).ShouldBe((2, 4_000_000_000_000));
+    }
+
+    [Fact]
     public async Task A_folder_with_runs_and_patches_opens_whole()
     {
         var data = Path.Combine(await ExtractAsync("protocol16-runs"), "data");
