@@ -9,6 +9,7 @@ safety_modes=(
   --chunks{," --leader --calm"," --linearizable"," --groups --linearizable"}
   {--forgets,--bulk}{," --collections"," --linearizable"," --groups"," --groups --linearizable"}
   "--pipelines "{--leader,"--leader --calm",--linearizable,--collections,"--groups --linearizable"}
+  "--linearizable "{--mishaps,--resizes,"--resizes --calm"}
   "--disasters "{--quorum,--linearizable}
   "--disasters --groups"{," --linearizable"," --collections"," --pins --leader"}
 )

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Clients;
@@ -57,6 +58,26 @@ internal abstract class Invariant(RunView view)
 
     /// <summary>A returning replica has written an entry again. To most invariants it is just a mutation.</summary>
     public virtual void OnMerged(Written written) => OnAccepted(written);
+
+    /// <summary>A leader has committed a number, be it a write or a receipt.</summary>
+    public virtual void OnCommitted(Written written)
+    {
+    }
+
+    /// <summary>A process has opened its log, or has other <see cref="NodeProcess.Commits"/>.</summary>
+    public virtual void OnCommitsChanged(Machine machine)
+    {
+    }
+
+    /// <summary>The operator has chosen this machine's history.</summary>
+    public virtual void OnKept(Machine machine)
+    {
+    }
+
+    /// <summary>The operator has given up a replica.</summary>
+    public virtual void OnForgotten(ReplicaId replica)
+    {
+    }
 
     /// <summary>A process has adopted or restored a slot map. It is in the middle of its turn.</summary>
     public virtual void OnMapChanged(Machine machine, SlotMap map)

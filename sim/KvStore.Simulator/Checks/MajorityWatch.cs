@@ -29,12 +29,14 @@ internal sealed class MajorityWatch(RunView view)
     /// <summary>Up to when the history is checked.</summary>
     public TimeSpan SoundUntil => _isOver ? _soundAt : TimeSpan.MaxValue;
 
-    public static bool HasItsVote(Replica replica) => replica.Quorum.IsVoting || replica.Quorum.HasLostVote;
+    public static bool HasItsVote(Replica replica) =>
+        replica.Quorum.IsVoting || replica.Quorum.HasLostVote || !replica.Administration.Settings.TakesVote;
 
     public void OnRebuildBegun(Machine machine) => _gaveWay.Add(machine);
 
     public void Look()
     {
+        _isOver |= view.Cluster.Operator.HasSplitHistory;
         if (_isOver || view.Now == _lookedAt)
             return;
         _lookedAt = view.Now;

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Plans;
@@ -24,6 +25,12 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
 
     /// <summary>The wall clock.</summary>
     public MachineClock Clock => clock;
+
+    /// <summary>Turns the plan's settings into its own, at each start.</summary>
+    public Func<ReplicaSettings, ReplicaSettings> Configure { get; set; } = static settings => settings;
+
+    /// <summary>Whether it starts as the first seed if there is no cluster.</summary>
+    public bool MayFound { get; set; }
 
     /// <summary>The build of its process.</summary>
     public InstalledBuild Build { get; } = new();

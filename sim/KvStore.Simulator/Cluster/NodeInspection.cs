@@ -1,7 +1,10 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Node.Log;
 using KvStore.Node.Replication;
@@ -54,6 +57,18 @@ internal static class NodeInspection
 
     /// <summary>The actor that a store tells what is to be published.</summary>
     public static ClusterLink LinkOf(StoreActor store) => ClusterOf(store).Link;
+
+    public static CommitState CommitsOf(Replica replica)
+    {
+        var (tail, origin) = (replica.Quorum.Tail, IncarnationId.OfCommits(replica.Status.Registry.Generation));
+        var mark = new OriginMark(tail.Committed, tail.CommittedClock);
+        var entry = ProposalOf(tail)?.Entry;
+        return new(replica.Status.ReplicaId, origin, mark, entry?.Last > mark.Number ? entry : null);
+    }
+
+    // The property would drop a decided entry, and a check must change nothing.
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_proposal")]
+    private static extern ref Proposal? ProposalOf(Tail tail);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_context")]
     private static extern ref ReplicaContext ContextOf(Replica replica);

@@ -196,6 +196,17 @@ internal sealed class NodeProcess
         return true;
     }
 
+    /// <summary>As of the last call of <see cref="HaveCommitsChanged"/>; the default until its log is open.</summary>
+    public CommitState Commits { get; private set; }
+
+    public bool HaveCommitsChanged()
+    {
+        if (Replica is not { Persistence.IsRecovering: false } replica || Disk is { Log.Writer: null })
+            return false;
+        (var before, Commits) = (Commits, NodeInspection.CommitsOf(replica));
+        return Commits != before;
+    }
+
     /// <summary>True once: when the data folder has been read.</summary>
     public bool HasJustRecovered()
     {

@@ -63,6 +63,11 @@ internal sealed class SimulatedCluster
     /// <summary>Called when a replica has given up what it had, to join anew.</summary>
     public Action<Machine> RebuildBegun { get; set; } = static _ => { };
 
+    /// <summary>Called when <see cref="NodeProcess.Commits"/> has changed, in runs above level leader.</summary>
+    public Action<Machine> CommitsChanged { get; set; } = static _ => { };
+
+    public OperatorActions Operator { get; } = new();
+
     /// <summary>Called when a process has been started.</summary>
     public Action<Machine> Started { get; set; } = static _ => { };
 
@@ -100,6 +105,7 @@ internal sealed class SimulatedCluster
         var machine = new Machine(index, new MachineClock(_queue), disk)
         {
             Group = group ?? NextGroup,
+            MayFound = index < _plan.Nodes,
         };
         _machines.Add(machine);
         return machine;
@@ -117,8 +123,7 @@ internal sealed class SimulatedCluster
         var hashSeed = (ulong)_streams.Identities.NextInt64();
         var lifetime = new Lifetime();
         var time = machine.Clock.For(lifetime);
-        var isFounder = asFounder
-            || (machine.Index < _plan.Nodes && machine.Group == FoundingGroup && !HasOrAwaitsCluster());
+        var isFounder = asFounder || (machine.MayFound && machine.Group == FoundingGroup && !HasOrAwaitsCluster());
         var seeds = _machines.Where(other => other != machine && other.IsWanted).Select(AddressOf).ToList();
         if (isFounder)
             seeds.Insert(0, AddressOf(machine));
@@ -207,6 +212,8 @@ internal sealed class SimulatedCluster
                 Recovered(machine);
             if (machine.Process.HasBegunRebuild())
                 RebuildBegun(machine);
+            if (_plan.Workload.IsStrong && machine.Process.HaveCommitsChanged())
+                CommitsChanged(machine);
             if (machine.AcceptsDamage && machine.Process.Replica is { Ready: true, Groups.AwaitsSync: false })
                 machine.AcceptsDamage = false;
             if (machine.Process is { PlacedIn: not null, IsLeaving: false })
@@ -248,6 +255,8 @@ internal sealed class SimulatedCluster
             Accepted(machine, incarnation);
         if (process.HasBegunRebuild())
             RebuildBegun(machine);
+        if (_plan.Workload.IsStrong && process.HaveCommitsChanged())
+            CommitsChanged(machine);
         Ending(machine);
         process.Kill();
         _ended.Add(process);
@@ -256,7 +265,7 @@ internal sealed class SimulatedCluster
     private NodeSettings SettingsOf(Machine machine)
     {
         var replica = _plan.Replica with { Name = machine.Name, ChunkedAboveBytes = RunPlan.ChunkedAboveBytes };
-        replica = replica with { NewestProtocol = machine.Build.Protocol };
+        replica = machine.Configure(replica) with { NewestProtocol = machine.Build.Protocol };
         if (replica.MachineMemoryBytes == 0)
             replica = replica with { MachineMemoryBytes = MachineMemoryBytes };
         if (machine.IsSpare)

@@ -49,12 +49,18 @@ internal sealed class PlanOptions
     private readonly Option<bool> _overload =
         new("--overload") { Description = "No faults, but clients that write more than the links can carry." };
 
+    private readonly Option<bool> _resizes =
+        new("--resizes") { Description = "With --linearizable: one node grows to three and five, and shrinks again." };
+
+    private readonly Option<bool> _mishaps =
+        new("--mishaps") { Description = "With --linearizable: an empty pair or an old copy commits on its own." };
+
     private Option<int?>[] Numbers => [_nodes, _clients, _think];
 
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades, _bulk, _pipelines, _overload,
+        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -81,12 +87,19 @@ internal sealed class PlanOptions
         command.Options.Add(_upgrades);
         command.Options.Add(_liveness);
         command.Options.Add(_overload);
+        command.Options.Add(_resizes);
+        command.Options.Add(_mishaps);
         command.Validators.Add(result =>
         {
             if (Array.Find([_liveness, _overload], result.GetValue) is { } mode
                 && (Switches.Except([mode, _groups]).Any(result.GetValue)
                     || Array.Exists(Numbers, number => result.GetResult(number) is not null)))
                 result.AddError($"{mode.Name} draws its own sizes and levels, and combines only with --groups.");
+            if (Array.Find([_resizes, _mishaps], result.GetValue) is { } growth
+                && (!result.GetValue(_linearizable) || result.GetValue(_groups) || result.GetValue(_upgrades)))
+                result.AddError($"{growth.Name} needs --linearizable, and no --groups or --upgrades.");
+            if (result.GetValue(_mishaps) && (result.GetValue(_calm) || result.GetValue(_resizes)))
+                result.AddError("--mishaps does not combine with --calm or --resizes.");
             var hasModel = result.GetValue(_groups) || result.GetValue(_quorum) || result.GetValue(_linearizable);
             if (result.GetValue(_disasters) && (!hasModel || result.GetValue(_calm)))
                 result.AddError("--disasters needs --groups, --quorum or --linearizable, and no --calm.");
@@ -123,6 +136,8 @@ internal sealed class PlanOptions
             plan = ConsensusPlan.Of(plan, level);
         if (parsed.GetValue(_calm))
             plan = CalmPlan.Of(plan);
+        plan = parsed.GetValue(_resizes) ? GrowthPlan.WithResizes(plan) : plan;
+        plan = parsed.GetValue(_mishaps) ? GrowthPlan.WithMishap(plan) : plan;
         if (parsed.GetValue(_chunks))
             plan = PlanGenerator.WithChunks(plan);
         if (parsed.GetValue(_pipelines))

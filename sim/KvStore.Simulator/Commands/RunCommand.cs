@@ -66,13 +66,17 @@ internal static class RunCommand
             if (parsed.GetValue(coverage))
                 CoverageReport.WriteAll(summary.Coverage, targets, output);
             CoverageReport.WriteMissing(summary.Coverage, targets, summary.Seeds, output);
-            var shortfalls = summary.Judgements.Shortfalls(parsed.GetValue(minShare)
-                ?? (first.HasDisasters ? JudgementTable.DisasterMinPercent : JudgementTable.DefaultMinPercent));
+            var shortfalls = summary.Judgements.Shortfalls(parsed.GetValue(minShare) ?? MinShareOf(first));
             shortfalls.ForEach(shortfall => output.WriteLine($"FAIL  {shortfall}"));
             return summary.Failed == 0 && shortfalls.Count == 0 ? 0 : 1;
         });
         return command;
     }
+
+    // Every mishap ends linearizability, by design.
+    private static int MinShareOf(Plans.RunPlan plan) => Plans.GrowthPlan.HasMishap(plan) ? 0
+        : plan.HasDisasters ? JudgementTable.DisasterMinPercent
+        : JudgementTable.DefaultMinPercent;
 
     private static void Report(
         RunResult result, SweepSummary sum, string arguments, string folder, SweepProgress progress, TextWriter output)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Simulator.Coverage;
+using KvStore.Simulator.Faults;
 using KvStore.Simulator.Runs;
 
 namespace KvStore.Simulator.Commands;
@@ -27,6 +28,9 @@ internal sealed class SweepSummary
     /// <summary>How many of them broke an invariant.</summary>
     public long Failed { get; private set; }
 
+    /// <summary>In how many a node asked the operator which history to keep.</summary>
+    public long Asked { get; private set; }
+
     /// <summary>Simulated time of all.</summary>
     public TimeSpan Simulated { get; private set; }
 
@@ -50,6 +54,7 @@ internal sealed class SweepSummary
     {
         Seeds++;
         Failed += result.Violation is null ? 0 : 1;
+        Asked += result.Coverage.Of(SimulatedOperator.Chose) > 0 ? 1 : 0;
         Simulated += result.Simulated;
         OfNodes += result.Simulated * result.Plan.Nodes;
         Events += result.Events;
@@ -63,6 +68,8 @@ internal sealed class SweepSummary
     {
         var culture = CultureInfo.InvariantCulture;
         output.WriteLine(string.Create(culture, $"seeds       {Seeds}, {Failed} with a violation"));
+        if (Asked > 0)
+            output.WriteLine(string.Create(culture, $"asked       {Asked} needed kv keep"));
         output.WriteLine(
             string.Create(
                 culture,

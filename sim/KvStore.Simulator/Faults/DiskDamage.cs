@@ -64,6 +64,15 @@ internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, Cov
         model.OnDestroyed(machine);
     }
 
+    /// <summary>Kills a node, and replaces its folder by an older copy.</summary>
+    public void PutBack(Machine machine, SimulatedDisk copy)
+    {
+        cluster.Kill(machine);
+        machine.Disk!.Restore(copy);
+        machine.IsDamaged = machine.MayRefuseStart = true;
+        machine.ReportedSynced = machine.ReportedEarlier = VersionVector.Empty;
+    }
+
     /// <summary>Has a stopped machine start with whatever is left of its log.</summary>
     public void Accept(Machine machine)
     {
@@ -104,9 +113,7 @@ internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, Cov
     {
         if (!model.MayAcceptDamage(machine))
             return false;
-        cluster.Kill(machine);
-        machine.Disk!.Restore(copy);
-        machine.IsDamaged = machine.MayRefuseStart = true;
+        PutBack(machine, copy);
         Accept(machine);
         coverage.Hit("an older copy was restored");
         return true;

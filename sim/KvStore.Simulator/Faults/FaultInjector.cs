@@ -39,6 +39,12 @@ internal sealed partial class FaultInjector(
 
     private SimulatedOperator Operator => field ??= new(cluster, queue, Model, coverage);
 
+    private Procedures Procedures => field ??= new(queue);
+
+    private SizeChanges Sizes => field ??= new(cluster, Procedures, Operator, coverage);
+
+    private RivalHistories Rivals => field ??= new(cluster, Procedures, Sizes, Damage, Restart);
+
     /// <summary>Puts the schedule into the queue.</summary>
     public void Begin()
     {
@@ -165,6 +171,10 @@ internal sealed partial class FaultInjector(
         FaultKind.DiskFull or FaultKind.DiskStall or FaultKind.SyncFails or FaultKind.BitRotUnnoticed =>
             machine.Disk is { } disk && Machines.Break(fault, machine, disk),
         FaultKind.Join => Join(),
+        FaultKind.Resize => Procedures.Begin(Sizes.Resize(fault)),
+        FaultKind.EmptyPair => machine.Disk is not null && Procedures.Begin(Rivals.StartEmptyPair(fault)),
+        FaultKind.OldCopyAlone or FaultKind.OldCopyWithNonVoter or FaultKind.OldCopyWithLaggard =>
+            machine.Disk is not null && Procedures.Begin(Rivals.StartOldCopy(fault)),
         FaultKind.Snapshot or FaultKind.Repair or FaultKind.Forget => Operator.Operate(fault, machine),
         FaultKind.ChangeVoters => Operator.ChangeVoters(machine, other),
         FaultKind.ReplaceAndStartFirst => ReplaceAndStartFirst(fault, machine),

@@ -12,6 +12,8 @@ namespace KvStore.Simulator.Faults;
 internal sealed class SimulatedOperator(
     SimulatedCluster cluster, EventQueue queue, FaultModel model, CoverageCounts coverage)
 {
+    public const string Chose = "an operator chose one of two databases";
+
     private const int OperatorPatience = 6;
 
     /// <summary>A minute: by then two clusters that can become one by themselves have.</summary>
@@ -21,6 +23,13 @@ internal sealed class SimulatedOperator(
 
     /// <summary>Begins to apply the remedies of docs/operations/cluster.md.</summary>
     public void BeginOversight() => queue.After(OperatorInterval, () => Oversee(withoutCluster: 0, apart: 0));
+
+    /// <summary>Sends a command that gives up no data, if the node can run it now.</summary>
+    public void Send(Machine at, string command)
+    {
+        if (at is { IsRunning: true, Process.Replica.Ready: true } && at.Process.Lifetime.PausedUntil <= queue.Now)
+            at.Process.Tell(queue, $"{command}\n");
+    }
 
     public bool Operate(Fault fault, Machine machine)
     {
@@ -62,6 +71,8 @@ internal sealed class SimulatedOperator(
             || !model.MayForget(replica, name)
             || (!model.AllowsDisasters && at.Process.Lifetime.PausedUntil > queue.Now))
             return false;
+        foreach (var away in replica.Status.Replicas.Where(r => r.Name == name && r.State == ReplicaState.Away))
+            cluster.Operator.Forgot(away.ReplicaId);
         at.Process.Tell(queue, $"KVDATA FORGET {name}\n");
         return true;
     }
@@ -82,14 +93,16 @@ internal sealed class SimulatedOperator(
         }
         var greatest = TheGreatest();
         apart = greatest is not null && HasTwoClusters(greatest) ? apart + 1 : 0;
-        if (apart == HealPatience)
+        if (apart >= (cluster.Operator.HasSplitHistory ? 2 : HealPatience))
         {
             coverage.Hit("an operator made one of two clusters");
             greatest!.Process!.Tell(queue, "KVCLUSTER HEAL\n");
             apart = 0;
         }
         ChooseDatabase();
-        ForgetTheReplaced();
+        // After a mishap, kv keep must suffice.
+        if (!cluster.Operator.HasSplitHistory)
+            ForgetTheReplaced();
         queue.After(OperatorInterval, () => Oversee(withoutCluster, apart));
     }
 
@@ -125,9 +138,13 @@ internal sealed class SimulatedOperator(
     {
         var kept = cluster.Running.FirstOrDefault(
             static m => m.Process!.Replica is { Ready: true, Administration.Rival.IsPreferred: false });
+        // Only once: a node that the other side has forgotten refuses, and says to keep that side.
+        if (cluster.Operator.Favourite is { IsRunning: true, Process.Replica.Administration.Rival: not null } favourite)
+            (kept, cluster.Operator.Favourite) = (favourite, null);
         if (kept is null)
             return;
-        coverage.Hit("an operator chose one of two databases");
+        coverage.Hit(Chose);
+        cluster.Operator.Kept(kept);
         kept.Process!.Tell(queue, "KVDATA KEEP\n");
     }
 

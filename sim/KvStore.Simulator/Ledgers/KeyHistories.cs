@@ -16,16 +16,21 @@ internal sealed class KeyHistories
     private readonly Dictionary<(VersionStamp Version, string Key), Written> _borrowed = [];
     private readonly Dictionary<string, List<ExpiryRule>> _rules = new(StringComparer.Ordinal);
 
+    /// <summary>Commits with the version of an earlier one. The leaders of a fork stamp for the same origin.</summary>
+    public List<Written> Twins { get; } = [];
+
     /// <summary>All keys that were ever written, in the order of their first writes.</summary>
     public IReadOnlyList<KeyHistory> All => _keys;
 
-    /// <summary>Takes in what was accepted. What has a version that is known already adds nothing.</summary>
+    /// <summary>Takes in what was accepted. A known version adds nothing, except to <see cref="Twins"/>.</summary>
     public void Add(Written written)
     {
         var isNew = written.Index > 0 || written.WrittenClock > written.Version.Clock
             ? _borrowed.TryAdd((written.Version, written.Key), written)
             : _byVersion.TryAdd(written.Version, written);
-        if (!isNew || written.Kind == RecordKind.Flush)
+        if (!isNew && written.IsCommitted)
+            Twins.Add(written);
+        if (!(isNew || written.IsCommitted) || written.Kind == RecordKind.Flush)
             return;
         Of(written.Key).Add(written);
         if (written.Rule.Exists)

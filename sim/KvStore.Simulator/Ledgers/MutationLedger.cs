@@ -62,8 +62,8 @@ internal sealed class MutationLedger
     // A replica merges before it serves, so those are its first mutations.
     private readonly Dictionary<IncarnationId, long> _lastMerged = [];
 
-    // The commit origins that have used a number twice, with the versions from there on.
-    private readonly Dictionary<IncarnationId, HashSet<VersionStamp>> _forked = [];
+    // The commit origins that have used a number twice, with the mutations from there on.
+    private readonly Dictionary<IncarnationId, HashSet<Written>> _forked = [];
 
     // The further members of each run, by its first.
     private readonly Dictionary<Written, List<Written>> _runs = new(ReferenceEqualityComparer.Instance);
@@ -126,8 +126,8 @@ internal sealed class MutationLedger
 
     private bool TryAdd(List<Written> written, Written entry)
     {
-        if (entry.Number > written.Count && _forked.TryGetValue(entry.Origin, out var versions))
-            return versions.Add(entry.Version);
+        if (entry.Number > written.Count && _forked.TryGetValue(entry.Origin, out var later))
+            return later.Add(entry);
         if (entry.Number > written.Count)
         {
             written.Add(entry);
@@ -145,7 +145,7 @@ internal sealed class MutationLedger
     {
         var agreed = (int)entry.Number - 1;
         _forked.TryAdd(entry.Origin, []);
-        _forked[entry.Origin].UnionWith(written.Skip(agreed).Select(static other => other.Version));
+        _forked[entry.Origin].UnionWith(written.Skip(agreed));
         written.RemoveRange(agreed, written.Count - agreed);
         return TryAdd(written, entry);
     }

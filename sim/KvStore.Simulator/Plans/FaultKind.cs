@@ -108,6 +108,21 @@ internal enum FaultKind
     /// <summary>The followers' messages are delayed during a renewal. Afterwards the leader may be killed.</summary>
     DelayRenewal,
 
+    /// <summary>Nodes are added or retired until there are as many as the value says.</summary>
+    Resize,
+
+    /// <summary>Two new or wiped nodes found a database. The node with the data starts after the duration.</summary>
+    EmptyPair,
+
+    /// <summary>A copy from when its node was the only voter commits alone for the duration.</summary>
+    OldCopyAlone,
+
+    /// <summary>As <see cref="OldCopyAlone"/>, and a new node without a vote joins the copy.</summary>
+    OldCopyWithNonVoter,
+
+    /// <summary>An old copy of one of three voters commits with another that lags.</summary>
+    OldCopyWithLaggard,
+
     /// <summary>An operator spreads the slots over all groups. This and the following occur with groups.</summary>
     Rebalance,
 

@@ -44,6 +44,9 @@ internal sealed class Invariants
         view.Cluster.Accepted = TakeDown;
         view.Cluster.Recovered = machine => Each(machine, i => i.OnRecovered(machine));
         view.Cluster.RebuildBegun = machine => Each(machine, i => i.OnRebuildBegun(machine));
+        view.Cluster.CommitsChanged = machine => Each(machine, i => i.OnCommitsChanged(machine));
+        view.Cluster.Operator.Kept = machine => Each(machine, i => i.OnKept(machine));
+        view.Cluster.Operator.Forgot = replica => Each(i => i.OnForgotten(replica));
         view.Cluster.MapChanged += (_, map) => view.Forks.OnMapChanged(map);
         view.Cluster.MapChanged += (machine, map) => Each(machine, i => i.OnMapChanged(machine, map));
     }
@@ -131,6 +134,7 @@ internal sealed class Invariants
         new NothingOutOfThinAir(view),
         new OneNodeIsLinearizable(view),
         new EntriesAreDecidedOnce(view),
+        new LastCopiesStay(view),
         new QuorumIsLinearizable(view),
         new TransactionsAreSerializable(view),
         new BankKeepsItsTotal(view),
@@ -169,6 +173,8 @@ internal sealed class Invariants
 
     private void OnAccepted(Written written)
     {
+        if (written is { IsCommitted: true, Index: 0 })
+            Each(i => i.OnCommitted(written));
         if (written.Kind == RecordKind.Receipt)
             return;
         var group = _view.Of(written);

@@ -68,6 +68,9 @@ internal sealed class Streams(long seed)
     /// <summary>The bandwidths and heavy clients of an overload run.</summary>
     public Random Overload { get; } = Of(seed, 76);
 
+    /// <summary>The changes of size, or the mishap, of a run that begins with one node.</summary>
+    public Random Growth { get; } = Of(seed, 87);
+
     /// <summary>When nodes are upgraded, and which go back.</summary>
     public Random Upgrades { get; } = Of(seed, 30);
 

@@ -1,3 +1,4 @@
+using KvStore.Simulator.Faults;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runs;
 
@@ -42,6 +43,17 @@ public static class SavedPlanTests
         [Theory]
         [MemberData(nameof(Plans))]
         public void A_plan_passes_every_check(string file) => Pass(file);
+
+        [Theory]
+        [InlineData("an-empty-pair-does-not-replace-the-first-node.plan")]
+        [InlineData("an-old-copy-and-a-non-voter-do-not-overrule-the-majority.plan")]
+        [InlineData("an-old-copy-and-a-laggard-do-not-overrule-the-last-voter.plan")]
+        public void Two_histories_stay_until_the_operator_keeps_one(string file)
+        {
+            var result = Simulation.Run(PlanFile.Read(Path.Combine(Folder, file)));
+            result.Violation.ShouldBeNull();
+            result.Coverage.Of(SimulatedOperator.Chose).ShouldBe(1);
+        }
 
         [Fact]
         public void A_loss_of_all_copies_is_noticed_before_the_next_reply_is_judged() =>

@@ -78,6 +78,8 @@ public sealed class SeedTests
     {
         var drawn = Enumerable.Range(1, 200)
             .SelectMany(static seed => ConsensusPlan.Of(WithLeader(seed), ConsistencyLevel.Quorum).Schedule
+                .Concat(GrowthPlan.WithResizes(WithLeader(seed)).Schedule)
+                .Concat(GrowthPlan.WithMishap(WithLeader(seed)).Schedule)
                 .Concat(CalmPlan.Of(WithLeader(seed)).Schedule)
                 .Concat(LeaderPlan.WithCollections(PlanGenerator.Draw(seed)).Schedule)
                 .Concat(WithGroups(seed, static plan => plan).Schedule)

@@ -92,7 +92,8 @@ internal sealed class DeletionsAreAskedFor(RunView view) : Invariant(view)
 
     private bool ConfirmsExpiry(Written deletion)
     {
-        var before = _deleted.GetValueOrDefault(deletion.Key);
+        // The last deletion may be of the other history.
+        var before = View.Cluster.Operator.HasSplitHistory ? default : _deleted.GetValueOrDefault(deletion.Key);
         _deleted[deletion.Key] = deletion.Version;
         return _expiring.GetValueOrDefault(Covering.KeyOf(deletion.Key))
             ?.Exists(written => written.Version > before && written.ExpiresAtMs <= View.LatestClockMs) == true;

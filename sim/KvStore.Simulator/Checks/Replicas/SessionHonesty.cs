@@ -40,7 +40,7 @@ internal sealed class SessionHonesty(RunView view) : Invariant(view)
     public override void AtEnd()
     {
         if (_objections.Count > 0)
-            Fail(_objections[0].Text);
+            FailUnless(View.Cluster.Operator.HasSplitHistory ? "a token met two histories" : null, _objections[0].Text);
     }
 
     public override void AtCheckpoint(Machine machine)

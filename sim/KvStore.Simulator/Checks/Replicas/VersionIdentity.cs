@@ -27,7 +27,10 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
         Checked();
         if (View.Keys.Find(written.Version, written.Key) is { } known && known != written
             && !(written.Index > 0 && known.Number == written.Number && known.Key != written.Key))
-            Fail($"{written} has the version of {known}");
+        {
+            var isForked = written.IsCommitted && View.Cluster.Operator.HasSplitHistory;
+            FailUnless(isForked ? "two histories used one version" : null, $"{written} has the version of {known}");
+        }
     }
 
     public override void OnContradicted(Written known, Written published)
@@ -81,11 +84,18 @@ internal sealed class VersionIdentity(RunView view) : Invariant(view)
 
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
+            foreach (var twin in view.Keys.Twins)
+            {
+                if (twin.Version == entry.Version && Compare(twin, key, entry) is null)
+                    return;
+            }
             if (view.Keys.Find(entry.Version, Encoding.Latin1.GetString(key)) is { } written)
-                Objection ??= EntryIdentity.Judge(
-                    written, key, entry, _latestMs, view.Keys.Find(written.Key)?.DeadlinesOf(written));
+                Objection ??= Compare(written, key, entry);
             else
                 Objection ??= $"the version {entry.Version} of {Encoding.Latin1.GetString(key)} was never accepted";
         }
+
+        private readonly string? Compare(Written written, ReadOnlySpan<byte> key, in EntryView entry) =>
+            EntryIdentity.Judge(written, key, entry, _latestMs, view.Keys.Find(written.Key)?.DeadlinesOf(written));
     }
 }

@@ -29,6 +29,8 @@ internal sealed class Progress(RunView view) : Invariant(view)
             if (!MajorityWatch.HasItsVote(replica))
                 return $"{machine} does not vote";
         }
+        if (View.Cluster.Operator.Unfinished is { } procedure)
+            return $"{procedure} has not ended: {Describe(View)}";
         if (View.Running.FirstOrDefault(static m => !m.IsWanted) is { } leaving)
             return $"{leaving} has not stopped";
         var replicas = View.Running.Select(static m => m.Process!.Replica!).ToList();

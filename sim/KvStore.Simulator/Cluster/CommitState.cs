@@ -1,0 +1,7 @@
+using KvStore.Core;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Simulator.Cluster;
+
+/// <summary>A replica's identity, its position among the commits, and its undecided entry.</summary>
+internal readonly record struct CommitState(ReplicaId Id, IncarnationId Origin, OriginMark Mark, Mutations? Tail);
