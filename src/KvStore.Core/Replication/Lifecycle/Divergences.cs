@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// </list>
 /// </summary>
 internal sealed class Divergences(
-    ReplicaContext context, Peers peers, Origins origins, StatusBoard board, Registrar registrar)
+    ReplicaContext context, Peers peers, Origins origins, StatusBoard board, SyncReceiver receiver, Registrar registrar)
 {
     /// <summary>Long enough for an alert. The set-aside file is reported until it is removed.</summary>
     private const long ReportedMs = 3_600_000;
@@ -248,6 +248,9 @@ internal sealed class Divergences(
         peer.Divergence = divergence;
         peer.ForgetProgress();
         origins.Find(CommitOrigin)?.ForgetAnnounced();
+        // A session may have begun before the peer's terms came, and would mix the two histories.
+        if (receiver.SyncSession?.Donor == peer.Replica)
+            receiver.Abandon();
     }
 
     // The first of these commits that is later than another's with the same or a higher number; 0 for none.

@@ -34,7 +34,7 @@ internal sealed class ReplicaLife(
     public Generations Generations =>
         field ??= new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar);
 
-    public Divergences Divergences => field ??= new(context, peers, stream.Origins, board, Registrar);
+    public Divergences Divergences => field ??= new(context, peers, stream.Origins, board, repairs.Receiver, Registrar);
 
     public Disputes Disputes => field ??= new(context, peers, board, quorum.Tail, Generations, Divergences, Registrar);
 
