@@ -31,6 +31,7 @@ public sealed class ReplicaLayoutTests
         ("Returning", "Returns"),
         ("Lifecycle", "ReplicaLife"),
         ("Forgetting", "AbsentReplicas"),
+        ("Removing", "Removals"),
         ("Backups", "Copies"),
         ("Persisting", "Persistence"),
         ("Operations", "Administration"),

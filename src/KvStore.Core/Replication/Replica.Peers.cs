@@ -7,6 +7,11 @@ public sealed partial class Replica
     /// <exception cref="OutdatedBuildException">The cluster uses a protocol that this build lacks.</exception>
     public void Receive(PeerMessage message)
     {
+        if (Removals.IsRetired)
+        {
+            Removals.Receive(message);
+            return;
+        }
         if (!Upgrades.Admit(message) || !_life.Divergences.Admit(message))
             return;
         if (message is Decided decided && Quorum.EntryOf(decided) is { } entry)
@@ -59,6 +64,9 @@ public sealed partial class Replica
                 break;
             case RelayedStatus relayed:
                 _peers.Registrations.NoteRelayed(relayed);
+                break;
+            case RemovalRequest or RemovalReport:
+                Removals.Receive(message);
                 break;
             case ForgetVote vote:
                 _absent.OnVote(vote);

@@ -30,6 +30,8 @@ namespace KvStore.Core.Replication;
 /// turns, and call <see cref="Persistence.EndSnapshot"/>, also after a failure.</item>
 /// <item>While <see cref="Returns.MustSetAside"/>, save a backup; then call
 /// <see cref="Returns.CompleteSetAside"/>. Likewise for <see cref="Returns.UnsavedReturn"/>.</item>
+/// <item>Do the owner's two steps of <see cref="Removals.Own"/>, sync while <see cref="Removals.AwaitsSync"/>, and stop
+/// at <see cref="Removals.MayExit"/>.</item>
 /// </list>
 /// </remarks>
 public sealed partial class Replica : IDisposable
@@ -82,6 +84,8 @@ public sealed partial class Replica : IDisposable
         _absent = new(
             _context, _peers, _stream.Origins, _contents.TombstoneBudget, Quorum, _life.Registrar, relay, Groups);
 
+        var checks = new RemovalChecks(_context, _peers, _stream.Origins, _collector.Closer, Quorum.Electorate, Groups);
+        Removals = new(_context, _peers, Leadership, Quorum.Electorate, _life.Registrar, checks);
         Upgrades = new(_context, _peers, Groups);
         Persistence = new(_context, _peers, Definitions, _contents, _stream, Quorum, Groups, Returns);
         Administration = new(_context, _status, _repairs, _life);
@@ -132,6 +136,9 @@ public sealed partial class Replica : IDisposable
 
     /// <summary>The time up to which no renewal is in flight.</summary>
     public RenewalHorizon Renewals => field ??= new(_context, _peers, Quorum.Tail.AwaitWrites);
+
+    /// <summary>Retires this node, or another of its group.</summary>
+    public Removals Removals { get; }
 
     /// <summary>Operator actions.</summary>
     public Administration Administration { get; }
@@ -197,6 +204,9 @@ public sealed partial class Replica : IDisposable
     /// <summary>Time has passed; called about ten times a second.</summary>
     public void Tick()
     {
+        Removals.Tick();
+        if (Removals.IsRetired)
+            return;
         var hasPaused = _context.HasPaused;
         _context.Tick();
         OnTimeChanged();

@@ -17,6 +17,7 @@ global using KvStore.Core.Replication.Metadata;
 global using KvStore.Core.Replication.MutationStreams;
 global using KvStore.Core.Replication.Operations;
 global using KvStore.Core.Replication.Persisting;
+global using KvStore.Core.Replication.Removing;
 global using KvStore.Core.Replication.Returning;
 global using KvStore.Core.Replication.Sharding;
 global using KvStore.Core.Replication.Statuses;

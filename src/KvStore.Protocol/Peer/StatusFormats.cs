@@ -25,6 +25,11 @@ internal static class StatusFormats
             static m => sizeof(ulong) + m.Definitions.Bytes.Length),
         new ByteFormat<PeerMessage, ForgetVote>(
             (byte)'F', Write, ReadForgetVote, static m => FixedBytes + (m.Absent.Count * sizeof(ulong))),
+        new ByteFormat<PeerMessage, RemovalRequest>(
+            (byte)'-', static (to, m) => to.Incarnation(m.Target), static (ref from) => new(from.Incarnation()),
+            static _ => sizeof(ulong)),
+        new ByteFormat<PeerMessage, RemovalReport>(
+            (byte)'%', Write, ReadRemoval, static m => FixedBytes + (m.Detail.Length * Utf8BytesOfChar)),
         new ByteFormat<PeerMessage, KeysRead>(
             (byte)'r', Write, ReadKeys, static m => m.Keys.Sum(static key => sizeof(int) + key.Length) + sizeof(int)),
         new ByteFormat<PeerMessage, GenerationClaim>((byte)'g', Write, ReadClaim, static _ => FixedBytes),
@@ -125,6 +130,19 @@ internal static class StatusFormats
         foreach (ref var replica in absent.AsSpan())
             replica = new(from.UInt64());
         return new ForgetVote(voter, registry, absent);
+    }
+
+    private static void Write(ByteWriter to, RemovalReport report)
+    {
+        to.Incarnation(report.Replica);
+        to.Byte((byte)report.Step);
+        to.Text(report.Detail);
+    }
+
+    private static RemovalReport ReadRemoval(ref ByteReader from)
+    {
+        var report = new RemovalReport(from.Incarnation(), (RemovalStep)from.Byte(), from.Text());
+        return Enum.IsDefined(report.Step) ? report : throw from.Malformed("an unknown step of a removal");
     }
 
     private static void Write(ByteWriter to, KeysRead read)

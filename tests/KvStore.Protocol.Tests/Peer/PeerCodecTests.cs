@@ -135,6 +135,8 @@ public sealed class PeerCodecTests
         new ReadAnswer(
             new(1), Registry: 2, new(3, new(4)), Asker: new(5), Number: 6, Votes: false,
             new(new([new(new(7), new(8, 0))]), new(9, 10), new([new(new(7), new(6, 11))]), 12, 13, HoldsReads: true)),
+        new RemovalRequest(new(1)),
+        new RemovalReport(new(1), RemovalStep.Writes, "n2"),
         new KillScript(new(1), 2),
         new RegistryUpdate(new(1), ReplicaRegistry.Begin(5).With(new VoterFloor(Voters: 3, Version: 4))),
         new TermHistory(new(1), [new(2, 3), new(4, 5)]),

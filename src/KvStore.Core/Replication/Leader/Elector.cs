@@ -20,6 +20,9 @@ internal sealed class Elector(
     /// <summary>Set by the owner while the node is stopping or cannot write its log.</summary>
     public bool Declines { get; set; }
 
+    /// <summary>Set while the node is being removed.</summary>
+    public bool IsRetiring { get; set; }
+
     public LeaderView View => context.Leader;
 
     public bool IsClaiming => View.Leader == Self && View.Term > 0;
@@ -44,7 +47,7 @@ internal sealed class Elector(
 
     private bool IsEligible =>
         context.Stage.IsServing && !Declines && peers.Guard.Refusal is null && scheduler.ClockFault is null
-        && !_median.IsOwnOff;
+        && !IsRetiring && !_median.IsOwnOff;
 
     private IEnumerable<Peer> Live => peers.All.Where(IsReached);
 

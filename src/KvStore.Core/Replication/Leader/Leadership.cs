@@ -90,6 +90,9 @@ public sealed class Leadership
                 + "the leader that a majority follows"
             : null;
 
+    /// <inheritdoc cref="Elector.IsRetiring"/>
+    internal bool IsRetiring { get => _election.IsRetiring; set => _election.IsRetiring = value; }
+
     internal Connectivity Connectivity { get; }
 
     private IncarnationId Self => _context.Identity.Incarnation;

@@ -9,8 +9,13 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
     /// <summary>A majority against one needs two others: of two nodes none can say whose clock is wrong.</summary>
     private const int MinWitnesses = 2;
 
+    private string? _closed;
+
     /// <summary>Why client writes are refused, in a sentence; null while they are not. As of the last check.</summary>
-    public string? Refusal { get; private set; }
+    public string? Refusal { get => _closed ?? field; private set; }
+
+    /// <summary>Refuses writes from now until the process ends.</summary>
+    public void Close(string reason) => _closed = reason;
 
     /// <summary>Compares a peer's clock and identity with this replica's.</summary>
     public void Note(Peer peer, ReplicaStatus status)

@@ -1,0 +1,97 @@
+namespace KvStore.Core.Replication.Removing;
+
+/// <summary>The conditions of a removal. Each check returns a sentence for the operator, or null if it holds.</summary>
+internal sealed class RemovalChecks(
+    ReplicaContext context, Peers peers, Origins origins, OriginCloser closer, Electorate electorate, Groups groups)
+{
+    // The peers go on writing, so only the mutations that were here when the wait began are awaited.
+    private VersionVector? _position;
+
+    private ReplicaRegistry Registry => peers.Registry;
+
+    private IncarnationId Self => context.Identity.Incarnation;
+
+    /// <summary>Why a node of this group must not be removed now.</summary>
+    public string? Refusal(string name)
+    {
+        if (!context.Stage.IsServing)
+            return $"{context.Identity.Name} is loading; try again when it serves";
+        if (context.Stage.IsDisputed || peers.All.Any(peer => peer.Health.IsHeard && peers.HasDivergentHistory(peer)))
+            return "the nodes have different histories; 'kv doctor' says how to choose one";
+        var all = Registry.Current.Concat(Registry.ReservedVotes).ToList();
+        if (all.Find(e => e.Name == name) is not { } entry)
+            return $"group {groups.Name} has no replica '{name}'; 'kv replicas' lists them";
+        if (all.Where(e => !Serves(e)).MinBy(e => e.Name != name) is { } missing)
+            return DescribeMissing(missing, name);
+        var voters = all.FindAll(e => e.Votes && e != entry);
+        if (voters.Count == 0)
+            return all.Count > 1 ? $"{name} is the only voter; run 'kv voters add NODE' first" : DescribeLast(name);
+        if (entry.Durable && !voters.Exists(static e => e.Durable))
+            return $"{name} is the last node with a data folder; the other voters keep the data only in memory";
+        if (context.ActiveProtocol < ProtocolVersion.PeerHealth)
+            return $"removing a node needs protocol {ProtocolVersion.PeerHealth}; finish the upgrade first";
+        if (groups.Map.IsRebalancing)
+            return "a rebalance is running; wait for it to end, or cancel it";
+        return voters.Exists(e => (peers.Find(e.Incarnation)?.Leader ?? context.Leader).IsEligible)
+            ? null
+            : $"no voter but {name} can lead; 'kv doctor' says why";
+    }
+
+    /// <summary>Why the voters, or the acceptors of the slot map, still need this replica.</summary>
+    public string? VoteObstacle()
+    {
+        if (!context.Stage.IsServing || Registry.FindCurrent(Self) is not { Votes: false } self
+            || electorate.Voters.Count == 0)
+            return "waiting for the leader to take its vote";
+        if (Awaited((entry, status) => !entry.Votes || status.Vote.Epoch == electorate.Epoch) is { } installing)
+            return $"waiting for {installing} to install the new voters";
+        var isAcceptor = groups.Map.Acceptors.Any(id => Registry.Find(id)?.VoterId == self.VoterId);
+        return isAcceptor || Awaited((_, status) => status.MapEpoch >= groups.Map.Epoch) is not null
+            ? "waiting for the others to take over the slot map"
+            : null;
+    }
+
+    /// <summary>Why this replica, which refuses writes by now, may still have the only copy of one.</summary>
+    public string? WritesObstacle()
+    {
+        var (position, beyondGaps) = (_position ??= origins.Vector(), closer.HeldBeyond);
+        return Awaited(HasAll) is { } names ? $"waiting for {names} to sync its writes" : null;
+
+        bool HasAll(RegisteredReplica _, ReplicaStatus status) =>
+            status.Synced.Covers(position) && status.Synced[Self].Number >= origins.Pending.Last
+            && Array.TrueForAll(beyondGaps, origin => status.Synced[origin].IsClosed)
+            && status.Users == context.DefinitionsHash;
+    }
+
+    // An old status does not count: its sender may have lost its disk since.
+    private string? Awaited(Func<RegisteredReplica, ReplicaStatus, bool> isDone)
+    {
+        var registrations = peers.Registrations;
+        var names = Registry.Current
+            .Where(e => e.Incarnation != Self && !(Serves(e) && registrations.IsAgreed(e.Incarnation)
+                && registrations.ReportOf(e.ReplicaId) is { } report && isDone(e, report.Status)))
+            .Select(static e => e.Name).Order(StringComparer.Ordinal).ToList();
+        return names.Count == 0 ? null : string.Join(", ", names);
+    }
+
+    private bool Serves(RegisteredReplica entry) =>
+        !entry.Forgotten && (entry.Incarnation == Self || peers.IsLive(peers.Find(entry.Incarnation)));
+
+    private string DescribeMissing(RegisteredReplica missing, string name) =>
+        peers.Find(missing.Incarnation) is { Ready: false, Health.IsHeard: true }
+            ? $"{missing.Name} is loading; try again when it serves"
+        : missing.Name == name
+            ? $"{name} is absent, and may have writes that no other node has; start it and try again, "
+                + $"or give those writes up with 'kv forget {name}'"
+            : $"{missing.Name} is absent, so the rest could lose their majority; start it, "
+                + $"or run 'kv forget {missing.Name}' if it is gone for good";
+
+    private string DescribeLast(string name)
+    {
+        var (map, group) = (groups.Map, groups.Name);
+        return !groups.IsActive ? $"{name} is the last node, and has the only copy of the data"
+            : map.FirstGroup == group || !map[group].Owned.With(map[group].Target).IsEmpty
+                ? $"{name} is the last node of group {group}; run 'kv rebalance --drain {group}' first"
+                : $"{name} is the last node of group {group}, which has no slots; run 'kv cluster leave {name}'";
+    }
+}

@@ -1,0 +1,221 @@
+namespace KvStore.Core.Replication.Removing;
+
+/// <summary>How far the removal of a node is.</summary>
+/// <param name="Step">Its step.</param>
+/// <param name="Detail">What the step waits for; without a step, why the node must not be removed, or empty.</param>
+public readonly record struct RemovalProgress(RemovalStep Step, string Detail = "")
+{
+    /// <summary>Why the node is not being removed; null if it is, or may be.</summary>
+    public string? Refusal => Step == RemovalStep.None && Detail.Length > 0 ? Detail : null;
+}
+
+/// <summary>
+/// Retires a running node. That node goes through each <see cref="RemovalStep"/>, and its peers act on its reports.
+/// No step is stored: each waits for a fact, so a repeated removal passes those that are done.
+/// </summary>
+/// <remarks>
+/// Invariants: a replica asks to be forgotten only after the voters do without it, all other replicas have synced its
+/// writes, and its folder is marked. From then on it takes no part in replication.
+/// </remarks>
+public sealed class Removals
+{
+    private readonly ReplicaContext _context;
+    private readonly Peers _peers;
+    private readonly Leadership _leadership;
+    private readonly Electorate _electorate;
+    private readonly Registrar _registrar;
+    private readonly RemovalChecks _checks;
+
+    // The peers' recent reports, by name. Bounded by the registry.
+    private readonly Dictionary<string, (RemovalProgress Progress, long UntilMs)> _heard = new(StringComparer.Ordinal);
+    private long _reportAtMs;
+    private long _watchedUntilMs;
+
+    internal Removals(
+        ReplicaContext context, Peers peers, Leadership leadership, Electorate electorate, Registrar registrar,
+        RemovalChecks checks)
+    {
+        (_context, _peers, _leadership) = (context, peers, leadership);
+        (_electorate, _registrar, _checks) = (electorate, registrar, checks);
+    }
+
+    /// <summary>The removal of this node.</summary>
+    public RemovalProgress Own { get; private set; } = new(RemovalStep.None);
+
+    /// <summary>True once this node is removed, and a client that follows the removal here has been told so.</summary>
+    public bool MayExit => Own.Step == RemovalStep.Removed && _context.ElapsedMs >= _watchedUntilMs;
+
+    /// <summary>True while a peer's removal waits for this replica's log.</summary>
+    public bool AwaitsSync { get; private set; }
+
+    /// <summary>True once this replica must ignore its peers: it would rebuild and rejoin when forgotten.</summary>
+    internal bool IsRetired => Own.Step >= RemovalStep.Folder;
+
+    private string Name => _context.Identity.Name;
+
+    /// <summary>Starts to remove a node of this group, unless that is refused, running or done.</summary>
+    public RemovalProgress Start(string name)
+    {
+        var progress = ProgressOf(name);
+        if (progress is not { Step: RemovalStep.None, Refusal: null })
+            return progress;
+        var target = _peers.Registry.Current.First(e => e.Name == name).Incarnation;
+        if (target == _context.Identity.Incarnation)
+            Begin();
+        else
+            _context.Outbox.SendAtOnce(target, new RemovalRequest(target));
+        return new(RemovalStep.Leader, "starting");
+    }
+
+    /// <summary>How far a node's removal is, or else whether it would be refused.</summary>
+    public RemovalProgress ProgressOf(string name)
+    {
+        if (name == Name && Own.Step != RemovalStep.None)
+        {
+            _watchedUntilMs = Own.Step == RemovalStep.Removed ? 0 : _context.ElapsedMs + _context.Times.TimeoutMs;
+            return Own;
+        }
+        if (_context.Stage.IsServing && IsForgotten(name))
+        {
+            return _peers.All.Any(peer => peer.Name == name && _peers.IsReachable(peer))
+                ? new(RemovalStep.Leaving, "waiting for it to leave the cluster")
+                : new(RemovalStep.Removed);
+        }
+        return _heard.TryGetValue(name, out var heard) ? heard.Progress : new(RemovalStep.None, Refusal(name) ?? "");
+    }
+
+    /// <summary>Reports that the owner has done <see cref="RemovalStep.Clients"/>.</summary>
+    public void ClientsDrained()
+    {
+        CorruptStateException.ThrowUnless(Own.Step == RemovalStep.Clients, "A removal has skipped a step.");
+        _peers.Guard.Close("This node is being removed. Use another node.");
+        Enter(RemovalStep.Writes, "waiting for the others to sync its writes");
+    }
+
+    /// <summary>Reports that the owner has done <see cref="RemovalStep.Folder"/>.</summary>
+    /// <param name="failure">Why it could not, and will try again; null on success.</param>
+    public void FolderMarked(string? failure = null)
+    {
+        CorruptStateException.ThrowUnless(Own.Step == RemovalStep.Folder, "A removal has skipped a step.");
+        Await(failure, RemovalStep.Leaving, "waiting for the others to forget it");
+    }
+
+    internal void Tick()
+    {
+        if (_heard.Count == 0 && Own.Step is RemovalStep.None or RemovalStep.Removed)
+            return;
+        foreach (var name in _heard.Keys.Where(n => _heard[n].UntilMs < _context.ElapsedMs || IsForgotten(n)))
+            _heard.Remove(name);
+        AwaitsSync = _heard.Values.Any(static heard => heard.Progress.Step >= RemovalStep.Writes);
+        Advance();
+        if (Own.Step != RemovalStep.None && _context.ElapsedMs >= _reportAtMs)
+            Report();
+    }
+
+    internal void Receive(PeerMessage message)
+    {
+        switch (message)
+        {
+            case RemovalRequest request when request.Target == _context.Identity.Incarnation:
+                Begin();
+                break;
+            case RemovalReport report when !IsRetired && _context.Stage.IsServing:
+                OnReport(report);
+                break;
+            case RemovalReport { Step: RemovalStep.Removed } answer
+                when answer.Replica == _context.Identity.Incarnation && Own.Step == RemovalStep.Leaving:
+                Own = new(RemovalStep.Removed);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void Begin()
+    {
+        if (Own.Step == RemovalStep.None)
+            Enter(RemovalStep.Leader, "waiting for another node to lead");
+    }
+
+    private void Advance()
+    {
+        switch (Own.Step)
+        {
+            case RemovalStep.Leader or RemovalStep.Vote when Refusal(Name) is { } refusal:
+                Enter(RemovalStep.None, refusal);
+                break;
+            case RemovalStep.Leader when _leadership is { Followed: not null, HasHandedOver: true }:
+                Enter(RemovalStep.Vote, "waiting for the leader to take its vote");
+                break;
+            case RemovalStep.Vote:
+                Await(_checks.VoteObstacle(), RemovalStep.Clients, "sending its clients to other nodes");
+                break;
+            case RemovalStep.Writes:
+                Await(_checks.VoteObstacle() ?? _checks.WritesObstacle(), RemovalStep.Folder, "marking its folder");
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void OnReport(RemovalReport report)
+    {
+        var entry = _peers.Registry.Entries.FirstOrDefault(e => e.Incarnation == report.Replica && e.Name != "");
+        if (entry is null || entry.Name == Name || report.Step == RemovalStep.Removed)
+            return;
+        if (!entry.Forgotten)
+            _heard[entry.Name] = (new(report.Step, report.Detail), _context.ElapsedMs + _context.Times.TimeoutMs);
+        if (report.Step == RemovalStep.Leaving)
+            Forget(entry);
+        // Changes of the voters merge, so two nodes that each dropped their own vote could leave none.
+        else if (report.Step >= RemovalStep.Vote && entry is { Votes: true, Forgotten: false } && MayTakeVotes())
+            _registrar.ChangeVoters(added: null, entry.Name);
+    }
+
+    private bool MayTakeVotes() =>
+        _leadership.IsLeading && Own.Step == RemovalStep.None && _electorate.Voters.All(_electorate.HasInstalled);
+
+    private void Forget(RegisteredReplica entry)
+    {
+        // It answers no more, so neither writers nor an election should wait to find that out.
+        if (_peers.Find(entry.Incarnation) is { } peer)
+            _peers.Health.OnStopped(peer.Member, isRemoved: false);
+        if (!entry.Forgotten)
+            _registrar.Announce(_peers.Registry.Forget(entry.ReplicaId));
+        if (_peers.Registrations.Synced.Find(entry.ReplicaId) is { Forgotten: true })
+            _context.Outbox.SendAtOnce(
+                entry.Incarnation, new RemovalReport(entry.Incarnation, RemovalStep.Removed, ""));
+    }
+
+    private string? Refusal(string name)
+    {
+        var other = Own.Step != RemovalStep.None && name != Name
+            ? Name
+            : _heard.Keys.FirstOrDefault(n => _heard[n].Progress.Step != RemovalStep.None && !IsForgotten(n));
+        return other is null ? _checks.Refusal(name) : $"{other} is being removed; remove one node at a time";
+    }
+
+    private bool IsForgotten(string name) => name.Length > 0 && _peers.Registry.Entries.Any(e => e.Name == name)
+        && !_peers.Registry.Current.Concat(_peers.Registry.ReservedVotes).Any(e => e.Name == name);
+
+    private void Await(string? obstacle, RemovalStep next, string detail)
+    {
+        if (obstacle is null)
+            Enter(next, detail);
+        else
+            Own = Own with { Detail = obstacle };
+    }
+
+    private void Enter(RemovalStep step, string detail)
+    {
+        Own = new(step, detail);
+        _leadership.IsRetiring = step != RemovalStep.None;
+        Report();
+    }
+
+    private void Report()
+    {
+        _reportAtMs = _context.ElapsedMs + _context.Settings.StatusIntervalMs;
+        _context.Outbox.BroadcastAtOnce(new RemovalReport(_context.Identity.Incarnation, Own.Step, Own.Detail));
+    }
+}
