@@ -35,6 +35,29 @@ public sealed class NodeCommandTests
     }
 
     [Fact]
+    public async Task A_removal_is_started_again_if_it_is_lost_and_each_step_is_printed_once()
+    {
+        static string Step(string name, int number) =>
+            $"%4\r\n+step\r\n+{name}\r\n+number\r\n:{number}\r\n+steps\r\n:7\r\n+detail\r\n+{name}\r\n";
+        using var server = new ScriptedServer(
+        [
+            Hello + "-ERR unknown command 'KVSHARDS'\r\n", Step("none", 0), Step("leader", 1), Step("none", 0),
+            Step("leader", 1), Step("vote", 2), Step("vote", 2), Step("removed", 7),
+        ]);
+        (await RunAsync(server, "cluster remove n3 --yes")).ShouldBe(ExitCode.Ok);
+        _kv.Output.ShouldBe("[1/7] n3: leader\n[2/7] n3: vote\nn3 is removed\n");
+        server.Received.AsSpan().Count("n3\r\n*").ShouldBe(2);
+    }
+
+    [Fact]
+    public async Task A_script_must_confirm_a_removal()
+    {
+        using var server = new ScriptedServer([]);
+        (await RunAsync(server, "cluster remove n3")).ShouldBe(ExitCode.Usage);
+        _kv.Error.ShouldContain("needs --yes");
+    }
+
+    [Fact]
     public async Task A_log_line_cannot_control_the_terminal()
     {
         using var server = new ScriptedServer(

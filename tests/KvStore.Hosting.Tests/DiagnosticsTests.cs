@@ -73,7 +73,7 @@ public sealed class DiagnosticsTests
         KvValue[][] commands =
         [
             ["KVNODE", "ACTORS"], ["KVNODE", "PEERS"], ["KVNODE", "LOG"], ["KVCLUSTER", "DOWN-UNREACHABLE"],
-            ["CONFIG", "GET", "loglevel"], ["CONFIG", "SET", "loglevel", "debug"],
+            ["CONFIG", "GET", "loglevel"], ["CONFIG", "SET", "loglevel", "debug"], ["KVCLUSTER", "REMOVE", "n1"],
         ];
         foreach (var category in (string[])["admin", "dangerous"])
         {

@@ -27,10 +27,14 @@ internal sealed record ClusterArguments(string Verb, string? Address)
         ["tail"] = false,
         ["leader"] = false,
         ["down-unreachable"] = false,
+        ["remove"] = true,
     };
 
     /// <summary>Whether <c>down-unreachable</c> may down a majority.</summary>
     public bool IsForced { get; init; }
+
+    /// <summary>Whether <c>remove</c> goes ahead without asking.</summary>
+    public bool IsConfirmed { get; init; }
 
     /// <summary>
     /// Whether <paramref name="words"/> mean this; a host of that name is written <c>cluster:6100</c>.
@@ -46,6 +50,8 @@ internal sealed record ClusterArguments(string Verb, string? Address)
             throw new UsageException($"cluster takes a verb: {all}");
         if (!Verbs.TryGetValue(words[0], out var takesAddress))
             throw new UsageException($"unknown cluster verb '{words[0]}'; use one of {all}");
+        if (words is ["remove"])
+            throw new UsageException("cluster remove takes the name of a node, such as n3");
         if (takesAddress && words.Count == 1)
         {
             var what = words[0] == "join" ? "address of a node, such as" : "name or address of a node, such as n3 or";

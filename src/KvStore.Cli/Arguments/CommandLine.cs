@@ -97,11 +97,13 @@ internal sealed record CommandLine
     {
         var line = this;
         var plain = new List<string>();
-        var isForced = false;
+        var (isForced, isConfirmed) = (false, false);
         for (var at = 0; at < words.Length; at++)
         {
             if (words[at] == "--force" && words.Contains("down-unreachable"))
                 isForced = true;
+            else if (words[at] == "--yes" && words.Contains("remove"))
+                isConfirmed = true;
             else if (words[at].StartsWith('-'))
                 line = line.Option(words, ref at);
             else
@@ -109,7 +111,7 @@ internal sealed record CommandLine
         }
         if (line.Help || line.Version)
             return line;
-        var cluster = ClusterArguments.Parse(plain) with { IsForced = isForced };
+        var cluster = ClusterArguments.Parse(plain) with { IsForced = isForced, IsConfirmed = isConfirmed };
         return line with { Cluster = cluster, Endpoint = line.Endpoint ?? ClusterArguments.DefaultEndpoint };
     }
 

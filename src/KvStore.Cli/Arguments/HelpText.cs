@@ -27,6 +27,7 @@ internal static class HelpText
           show               list the members: name | address | roles | status | reachability (| app version)
           status             show the membership status of the node at --at
           members            list the members' addresses
+          remove NAME        retire a running node for good, without losing a write or the majority; scripts pass --yes
           leave NODE         ask a member to leave gracefully; its process exits
           down NODE          remove a dead member
           down-unreachable   remove all unreachable members that are out of contact; a majority only with --force

@@ -22,6 +22,8 @@ internal sealed class ClusterCommand(CommandLine line, Terminal terminal)
             return await new EventTail(line, terminal, ["KVCLUSTER", "events"], Change).RunAsync();
         if (_arguments.Verb == "leader")
             return await new LeaderCommand(line, terminal).RunAsync();
+        if (_arguments.Verb == "remove")
+            return await new RemoveCommand(line, terminal).RunAsync();
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         string[] words = _arguments.Address is null ? [_arguments.Verb] : [_arguments.Verb, _arguments.Address];
         var reply = await connection.SendAsync(Command(_arguments.IsForced ? [.. words, "FORCE"] : words));

@@ -10,7 +10,7 @@ namespace KvStore.Cli.Verbs;
 /// <summary>Runs the verbs that make nodes discard their data, after the operator has confirmed it.</summary>
 internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
 {
-    private bool IsConfirmed => line.Data!.Flags.Contains("--yes");
+    private bool IsConfirmed => line.Cluster?.IsConfirmed ?? line.Data!.Flags.Contains("--yes");
 
     /// <summary><c>kv forget</c>: removes a dead replica for good. Returns the exit code.</summary>
     public async Task<int> ForgetAsync()
@@ -50,13 +50,15 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
             : ExitCode.ErrorReply;
     }
 
-    private void RequireConfirmable(string verb)
+    /// <summary>Throws if there is neither <c>--yes</c> nor a terminal to ask at.</summary>
+    public void RequireConfirmable(string verb)
     {
         if (terminal.Prompt is null && !IsConfirmed)
             throw new UsageException($"{verb} needs --yes when not run from a terminal");
     }
 
-    private async Task<bool> ConfirmAsync(string warning, string word, string purpose)
+    /// <summary>Has the operator type a word, unless <c>--yes</c> was given.</summary>
+    public async Task<bool> ConfirmAsync(string warning, string word, string purpose)
     {
         if (IsConfirmed)
             return true;

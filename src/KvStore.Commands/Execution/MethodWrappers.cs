@@ -82,7 +82,7 @@ internal static class Audit
         "acl|deluser", "acl|load", "acl|setuser", "client|kill", "client|pause", "config|rewrite", "config|set",
         "flushall", "flushdb", "kvcluster|down", "kvcluster|heal", "kvcluster|join", "kvcluster|leader",
         "kvcluster|leave", "kvdata|forget", "kvdata|repair", "kvdata|voters", "kvshards|cancel", "kvshards|start",
-        "kvshards|throttle", "monitor", "shutdown", "swapdb", "kvcluster|down-unreachable",
+        "kvshards|throttle", "monitor", "shutdown", "swapdb", "kvcluster|down-unreachable", "kvcluster|remove",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     /// <summary>Wraps the method of an audited command so that it is logged after it runs.</summary>
@@ -99,6 +99,7 @@ internal static class Audit
     private static bool IsQuery(ref readonly CommandContext context) => context.Spec.Name switch
     {
         "kvcluster|leader" => context.Count == 2,
+        "kvcluster|remove" => context.Count > 3,
         "kvdata|voters" => context.Count == 2 || context.Is(2, "PENDING"u8),
         "kvdata|repair" => context.Count > 2 && context.Is(2, "STATUS"u8),
         _ => false,

@@ -158,6 +158,7 @@ public sealed class FileDisk : IDisk
     /// <exception cref="DataFolderException">The identity is unusable, or names another group.</exception>
     public FolderIdentity Identify(ReplicaId fresh, string group)
     {
+        RemovalMark.ThrowIfIn(Folder);
         var identity = FolderIdentity.ReadOrCreate(this, fresh, group);
         identity.ThrowIfNotOf(group, Folder);
         return identity;

@@ -17,8 +17,6 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
     // Nobody is answered any more by a store that has failed: clients are to find another node soon.
     private static readonly TimeSpan FailedPatience = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan PeersPatience = TimeSpan.FromSeconds(3);
-    // Enough for short jobs. With the waits above, it stays within the 10 s that Docker gives a process to stop.
-    private static readonly TimeSpan WorkersPatience = TimeSpan.FromSeconds(2);
 
     private readonly GatewayEnvironment _environment;
     private readonly NodeEndpoints _endpoints;
@@ -172,10 +170,11 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
         var (_, _, store, clients, time) = _environment;
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "drain-workers", async () =>
         {
-            if (shutdown.ShutdownReason is NodeFailed || !clients.Sessions.Any(static session => session.IsWorker))
+            if (shutdown.ShutdownReason is NodeFailed || _endpoints.IsStopping
+                || !clients.Sessions.Any(static session => session.IsWorker))
                 return Done.Instance;
             _endpoints.IsDraining = true;
-            await Task.Delay(WorkersPatience, time);
+            await Task.Delay(NodeEndpoints.WorkersPatience, time);
             return Done.Instance;
         });
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "stop-gateway", () =>

@@ -225,6 +225,8 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             return false;
         if (settings.Fsync != FsyncPolicy.Never && UnsyncedBytes(writer) >= replica.Window.Log.LimitBytes / 2)
             return true;
+        if (replica.Removals.AwaitsSync)
+            return true;
         return _isSyncAwaited || replica.Quorum.AwaitsSync || replica.Groups.AwaitsSync || settings.Fsync switch
         {
             FsyncPolicy.Always => _claimed < _uncommittedItems || time.GetElapsedTime(_lastSyncAt) >= CommitInterval,

@@ -8,6 +8,12 @@ namespace KvStore.Node;
 /// </summary>
 public sealed class NodeEndpoints
 {
+    /// <summary>
+    /// How long a node drains before it stops: enough for short jobs. With the gateway's waits, it stays within the
+    /// 10 s that Docker gives a process.
+    /// </summary>
+    internal static readonly TimeSpan WorkersPatience = TimeSpan.FromSeconds(2);
+
     private IPEndPoint? _gateway;
     private IPEndPoint? _encrypted;
     private ILocalGateway? _local;

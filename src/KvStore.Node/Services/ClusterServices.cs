@@ -25,6 +25,7 @@ internal sealed class ClusterServices
     private readonly SpareService? _spare;
     private readonly GroupDowning? _downing;
     private readonly MemberReport _members;
+    private readonly Retirement _retirement;
     private readonly long _startedAt;
 
     public ClusterServices(
@@ -39,6 +40,7 @@ internal sealed class ClusterServices
         var settings = shard.Replica.Administration.Settings;
         if (settings.Group is { IsSpare: true, ReplicationFactor: > 0 and var factor })
             _spare = new(factor, settings.WaitsForMajority, _groups, shard.Peers, node.Endpoints.Placed, logger);
+        _retirement = new(node, shard, logger);
         _members = new MemberReport(node.Runtime, shard.Replica);
         // Without the line, two sides that both survive would never find each other again.
         if (node.Runtime.Outside.IsOpen && !node.Runtime.HasDowningRule)
@@ -70,6 +72,9 @@ internal sealed class ClusterServices
 
     public void Tick()
     {
+        _retirement.Tick();
+        if (_retirement.IsDone)
+            return;
         Healing.Tick(ElapsedMs);
         _finder.Tick(ElapsedMs);
         _spare?.Tick(ElapsedMs);
@@ -79,7 +84,7 @@ internal sealed class ClusterServices
     }
 
     /// <summary>Handles a message from another cluster; false for any other.</summary>
-    public bool Receive(object message) => Healing.Receive(message, ElapsedMs);
+    public bool Receive(object message) => _retirement.IsDone || Healing.Receive(message, ElapsedMs);
 
     /// <summary>Records a membership event for operators.</summary>
     public void Record(ClusterEvent.IClusterDomainEvent change)

@@ -11,7 +11,7 @@ namespace KvStore.Node.Shards;
 internal sealed class Departure(Replica replica)
 {
     /// <summary>Time for this node's heartbeat to tell the nodes of other groups to open no new link to it.</summary>
-    private const long NoticeMs = 500;
+    public const long NoticeMs = 500;
 
     private readonly List<IActorRef> _waiting = [];
     private long? _askedMs;

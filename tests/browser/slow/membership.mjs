@@ -39,3 +39,18 @@ test("A node leaves, exits, and is forgotten", async t => {
 
   await region(page, "Nodes").getByText("n2").waitFor({ state: "detached" });
 });
+
+test("Nodes are removed, also the one that serves the page, but not the last", async t => {
+  const [first, second, third] = await startCluster(t, ["g1", "g1", "g1"]);
+  const page = await openConsole(t, first, "operations");
+
+  await operate(page, "Remove n3", "Remove", "n3 is removed.");
+  assert.equal(await third.exited, 0);
+  await region(page, "Nodes").getByText("n3").waitFor({ state: "detached" });
+  await operate(page, "Remove n1", "Remove", "n1 no longer serves this page.");
+  assert.equal(await first.exited, 0);
+
+  const last = await openConsole(t, second, "operations");
+  await button(last, "Remove n2").click();
+  await see(last.getByRole("dialog"), "n2 is the last node");
+});

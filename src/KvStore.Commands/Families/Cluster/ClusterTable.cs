@@ -118,6 +118,16 @@ internal static class ClusterTable
     private static CommandSpec NotHere(string name, int arity, CommandFlags flags, string since) =>
         new(Group, "cluster|" + name, arity, flags, NoKey, ClusterCommands.NotHere) { Since = since };
 
+    private static CommandSpec RemoveSubcommand() =>
+        new(Group, "kvcluster|remove", -3, ForOperators | NoMulti, NoKey, KvClusterCommands.Remove)
+        {
+            Syntax = "name [STATUS]",
+            Summary = "Retire a running node of this group without losing a write, or return the progress of that",
+            Since = "0.5.0",
+            SinceProtocol = ProtocolVersion.PeerHealth,
+            IsNeverForwarded = true,
+        };
+
     private static CommandSpec[] KvClusterSubcommands() =>
     [
         new(Group, "kvcluster|show", 2, ForOperators, NoKey, KvClusterCommands.Show)
@@ -147,6 +157,7 @@ internal static class ClusterTable
             Summary = "Ask a member, by its name or address, to leave gracefully",
             Since = "0.1.0",
         },
+        RemoveSubcommand(),
         new(Group, "kvcluster|down", 3, ForOperators, NoKey, KvClusterCommands.Down)
         {
             Syntax = "node",

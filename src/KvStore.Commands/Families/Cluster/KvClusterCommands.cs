@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Cluster;
@@ -13,6 +14,7 @@ namespace KvStore.Commands.Families.Cluster;
 /// STATUS = map: the six of member, then leader, members (count), unreachable (count), command-leader
 /// LEADER = the command leader's name, or null during an election; with a name, OK
 /// EVENTS = map: last, events (array of map: number, at-ms, event, address)
+/// REMOVE = map: step, number, steps, detail
 /// HEAL   = a line that says who moves where
 /// </code>
 /// In the text format each member, field or event is a line instead, since flattened maps would be unreadable.
@@ -101,6 +103,28 @@ internal static class KvClusterCommands
 
     public static void Leave(ref CommandContext context) =>
         context.Reply.Answer(context.Cluster.Leave(context.Text(2)));
+
+    public static void Remove(ref CommandContext context)
+    {
+        var (reply, removals) = (context.Reply, context.Replica.Removals);
+        var isQuery = context.Count == 4 && context.Is(3, "STATUS"u8);
+        if (context.Count > 3 && !isQuery)
+        {
+            reply.Error(Errors.Syntax);
+            return;
+        }
+        var progress = isQuery ? removals.ProgressOf(context.Text(2)) : removals.Start(context.Text(2));
+        if (progress.Refusal is { } refusal)
+        {
+            reply.Answer(refusal);
+            return;
+        }
+        reply.Map(4);
+        reply.Field("step", progress.Step.ToString().ToLowerInvariant());
+        reply.Field("number", (int)progress.Step);
+        reply.Field("steps", (int)RemovalStep.Removed);
+        reply.Field("detail", progress.Detail);
+    }
 
     public static void Down(ref CommandContext context) => context.Reply.Answer(context.Cluster.Down(context.Text(2)));
 

@@ -17,6 +17,7 @@ internal static class OnNodeCommand
         "client|kill", "client|list", "conflicts", "info", "kvcluster|leader", "kvdata|export", "kvdata|forget",
         "kvdata|keep", "kvdata|repair", "kvdata|replicas", "kvdata|version", "slowlog|get", "slowlog|help",
         "slowlog|len", "slowlog|reset", "commandlog|get", "commandlog|help", "commandlog|len", "commandlog|reset",
+        "kvcluster|remove",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     public static void On(ref CommandContext context)
@@ -28,7 +29,7 @@ internal static class OnNodeCommand
         if (spec is null || !Allowed.Contains(spec.Name))
         {
             context.Reply.Error(
-                "ERR KVCLUSTER ON runs only INFO, SLOWLOG, CONFLICTS, CLIENT LIST|KILL, KVCLUSTER LEADER"
+                "ERR KVCLUSTER ON runs only INFO, SLOWLOG, CONFLICTS, CLIENT LIST|KILL, KVCLUSTER LEADER|REMOVE"
                 + " and KVDATA VERSION|REPAIR|REPLICAS|KEEP|FORGET|EXPORT");
         }
         else if (RefusalOf(spec, arguments, in context) is { } refusal)

@@ -20,6 +20,7 @@ export const operations = new Map(
   Object.entries({
     leader: operation(node => `Make ${node} leader`, nodes.moveLeader),
     leave: operation(node => `Let ${node} leave`, nodes.leave),
+    remove: operation(node => `Remove ${node}`, nodes.remove),
     down: operation(node => `Mark ${node} as down`, nodes.down),
     forget: operation(node => `Forget ${node}`, nodes.forget),
     heal: operation(() => "Merge the clusters", nodes.heal),

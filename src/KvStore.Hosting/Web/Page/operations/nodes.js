@@ -2,7 +2,7 @@
 import { ask, askNode } from "../lib/api.js";
 import { cluster } from "../lib/cluster.js";
 import { h } from "../lib/dom.js";
-import { until } from "./poll.js";
+import { poll, until } from "./poll.js";
 
 const memberOf = node => cluster.status.members.find(({ name, address }) => name === node || address === node);
 
@@ -36,6 +36,38 @@ export function leave(node) {
       await ask(["KVCLUSTER", "LEAVE", node]);
       await until(`${node} has left`, () => !memberOf(node) || (isSelf && cluster.isStale), progress);
       return `${node} has left the cluster.`;
+    },
+  };
+}
+
+export async function remove(node) {
+  const { isSelf, group } = memberOf(node);
+  // A node that stays can also report the end.
+  const peer = cluster.nodes.find(m => m.group === group && m.name !== node && m.state === "ready");
+  const request = (...options) => askNode(peer?.name ?? node, ["KVCLUSTER", "REMOVE", node, ...options]);
+  // This throws if the removal would be refused.
+  await request("STATUS");
+  return {
+    body: [
+      h("p", {}, `${node} hands its vote and its writes over, and exits. It will not start on its data folder again.`),
+      isSelf && h("p", { class: "bad" }, "It serves this page, which cannot show the last steps."),
+    ],
+    verb: "Remove",
+    isDangerous: true,
+    async run({ report, signal }) {
+      await request();
+      try {
+        await poll(async () => {
+          const { step, number, steps, detail } = await request("STATUS");
+          if (step === "none") await request();
+          else report(`${node}: ${detail}`, number / steps);
+          return step === "removed";
+        }, signal);
+      } catch (error) {
+        if (!isSelf || error.code === "ERR") throw error;
+        return `${node} no longer serves this page. Check on the console of another node that it is gone.`;
+      }
+      return `${node} is removed.`;
     },
   };
 }

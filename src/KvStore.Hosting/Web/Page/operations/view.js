@@ -46,10 +46,11 @@ function taskCards() {
 
 function memberLine({ name, address, group, state: condition, membership }) {
   const isLeader = cluster.groups.some(({ leader }) => leader === name);
+  const serves = condition === "ready" && group;
   const actions =
     condition === "unreachable"
       ? ["down"]
-      : [...(condition === "ready" && !isLeader && group ? ["leader"] : []), "leave"];
+      : [serves && !isLeader && "leader", "leave", serves && "remove"].filter(Boolean);
   return h(
     "li",
     {},
