@@ -187,6 +187,9 @@ step_lasting() {
 step moves "a rebalance ends while a large key is renewed or rewritten"
 step_moves() { tests/chaos/moves; }
 
+step resize "a cluster grows to five nodes and shrinks to one, without an error at the nodes that stay"
+step_resize() { tests/chaos/resize; }
+
 step soak "two groups replace dead nodes and take backups under load, after an upgrade from the last release"
 step_soak() {
   local previous

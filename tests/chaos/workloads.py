@@ -77,11 +77,15 @@ class Client(threading.Thread):
         self.think_seconds = THINK_SECONDS
         self.level = None
 
+    def connect(self):
+        return Connection(self.network.address(self.node))
+
     def run(self):
-        self.network.enter(0)
+        if self.network:
+            self.network.enter(0)
         while not self.is_over:
             try:
-                with Connection(self.network.address(self.node)) as connection:
+                with self.connect() as connection:
                     if self.level:
                         connection.ask(f"CONSISTENCY {self.level}")
                     while not self.is_over and self.call(connection):
