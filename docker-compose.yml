@@ -15,6 +15,8 @@ x-node: &node
     KV__CLIENTS__PASSWORD_FILE: /run/secrets/clients
     KV__CONSISTENCY__VOTERS: 3
     KV__CLUSTER__WAIT_FOR_MAJORITY: "on"
+    # The first start needs all three nodes.
+    KV__CLUSTER__WAIT_FOR_SEEDS: "on"
     # The names by which Prometheus asks for metrics (ops/prometheus.yml).
     KV__WEB__HOSTS__0: n1
     KV__WEB__HOSTS__1: n2

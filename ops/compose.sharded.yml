@@ -21,17 +21,17 @@ services:
   n3: *first
   n4:
     <<: *second
-    command: ["--set", "akka.remote.dot-netty.tcp.public-hostname=n4", "--name", "n4", "--seed", "n1:4053", "--seed", "n2:4053", "--seed", "n3:4053", "--seed", "n4:4053", "--seed", "n5:4053"]
+    command: ["--set", "akka.remote.dot-netty.tcp.public-hostname=n4", "--name", "n4", "--seed", "n1:4053", "--seed", "n2:4053", "--seed", "n3:4053", "--seed", "n4:4053", "--seed", "n5:4053", "--seed", "n6:4053"]
     ports: !override ["127.0.0.1:6103:6100", "127.0.0.1:8083:8080"]
     volumes: ["n4:/data"]
   n5:
     <<: *second
-    command: ["--set", "akka.remote.dot-netty.tcp.public-hostname=n5", "--name", "n5", "--seed", "n1:4053", "--seed", "n2:4053", "--seed", "n3:4053", "--seed", "n4:4053", "--seed", "n5:4053"]
+    command: ["--set", "akka.remote.dot-netty.tcp.public-hostname=n5", "--name", "n5", "--seed", "n1:4053", "--seed", "n2:4053", "--seed", "n3:4053", "--seed", "n4:4053", "--seed", "n5:4053", "--seed", "n6:4053"]
     ports: !override ["127.0.0.1:6104:6100", "127.0.0.1:8084:8080"]
     volumes: ["n5:/data"]
   n6:
     <<: *second
-    command: ["--set", "akka.remote.dot-netty.tcp.public-hostname=n6", "--name", "n6", "--seed", "n1:4053", "--seed", "n2:4053", "--seed", "n3:4053", "--seed", "n4:4053", "--seed", "n5:4053"]
+    command: ["--set", "akka.remote.dot-netty.tcp.public-hostname=n6", "--name", "n6", "--seed", "n1:4053", "--seed", "n2:4053", "--seed", "n3:4053", "--seed", "n4:4053", "--seed", "n5:4053", "--seed", "n6:4053"]
     ports: !override ["127.0.0.1:6105:6100", "127.0.0.1:8085:8080"]
     volumes: ["n6:/data"]
 

@@ -109,8 +109,8 @@ internal static class NodeConfiguration
         ];
         string[] switches =
         [
-            "kv.cluster.start-alone", "kv.cluster.wait-for-majority", "kv.consistency.votes",
-            "kv.durability", "kv.rebalance.auto", "kv.replication.merge-on-return",
+            "kv.cluster.start-alone", "kv.cluster.wait-for-majority", "kv.cluster.wait-for-seeds",
+            "kv.consistency.votes", "kv.durability", "kv.rebalance.auto", "kv.replication.merge-on-return",
             "kv.log.accept-damage", "kv.backup.users", "kv.backup.settings",
             "kv.protected-mode",
             "kv.web.enabled",

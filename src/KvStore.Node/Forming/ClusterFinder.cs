@@ -26,6 +26,7 @@ internal sealed class ClusterFinder(
     private readonly Address _self = current().SelfAddress;
     private readonly FounderElection _election = new(Place(current().SelfAddress), contacts.Discovery?.Founders);
     private readonly OutsideCopies _copies = new();
+    private readonly string? _allSeedsAwaited = ObstacleOf(contacts.Founders);
     private JoinTargets _targets = new();
     private Address? _target;
     private UniqueAddress? _searcher;
@@ -39,6 +40,8 @@ internal sealed class ClusterFinder(
 
     public bool UsesDiscovery => contacts.Discovery is not null;
 
+    public string? Obstacle { get; private set; }
+
     // A first start takes less, including FounderElection.NewDatabaseMs.
     private long PatienceMs => UsesDiscovery ? 20_000 : 10_000;
 
@@ -46,6 +49,9 @@ internal sealed class ClusterFinder(
     private int Voters => Math.Max(
         Majorities.VotersOf(replica),
         UsesDiscovery || contacts.WasMember || replica.Groups.IsActive || replica.Status.Replicas.Count > 1 ? 1 : 2);
+
+    /// <summary>Call it before the replica hears of any member.</summary>
+    public void Start() => replica.Persistence.SeedObstacle = _allSeedsAwaited;
 
     /// <summary>Time has passed since the start.</summary>
     public void Tick(long nowMs)
@@ -60,9 +66,14 @@ internal sealed class ClusterFinder(
         if (UsesDiscovery)
             _copies.KeepOnly(contacts.Listed);
         replica.Persistence.ReportOutsideCopy(_copies.Awaited is { } copy ? Place(copy) : null);
+        // A complete replica may begin a rebuild before the next tick.
+        replica.Persistence.SeedObstacle = _allSeedsAwaited is null || replica.Status.IsComplete
+            ? _allSeedsAwaited
+            : ObstacleOf([.. contacts.Founders.Except(MembersWithoutCopy(cluster))]);
         if (!cluster.State.Members.IsEmpty)
         {
             _election.OnJoined();
+            Obstacle = null;
             if (UsesDiscovery && LacksFirstGroup(cluster))
                 Warn($"no node is in group {SlotMap.DefaultGroup}, which a new cluster with discovery needs", nowMs);
             else
@@ -116,6 +127,21 @@ internal sealed class ClusterFinder(
     }
 
     private static string Place(Address address) => $"{address.Host}:{address.Port}";
+
+    private static string? ObstacleOf(IReadOnlyList<Address> awaited) => awaited.Count == 0
+        ? null
+        : $"it is waiting for {string.Join(", ", awaited.Select(Place))}, which may have the data";
+
+    // Silence proves nothing, so only a member that is heard now counts.
+    private IEnumerable<Address> MembersWithoutCopy(Cluster cluster)
+    {
+        var empty = replica.Status.Peers.Where(static p => p.IsEmpty).Select(static p => p.Member).ToList();
+        var members = Majorities.LiveNodes(replica)
+            .Where(n => n.Group != replica.Groups.Name || empty.Contains(n.Member))
+            .Select(static n => n.Member).ToList();
+        return cluster.State.Members.Where(m => members.Contains(PeerDirectory.Key(m.UniqueAddress)))
+            .Select(static m => m.Address);
+    }
 
     private void DropJoinedCopies(Cluster cluster)
     {
@@ -228,11 +254,14 @@ internal sealed class ClusterFinder(
     private bool LacksFirstGroup(Cluster cluster) => replica.Groups.Map.Epoch == 0 && !cluster.State.Members.Any(
         static m => GroupRoles.GroupOf(m.Roles) is SlotMap.DefaultGroup or SlotMap.SpareGroup);
 
-    private void WarnOfSearch(string obstacle, long nowMs) => Warn(
-        contacts.AwaitsJoin
-            ? $"not in a cluster: this node has no seed nodes, and serves once it is told to join a node, or itself ({_self}), with Cluster.Join or kv cluster join"
-            : $"not in a cluster: {contacts.Describe()}; {obstacle} (docs/operations/cluster.md)",
-        nowMs);
+    private void WarnOfSearch(string obstacle, long nowMs)
+    {
+        Obstacle = contacts.AwaitsJoin
+            ? $"this node has no seed nodes, and serves once it is told to join a node, or itself ({_self}), "
+                + "with Cluster.Join or kv cluster join"
+            : $"{contacts.Describe()}; {obstacle} (docs/operations/cluster.md)";
+        Warn($"not in a cluster: {Obstacle}", nowMs);
+    }
 
     private void Warn(string text, long nowMs)
     {

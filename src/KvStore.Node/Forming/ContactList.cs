@@ -21,6 +21,9 @@ internal sealed class ContactList(Address self, IReadOnlyList<Address> seeds, Re
     /// <summary>Resolves the name of <see cref="Discovery"/>.</summary>
     public IServiceLookup? Lookup { get; init; }
 
+    /// <summary>The other seeds under <c>kv.cluster.wait-for-seeds</c>; otherwise empty.</summary>
+    public IReadOnlyList<Address> Founders { get; init; } = [];
+
     /// <summary>Whether this process has been in a cluster.</summary>
     public bool WasMember => _lastMembers.Count > 0;
 

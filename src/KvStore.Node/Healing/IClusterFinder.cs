@@ -9,6 +9,9 @@ internal interface IClusterFinder
     /// <summary>Whether they come from a name, which other nodes may resolve differently.</summary>
     bool UsesDiscovery { get; }
 
+    /// <summary>Why this node is in no cluster; null if it is in one.</summary>
+    string? Obstacle { get; }
+
     /// <summary>This node gives up its membership for another cluster.</summary>
     void OnMove();
 

@@ -27,6 +27,9 @@ internal sealed class SplitHealing(
 
     private OwnSide Own => field ??= new(current, replica, _watch);
 
+    /// <inheritdoc cref="IClusterFinder.Obstacle"/>
+    public string? JoinObstacle => finder.Obstacle;
+
     private SplitProbes Probes => field ??= new(current, finder, line, replica, _watch, Own);
 
     private SplitMoves Moves => field ??= new(current, finder, line, replica, _watch, Own, log);

@@ -10,6 +10,9 @@ namespace KvStore.Node.Observation;
 /// </summary>
 public static class Concerns
 {
+    internal const string WithoutSeeds =
+        "to found a new database without them, restart the waiting nodes with kv.cluster.wait-for-seeds = off";
+
     /// <summary>From this part of a limit on it is near.</summary>
     private const double Near = 0.9;
 
@@ -37,7 +40,9 @@ public static class Concerns
         if (status.Membership != "up")
             yield return new("ready",
                 status.Membership == "removed" ? "the node is in no cluster" : $"the node is {status.Membership}",
-                "if this lasts, check its seeds and its log");
+                status.JoinObstacle is { } obstacle
+                    ? $"start the other nodes, or check the network: {obstacle}"
+                    : "if this lasts, check its seeds and its log");
         else if (status is { IsLoading: true, IsSpare: false, AwaitedMajority: null, Rival: null })
             yield return new("ready", "the node is loading", "wait; 'session' in INFO shows the progress");
         else if (status is { AwaitsVote: true, IsLoading: false })
@@ -68,7 +73,9 @@ public static class Concerns
             yield return setAside;
         if (status.AwaitedMajority is { } awaited)
             yield return new("ready", $"this node is not serving yet: {awaited}",
-                "start the other nodes, or check the seeds and the network");
+                status.AwaitsSeeds
+                    ? $"start all seeds, or check the network; {WithoutSeeds}"
+                    : "start the other nodes, or check the seeds and the network");
         if (status.LeaderOutOfReach is { } cause)
             yield return new("ready", cause, "check the network between the two");
         if (status.ClustersOutside > 0)

@@ -106,6 +106,12 @@ public sealed record NodeStatus
     /// <summary>Why <c>kv.cluster.wait-for-majority</c> keeps the node from serving; null if it does not.</summary>
     public string? AwaitedMajority { get; init; }
 
+    /// <summary>Whether that wait is due to <c>kv.cluster.wait-for-seeds</c> instead.</summary>
+    internal bool AwaitsSeeds { get; init; }
+
+    /// <summary>Why the node is in no cluster; null if it is in one.</summary>
+    internal string? JoinObstacle { get; init; }
+
     /// <summary>True while the node stands in the place of a voter, but cannot vote yet.</summary>
     public bool AwaitsVote { get; init; }
 

@@ -1,6 +1,7 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Versioning;
+using KvStore.Node.Observation;
 
 namespace KvStore.Node.Reporting;
 
@@ -64,6 +65,8 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
             ? "if they are lost, restart this one once with kv.log.accept-damage = on"
             : replica.Administration.AwaitsReturn
             ? "if they are lost, restart this one with kv.replication.merge-on-return = off"
+            : replica.Administration.AwaitsSeeds
+            ? Concerns.WithoutSeeds
             : "if they are lost, restart this one with kv.cluster.wait-for-majority = off";
         log.Warning("this node is not serving yet: {0}. Start the others; {1}", reason, remedy);
     }

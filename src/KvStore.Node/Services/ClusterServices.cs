@@ -59,7 +59,11 @@ internal sealed class ClusterServices
     /// <summary>The time since the start, on a clock that is never set back.</summary>
     public long ElapsedMs => (long)_node.Time.GetElapsedTime(_startedAt).TotalMilliseconds;
 
-    public void Start() => _node.Runtime.Outside.Listen(_store);
+    public void Start()
+    {
+        _finder.Start();
+        _node.Runtime.Outside.Listen(_store);
+    }
 
     public void Stop() => Link.Cluster.Unsubscribe(_store);
 
@@ -120,6 +124,7 @@ internal sealed class ClusterServices
         return new(self, seeds, replica, keepsFile && node.Disk is FileDisk disk ? new(disk, self, kept) : null)
         {
             Discovery = discovery,
+            Founders = node.Settings.Replica.WaitsForSeeds ? [.. kept.Except([self])] : [],
             Lookup = discovery is null ? null : ActorEngine.Discover(node.Runtime.System, discovery.Name, self),
         };
     }

@@ -65,6 +65,8 @@ internal sealed class StatusReporter(
             Rival = replica.Administration.Rival,
             Forks = replica.Administration.Forks,
             AwaitedMajority = replica.Administration.AwaitedMajority,
+            AwaitsSeeds = replica.Administration.AwaitsSeeds,
+            JoinObstacle = healing.JoinObstacle,
             AwaitsVote = replica.Quorum.AwaitsVote,
             AreVotersSettled = replica.Quorum.AreVotersSettled,
             IsSpare = replica.Administration.Settings.Group.IsSpare,

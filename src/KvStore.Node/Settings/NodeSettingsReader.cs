@@ -66,6 +66,7 @@ internal static class NodeSettingsReader
                 SeededVoters = VotersConfiguration.FromSeeds(config),
                 TakesVote = config.ReadSwitch("kv.consistency.votes"),
                 WaitsForMajority = config.ReadSwitch("kv.cluster.wait-for-majority"),
+                WaitsForSeeds = config.ReadSwitch("kv.cluster.wait-for-seeds"),
                 MayFoundDatabase = DiscoverySettings.From(config) is not { Founders: 0 },
                 ProtocolLimit = Number(config, "kv.cluster.protocol-limit", 0, byte.MaxValue),
                 QuorumTimeoutMs = Milliseconds(config, "kv.consistency.timeout", 1_000),

@@ -99,7 +99,8 @@ public sealed class HostConfigurationTests : IDisposable
         config.GetStringList("akka.cluster.seed-nodes").Count.ShouldBe(3);
         settings.Durability!.Folder.ShouldBe($"./data/{name}");
         settings.Replica.LeastVoters.ShouldBe(3);
-        var replica = settings.Replica with { Name = "node", LeastVoters = 1 };
+        settings.Replica.WaitsForSeeds.ShouldBeTrue();
+        var replica = settings.Replica with { Name = "node", LeastVoters = 1, WaitsForSeeds = false };
         (settings with { Gateway = null, Durability = settings.Durability with { Folder = "./data/node" }, Replica = replica })
             .ShouldBe(new NodeSettings { Gateway = null }, "kvstore.conf shows the defaults");
     }

@@ -63,6 +63,9 @@ internal sealed class ReplicaStage
     /// <summary>The address of a node outside the cluster that has a complete copy; null if none is known.</summary>
     public string? OutsideCopy { get; set; }
 
+    /// <inheritdoc cref="Persistence.SeedObstacle"/>
+    public string? SeedObstacle { get; set; }
+
     private LifecycleState Recovered => State is Recovering(var then) ? then : State;
 
     private LifecycleState Progress => Recovered is SettingAside(var then) ? then : Recovered;

@@ -45,6 +45,8 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
             return NoCompleteCopy;
         if (!groups.IsNewGroup && context.Stage is { IsComplete: false, OutsideCopy: { } address })
             return $"it is waiting for {address}, which has the data; if that node is lost, restart this one";
+        if (!groups.IsNewGroup && context.Stage is { IsComplete: false, SeedObstacle: { } obstacle })
+            return obstacle;
         if (!context.Settings.WaitsForMajority)
             return null;
         var others = peers.All.Where(peer => peer.Health.IsHeard && peers.IsReachable(peer)).ToList();

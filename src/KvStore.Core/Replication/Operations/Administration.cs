@@ -44,6 +44,9 @@ public sealed class Administration
     /// <summary>True if it waits because it has no complete data, and may not found a database.</summary>
     public bool AwaitsCompleteCopy => AwaitedMajority is StartQuorum.NoCompleteCopy;
 
+    /// <summary>Whether the reason is <see cref="ReplicaSettings.WaitsForSeeds"/>.</summary>
+    public bool AwaitsSeeds => AwaitedMajority is { } reason && reason == _context.Stage.SeedObstacle;
+
     /// <summary>Whether it waits for the voters that have forgotten it.</summary>
     public bool AwaitsReturn => AwaitedMajority is Bootstrap.MajorityOutOfReach;
 

@@ -21,4 +21,7 @@ public sealed record PeerView(
 {
     /// <summary>When its process started, in Unix milliseconds by its own clock.</summary>
     public long StartedMs { get; init; }
+
+    /// <summary>Whether it has read its data folder, and found no database there.</summary>
+    public bool IsEmpty { get; init; }
 }

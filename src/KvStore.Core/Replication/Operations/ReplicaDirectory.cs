@@ -73,5 +73,6 @@ internal sealed class ReplicaDirectory(
             peer.Gateway)
         {
             StartedMs = peer.StartedMs,
+            IsEmpty = peer is { Complete: false, Entries: 0 },
         };
 }

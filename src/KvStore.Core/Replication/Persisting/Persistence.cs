@@ -109,6 +109,13 @@ public sealed class Persistence
     /// <param name="address">Its node; null if none is known.</param>
     public void ReportOutsideCopy(string? address) => _context.Stage.OutsideCopy = address;
 
+    /// <summary>Why the seeds keep this replica from founding a database; null if they do not.</summary>
+    public string? SeedObstacle
+    {
+        get => _context.Stage.SeedObstacle;
+        set => _context.Stage.SeedObstacle = value;
+    }
+
     /// <summary>Logs a new clock reservation with the next flush, unless a sufficient one is in flight.</summary>
     public void ExtendClockReservation() => _context.Reservation.Extend();
 

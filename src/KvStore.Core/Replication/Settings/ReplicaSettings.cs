@@ -140,6 +140,9 @@ public sealed record ReplicaSettings
     /// </summary>
     public bool WaitsForMajority { get; init; }
 
+    /// <summary>Whether a new database needs all seeds present and empty; <c>kv.cluster.wait-for-seeds</c>.</summary>
+    public bool WaitsForSeeds { get; init; }
+
     /// <summary>False if only a new group may start without data; <c>kv.discovery.founders = 0</c>.</summary>
     public bool MayFoundDatabase { get; init; } = true;
 
