@@ -184,6 +184,9 @@ step_lasting() {
   return $status
 }
 
+step losses "repairs, returns and changes of size lose no data and no majority; needs network namespaces"
+step_losses() { tests/chaos/losses; }
+
 step moves "a rebalance ends while a large key is renewed or rewritten"
 step_moves() { tests/chaos/moves; }
 

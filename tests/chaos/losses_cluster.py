@@ -1,0 +1,155 @@
+"""The nodes of ./losses, whose settings change between starts, and their operator."""
+
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from lasting_cluster import PATIENCE_SECONDS, Cluster, Layout, holds_within, names, wait_until
+from network import Network
+from workloads import ErrorReply
+
+MOST_NODES = 5
+KEYS = 100
+# For a result that is due once the nodes have met. Only a failing row waits this long.
+RESULT_SECONDS = 60
+QUICK = ("akka.cluster.seed-node-timeout=3s", "akka.cluster.split-brain-resolver.stable-after=8s")
+
+
+def expect(holds: object, failure: str) -> None:
+    if not holds:
+        raise AssertionError(failure)
+
+
+def keys(prefix: str) -> list[str]:
+    return [f"{prefix}:{number}" for number in range(KEYS)]
+
+
+def flip(path: pathlib.Path, offset: int) -> None:
+    data = bytearray(path.read_bytes())
+    data[offset] ^= 0xFF
+    path.write_bytes(data)
+
+
+class OperatedCluster(Cluster):
+    def __init__(self, build: pathlib.Path, work: pathlib.Path) -> None:
+        super().__init__(Layout(build, MOST_NODES, False, "mixed", QUICK, False), work)
+        self.notes: list[str] = []
+        # Each row chooses its own seeds and voters, or none.
+        self.commands = {host: re.sub(r" --seed \S+| --set kv.consistency.voters=\d+", "", shlex.join(node.command))
+                         for host, node in self.nodes.items()}
+
+    def configure(self, hosts: Sequence[int], *settings: str, seeds: Sequence[int] | None = None) -> None:
+        """For the next start. By default the hosts are the seeds too."""
+        options = [f"--seed {Network.address(seed)}:4053" for seed in (hosts if seeds is None else seeds)]
+        options += [f"--set {setting}" for setting in settings]
+        for host in hosts:
+            self.nodes[host].command = shlex.split(" ".join([self.commands[host], *options]))
+
+    def start(self, *hosts: int) -> None:
+        """Returns when the nodes answer, since a damaged one may never finish its recovery."""
+        for host in hosts:
+            self.nodes[host].start()
+        for host in hosts:
+            wait_until(f"n{host} answers", lambda h=host: h not in self.running() or self.info(h))
+            if host not in self.running():
+                raise ChildProcessError(f"n{host} did not start: {self.log(host).splitlines()[-1]}")
+
+    def form(self, hosts: Sequence[int], *settings: str) -> None:
+        self.configure(hosts, *settings)
+        self.start(*hosts)
+        self.await_voters(*hosts)
+        self.make_leader(hosts[0])
+
+    def group_of(self, host: int) -> list[int]:
+        return self.running()
+
+    def await_voters(self, *hosts: int) -> None:
+        wait_until(f"{names(hosts)} are ready and the voters", lambda: all(
+            self.is_ready(host) and " ".join(sorted(self.ask(host, "KVDATA VOTERS"))) == names(hosts)
+            and not self.ask(host, "KVDATA VOTERS PENDING") for host in hosts))
+
+    def is_forgotten(self, host: int) -> bool:
+        return any("forgotten" in one and f"n{host}" in one for one in self.ask(1, "KVDATA REPLICAS"))
+
+    def await_collection(self, *hosts: int) -> None:
+        wait_until("the tombstones are collected", lambda: all(self.info(h)["tombstones"] == "0" for h in hosts))
+
+    def copy_folder(self, host: int) -> None:
+        self.stop(host)
+        shutil.copytree(self.folder(host), self.work / "copy")
+        self.start(host)
+
+    def put_copy_back(self, host: int) -> None:
+        self.wipe(host)
+        (self.work / "copy").rename(self.folder(host))
+
+    def set_aside(self, host: int) -> list[pathlib.Path]:
+        return list(self.folder(host).glob("set-aside-*.kvb"))
+
+    def reply(self, host: int, level: str, *commands: str | list[str]) -> Any:
+        """The last reply, or the error."""
+        try:
+            return self.ask(host, f"CONSISTENCY {level}", *commands)
+        except (OSError, ErrorReply) as error:
+            return error
+
+    def expect_reply(self, host: int, level: str, command: str | list[str], wanted: object, what: str) -> None:
+        if not holds_within(RESULT_SECONDS, lambda: self.reply(host, level, command) == wanted):
+            raise AssertionError(f"{what}: n{host} answers '{self.reply(host, level, command)}', not '{wanted}'")
+
+    def write(self, host: int, prefix: str, level: str = "linearizable") -> None:
+        command = ["MSET", *(word for key in keys(prefix) for word in (key, "x"))]
+        self.expect_reply(host, level, command, "OK", f"writing the {prefix} keys")
+
+    def count(self, host: int, prefix: str) -> Any:
+        return self.reply(host, "one", ["EXISTS", *keys(prefix)])
+
+    def expect_keys(self, prefix: str, count: int = KEYS) -> None:
+        for host in self.running():
+            self.expect_reply(host, "one", ["EXISTS", *keys(prefix)], count, f"counting the {prefix} keys")
+
+    def expect_commits(self, when: str) -> None:
+        for host in self.running():
+            self.expect_reply(host, "linearizable", "SET probe x", "OK", f"a commit {when}")
+
+    def kv(self, host: int, arguments: str, must_succeed: bool = True) -> str:
+        """Runs kv on that node's machine, and adds its output to operator.log."""
+        command = ["ip", "netns", "exec", self.network.names[host], self.layout.program("KvStore.Cli", "kv")]
+        ran = subprocess.run([*command, *arguments.split()], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT, text=True, check=False, timeout=PATIENCE_SECONDS)
+        with open(self.work / "operator.log", "a", encoding="utf-8") as log:
+            log.write(f"n{host}$ kv {arguments}\n{ran.stdout}\n")
+        expect(ran.returncode == 0 or not must_succeed, f"kv {arguments} failed: {ran.stdout.strip()}")
+        return ran.stdout
+
+    def advises(self, host: int, pattern: str) -> str | None:
+        """The first match in the output of kv doctor. INFO has the same text, and is cheaper to poll."""
+        if not re.search(pattern, self.ask(host, "INFO doctor")):
+            return None
+        match = re.search(pattern, self.kv(host, "doctor", must_succeed=False))
+        return match[0] if match else None
+
+    def obey(self, host: int, pattern: str) -> bool:
+        """Runs the matching command as the doctor prints it, and confirms; false if it prints none."""
+        if command := self.advises(host, pattern):
+            self.kv(host, f"{command.removeprefix('kv ')} --yes")
+            self.notes.append(f"ran '{command}'")
+        return bool(command)
+
+    def keep_if_asked(self, side: Sequence[int], is_settled: Callable[[], bool]) -> None:
+        """Waits until two sides have settled, or chooses this one when the doctor asks. It must keep its data."""
+        places = "|".join(rf"n{host}\b|{Network.address(host)}:6100" for host in side)
+
+        def is_decided() -> bool:
+            discarded = [host for host in side if self.set_aside(host)]
+            expect(not discarded, f"{names(discarded)} set the data aside without asking")
+            # Before the clusters have met, this is refused.
+            if self.advises(side[0], "kv cluster heal"):
+                self.kv(side[0], "cluster heal", must_succeed=False)
+            return is_settled() or self.obey(side[0], f"kv keep(?: --at (?:{places})|(?! --at))")
+
+        wait_until("the sides settle, or the doctor asks", is_decided)

@@ -1,0 +1,332 @@
+"""The rows of ./losses. Each raises AssertionError if the cluster does the wrong thing."""
+
+import re
+import time
+from collections.abc import Callable
+
+from lasting_cluster import LINEARIZABLE, PATIENCE_SECONDS, holds_within, wait_until
+from losses_cluster import KEYS, RESULT_SECONDS, OperatedCluster, expect, flip, keys
+from network import Network
+from workloads import Connection
+
+THREE = (1, 2, 3)
+THREE_VOTERS = "kv.consistency.voters=3"
+SAFE = (*LINEARIZABLE, THREE_VOTERS)
+FORGETFUL = (THREE_VOTERS, "kv.replication.forget-after=10s")
+# How long a row watches for something that must not happen: several rounds of statuses.
+WATCH_SECONDS = 8
+# Many messages of a merge, and far less than the largest atomic write.
+MEMBERS = 100_000
+
+Row = Callable[[OperatedCluster], None]
+ROWS: dict[str, Row] = {}
+
+
+def row(steps: Row) -> Row:
+    ROWS[steps.__name__.replace("_", "-")] = steps
+    return steps
+
+
+def meet_written_pair(cluster: OperatedCluster) -> None:
+    cluster.start(1, 2)
+    cluster.write(1, "new")
+    cluster.start(3)
+    cluster.keep_if_asked([3], lambda: cluster.count(1, "old") == KEYS)
+    expect_whole(cluster, "old")
+
+
+def expect_whole(cluster: OperatedCluster, prefix: str) -> None:
+    cluster.expect_keys(prefix)
+    cluster.expect_commits("without a further command")
+
+
+def lose_two_disks(cluster: OperatedCluster, *settings: str) -> None:
+    cluster.form(THREE, *SAFE, *settings)
+    cluster.write(1, "old", "all")
+    cluster.kill(*THREE)
+    cluster.wipe(1)
+    cluster.wipe(2)
+
+
+@row
+def added_pair(cluster: OperatedCluster) -> None:
+    """Two empty nodes are added to one with data, start first, and take a write."""
+    cluster.form([3])
+    cluster.write(3, "old")
+    cluster.stop(3)
+    cluster.configure(THREE, *SAFE)
+    meet_written_pair(cluster)
+
+
+@row
+def emptied_pair(cluster: OperatedCluster) -> None:
+    """Two nodes lose their disks, start first, and take a write. After kv keep, nothing else is needed."""
+    lose_two_disks(cluster)
+    meet_written_pair(cluster)
+
+
+@row
+def waiting_pair(cluster: OperatedCluster) -> None:
+    """With kv.cluster.wait-for-seeds, that pair waits for the third node, and says so."""
+    lose_two_disks(cluster, "kv.cluster.wait-for-seeds=on")
+    logged = len(cluster.log(2))
+    reason = f"waiting for {Network.address(3)}:4053"
+    cluster.start(2)
+    wait_until("the doctor names the first seed", lambda: cluster.advises(2, "waits for the first seed"))
+    cluster.start(1)
+
+    def explains() -> object:
+        expect(cluster.count(1, "old") != 0, "the empty pair serves")
+        return reason in cluster.log(2)[logged:] and cluster.advises(1, reason)
+
+    wait_until("the log and the doctor name n3", explains)
+    expect(cluster.advises(1, "wait-for-seeds = off"), "the doctor does not say how to go on")
+    cluster.start(3)
+    cluster.expect_keys("old")
+    # Most votes were on the lost disks, and n3 cannot know that it has every commit.
+    wait_until("n3 commits", lambda: not cluster.obey(3, r"kv keep(?: --at [\w.:]*\w)?|kv forget n\d")
+               and cluster.ask(3, "SET probe x"))
+    cluster.expect_commits("after the doctor's commands")
+
+
+@row
+def isolated_seed(cluster: OperatedCluster) -> None:
+    """The first seed starts empty and cut off. The only setting is the level linearizable."""
+    cluster.form(THREE, "kv.consistency.level=linearizable")
+    cluster.write(1, "old", "all")
+    cluster.kill(1)
+    cluster.wipe(1)
+    cluster.network.cut([1], [2, 3])
+    cluster.start(1)
+    wait_until("n1 forms a cluster", lambda: cluster.info(1)["kvstore_members_reachable"] == "1")
+    expect(not holds_within(2 * WATCH_SECONDS, lambda: cluster.ask(1, "SET new x")), "n1 commits alone")
+    expect(cluster.reply(1, "linearizable", "EXISTS old:0") != 0, "n1 reads a committed key as missing")
+    cluster.network.heal()
+    cluster.keep_if_asked([2, 3], lambda: cluster.count(1, "old") == KEYS)
+    expect_whole(cluster, "old")
+
+
+@row
+def damaged_snapshot(cluster: OperatedCluster) -> None:
+    """One byte of a snapshot is flipped, and the only peer lacks the writes in the log."""
+    cluster.form([1, 2])
+    cluster.write(1, "saved", "all")
+    cluster.stop(2)
+    cluster.ask(1, "SAVE")
+    cluster.write(1, "logged", "one")
+    cluster.stop(1)
+    snapshot = max(cluster.folder(1).glob("snapshot-*.kvs"))
+    flip(snapshot, snapshot.stat().st_size // 2)
+    cluster.start(1, 2)
+    cluster.expect_keys("saved")
+    cluster.expect_keys("logged")
+
+
+@row
+def damaged_logs(cluster: OperatedCluster) -> None:
+    """Two logs are damaged in different places, and the third node lags."""
+    cluster.form(THREE, *SAFE)
+    cluster.kill(3)
+    cluster.expect_commits("without n3")
+    total = [cluster.ask(1, "INCR counter") for _ in range(300)][-1]
+    cluster.kill(1, 2)
+    for host, part in ((1, 3), (2, 2)):
+        log = max(cluster.folder(host).glob("log-*.kvl"), key=lambda path: path.read_bytes().count(b"counter"))
+        writes = [match.start() for match in re.finditer(b"counter", log.read_bytes())]
+        flip(log, writes[len(writes) // part])
+    cluster.start(*THREE)
+
+    def is_read(host: int) -> bool:
+        value = cluster.reply(host, "linearizable", "GET counter")
+        expect(isinstance(value, Exception) or value == str(total), f"the counter fell from {total} to {value}")
+        return value == str(total)
+
+    if holds_within(RESULT_SECONDS, lambda: any(map(is_read, THREE))):
+        wait_until("all nodes read the counter", lambda: all(map(is_read, THREE)))
+    else:
+        expect(cluster.advises(1, "accept-damage|kv keep"), "nothing commits, and the doctor offers no choice")
+        cluster.notes.append("waits for an operator to accept the loss")
+
+
+@row
+def old_copy(cluster: OperatedCluster) -> None:
+    """An old copy of the first voter, and a node without a vote, commit and then meet the majority."""
+    cluster.form([1])
+    cluster.write(1, "first")
+    cluster.copy_folder(1)
+    cluster.configure([2, 3], seeds=THREE)
+    cluster.start(2, 3)
+    cluster.await_voters(*THREE)
+    cluster.write(1, "majority", "all")
+    cluster.kill(1)
+    cluster.put_copy_back(1)
+    cluster.network.cut([1, 4], [2, 3])
+    cluster.configure([4], "kv.consistency.votes=off", seeds=[1])
+    cluster.start(1, 4)
+    cluster.write(4, "copy")
+    wait_until("the majority removes n1", lambda: cluster.info(2)["kvstore_members"] == "2")
+    cluster.network.heal()
+    cluster.keep_if_asked([2, 3], lambda: cluster.count(1, "majority") == KEYS)
+    expect_whole(cluster, "majority")
+
+
+@row
+def outdated_folder(cluster: OperatedCluster) -> None:
+    """A node starts on a copy from before a deletion, and the operator follows the doctor."""
+    cluster.form(THREE, THREE_VOTERS)
+    cluster.write(1, "deleted", "all")
+    cluster.copy_folder(2)
+    cluster.await_voters(*THREE)
+    cluster.ask(1, "CONSISTENCY all", ["DEL", *keys("deleted")])
+    cluster.await_collection(*THREE)
+    cluster.stop(2)
+    cluster.put_copy_back(2)
+    cluster.start(2)
+    cluster.expect_keys("deleted", 0)
+    cluster.await_voters(*THREE)
+    for path in cluster.set_aside(2):
+        wait_until("the doctor names the file", lambda name=path.name: cluster.advises(2, name))
+        if command := cluster.advises(2, rf"kv restore (?:--\w+ )*{path}(?: --at [\w.:]*\w| --\w+)*"):
+            if "SCRATCH" in command and 4 not in cluster.running():
+                cluster.configure([4])
+                cluster.start(4)
+                cluster.await_voters(4)
+            cluster.kv(2, command.removeprefix("kv ").replace("SCRATCH", f"{Network.address(4)}:6100"))
+        expect((back := cluster.count(2, "deleted")) == 0, f"the remedy restored {back} deleted keys")
+        path.unlink(missing_ok=True)
+    wait_until("the doctor finds no problems", lambda: "no problems" in cluster.kv(2, "doctor", must_succeed=False))
+
+
+@row
+def renewed_session(cluster: OperatedCluster) -> None:
+    """A cut-off node renews keys. The majority deletes some, lets one expire, and forgets that node."""
+    cluster.form(THREE, *FORGETFUL)
+    cluster.ask(1, "CONSISTENCY all", "SET session x EX 3600", "RPUSH jobs a b", "SET lease x EX 20")
+    cluster.network.cut([3], [1, 2])
+    for key in ("lease", "session", "jobs"):
+        cluster.expect_reply(3, "leader", f"EXPIRE {key} 7200", 1, f"renewing {key}")
+    cluster.write(3, "returned", "one")
+    cluster.ask(1, "CONSISTENCY linearizable", "DEL session", "LPOP jobs 2")
+    wait_until("n3 is forgotten, and the lease expires",
+               lambda: cluster.is_forgotten(3) and not cluster.ask(1, "EXISTS lease"))
+    cluster.await_collection(1, 2)
+    cluster.network.heal()
+    cluster.expect_keys("returned")
+    for host in THREE:
+        cluster.expect_reply(host, "one", "EXISTS lease", 1, "the renewed lease")
+        expect(cluster.ask(host, "EXISTS session jobs") == 0, f"deleted keys are back on n{host}")
+    expect(any("lease" in cluster.kv(host, "conflicts") for host in THREE), "kv conflicts omits the restored key")
+
+
+@row
+def interrupted_merge(cluster: OperatedCluster) -> None:
+    """A forgotten node returns with a large RENAME, and dies while it sends that."""
+    cluster.form(THREE, *FORGETFUL)
+    for first in range(0, MEMBERS, 10_000):
+        cluster.ask(1, ["SADD", "source", *map(str, range(first, first + 10_000))])
+    cluster.write(1, "synced", "all")
+    cluster.network.cut([3], [1, 2])
+    wait_until("n3 is forgotten, and leads itself", lambda: cluster.is_forgotten(3) and cluster.leader(3) == 3)
+    cluster.ask(3, "RENAME source target", "SAVE", seconds=RESULT_SECONDS)
+    wait_until("the majority removes n3", lambda: cluster.info(1)["kvstore_members"] == "2")
+
+    def is_renamed(host: int) -> bool:
+        sizes = cluster.ask(host, "CONSISTENCY one", "MULTI", "SCARD source", "SCARD target", "EXEC")
+        expect(sorted(sizes) == [0, MEMBERS], f"n{host} has {sizes[0]} members in the source, {sizes[1]} in the target")
+        return sizes[1] == MEMBERS
+
+    # A thin link makes the merge last for seconds.
+    cluster.within(cluster.network.names[3], "tc qdisc add dev e0 root tbf rate 8mbit burst 32k latency 200ms")
+    midway = cluster.sent_bytes(3) + 8 * MEMBERS
+    cluster.network.heal()
+    wait_until("n3 sends its merge", lambda: is_renamed(1) or cluster.sent_bytes(3) > midway)
+    cluster.kill(3)
+    cluster.notes.append(f"killed {'after' if is_renamed(1) else 'during'} the merge")
+    cluster.start(3)
+    wait_until("all nodes have the renamed key", lambda: all(map(is_renamed, THREE)))
+
+
+@row
+def uncommitted_flush(cluster: OperatedCluster) -> None:
+    """A cut-off leader runs FLUSHALL in a transaction that never commits."""
+    cluster.form(THREE, *SAFE)
+    cluster.ask(1, "FT.CREATE books ON HASH PREFIX 1 book: SCHEMA title TAG")
+    cluster.write(1, "old", "all")
+    wait_until("all nodes have the index", lambda: all(cluster.ask(host, "FT._LIST") for host in THREE))
+
+    def is_in_doubt() -> bool:
+        cluster.network.heal()
+        cluster.make_leader(1)
+        cluster.expect_commits("before the cut")
+        cluster.network.cut([1], [2, 3])
+        reply = cluster.reply(1, "linearizable", "MULTI", "FLUSHALL", "EXEC")
+        expect(isinstance(reply, Exception), "the cut-off leader committed")
+        return str(reply).startswith("TIMEOUT needed ack")
+
+    # A leader that has noticed the cut refuses the transaction instead.
+    wait_until("the transaction times out", is_in_doubt)
+    cluster.write(2, "new")
+    cluster.network.heal()
+    cluster.expect_keys("new")
+    expect_whole(cluster, "old")
+    expect(not holds_within(WATCH_SECONDS, lambda: not all(cluster.ask(host, "FT._LIST") for host in THREE)),
+           "the index was dropped")
+
+
+def roll(cluster: OperatedCluster, voters: int) -> None:
+    cluster.configure(THREE, *LINEARIZABLE, f"kv.consistency.voters={voters}")
+    for host in reversed(THREE):
+        cluster.stop(host)
+        cluster.start(host)
+        cluster.expect_commits(f"after the restart of n{host} with {voters} voters")
+
+
+@row
+def raise_to_three(cluster: OperatedCluster) -> None:
+    """kv.consistency.voters goes from 1 to 3, with commits between the restarts."""
+    cluster.form(THREE, *LINEARIZABLE, "kv.consistency.voters=1")
+    roll(cluster, 3)
+
+
+@row
+def raise_to_five(cluster: OperatedCluster) -> None:
+    """It goes from 3 to 5 in the same way, and then two nodes are added."""
+    cluster.form(THREE, *SAFE)
+    roll(cluster, 5)
+    cluster.configure([4, 5], *LINEARIZABLE, "kv.consistency.voters=5", seeds=THREE)
+    cluster.start(4, 5)
+    cluster.await_voters(*THREE, 4, 5)
+    cluster.expect_commits("on five nodes")
+
+
+@row
+def shrink_to_one(cluster: OperatedCluster) -> None:
+    """Five nodes leave and are forgotten one by one, until one is left."""
+    cluster.form([*THREE, 4, 5], *LINEARIZABLE, "kv.consistency.voters=5")
+    cluster.write(1, "old")
+    for host in (5, 4, 3, 2):
+        cluster.kv(1, f"cluster leave n{host}")
+        wait_until(f"n{host} leaves", lambda h=host: h not in cluster.running()
+                   and cluster.info(1)["kvstore_members"] == str(h - 1))
+        cluster.kv(1, f"forget n{host} --yes")
+        cluster.expect_commits(f"after n{host} was forgotten")
+    cluster.expect_keys("old")
+
+
+@row
+def surplus_vote(cluster: OperatedCluster) -> None:
+    """One voter of four is forgotten, another dies while that vote is dropped, and the first returns."""
+    cluster.form([*THREE, 4], *LINEARIZABLE, *FORGETFUL)
+    cluster.write(1, "old", "all")
+    cluster.kill(4)
+    # The change may take only milliseconds, so this polls without a pause.
+    until = time.monotonic() + PATIENCE_SECONDS
+    with Connection(Network.address(1)) as connection:
+        while not (pending := connection.ask("KVDATA VOTERS PENDING")) and time.monotonic() < until:
+            if any("forgotten" in one for one in connection.ask("KVDATA REPLICAS")):
+                until = min(until, time.monotonic() + WATCH_SECONDS)
+    cluster.kill(3)
+    expect(cluster.is_forgotten(4), "n4 was not forgotten")
+    cluster.notes.append(f"n3 died {'during' if pending else 'outside'} a change of the voters")
+    cluster.start(4)
+    expect_whole(cluster, "old")
