@@ -147,9 +147,10 @@ class OperatedCluster(Cluster):
         def is_decided() -> bool:
             discarded = [host for host in side if self.set_aside(host)]
             expect(not discarded, f"{names(discarded)} set the data aside without asking")
+            expect(not self.advises(side[0], "kv keep --at 0.0.0.0"), "the doctor's kv keep names no node")
             # Before the clusters have met, this is refused.
             if self.advises(side[0], "kv cluster heal"):
                 self.kv(side[0], "cluster heal", must_succeed=False)
-            return is_settled() or self.obey(side[0], f"kv keep(?: --at (?:{places})|(?! --at))")
+            return is_settled() or self.obey(side[0], f"kv keep(?: --at (?:{places})|(?= on a node| there))")
 
         wait_until("the sides settle, or the doctor asks", is_decided)
