@@ -6,7 +6,7 @@ namespace KvStore.Simulator.Disk;
 /// What one process has of a disk. Requests are carried out one after the other, each when its time has passed. When
 /// the process has been killed, nothing of it reaches the disk any more, and nothing is completed.
 /// </summary>
-internal sealed class DiskMount(SimulatedDisk disk) : IDisk
+internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk
 {
     private readonly Queue<DiskRequest> _waiting = [];
     private bool _isDue;
@@ -23,6 +23,9 @@ internal sealed class DiskMount(SimulatedDisk disk) : IDisk
 
     /// <inheritdoc/>
     public IReadOnlyList<string> Files => disk.Files;
+
+    /// <inheritdoc/>
+    public bool MayKeepDamaged => true;
 
     /// <summary>Whose platter it is.</summary>
     public SimulatedDisk Disk => disk;

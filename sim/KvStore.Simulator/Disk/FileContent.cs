@@ -76,6 +76,10 @@ internal sealed partial class FileContent
         Length = length;
     }
 
+    /// <summary>The offset of the last byte of data before anything that is not synced.</summary>
+    public long LastSynced =>
+        _changes.Aggregate(_bytes.EndOfData(), static (end, change) => Math.Min(end, change.Offset)) - 1;
+
     /// <summary>A bit of a byte that was synced and not written since; null when chance finds none.</summary>
     /// <param name="random">Draws the place.</param>
     /// <param name="inReserve">Among the zeros behind the data, not in the data.</param>

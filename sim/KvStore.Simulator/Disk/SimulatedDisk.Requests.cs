@@ -63,6 +63,7 @@ internal sealed partial class SimulatedDisk
         PublishFile { File: MountedFile file, Name: var name } =>
             [() => Sync(file), () => Rename(file, name), _folder.Sync],
         DeleteFile { Name: var name } => [() => _folder.Remove(name), _folder.Sync],
+        KeepDamagedFiles => [KeepDamaged, _folder.Sync],
         _ => throw new NotSupportedException($"{request.GetType().Name} is no request of a disk."),
     };
 

@@ -14,6 +14,22 @@ internal sealed partial class SimulatedDisk
     /// </summary>
     public IEnumerable<DiskRot> Damage => _folder.Names.SelectMany(name => _folder.Find(name)!.Rots);
 
+    /// <summary>Flips a bit in the newest snapshot, or in the last synced record of the log; false for none.</summary>
+    public bool RotNewest(bool inSnapshot)
+    {
+        foreach (var (name, content) in _folder.Synced.Reverse())
+        {
+            if (!(inSnapshot ? LogFormat.TrySnapshot(name, out _) : LogFormat.TrySegment(name, out _))
+                || (inSnapshot ? content.DrawSynced(_random, inReserve: false) : content.LastSynced)
+                    is not (>= LogHeader.Size and var offset))
+                continue;
+            content.Flip(new DiskRot(name, offset, _random.Next(8), RotPlace.Data));
+            Counters.RottenBits++;
+            return true;
+        }
+        return false;
+    }
+
     /// <summary>Cuts a file within its data, to less than <paramref name="belowBytes"/>.</summary>
     public void Truncate(string name, long belowBytes, Random random)
     {
@@ -57,5 +73,11 @@ internal sealed partial class SimulatedDisk
             return rot;
         }
         return null;
+    }
+
+    private void KeepDamaged()
+    {
+        if (_folder.Find(KeepDamagedFiles.Marker) is null)
+            _folder.Link(KeepDamagedFiles.Marker, new FileContent());
     }
 }

@@ -11,15 +11,10 @@ namespace KvStore.Simulator.Faults;
 internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, CoverageCounts coverage)
 {
     /// <summary>Flips a bit; false if the disk has none that is synced.</summary>
-    public bool Rot(Machine machine)
-    {
-        if (machine.Disk!.Rot() is null)
-            return false;
-        machine.IsDamaged = machine.MayRefuseStart = true;
-        machine.RottenBits++;
-        model.OnDamaged(machine);
-        return true;
-    }
+    public bool Rot(Machine machine) => machine.Disk!.Rot() is not null && OnRotten(machine);
+
+    /// <inheritdoc cref="SimulatedDisk.RotNewest"/>
+    public bool RotNewest(Machine machine, bool inSnapshot) => machine.Disk!.RotNewest(inSnapshot) && OnRotten(machine);
 
     public bool MayShorten(Machine machine) =>
         machine is { IsRunning: true, Disk: not null, AcceptsDamage: false, Process.Replica.Ready: true }
@@ -108,6 +103,14 @@ internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, Cov
 
     private static bool IsLogFile(string name) =>
         LogFormat.TrySegment(name, out _) || LogFormat.TrySnapshot(name, out _);
+
+    private bool OnRotten(Machine machine)
+    {
+        machine.IsDamaged = machine.MayRefuseStart = true;
+        machine.RottenBits++;
+        model.OnDamaged(machine);
+        return true;
+    }
 
     private bool Restore(Machine machine, SimulatedDisk copy)
     {

@@ -156,6 +156,8 @@ internal sealed partial class FaultInjector(
         FaultKind.RestoreCopy => RestoreCopy(fault, machine),
         FaultKind.ShortenLog => ShortenLog(fault, machine),
         FaultKind.ShortenLogBesideLaggard => ShortenLogBesideLaggard(fault, machine),
+        FaultKind.RotBesideLaggard =>
+            new MajorityDamage(cluster, queue, Period, Model, Damage, Restart).Begin(fault, machine),
         FaultKind.Pause => Machines.Pause(fault, machine),
         FaultKind.Suspend => Machines.Pause(fault, machine)
             && Partitions.Divide(fault with { Kind = FaultKind.Deafen }, machine, other),

@@ -188,6 +188,12 @@ internal enum FaultKind
     /// with that minority, and the others start after the duration.
     /// </summary>
     ShortenLogBesideLaggard,
+
+    /// <summary>
+    /// A minority, or one node of two, falls behind. Bits flip on all other disks, each in another write, or for an
+    /// odd value once in a snapshot. Then the whole group restarts.
+    /// </summary>
+    RotBesideLaggard,
 }
 
 /// <summary>One fault of a schedule.</summary>

@@ -73,6 +73,7 @@ internal static class FaultText
             FaultKind.ShortenLog => $"kill {a} and shorten its log, start it after {time}",
             FaultKind.ShortenLogBesideLaggard =>
                 $"let a minority lag, kill all, shorten the log of {a}, start these, and the rest after {time}",
+            FaultKind.RotBesideLaggard => $"let a minority lag, damage the folders of {a} and the rest, restart all",
             FaultKind.RestoreCopy => $"copy the folder of {a}, and restart it from the copy after {time}",
             _ => $"{fault.Kind} {a} {b} for {time}, {fault.Value}",
         };

@@ -10,11 +10,14 @@ internal static class ShortenedLogPlan
     /// <summary>The laggards have fallen behind by then, restarted and had time to commit.</summary>
     private static readonly TimeSpan OpeningEnd = TimeSpan.FromSeconds(14);
 
-    /// <summary>A quarter of the seeds with disks get them.</summary>
+    /// <summary>A quarter of the seeds with disks get them. Another eighth opens with a damaged majority.</summary>
     public static RunPlan Of(RunPlan plan)
     {
         var random = new Streams(plan.Seed).ShortenedLogs;
-        if (plan.Durability is null || random.Next(4) != 0)
+        var quarter = random.Next(4);
+        if (plan is { Durability: not null, Groups: 1 } && quarter == 2 && random.Next(2) == 0)
+            return WithRot(plan, random);
+        if (plan.Durability is null || quarter != 0)
             return plan;
         var schedule = plan.Schedule.ToList();
         for (var at = random.Next(4_000, 9_000); at < plan.Faulty.TotalMilliseconds; at += random.Next(8_000, 20_000))
@@ -40,5 +43,12 @@ internal static class ShortenedLogPlan
         var loss = new Fault(
             Formed, FaultKind.ShortenLogBesideLaggard, random.Next(64), Other: 0, OpeningEnd - Formed, random.Next());
         return plan with { Schedule = [loss, .. plan.Schedule.Where(static fault => fault.At >= OpeningEnd)] };
+    }
+
+    private static RunPlan WithRot(RunPlan plan, Random random)
+    {
+        var rot = new Fault(
+            Formed, FaultKind.RotBesideLaggard, random.Next(64), Other: 0, TimeSpan.Zero, random.Next());
+        return plan with { Schedule = [rot, .. plan.Schedule.Where(static fault => fault.At >= OpeningEnd)] };
     }
 }

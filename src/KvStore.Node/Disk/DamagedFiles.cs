@@ -8,12 +8,6 @@ namespace KvStore.Node.Disk;
 /// </summary>
 internal static class DamagedFiles
 {
-    /// <summary>
-    /// An empty file that exists from before the damage is cut off until the node has caught up. The log cannot tell
-    /// that: once it is cut, it looks intact.
-    /// </summary>
-    public const string RepairMarker = "repairing";
-
     /// <summary>Each is as large as the data, and a disk that damages files this often needs an operator.</summary>
     public const int MaxFolders = 2;
 
@@ -31,7 +25,7 @@ internal static class DamagedFiles
     public static void Keep(FileDisk disk, string? lastSegment)
     {
         var unfinished = disk.PathOf("damaged" + LogFormat.Unfinished);
-        if (!File.Exists(disk.PathOf(RepairMarker)))
+        if (!File.Exists(disk.PathOf(KeepDamagedFiles.Marker)))
         {
             if (Directory.Exists(unfinished))
                 Directory.Delete(unfinished, recursive: true);
@@ -39,7 +33,7 @@ internal static class DamagedFiles
             foreach (var name in disk.Files.Where(IsReadByRecovery))
                 Duplicate(disk.PathOf(name), Path.Combine(unfinished, name), mayLink: name != lastSegment);
             FileSync.SyncFolderOf(Path.Combine(unfinished, FolderIdentity.Name));
-            disk.WriteAtomically(RepairMarker, []);
+            disk.WriteAtomically(KeepDamagedFiles.Marker, []);
         }
         // After the marker, so that a repair takes one name however often it is interrupted.
         if (Directory.Exists(unfinished) && NextPath(disk.Folder) is { } path)
@@ -63,6 +57,3 @@ internal static class DamagedFiles
         FileSync.SyncFile(file, to);
     }
 }
-
-/// <summary>Asks a <see cref="FileDisk"/> to run <see cref="DamagedFiles.Keep"/>.</summary>
-internal sealed record KeepDamagedFiles(string? LastSegment) : DiskRequest;

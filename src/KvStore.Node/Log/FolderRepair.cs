@@ -34,14 +34,14 @@ internal sealed class FolderRepair(
     /// <exception cref="DataFolderException">The folder is damaged, and cannot be repaired.</exception>
     public bool Begin(LogTail tail, CorruptLogException? damage)
     {
-        _isMarked = disk.Files.Contains(DamagedFiles.RepairMarker, StringComparer.Ordinal);
+        _isMarked = disk.Files.Contains(KeepDamagedFiles.Marker, StringComparer.Ordinal);
         if (settings.AcceptDamage || (damage is null && !_isMarked))
             return false;
         (_tail, _damage) = (tail, damage);
         var registry = replica.Status.Registry;
         if (!hasContacts && registry.Current.All(entry => entry.ReplicaId == replica.Status.ReplicaId))
             throw Refusal("If this node has peers, start it with one as a seed to repair the folder from them.");
-        if (!_isMarked && DamagedFiles.NextPath(settings.Folder) is null)
+        if (!_isMarked && disk is not IRepairableDisk { MayKeepDamaged: true })
             throw Refusal(
                 $"It was already repaired {DamagedFiles.MaxFolders} times: check the disk, "
                 + "and delete the subfolders damaged-* to allow another repair.");
@@ -94,9 +94,9 @@ internal sealed class FolderRepair(
             return;
         }
         _isMarked = false;
-        disk.Submit(new DeleteFile(DamagedFiles.RepairMarker));
+        disk.Submit(new DeleteFile(KeepDamagedFiles.Marker));
         if (!settings.AcceptDamage)
-            log.Repaired(DamagedFiles.List(settings.Folder));
+            log.Repaired(disk is FileDisk ? DamagedFiles.List(settings.Folder) : []);
     }
 
     /// <summary>Closes the files of a log that was never opened.</summary>

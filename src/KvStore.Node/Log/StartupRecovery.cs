@@ -37,9 +37,9 @@ internal sealed class StartupRecovery(
     /// <summary>The replica's clock when recovery completed.</summary>
     public string HighestVersion { get; private set; } = "";
 
-    /// <summary>Only a real folder can keep its damaged files for a <see cref="FolderRepair"/>.</summary>
+    /// <summary>Damage is deferred if the disk can keep its files for a <see cref="FolderRepair"/>.</summary>
     public static Recovery CreateReader(IDisk disk, DurabilitySettings settings, Replica replica) =>
-        new(disk, replica.Persistence.Folder, settings.AcceptDamage) { DefersDamage = disk is FileDisk };
+        new(disk, replica.Persistence.Folder, settings.AcceptDamage) { DefersDamage = disk is IRepairableDisk };
 
     /// <summary>Replays one step's worth of the folder; true after the last.</summary>
     public static bool Replay(Recovery reader, Replica replica) => reader.Step(StepBytes, new ReplicaSink(replica));
