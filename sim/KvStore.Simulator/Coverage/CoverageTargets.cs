@@ -137,6 +137,7 @@ internal static class CoverageTargets
     /// <summary>Of the store and the engine, where a line of the log is all that tells.</summary>
     public static IReadOnlyList<LoggedTarget> Logged { get; } =
     [
+        new("a damaged folder was repaired", "A node merged its readable records.", "was repaired from the peers"),
         new("majority downs the silent", "Members were silent for stable-after.", "this majority for stable-after"),
         new("majority downs early", "Silent members delayed a join or a leave.", "a node waits to join or leave"),
         new("minority downs itself", "A node was cut off from the majority.", "is cut off from the majority"),
@@ -210,6 +211,7 @@ internal static class CoverageTargets
     public static IReadOnlyList<CoverageTarget> Aftermath { get; } =
     [
         new("killed in the middle of a write", "A process ended there."),
+        new("an operator accepted a possible loss", "Too few intact voters vouched for a damaged folder."),
         new("a damaged folder was refused", "A start refused a damaged data folder, and its disk was replaced."),
         new("resumed after the others had removed it", "A pause lasted until the resolver had downed the node."),
         new("an older copy was restored", "A node restarted from an older copy of its folder, accepting damage."),

@@ -27,6 +27,9 @@ internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk
     /// <inheritdoc/>
     public bool MayKeepDamaged => true;
 
+    /// <inheritdoc/>
+    public IReadOnlyList<string> KeptFiles => disk.Kept.Names;
+
     /// <summary>Whose platter it is.</summary>
     public SimulatedDisk Disk => disk;
 
@@ -43,6 +46,9 @@ internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk
     public IDiskFile Open(string name) =>
         new MountedFile(
             this, name, disk.Find(name) ?? throw new FileNotFoundException($"Could not find file '{name}'.", name));
+
+    /// <inheritdoc/>
+    public IDiskFile OpenKept(string name) => new MountedFile(this, name, disk.Kept.Find(name)!);
 
     /// <inheritdoc/>
     public void Submit(DiskRequest request)

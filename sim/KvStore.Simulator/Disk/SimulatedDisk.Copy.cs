@@ -25,6 +25,7 @@ internal sealed partial class SimulatedDisk
         {
             Capacity = Capacity,
             Boot = Boot,
+            Kept = Kept,
             _folder = _folder.Clone(copies),
             _identity = _identity,
             _failingSync = _failingSync,
@@ -38,7 +39,7 @@ internal sealed partial class SimulatedDisk
     {
         Kill();
         copy.Kill();
-        _folder = copy._folder;
+        (_folder, Kept) = (copy._folder, copy.Kept);
         Counters.Restores++;
     }
 

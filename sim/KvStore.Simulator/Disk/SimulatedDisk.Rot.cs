@@ -14,6 +14,9 @@ internal sealed partial class SimulatedDisk
     /// </summary>
     public IEnumerable<DiskRot> Damage => _folder.Names.SelectMany(name => _folder.Find(name)!.Rots);
 
+    /// <summary>The files as the last repair found them. They take no space, and no fault reaches them.</summary>
+    public SimulatedFolder Kept { get; private set; } = new();
+
     /// <summary>Flips a bit in the newest snapshot, or in the last synced record of the log; false for none.</summary>
     public bool RotNewest(bool inSnapshot)
     {
@@ -77,7 +80,9 @@ internal sealed partial class SimulatedDisk
 
     private void KeepDamaged()
     {
-        if (_folder.Find(KeepDamagedFiles.Marker) is null)
-            _folder.Link(KeepDamagedFiles.Marker, new FileContent());
+        if (_folder.Find(KeepDamagedFiles.Marker) is not null)
+            return;
+        Kept = _folder.Clone([]);
+        _folder.Link(KeepDamagedFiles.Marker, new FileContent());
     }
 }

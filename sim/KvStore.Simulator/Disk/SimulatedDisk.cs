@@ -95,7 +95,7 @@ internal sealed partial class SimulatedDisk
     public void Wipe()
     {
         Kill();
-        _folder = new SimulatedFolder();
+        (_folder, Kept) = (new(), new());
         _identity = null;
     }
 

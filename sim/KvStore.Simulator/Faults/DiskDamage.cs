@@ -4,6 +4,7 @@ using KvStore.Node.Disk;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Coverage;
 using KvStore.Simulator.Disk;
+using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Faults;
 
@@ -99,6 +100,18 @@ internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, Cov
             Wipe(machine);
         else
             Accept(machine);
+    }
+
+    /// <summary>Runs <c>kv keep</c> at each damaged node that asks for it.</summary>
+    public static void AnswerQuestions(SimulatedCluster cluster, EventQueue queue, CoverageCounts coverage)
+    {
+        foreach (var machine in cluster.Running)
+        {
+            if (machine.Process!.Replica?.Persistence.Salvage.Question is null)
+                continue;
+            coverage.Hit("an operator accepted a possible loss");
+            machine.Process.Tell(queue, "KVDATA KEEP\n");
+        }
     }
 
     private static bool IsLogFile(string name) =>

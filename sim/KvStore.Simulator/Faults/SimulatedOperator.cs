@@ -103,6 +103,7 @@ internal sealed class SimulatedOperator(
         // After a mishap, kv keep must suffice.
         if (!cluster.Operator.HasSplitHistory)
             ForgetTheReplaced();
+        DiskDamage.AnswerQuestions(cluster, queue, coverage);
         queue.After(OperatorInterval, () => Oversee(withoutCluster, apart));
     }
 

@@ -44,6 +44,7 @@ internal sealed class DiscardCommands(CommandLine line, Terminal terminal)
             The database of the node at {line.Endpoint} stays. The nodes of the other database set their keys aside
             in a backup in their data folders, and load this one. With kv.durability = off those keys are lost.
             Data folders that were replaced are forgotten, with any commits that only they had.
+            If that node asks about a damaged folder, it instead gives up the records that no node can read.
             """;
         return await ConfirmAsync(warning, "keep", "to continue")
             ? ReplyOutput.Print(await connection.AskAsync("KVDATA", "KEEP"), line, terminal)

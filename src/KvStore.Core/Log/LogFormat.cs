@@ -43,6 +43,9 @@ public static class LogFormat
     /// <summary>The file name of a snapshot.</summary>
     public static string SnapshotName(long number) => SnapshotPrefix + Format(number) + SnapshotSuffix;
 
+    /// <summary>Whether a file is the marker that says how far the log has reached.</summary>
+    public static bool IsMarker(string name) => SegmentMarker.Parse(name) is not null;
+
     /// <summary>The number of a segment by its file name.</summary>
     public static bool TrySegment(string name, out long number) =>
         TryParse(name, SegmentPrefix, SegmentSuffix, out number);

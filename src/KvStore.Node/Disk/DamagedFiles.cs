@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Core.Log;
 
 namespace KvStore.Node.Disk;
@@ -11,11 +12,22 @@ internal static class DamagedFiles
     /// <summary>Each is as large as the data, and a disk that damages files this often needs an operator.</summary>
     public const int MaxFolders = 2;
 
+    private const string Unfinished = "damaged" + LogFormat.Unfinished;
+
+    /// <summary>An operator's choices when the node at this gateway asks about a possible loss.</summary>
+    public static string Remedy(string gateway) =>
+        "start any voter that is down. To go on with all readable records and the peers' data instead, "
+        + $"run kv keep --at {(gateway.Length > 0 ? gateway : "NODE")}";
+
     /// <summary>The paths of those that exist in a data folder.</summary>
     public static IReadOnlyList<string> List(string folder) => [.. Paths(folder).Where(Directory.Exists)];
 
     /// <summary>The path for the next one; null if there are too many.</summary>
     public static string? NextPath(string folder) => Paths(folder).FirstOrDefault(static path => !Path.Exists(path));
+
+    /// <summary>The path of the one that the unfinished repair has made; null if it is gone or unknown.</summary>
+    public static string? FindCurrent(FileDisk disk) =>
+        Array.Find([disk.PathOf(Unfinished), MarkedPath(disk)], Directory.Exists);
 
     /// <summary>
     /// Keeps the files and marks the repair, or finishes doing so after a crash. Runs on the disk's thread.
@@ -24,30 +36,39 @@ internal static class DamagedFiles
     /// <param name="lastSegment">The segment that opening the log truncates. The other files are only deleted.</param>
     public static void Keep(FileDisk disk, string? lastSegment)
     {
-        var unfinished = disk.PathOf("damaged" + LogFormat.Unfinished);
+        var unfinished = disk.PathOf(Unfinished);
         if (!File.Exists(disk.PathOf(KeepDamagedFiles.Marker)))
         {
+            var next = NextPath(disk.Folder) ?? throw new IOException($"{MaxFolders} copies exist already.");
             if (Directory.Exists(unfinished))
                 Directory.Delete(unfinished, recursive: true);
             FileSync.CreateFolder(unfinished);
             foreach (var name in disk.Files.Where(IsReadByRecovery))
                 Duplicate(disk.PathOf(name), Path.Combine(unfinished, name), mayLink: name != lastSegment);
             FileSync.SyncFolderOf(Path.Combine(unfinished, FolderIdentity.Name));
-            disk.WriteAtomically(KeepDamagedFiles.Marker, []);
+            disk.WriteAtomically(KeepDamagedFiles.Marker, Encoding.UTF8.GetBytes(Path.GetFileName(next)));
         }
         // After the marker, so that a repair takes one name however often it is interrupted.
-        if (Directory.Exists(unfinished) && NextPath(disk.Folder) is { } path)
+        if (Directory.Exists(unfinished) && (MarkedPath(disk) ?? NextPath(disk.Folder)) is { } path)
         {
             Directory.Move(unfinished, path);
             FileSync.SyncFolderOf(path);
         }
     }
 
+    // The marker of release 0.4.0 is empty.
+    private static string? MarkedPath(FileDisk disk)
+    {
+        var name = File.ReadAllText(disk.PathOf(KeepDamagedFiles.Marker));
+        return Paths(disk.Folder).FirstOrDefault(path => Path.GetFileName(path) == name);
+    }
+
     private static IEnumerable<string> Paths(string folder) =>
         Enumerable.Range(1, MaxFolders).Select(number => Path.Combine(folder, $"damaged-{number}"));
 
     private static bool IsReadByRecovery(string name) =>
-        name == FolderIdentity.Name || LogFormat.TrySegment(name, out _) || LogFormat.TrySnapshot(name, out _);
+        name == FolderIdentity.Name || LogFormat.TrySegment(name, out _) || LogFormat.TrySnapshot(name, out _)
+        || LogFormat.IsMarker(name);
 
     private static void Duplicate(string from, string to, bool mayLink)
     {

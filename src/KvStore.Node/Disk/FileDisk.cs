@@ -12,7 +12,7 @@ namespace KvStore.Node.Disk;
 /// thread of its own carries requests out, in order, and gives the folder back. A short sync that the owner waits for
 /// is done at once while the disk is quick: to wake the thread, and to be woken by it, takes longer than that.
 /// </summary>
-public sealed class FileDisk : IRepairableDisk
+public sealed partial class FileDisk : IRepairableDisk
 {
     private const string LockName = "LOCK";
 
@@ -101,9 +101,6 @@ public sealed class FileDisk : IRepairableDisk
             return names;
         }
     }
-
-    /// <inheritdoc/>
-    bool IRepairableDisk.MayKeepDamaged => DamagedFiles.NextPath(Folder) is not null;
 
     /// <inheritdoc/>
     public IDiskFile Open(string name) => new OpenFile(name, OpenHandle(name, FileMode.Open));

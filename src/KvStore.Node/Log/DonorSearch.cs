@@ -1,41 +1,77 @@
 using KvStore.Core;
+using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Persisting;
 
 namespace KvStore.Node.Log;
 
-/// <summary>Tells from the peers' messages whether one of them serves the database of a damaged folder. Pure.</summary>
-/// <param name="folder">The replica id in the folder's identity.</param>
-/// <param name="generation">The database in the folder's readable part; 0 if the damage comes before that.</param>
+/// <summary>Collects evidence from the peers' messages that they have a folder's unreadable data. Pure.</summary>
+/// <param name="survey">The folder's readable part.</param>
+/// <param name="name">This node's name.</param>
 /// <param name="startMs">When the search begins.</param>
-internal sealed class DonorSearch(ReplicaId folder, ulong generation, long startMs)
+internal sealed class DonorSearch(FolderSurvey survey, string name, long startMs)
 {
     /// <summary>Longer than a cluster takes to remove this node's last process and admit this one.</summary>
     public const long PatienceMs = 45_000;
 
-    private ulong _generation = generation;
+    // The last status of each node that serves the database, by name. The registry bounds them.
+    private readonly SortedDictionary<string, ReplicaStatus> _donors = new(StringComparer.Ordinal);
 
-    /// <summary>The name of such a peer; null until one is heard.</summary>
-    public string? Donor { get; private set; }
+    // The hash of the last registry that each of them has sent.
+    private readonly Dictionary<ReplicaId, ulong> _registries = [];
+
+    /// <summary>The peers that serve the folder's database.</summary>
+    public IReadOnlyCollection<ReplicaStatus> Donors => _donors.Values;
 
     /// <summary>When to give up.</summary>
     public long DeadlineMs { get; private set; } = startMs + PatienceMs;
 
+    /// <summary>The readable records count as surviving if they can be merged.</summary>
+    public DiscardEvidence Evidence => new()
+    {
+        IsCovered = CanMerge && survey.Unreadable is { } position
+            && Donors.Any(donor => IsIntact(donor) && donor.Applied.CoversCollected(position)),
+        HasWitnesses = DiscardRule.AreEnough(Witnesses.Count(), Voters),
+        AreCommitsCovered = Witnesses.Select(CommitOf)
+            .Any(number => (CanMerge ? survey.CommitsAfter(number) : number) >= survey.LastCommit),
+    };
+
+    /// <summary>Both sides, for an operator.</summary>
+    public string Question =>
+        "the data folder is damaged, and the peers may lack its unreadable records, so this node waits. "
+        + $"It can read {survey.Writes} writes, and had reached commit {survey.LastCommit}"
+        + (CanMerge ? ". " : ", but cannot merge them, because it was forgotten. ")
+        + string.Concat(Donors.Select(static d => $"{d.Name} has {d.Entries} entries and commit {CommitOf(d)}. "))
+        + $"Intact voters: {Witnesses.Count()} of {Voters}";
+
+    private bool CanMerge => survey.Registry.Find(survey.ReplicaId) is { Forgotten: false };
+
+    private int Voters => survey.Registry.Current.Count(static e => e.Votes) + survey.Registry.ReservedVotes.Count();
+
+    // A voter that has installed no epoch may lack the commits of those before it.
+    private IEnumerable<ReplicaStatus> Witnesses => Donors.Where(donor => IsIntact(donor) && donor.Vote.Epoch != 0
+        && survey.Registry.Find(donor.ReplicaId) is { Votes: true, Forgotten: false });
+
     public void Hear(PeerMessage message, long nowMs)
     {
-        switch (message)
-        {
-            case RegistryUpdate { Registry: var registry } when _generation == 0 && registry.Find(folder) is not null:
-                _generation = registry.Generation;
-                break;
-            case ReplicaStatus { Ready: true } status when _generation != 0 && status.Generation == _generation:
-                Donor = status.Name;
-                break;
-            // After a power cut, a peer may need longer than that to read its own folder.
-            case ReplicaStatus { Ready: false, Complete: true }:
-                DeadlineMs = nowMs + PatienceMs;
-                break;
-            default:
-                break;
-        }
+        if (message is RegistryUpdate update && survey.Learn(update.Registry, name)
+            && update.Registry.FindCurrent(update.Replica) is { } sender)
+            _registries[sender.ReplicaId] = update.Registry.Hash;
+        if (message is not ReplicaStatus status)
+            return;
+        _donors.Remove(status.Name);
+        if (status.Ready && status.Generation == survey.Registry.Generation
+            && survey.Registry.Find(status.ReplicaId) is not null)
+            _donors[status.Name] = status;
+        // After a power cut, a peer may need longer than that to read its own folder.
+        if (_donors.ContainsKey(status.Name) || status is { Ready: false, Complete: true })
+            DeadlineMs = nowMs + PatienceMs;
     }
+
+    private static long CommitOf(ReplicaStatus peer) => peer.Applied[IncarnationId.OfCommits(peer.Generation)].Number;
+
+    // A registry that is unknown here may have more voters, or have forgotten this replica.
+    private bool IsIntact(ReplicaStatus peer) => !peer.Vote.IsDamaged
+        && (peer.Registry == survey.Registry.Hash
+            || (_registries.TryGetValue(peer.ReplicaId, out var hash) && hash == peer.Registry));
 }

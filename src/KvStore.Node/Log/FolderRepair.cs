@@ -1,15 +1,19 @@
+using KvStore.Core;
 using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Persisting;
 using KvStore.Node.Disk;
 using KvStore.Node.Reporting;
 
 namespace KvStore.Node.Log;
 
 /// <summary>
-/// Repairs a damaged data folder from the peers. It changes no file until a peer serves the folder's database. Then it
-/// keeps the <see cref="DamagedFiles"/>, and the node goes on as if an operator had accepted the damage, except that
-/// it cannot be the first to serve. Used on the store's turn.
+/// Repairs a damaged data folder. It surveys the intact records, and changes no file until the <see
+/// cref="DiscardRule"/> lets it give up the others. Then it keeps the <see cref="DamagedFiles"/>, lets the replica
+/// catch up with a peer, and merges those records into it. Used on the store's turn.
 /// </summary>
 /// <param name="disk">The data folder.</param>
 /// <param name="settings">Its settings.</param>
@@ -22,57 +26,98 @@ internal sealed class FolderRepair(
     private const string Interrupted = "its repair from the peers was interrupted. "
         + "To use the data that it has so far, start once with kv.log.accept-damage = on.";
 
+    private readonly DeleteFile _unmark = new(KeepDamagedFiles.Marker);
     private CorruptLogException? _damage;
+    private (SalvageReader Reader, FolderSurvey Result)? _survey;
     private DonorSearch? _search;
     private LogTail? _tail;
-    private bool _isMarked;
+    private bool _wasInterrupted;
+    private bool _isMerging;
 
-    // The number of log items at the moment when the replica had caught up.
-    private long? _caughtUpItems;
+    // The number of log items at the first tick after the merge.
+    private long? _mergedItems;
+
+    private Salvage Salvage => replica.Persistence.Salvage;
+
+    private IRepairableDisk Disk => (IRepairableDisk)disk;
 
     /// <summary>Takes the result of recovery. If true, the log must stay closed until <see cref="OnKept"/>.</summary>
-    /// <exception cref="DataFolderException">The folder is damaged, and cannot be repaired.</exception>
-    public bool Begin(LogTail tail, CorruptLogException? damage)
+    public bool Begin(LogTail tail, RecoveryReport report)
     {
-        _isMarked = disk.Files.Contains(KeepDamagedFiles.Marker, StringComparer.Ordinal);
-        if (settings.AcceptDamage || (damage is null && !_isMarked))
+        _wasInterrupted = disk.Files.Contains(KeepDamagedFiles.Marker, StringComparer.Ordinal);
+        if (disk is not IRepairableDisk || !(report.AcceptedDamage || _wasInterrupted))
             return false;
-        (_tail, _damage) = (tail, damage);
-        var registry = replica.Status.Registry;
-        if (!hasContacts && registry.Current.All(entry => entry.ReplicaId == replica.Status.ReplicaId))
-            throw Refusal("If this node has peers, start it with one as a seed to repair the folder from them.");
-        if (!_isMarked && disk is not IRepairableDisk { MayKeepDamaged: true })
-            throw Refusal(
-                $"It was already repaired {DamagedFiles.MaxFolders} times: check the disk, "
-                + "and delete the subfolders damaged-* to allow another repair.");
-        replica.Persistence.RequireDonor();
-        _search = new(replica.Persistence.Folder, registry.Generation, replica.ElapsedMs);
-        log.Waiting(settings.Folder, damage, DonorSearch.PatienceMs);
+        (_tail, _damage) = (tail, report.DeferredDamage);
+        var reader = _wasInterrupted ? OpenKept() : new(disk.Files, disk.Open, replica.Persistence.Folder);
+        _survey = (reader, new(reader, replica.Persistence.Folder));
+        if (!settings.AcceptDamage)
+            replica.Persistence.RequireDonor();
         return true;
+    }
+
+    /// <summary>Surveys or merges the next part of the files; true if another step should follow at once.</summary>
+    /// <exception cref="DataFolderException">The folder cannot be repaired.</exception>
+    public bool Step(WriteAheadLog written)
+    {
+        try
+        {
+            if (_survey is var (reader, survey))
+            {
+                if (reader.Step(StartupRecovery.StepBytes, survey))
+                    OnSurveyed(reader, survey);
+                return _survey is not null;
+            }
+            if (!_isMerging || !Salvage.IsDue || written.Writer is not { IsFull: false })
+                return false;
+            Salvage.Step(StartupRecovery.StepBytes, OpenKept);
+            _mergedItems = null;
+            return Salvage.IsDue;
+        }
+        catch (Exception error) when (error is IOException or CorruptLogException or OutdatedBuildException)
+        {
+            throw new DataFolderException($"The data folder {settings.Folder} can't be read: {error.Message}", error);
+        }
     }
 
     public void Hear(PeerMessage message)
     {
-        _search?.Hear(message, replica.ElapsedMs);
-        if (_search?.Donor is not { } donor)
+        if (_search is not { } search)
             return;
-        _search = null;
-        log.Found(donor);
-        disk.Submit(new KeepDamagedFiles(_tail!.File?.Name));
+        search.Hear(message, replica.ElapsedMs);
+        if (message is UsersUpdate update && search.Donors.Select(static d => d.Replica).Contains(update.Replica))
+            Salvage.LearnUsers(update.Definitions);
+        if (message is ReplicaStatus or RegistryUpdate)
+            Decide(search);
     }
 
     /// <summary>Takes the completion of <see cref="KeepDamagedFiles"/>, and returns where the log goes on.</summary>
     /// <exception cref="DataFolderException">The files could not be kept.</exception>
     public LogTail OnKept(Exception? error)
     {
-        if (error is not null)
+        if (error is not null && !settings.AcceptDamage)
             throw Refusal($"It was not repaired, because its files could not be kept: {error.Message}");
+        if (error is null)
+            Salvage.Begin();
+        else
+            log.NotKept(error.Message);
         var tail = _tail!;
-        (_tail, _isMarked) = (null, true);
+        (_tail, _isMerging) = (null, error is null);
         return tail;
     }
 
-    /// <summary>Gives up an overdue search, or ends a repair whose result is on disk.</summary>
+    /// <summary>Ends the repair if this is the removal of its marker; false for any other request.</summary>
+    public bool OnDone(DiskDone done)
+    {
+        if (!ReferenceEquals(done.Request, _unmark))
+            return false;
+        log.Repaired(disk is FileDisk ? DamagedFiles.List(settings.Folder) : [], settings.AcceptDamage);
+        if (!Salvage.IsPossible || !Salvage.IsMerged)
+            log.NotMerged();
+        Salvage.End();
+        return true;
+    }
+
+    /// <summary>Gives up an overdue search, or ends a merge whose result is on disk.</summary>
     /// <exception cref="DataFolderException">No peer has turned up.</exception>
     public void Tick(WriteAheadLog written)
     {
@@ -80,31 +125,74 @@ internal sealed class FolderRepair(
             throw Refusal(
                 $"No peer served its database within {DonorSearch.PatienceMs / 1000} s; "
                 + "if one does at the next start, the folder is repaired from it.");
-        if (!_isMarked || written.Writer is not { } writer)
+        if (!_isMerging || written.Writer is not { } writer)
             return;
         // The kept files have the same data. Merging such an outdated backup would bring deleted keys back.
         if (replica.Persistence.NeedsDonor && replica.Returns.MustSetAside)
             replica.Returns.CompleteSetAside();
-        if (!replica.Ready)
+        if (!Salvage.IsMerged)
             return;
-        if (writer.ItemsSynced < (_caughtUpItems ??= written.Awaited))
+        if (writer.ItemsSynced < (_mergedItems ??= written.Awaited))
         {
             // A reservation is synced under every fsync policy.
             replica.Persistence.ExtendClockReservation();
             return;
         }
-        _isMarked = false;
-        disk.Submit(new DeleteFile(KeepDamagedFiles.Marker));
-        if (!settings.AcceptDamage)
-            log.Repaired(disk is FileDisk ? DamagedFiles.List(settings.Folder) : []);
+        _isMerging = false;
+        disk.Submit(_unmark);
     }
 
-    /// <summary>Closes the files of a log that was never opened.</summary>
+    /// <summary>Closes the files that it reads, and those of a log that was never opened.</summary>
     public void Stop()
     {
+        _survey?.Reader.Dispose();
+        Salvage.Close();
         _tail?.File?.Dispose();
         _tail?.Sealed?.Dispose();
     }
+
+    private SalvageReader OpenKept() => new(Disk.KeptFiles, Disk.OpenKept, replica.Persistence.Folder);
+
+    private void OnSurveyed(SalvageReader reader, FolderSurvey survey)
+    {
+        reader.Dispose();
+        _survey = null;
+        Salvage.Prepare(survey);
+        if (settings.AcceptDamage)
+        {
+            KeepFiles();
+            return;
+        }
+        if (_wasInterrupted)
+            survey.Follow(replica.Status.Registry);
+        if (!hasContacts && survey.Registry.Current.All(entry => entry.ReplicaId == survey.ReplicaId))
+            throw Refusal("If this node has peers, start it with one as a seed to repair the folder from them.");
+        if (!_wasInterrupted && !Disk.MayKeepDamaged)
+            throw Refusal(
+                $"It was already repaired {DamagedFiles.MaxFolders} times: check the disk, "
+                + "and move the subfolders damaged-* elsewhere to allow another repair.");
+        _search = new(survey, replica.Administration.Settings.Name, replica.ElapsedMs);
+        log.Waiting(settings.Folder, _damage, DonorSearch.PatienceMs);
+    }
+
+    private void Decide(DonorSearch search)
+    {
+        Salvage.KnowsUsers |= search.Donors.Any(donor => donor.Users == replica.Definitions.Current.Hash);
+        var verdict = DiscardRule.Decide(search.Evidence with { IsChosen = Salvage.IsAccepted });
+        if (verdict == DiscardVerdict.Keep)
+        {
+            Salvage.Question = search.Donors.Count == 0 ? null : search.Question;
+            return;
+        }
+        (_search, Salvage.Question) = (null, null);
+        // Nothing is lost, so the vote needs no witnesses.
+        if (verdict == DiscardVerdict.Covered)
+            Salvage.Accept();
+        log.Decided(verdict);
+        KeepFiles();
+    }
+
+    private void KeepFiles() => disk.Submit(new KeepDamagedFiles(_tail!.File?.Name));
 
     private DataFolderException Refusal(string reason)
     {

@@ -21,7 +21,7 @@ internal sealed class StartupRecovery(
     EarlyRecovery? early)
 {
     /// <summary>A few milliseconds of work.</summary>
-    private const int StepBytes = 1024 * 1024;
+    public const int StepBytes = 1024 * 1024;
 
     private long _startedAt;
 

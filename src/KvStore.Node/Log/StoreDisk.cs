@@ -24,6 +24,7 @@ internal sealed class StoreDisk : IStoreLog
     private readonly SetAsideBackups _setAside;
     private readonly FolderRepair _repair;
     private ITimerScheduler? _timers;
+    private bool _isRepairStepQueued;
 
     // The completed syncs in the store's mailbox. Raised by the disk's thread, and lowered on the store's turn.
     private int _unreadSyncs;
@@ -126,6 +127,8 @@ internal sealed class StoreDisk : IStoreLog
     public void Tick()
     {
         _repair.Tick(Log);
+        if (!_isRepairStepQueued)
+            StepRepair();
         _setAside.Tick();
         Log.Writer?.Tick();
         _scrub?.Tick();
@@ -190,14 +193,26 @@ internal sealed class StoreDisk : IStoreLog
     private void OnRecoverStep()
     {
         if (Recovery.Reader is null)
+        {
+            StepRepair();
             return;
+        }
         if (Recovery.Step() is not { } tail)
         {
             new Reminder(_store, RecoverStep.Instance).TellAtEndOfRound();
             return;
         }
-        if (!_repair.Begin(tail, Recovery.Report!.DeferredDamage))
+        if (_repair.Begin(tail, Recovery.Report!))
+            StepRepair();
+        else
             OpenLog(tail);
+    }
+
+    private void StepRepair()
+    {
+        _isRepairStepQueued = _repair.Step(Log);
+        if (_isRepairStepQueued)
+            new Reminder(_store, RecoverStep.Instance).TellAtEndOfRound();
     }
 
     private void OpenLog(LogTail tail)
@@ -223,7 +238,7 @@ internal sealed class StoreDisk : IStoreLog
     private void OnDone(DiskDone done)
     {
         Interlocked.Add(ref _unreadSyncs, done.Request is SyncFile ? -1 : 0);
-        if (_setAside.OnDone(done) || Log.Writer is not { } writer || _scrub!.OnDone(done))
+        if (_repair.OnDone(done) || _setAside.OnDone(done) || Log.Writer is not { } writer || _scrub!.OnDone(done))
             return;
         Log.Calls.Begin();
         var isKnown = writer.OnDone(done) || _snapshots!.OnDone(done);

@@ -43,7 +43,8 @@ public static class Concerns
                 status.JoinObstacle is { } obstacle
                     ? $"start the other nodes, or check the network: {obstacle}"
                     : "if this lasts, check its seeds and its log");
-        else if (status is { IsLoading: true, IsSpare: false, AwaitedMajority: null, Rival: null })
+        else if (status is { IsLoading: true, IsSpare: false, AwaitedMajority: null, Rival: null }
+            && status.Upkeep.DamageQuestion is null)
             yield return new("ready", "the node is loading", "wait; 'session' in INFO shows the progress");
         else if (status is { AwaitsVote: true, IsLoading: false })
             yield return new("ready", "the node does not vote yet", "stop no other voter; kv voters shows the reason");

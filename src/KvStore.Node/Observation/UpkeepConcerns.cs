@@ -1,4 +1,5 @@
 using KvStore.Commands.Views.Health;
+using KvStore.Node.Disk;
 
 namespace KvStore.Node.Observation;
 
@@ -33,10 +34,12 @@ internal static class UpkeepConcerns
             yield return new("disk",
                 $"the data folder's disk has {free >> 20} MB free; a snapshot and the log may need {neededBytes >> 20} MB",
                 "free some space or enlarge the disk, because a full one stops writes");
+        if (upkeep.DamageQuestion is { } question)
+            yield return new("data", question, DamagedFiles.Remedy(upkeep.Gateway));
         foreach (var path in upkeep.DamagedFolders)
             yield return new("disk",
-                "the data folder was damaged, so the node loaded from its peers; writes that only it had may be lost",
-                $"check the disk, then delete {path} (docs/operations/durability.md)");
+                "the data folder was damaged; its kept files may have the only copy of some writes",
+                $"check the disk; once the node serves, move {path} to other storage (docs/operations/durability.md)");
         foreach (var (section, isIssuer, end, left) in upkeep.Certificates.Where(static c => c.Left <= RenewalTime))
             yield return new("certificate",
                 $"{(isIssuer ? "an issuer of " : "")}the certificate of {section} "

@@ -33,6 +33,12 @@ public sealed record UpkeepFigures
     /// <summary>The folders in which repairs have kept damaged files.</summary>
     public IReadOnlyList<string> DamagedFolders { get; init; } = [];
 
+    /// <summary>The possible loss that a damaged node asks an operator to accept; null for none.</summary>
+    internal string? DamageQuestion { get; init; }
+
+    /// <summary>The address that <c>kv --at</c> reaches this node by; empty if it has none.</summary>
+    internal string Gateway { get; init; } = "";
+
     /// <summary>The scheduled backups.</summary>
     public BackupAge? Backup { get; init; }
 

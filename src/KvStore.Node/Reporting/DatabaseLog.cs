@@ -1,6 +1,7 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Versioning;
+using KvStore.Node.Disk;
 using KvStore.Node.Observation;
 
 namespace KvStore.Node.Reporting;
@@ -50,7 +51,8 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
 
     private void ObserveWaiting()
     {
-        if (replica.Administration.AwaitedMajority is not { } reason)
+        var question = replica.Persistence.Salvage.Question;
+        if ((question ?? replica.Administration.AwaitedMajority) is not { } reason)
         {
             _waitingWarningAtMs = null;
             return;
@@ -59,6 +61,11 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
         if (replica.ElapsedMs < _waitingWarningAtMs)
             return;
         _waitingWarningAtMs = replica.ElapsedMs + RepeatMs;
+        if (question is not null)
+        {
+            log.Error("{0}; {1}", question, DamagedFiles.Remedy(replica.Administration.Gateway));
+            return;
+        }
         var remedy = replica.Administration.AwaitsCompleteCopy
             ? "if every copy is lost, restart this group's nodes on empty folders with kv.discovery.founders above 0"
             : replica.Persistence.NeedsDonor

@@ -1,4 +1,5 @@
 using KvStore.Core.Log;
+using KvStore.Core.Replication.Lifecycle;
 
 namespace KvStore.Node.Reporting;
 
@@ -11,10 +12,23 @@ internal sealed class RepairLog(ILoggingAdapter log)
         damage is null ? "its repair was interrupted" : $"{damage.File}, offset {damage.Offset}: {damage.What}",
         patienceMs / 1000);
 
-    public void Found(string donor) =>
-        log.Warning("'{0}' serves this database: keeping the damaged files, and loading from the peers", donor);
+    public void Decided(DiscardVerdict verdict) => log.Warning(
+        "{0}: keeping the damaged files, loading from the peers, and merging the intact records",
+        verdict switch
+        {
+            DiscardVerdict.Covered => "a peer has the unreadable data",
+            DiscardVerdict.Outvoted => "intact voters have every unreadable commit",
+            _ => "an operator has accepted the loss",
+        });
 
-    public void Repaired(IReadOnlyList<string> kept) => log.Warning(
-        "the data folder was repaired from the peers; check the disk, then delete the damaged files in {0}",
+    public void NotKept(string error) =>
+        log.Error("the damaged files could not be kept, so everything after the damage is dropped: {0}", error);
+
+    public void NotMerged() => log.Warning(
+        "this node has joined as a new replica, so the records after the damage are only in the damaged files");
+
+    public void Repaired(IReadOnlyList<string> kept, bool isAccepted) => log.Warning(
+        "the data folder was repaired{0}; check the disk. The damaged files are in {1}",
+        isAccepted ? "" : " from the peers",
         string.Join(" and ", kept));
 }

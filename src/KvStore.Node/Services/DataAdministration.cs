@@ -44,7 +44,13 @@ internal sealed class DataAdministration(
 
     public string? Forget(string name) => replica.Administration.Forget(name);
 
-    public string? Keep() => replica.Administration.KeepGeneration();
+    public string? Keep()
+    {
+        if (replica.Persistence.Salvage.Question is null)
+            return replica.Administration.KeepGeneration();
+        replica.Persistence.Salvage.Accept();
+        return null;
+    }
 
     public string? PendingVoters => replica.Quorum.PendingVoters;
 

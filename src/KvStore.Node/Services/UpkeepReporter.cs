@@ -24,6 +24,8 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         return _files with
         {
             Voters = replica.Ready ? Voters() : null,
+            DamageQuestion = replica.Persistence.Salvage.Question,
+            Gateway = replica.Administration.Gateway,
             MachineMemoryBytes = MachineMemory.Bytes,
             CeilingBytes = replica.Status.MemoryCeiling.Bytes,
             CeilingNode = replica.Status.MemoryCeiling.Node,

@@ -4,7 +4,7 @@ namespace KvStore.EndToEnd.Tests.Durability;
 
 /// <summary>
 /// Files that are not what the node wrote: it does not start, says where and what in one line, and exits with 4; unless
-/// a peer serves, or the operator accepts that what is behind the damage is lost.
+/// a peer serves, or the operator accepts that the unreadable records are lost.
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class DamageTests
@@ -30,7 +30,7 @@ public sealed class DamageTests
         await node.WaitForLineAsync(
             l => l.Contains($"{Path.GetFileName(segment)}, offset {offset}: ", StringComparison.Ordinal));
         (await node.AskAsync("GET key:0:0")).ShouldStartWith("0:0:");
-        (await node.AskAsync($"GET {LastKey(1)}")).ShouldBe("(nil)", "it was behind the damage");
+        (await node.AskAsync($"GET {LastKey(1)}")).ShouldStartWith("0:99:");
         await ShouldWorkAsync(node);
     }
 
@@ -70,7 +70,7 @@ public sealed class DamageTests
         await ShouldNotStartAsync(files, $"{Path.GetFileName(missing)}, offset 0: the file is missing");
         await using var node = await StartAcceptingAsync(files);
         (await node.AskAsync("GET key:0:0")).ShouldStartWith("0:0:");
-        (await node.AskAsync($"GET {LastKey(3)}")).ShouldBe("(nil)");
+        (await node.AskAsync($"GET {LastKey(3)}")).ShouldStartWith("2:99:");
         await ShouldWorkAsync(node);
     }
 
@@ -116,6 +116,28 @@ public sealed class DamageTests
         (await returned.AskAsync("SET after damage")).ShouldBe("OK");
         await cluster.WaitUntilIdenticalAsync(keys + 1);
         await sound.ShouldBeIdenticalAsync(2);
+    }
+
+    [Fact]
+    public async Task The_log_after_a_damaged_snapshot_reaches_a_peer_that_lags()
+    {
+        const int keys = 10_000;
+        await using var cluster = await ClusterUnderTest.StartAsync(2);
+        var first = cluster.Nodes[0];
+        await first.AskAllAsync(Enumerable.Range(0, keys).Select(static i => $"SET old:{i} {i:d100}"));
+        await cluster.WaitUntilIdenticalAsync(keys);
+        await cluster.Nodes[1].KillAsync();
+        (await first.AskAsync("SAVE")).ShouldBe("OK");
+        await first.AskAllAsync(Enumerable.Range(0, keys).Select(static i => $"SET new:{i} 1").Append("DEL old:0"));
+        await first.KillAsync();
+        var snapshot = LogFiles.Of(first).Snapshots.Single();
+        LogFiles.FlipBit(snapshot, new FileInfo(snapshot).Length / 2);
+
+        await cluster.RestartAsFirstSeedAsync(cluster.Nodes[1], emptied: false);
+        await cluster.RestartAsync(first);
+
+        await cluster.WaitUntilReadyAsync();
+        await cluster.WaitUntilIdenticalAsync((2 * keys) - 1);
     }
 
     [Fact]

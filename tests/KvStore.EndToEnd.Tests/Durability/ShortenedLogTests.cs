@@ -24,17 +24,44 @@ public sealed class ShortenedLogTests
     }
 
     [Fact]
-    public async Task A_voter_that_is_repaired_from_a_stale_peer_counts_once_it_has_caught_up()
+    public async Task A_voter_with_a_cut_segment_is_not_repaired_from_a_stale_peer_alone()
     {
         await using var cluster = await StartAsync();
         await CommitWithoutThirdAsync(cluster);
         Cut(cluster.Nodes[1]);
 
-        await StartSecondAndThirdAsync(cluster);
+        await cluster.RestartAsFirstSeedAsync(cluster.Nodes[2], emptied: false);
+        await cluster.RestartAsync(cluster.Nodes[1]);
 
-        await UntilLoggedAsync(cluster.Nodes[1], "was repaired from the peers");
+        await UntilLoggedAsync(cluster.Nodes[1], "Intact voters: 1 of 3");
         await ShouldLoseNothingAsync(cluster);
         (await KvAsync(cluster.Nodes[2], exitCode: 1, "doctor")).ShouldContain("damaged-1");
+    }
+
+    [Fact]
+    public async Task Two_damaged_logs_beside_a_stale_peer_lose_no_commit()
+    {
+        await using var cluster = await StartAsync();
+        await CommitWithoutThirdAsync(cluster);
+        var third = await cluster.RestartAsFirstSeedAsync(cluster.Nodes[2], emptied: false);
+        for (var i = 0; i < 2; i++)
+        {
+            var segment = LogFiles.Of(cluster.Nodes[i]).Segments[^1];
+            var records = LogFiles.Records(segment);
+            LogFiles.FlipBit(segment, records[records.Count / (3 - i)].Offset);
+            await cluster.RestartAsync(cluster.Nodes[i]);
+        }
+
+        foreach (var damaged in cluster.Nodes.Take(2))
+        {
+            await UntilLoggedAsync(damaged, "Intact voters: 1 of 3");
+            (await third.AskAsync("GET n")).ShouldContain("NOQUORUM");
+            (await KvAsync(third, exitCode: 1, "doctor")).ShouldMatch($@"kv keep --at \S+:{damaged.GatewayPort}");
+            await KvAsync(damaged, exitCode: 0, "keep", "--yes");
+        }
+
+        await UntilCounterIsAsync(third, 300);
+        (await third.AskAsync(Lock)).ShouldBe("(nil)");
     }
 
     [Theory]

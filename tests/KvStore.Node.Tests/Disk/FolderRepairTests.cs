@@ -2,9 +2,11 @@ using System.Security.Cryptography;
 using System.Threading.Channels;
 using KvStore.Core;
 using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Persisting;
 using KvStore.Node.Disk;
 using KvStore.Node.Log;
 using KvStore.Node.Reporting;
@@ -53,7 +55,7 @@ public sealed class FolderRepairTests : NodeSpec
             using var start = Start();
             (start.Damage is null).ShouldBe(crashes > 0);
             start.Replica.Persistence.NeedsDonor.ShouldBeTrue();
-            start.Repair.Hear(Status(start.Generation));
+            start.AcceptLoss();
             await start.CutLogAsync();
             start.Pass(DonorSearch.PatienceMs);
         }
@@ -77,7 +79,7 @@ public sealed class FolderRepairTests : NodeSpec
         var before = await DamageAsync();
         await File.WriteAllTextAsync(Path.Combine(_folder, "damaged.tmp"), "not a folder");
         using var start = Start();
-        start.Repair.Hear(Status(start.Generation));
+        start.AcceptLoss();
 
         (await Should.ThrowAsync<DataFolderException>(start.CutLogAsync)).Message.ShouldContain("could not be kept");
         Contents(_folder).ShouldBe(before);
@@ -88,28 +90,53 @@ public sealed class FolderRepairTests : NodeSpec
     [InlineData(0x78UL, null)]
     public void A_folder_without_a_readable_registry_needs_a_peer_that_has_registered_it(ulong id, string? donor)
     {
-        var search = new DonorSearch(Own, generation: 0, startMs: 0);
+        var search = Search();
         var entry = new RegisteredReplica(
             new(id), "node", new(1), Clock: 1, ReplicaId.None, Durable: true, Complete: true, Forgotten: false);
 
         search.Hear(new RegistryUpdate(new(9), ReplicaRegistry.Begin(5).With(entry)), nowMs: 0);
-        search.Hear(Status(generation: 5), nowMs: 0);
+        search.Hear(Status(generation: 5) with { ReplicaId = new(id) }, nowMs: 0);
 
-        search.Donor.ShouldBe(donor);
+        (search.Donors.SingleOrDefault()?.Name).ShouldBe(donor);
     }
 
     [Fact]
     public void A_peer_that_still_reads_its_folder_extends_the_wait()
     {
-        var search = new DonorSearch(Own, generation: 5, startMs: 0);
+        var search = Search();
 
         search.Hear(Status(generation: 0) with { Ready = false, Complete = true }, nowMs: 1000);
 
         search.DeadlineMs.ShouldBe(1000 + DonorSearch.PatienceMs);
     }
 
+    [Theory]
+    [InlineData(1, 1UL, true)]
+    [InlineData(0, 1UL, false)]
+    [InlineData(1, 0UL, false)]
+    public void Only_an_intact_voter_is_a_witness(int voteChanges, ulong epoch, bool isWitness)
+    {
+        var search = Search();
+        var own = new RegisteredReplica(Own, "node", new(1), 1, ReplicaId.None, true, true, false) { VoteChanges = 1 };
+        var peer = own with { ReplicaId = new(9), Name = "peer", Incarnation = new(9), VoteChanges = voteChanges };
+        var registry = ReplicaRegistry.Begin(5).With(own).With(peer);
+        var status = Status(5) with { ReplicaId = new(9), Registry = registry.Hash, Vote = new(epoch, epoch == 0) };
+
+        search.Hear(new RegistryUpdate(new(9), registry), nowMs: 0);
+        search.Hear(status, nowMs: 0);
+
+        search.Evidence.HasWitnesses.ShouldBe(isWitness);
+    }
+
+    private static DonorSearch Search() =>
+        new(new FolderSurvey(new SalvageReader([], static _ => null!, Own), Own), "node", startMs: 0);
+
     private static ReplicaStatus Status(ulong generation) =>
-        new(new(9), "member", "peer", Ready: true, Entries: 1, VersionVector.Empty) { Generation = generation };
+        new(new(9), "member", "peer", Ready: true, Entries: 1, VersionVector.Empty)
+        {
+            Generation = generation,
+            ReplicaId = Own,
+        };
 
     private static string[] Contents(string folder) =>
     [
@@ -173,7 +200,18 @@ public sealed class FolderRepairTests : NodeSpec
             while (reader.Tail is null)
                 StartupRecovery.Replay(reader, Replica);
             Damage = reader.Report.DeferredDamage;
-            Repair.Begin(reader.Tail, Damage).ShouldBeTrue();
+            Repair.Begin(reader.Tail, reader.Report).ShouldBeTrue();
+            while (Repair.Step(_log))
+            {
+            }
+        }
+
+        public void AcceptLoss()
+        {
+            Repair.Hear(Status(Generation));
+            Replica.Persistence.Salvage.Question.ShouldNotBeNull();
+            Replica.Persistence.Salvage.Accept();
+            Repair.Hear(Status(Generation));
         }
 
         public void Pass(long ms)

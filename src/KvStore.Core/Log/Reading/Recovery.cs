@@ -15,7 +15,7 @@ public sealed partial class Recovery : IDisposable
 {
     internal const string Advice =
         "Remove the folder to resync the node from its peers. Or start once with kv.log.accept-damage = on, either on a "
-        + "restored copy of the folder, or to keep the data before the damage and drop everything after it.";
+        + "restored copy of the folder, or to go on with the records that are still readable.";
 
     internal const string Malformed = "malformed record with a valid checksum: ";
 
@@ -215,8 +215,8 @@ public sealed partial class Recovery : IDisposable
         if (!_acceptDamage)
             Report.DeferredDamage ??= error;
         var outcome = _acceptDamage
-            ? "Accepted because kv.log.accept-damage is on: everything after it was discarded."
-            : "Everything after it is loaded from the peers.";
+            ? "Accepted because kv.log.accept-damage is on: the log is cut there."
+            : "The log is cut there, and the unreadable data is loaded from the peers.";
         Report.Cut($"{error.File}, offset {error.Offset}: {error.What}. {outcome}");
     }
 

@@ -18,7 +18,7 @@ namespace KvStore.Core.Replication.Consensus;
 /// acknowledged is then stored here. docs/internals/consensus.md has the argument.
 /// </para>
 /// </summary>
-internal sealed class Electorate(
+internal sealed partial class Electorate(
     ReplicaContext context, Tail tail, Registrations registrations, Peers peers, RenewedValues renewed)
 {
     private const ulong HashSeed = 0x2545f4914f6cdd1d;
@@ -158,7 +158,8 @@ internal sealed class Electorate(
     {
         if (VotesUnder == Epoch || !context.Stage.IsServing || !registrations.IsRegistered || Self!.VoteChanges == 0)
             return;
-        if (HasSyncedWithAll() || HasSyncedWithInstalled() || HasSyncedWithMajorities())
+        SkipLostCommits();
+        if ((HasSyncedWithAll() && !AwaitsConsent) || HasSyncedWithInstalled() || HasSyncedWithMajorities())
         {
             // So the terms of this epoch are above those of earlier ones.
             var promised = _gathered.Values.Select(static donor => donor.Promised).DefaultIfEmpty().Max();

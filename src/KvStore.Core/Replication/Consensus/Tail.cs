@@ -27,6 +27,10 @@ internal sealed class Tail(
     /// <summary>The clock of that mutation.</summary>
     public ulong CommittedClock => origins.Find(registrations.CommitOrigin)?.Clock ?? 0;
 
+    /// <summary>The last committed mutation that is applied beyond a gap; the default if there is no gap.</summary>
+    public OriginMark LastBeyond =>
+        origins.Find(registrations.CommitOrigin)?.Beyond is [.., var last] ? new(last.Last, last.Clock) : default;
+
     /// <summary>The undecided entry; null for none.</summary>
     public Proposal? Proposal
     {
@@ -75,6 +79,14 @@ internal sealed class Tail(
     /// <summary>Whether this replica has another's tail, or something that replaces it.</summary>
     public bool Includes(UndecidedEntry other) => other.Number <= Committed
         || (Proposal is { } own && (own.Entry.First, own.Term).CompareTo((other.Number, other.Term)) >= 0);
+
+    /// <summary>Gives up commits that no voter can read, so that later numbers are not decided twice.</summary>
+    public void SkipTo(OriginMark mark)
+    {
+        origins.Of(registrations.CommitOrigin).CoverUpTo(mark);
+        renewals.OnApplied(registrations.CommitOrigin, Committed);
+        context.Outbox.Persist(new CoveredItem(new([new(registrations.CommitOrigin, mark)])));
+    }
 
     /// <summary>Begins a wait for this replica's undecided entry, to which the caller adds the peers' writes.</summary>
     public AwaitedWrites AwaitWrites() =>

@@ -60,6 +60,9 @@ internal sealed class ReplicaStage
     /// <summary>True on the smaller side of diverged histories, which takes no writes and does not start.</summary>
     public bool IsDisputed { get; set; }
 
+    /// <summary>Null unless a repair is running. Another instance means that the merge must begin again.</summary>
+    public PendingSalvage? Salvage { get; set; }
+
     /// <summary>The address of a node outside the cluster that has a complete copy; null if none is known.</summary>
     public string? OutsideCopy { get; set; }
 
@@ -125,7 +128,12 @@ internal sealed class ReplicaStage
             throw new CorruptStateException($"A replica in the state {State.GetType().Name} must not {step}.");
     }
 
-    private void Advance(LifecycleState progress) => Enter(IsSettingAside ? new SettingAside(progress) : progress);
+    private void Advance(LifecycleState progress)
+    {
+        if (progress is Joining && Salvage is { } salvage)
+            Salvage = new(salvage.Origins);
+        Enter(IsSettingAside ? new SettingAside(progress) : progress);
+    }
 
     private void Enter(LifecycleState state) => State = IsRecovering ? new Recovering(state) : state;
 }

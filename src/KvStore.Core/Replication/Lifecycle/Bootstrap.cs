@@ -79,6 +79,9 @@ internal sealed class Bootstrap(
         // Registering begins a rebuild if the registry has forgotten this replica.
         if ((!registrar.EnsureRegistered() && !MayServeReads()) || !context.Stage.IsComplete)
             return;
+        context.Stage.Salvage?.IsDue = true;
+        if (context.Stage.Salvage is not null)
+            return;
         if (!groups.IsMapCurrent)
             return;
         if (returns.MergeSlice(groups.Map) is { } receipts)

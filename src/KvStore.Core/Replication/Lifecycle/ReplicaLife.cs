@@ -134,6 +134,12 @@ internal sealed class ReplicaLife(
         stream.Origins.Observe(status);
         stream.NoteAcknowledged(peer, status.Applied[context.Identity.Incarnation].Number);
         Register(peer, status);
+        // A repair has kept its files. Under a new identity it could not merge them.
+        if (context.Stage.Salvage is not null && !collector.TryAdopt(status))
+        {
+            repairs.Receiver.Abandon();
+            returns.Rebuild.ClearContents();
+        }
         if (!collector.TryAdopt(status))
             Divergences.OnMissedDeletions(peer);
         return true;

@@ -34,7 +34,11 @@ public sealed class Persistence
         (_quorum, _groups, _returns) = (quorum, groups, returns);
         _snapshot = new(context, _registrations, definitions, contents, _origins, returns.Held, groups.Store, quorum);
         _recovery = new(context, _registrations, definitions, contents, stream, groups.Store, quorum, returns);
+        Salvage = new(context, _registrations, definitions, contents, _origins, quorum, _recovery);
     }
+
+    /// <summary>The repair of a damaged folder.</summary>
+    public Salvage Salvage { get; }
 
     /// <summary>Whether the replica has a log.</summary>
     public bool IsDurable => _context.Settings.Durable;
@@ -91,11 +95,12 @@ public sealed class Persistence
     /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>
     public void Restore(LogItem item) => _recovery.Restore(item);
 
-    /// <summary>Reports that stored data may be lost. The replica is in no majority until it has caught up.</summary>
+    /// <summary>Reports a loss that an operator has accepted. The replica votes once it has caught up.</summary>
     public void ForgetVote()
     {
         _quorum.Electorate.Forget();
         _groups.LoseVotes();
+        _quorum.Electorate.IsLossAccepted = !NeedsDonor;
     }
 
     /// <summary>Reports a loss that no operator has accepted: see <see cref="NeedsDonor"/>.</summary>

@@ -114,9 +114,10 @@ internal sealed class Rebuild(
         context.Stage.LoadFrom(source);
     }
 
-    private void ClearContents()
+    /// <summary>Empties the keyspace, and logs that. The identity stays.</summary>
+    public void ClearContents()
     {
-        if (HasContents || context.Watermark.Clock > 0)
+        if (HasContents || context.Watermark.Clock > 0 || context.Stage.IsComplete)
         {
             context.Outbox.Persist(new RebuildItem());
             context.Outbox.Persist(new RegistryItem(peers.Registry.Bytes));
@@ -140,7 +141,11 @@ internal sealed class Rebuild(
     public void Clear()
     {
         context.Stage.Empty();
+        var vote = peers.Registrations.Vote;
         ForgetClaims();
+        // Loading does not make a voter that has lost data a witness.
+        if (vote.IsDamaged)
+            peers.Registrations.Vote = vote;
         contents.Clear();
         collector.Clear();
         context.Watermark.Clear();

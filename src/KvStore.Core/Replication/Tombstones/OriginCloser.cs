@@ -34,7 +34,8 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
     public IncarnationId[] HeldBeyond =>
         [.. origins.Others
             .Where(o => o.Value.HoldsBeyond && MayBeOpen(o.Key) && !context.Watermark.Collected[o.Key].IsClosed)
-            .Select(static o => o.Key)];
+            .Select(static o => o.Key)
+            .Union(context.Stage.Salvage?.Origins.Where(registrations.IsGone) ?? [])];
 
     /// <summary>
     /// Closes every origin that is gone where all there is of it is held here; else asks the replicas that may hold

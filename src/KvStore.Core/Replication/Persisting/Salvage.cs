@@ -1,0 +1,201 @@
+using KvStore.Core.Log.Reading;
+
+namespace KvStore.Core.Replication.Persisting;
+
+/// <summary>
+/// Merges the intact records of a damaged folder into a keyspace that has caught up with a peer, as if they were late
+/// messages. Its owner calls <see cref="Prepare"/> and <see cref="Begin"/> during recovery, <see cref="Step"/> while
+/// one is due, and <see cref="End"/> once the result is synced. docs/internals/storage.md has the argument.
+/// </summary>
+public sealed class Salvage
+{
+    private readonly ReplicaContext _context;
+    private readonly Registrations _registrations;
+    private readonly Definitions _definitions;
+    private readonly Contents _contents;
+    private readonly Origins _origins;
+    private readonly Quorum _quorum;
+    private readonly ReplicaRecovery _recovery;
+    private FolderSurvey _survey = null!;
+    private Pass? _pass;
+
+    internal Salvage(
+        ReplicaContext context,
+        Registrations registrations,
+        Definitions definitions,
+        Contents contents,
+        Origins origins,
+        Quorum quorum,
+        ReplicaRecovery recovery)
+    {
+        (_context, _registrations, _definitions, _contents) = (context, registrations, definitions, contents);
+        (_origins, _quorum, _recovery) = (origins, quorum, recovery);
+    }
+
+    /// <summary>The possible loss that an operator is asked to accept; null for none.</summary>
+    public string? Question
+    {
+        get => field ?? (_quorum.Electorate.AwaitsConsent
+            ? $"this node has lost data, and does not vote. All voters together reach commit {_quorum.Tail.Committed}, "
+                + "but later commits may be lost"
+            : null);
+        set;
+    }
+
+    /// <summary>True once an operator has accepted that loss.</summary>
+    public bool IsAccepted => _quorum.Electorate.IsLossAccepted;
+
+    /// <summary>True once this replica has a peer's users, and so can tell who may accept it.</summary>
+    public bool KnowsUsers { get; set; }
+
+    /// <summary>True while the replica waits for a <see cref="Step"/>.</summary>
+    public bool IsDue => _context.Stage.Salvage is { IsDue: true, IsMerged: false };
+
+    /// <summary>True while the replica waits for the <see cref="End"/>.</summary>
+    public bool IsMerged => _context.Stage.Salvage is { IsMerged: true };
+
+    /// <summary>
+    /// Whether the records can be merged. The peers have kept no tombstones for a replica that was forgotten. The
+    /// founder of a database has no peers.
+    /// </summary>
+    public bool IsPossible =>
+        IsSameReplica || _context.Registry.Entries.All(entry => entry.ReplicaId == _context.Identity.ReplicaId);
+
+    private bool IsSameReplica =>
+        _survey.ReplicaId == _context.Identity.ReplicaId && !_context.Registry.DivergesFrom(_survey.Stored.Generation);
+
+    /// <summary>Lets the replica go on, and vote, without intact witnesses.</summary>
+    public void Accept() => _quorum.Electorate.IsLossAccepted = true;
+
+    /// <summary>Adds the users of a peer of the same database, while the log is closed.</summary>
+    public void LearnUsers(DefinitionSet theirs)
+    {
+        _definitions.Merge(theirs);
+        KnowsUsers = true;
+    }
+
+    /// <summary>Takes back the protocol and the users, which are needed before the decision.</summary>
+    /// <exception cref="OutdatedBuildException">The folder needs a newer build.</exception>
+    public void Prepare(FolderSurvey survey)
+    {
+        ArgumentNullException.ThrowIfNull(survey);
+        _survey = survey;
+        if (survey.RequiredProtocol > _context.Settings.NewestProtocol)
+            throw _context.StoredProtocol.Outdated("The data folder needs", survey.RequiredProtocol);
+        _context.StoredProtocol.Require(survey.RequiredProtocol);
+        if (!_context.Registry.DivergesFrom(survey.Stored.Generation))
+            _definitions.Merge(survey.Definitions);
+    }
+
+    /// <summary>Takes back the identity and the promises from after the damage, and withholds the vote.</summary>
+    public void Begin()
+    {
+        var id = _context.Identity.ReplicaId;
+        if (id != _survey.ReplicaId && _survey.EarlierIds.Contains(id))
+        {
+            Keep(new IdentityItem(_survey.ReplicaId, BeginsRebuild: true));
+            Keep(new RegistryItem(_survey.Stored.Bytes));
+        }
+        // A forgotten replica must hear that from a peer, which tells it which writes to hold.
+        else if (IsSameReplica && _survey.Stored.Find(id) is { Forgotten: false })
+        {
+            _registrations.Set(_context.Registry.Merge(_survey.Stored));
+        }
+        _context.Clock.Observe(_survey.ReservedClock);
+        if (_survey.Promised > _quorum.Tail.Promised)
+            Keep(new PromiseItem(_survey.Promised));
+        _quorum.Electorate.Forget();
+        _context.Stage.Salvage = new(_survey.Origins.Keys);
+    }
+
+    /// <summary>Merges about so many bytes.</summary>
+    /// <param name="byteBudget">The size of the step.</param>
+    /// <param name="open">Opens the surveyed files again.</param>
+    public void Step(int byteBudget, Func<SalvageReader> open)
+    {
+        ArgumentNullException.ThrowIfNull(open);
+        var pending = _context.Stage.Salvage!;
+        if (_pass is null || _pass.Pending != pending)
+        {
+            Close();
+            _pass = new(this, pending, open());
+        }
+        pending.IsMerged = !IsPossible || _pass.Reader.Step(byteBudget, _pass);
+        if (!IsPossible || !pending.IsMerged)
+            return;
+        _definitions.Merge(_survey.Definitions);
+        // A tail after unreadable commits would refuse the entries that take their numbers.
+        if (_survey.Tail is { Entry: var entry } tail && entry.Origin == _registrations.CommitOrigin
+            && _origins.Of(entry.Origin).Holds(entry.First - 1))
+            _quorum.Tail.Accept(tail);
+    }
+
+    /// <summary>Lets the replica serve.</summary>
+    public void End()
+    {
+        Close();
+        _context.Stage.Salvage = null;
+        _context.NeedsTick = true;
+    }
+
+    /// <summary>Closes the file that is being merged.</summary>
+    public void Close() => _pass?.Reader.Dispose();
+
+    private void Merge(LogItem item, bool isAfterGap)
+    {
+        switch (item)
+        {
+            case MutationsItem { Message: var message }:
+                if (_origins.Of(message.Origin) is { IsClosed: false } held && !held.Holds(message.First, message.Last))
+                    Keep(item);
+                break;
+            case EntriesItem entries:
+                Merge(entries);
+                break;
+            // These describe all data before them, so they are false after a gap.
+            case CoveredItem or BeyondItem when !isAfterGap && IsSameReplica:
+            case FlushVersionItem:
+                Keep(item);
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void Merge(EntriesItem entries)
+    {
+        var news = new RecordBuffer();
+        for (var records = entries.Records.Span; !records.IsEmpty;)
+        {
+            var record = EntryRecord.Read(ref records, IncarnationId.None);
+            var mark = _origins.Of(record.Version.Incarnation).Mark;
+            // The donor may have dropped a value whose renewal only this folder has.
+            var mayBeNew = record.WrittenClock > mark.Clock || record.ExpiresAtMs != 0;
+            if (mayBeNew && !_contents.IsCollected(record))
+                news.Add(record, IncarnationId.None);
+        }
+        if (news.Count > 0)
+            Keep(new EntriesItem(news.Count, news.Take()));
+    }
+
+    private void Keep(LogItem item)
+    {
+        _recovery.Restore(item);
+        _context.Outbox.PersistNow(item);
+    }
+
+    private sealed class Pass(Salvage salvage, PendingSalvage pending, SalvageReader reader) : LogItemSink
+    {
+        private long _items;
+
+        public PendingSalvage Pending => pending;
+
+        public SalvageReader Reader => reader;
+
+        public override void Apply(LogItem item)
+        {
+            if (++_items > salvage._survey.VoidItems)
+                salvage.Merge(item, isAfterGap: reader.Gaps > 0);
+        }
+    }
+}
