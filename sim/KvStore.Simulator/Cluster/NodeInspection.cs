@@ -63,7 +63,10 @@ internal static class NodeInspection
         var (tail, origin) = (replica.Quorum.Tail, IncarnationId.OfCommits(replica.Status.Registry.Generation));
         var mark = new OriginMark(tail.Committed, tail.CommittedClock);
         var entry = ProposalOf(tail)?.Entry;
-        return new(replica.Status.ReplicaId, origin, mark, entry?.Last > mark.Number ? entry : null);
+        return new(replica.Status.ReplicaId, origin, mark, entry?.Last > mark.Number ? entry : null)
+        {
+            IsRepairing = ContextOf(replica).Stage.Salvage is not null,
+        };
     }
 
     // The property would drop a decided entry, and a check must change nothing.

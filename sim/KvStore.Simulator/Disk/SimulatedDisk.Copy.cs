@@ -51,6 +51,11 @@ internal sealed partial class SimulatedDisk
         return copy.Mount();
     }
 
+    /// <summary>The files that an unfinished repair has yet to merge; null without one.</summary>
+    public IDisk? MountUnmerged() => _folder.Find(KeepDamagedFiles.Marker) is null
+        ? null
+        : new SimulatedDisk(_random, Faults, _later) { _folder = Kept }.Mount();
+
     /// <summary>What a process would find if the power were cut now.</summary>
     /// <param name="random">Draws what is left to chance.</param>
     /// <param name="loss">What is lost; drawn from the faults when it is not given.</param>

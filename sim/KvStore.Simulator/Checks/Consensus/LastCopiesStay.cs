@@ -52,7 +52,10 @@ internal sealed class LastCopiesStay(RunView view) : StrongInvariant(view)
         if (removed.Count == 0 || (!before.IsOpen && machine.AcceptsDamage))
             return;
         var replica = machine.Process.Replica!;
-        if (now.Id == before.Id)
+        // The kept files are live until they are merged, so a repair is judged at its end.
+        if (state.IsRepairing)
+            now.Others.UnionWith(removed);
+        else if (now.Id == before.Id)
             now.Others.UnionWith(removed.Where(commit => IsInKeyspace(replica, commit)));
         else if (_givenUp.Contains(before.Id))
             return;
@@ -107,6 +110,8 @@ internal sealed class LastCopiesStay(RunView view) : StrongInvariant(view)
     private HashSet<Commit> OnDisk(Machine machine)
     {
         var found = machine.Disk is { } disk ? LoggedCommits.Read(disk.AfterKill(new Random(0)), _tree) : [];
+        if (machine.Disk?.MountUnmerged() is { } kept)
+            found.UnionWith(LoggedCommits.Read(kept, _tree));
         found.IntersectWith(All(_copies[machine]));
         return found;
     }
