@@ -96,7 +96,9 @@ public static class Concerns
             yield return new(Concern.AbsentNode, $"{name} can't be reached", Restart, "down", name);
         foreach (var (name, seconds) in status.Replication.Away)
         {
-            if (status.Upkeep.Disks.Any(disk => disk.Node == name))
+            // The registry of a folder that awaits its repair is out of date.
+            if (status is { IsLoading: true, Upkeep.DamageQuestion: not null }
+                || status.Upkeep.Disks.Any(disk => disk.Node == name))
                 continue;
             var remedy = status.Protocol.Active < ProtocolVersion.AutomaticForgetting
                 ? $"{Restart}; if it will not come back, run kv forget {name}"
@@ -106,6 +108,10 @@ public static class Concerns
                 yield return new(Concern.AbsentNode, $"{name} runs, but the replica of its former data folder is away",
                     "a majority of the voters forgets that replica; without one, run kv keep to accept that commits "
                         + "may be lost with the folder", Target: name);
+            // A node whose log is closed answers only its own clients, and may have the only copy of some writes.
+            else if (status.Members.FirstOrDefault(m => m.Name == name && m.State == "loading") is { } starting)
+                yield return new(Concern.AbsentNode, $"{name} runs, but has not finished opening its data folder",
+                    $"if this lasts, run kv doctor --at {starting.Gateway}", Target: name);
             else if (seconds >= LongAwaySeconds)
                 yield return new(Concern.AbsentNode,
                     $"{name} has been away for {seconds / 60} minutes, and tombstones are kept for it",

@@ -56,7 +56,8 @@ public sealed class ShortenedLogTests
         {
             await UntilLoggedAsync(damaged, "Intact voters: 1 of 3");
             (await third.AskAsync("GET n")).ShouldContain("NOQUORUM");
-            (await KvAsync(third, exitCode: 1, "doctor")).ShouldMatch($@"kv keep --at \S+:{damaged.GatewayPort}");
+            (await KvAsync(third, exitCode: 1, "doctor")).ShouldMatch($@"kv doctor --at \S+:{damaged.GatewayPort}");
+            (await KvAsync(damaged, exitCode: 1, "doctor")).ShouldMatch($@"kv keep --at \S+:{damaged.GatewayPort}");
             await KvAsync(damaged, exitCode: 0, "keep", "--yes");
         }
 
