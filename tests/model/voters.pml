@@ -104,6 +104,10 @@ inline check_rules() {
 #else
   sound = partners & ~damaged;
 #endif
+#ifndef NO_WITNESSES
+  /* Electorate.AwaitsConsent. The model has no operator who accepts a loss. */
+  ok = ok && (!(damaged & BIT(node)) || 2 * COUNT(sound & VOTERS(target)) >= COUNT(VOTERS(target)));
+#endif
   for (k : 0 .. N - 1) {
 #ifdef NO_MAJORITY_AFTER_LOSS
     ok = ok || ((partners & BIT(k)) && installed[k] == target)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Core;
+using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
@@ -68,10 +69,7 @@ internal static class ClusterTopology
 
     private static TopologyNode NodeOf(NodeHeartbeat heartbeat, Groups groups)
     {
-        var (host, port) = Split(heartbeat.Gateway);
-        // A node that listens on every interface is reached where the other nodes reach it.
-        if (host is "0.0.0.0" or "::")
-            host = Split(heartbeat.Member[(heartbeat.Member.IndexOf('@', StringComparison.Ordinal) + 1)..]).Host;
+        var (host, port) = Split(GatewayAddress.Of(heartbeat.Gateway, heartbeat.Member));
         return new(IdOf(heartbeat.ReplicaId), host, port, heartbeat, groups.Health.IsPresent(heartbeat.Replica));
     }
 

@@ -138,7 +138,7 @@ public sealed class PeerCodecTests
         new RemovalRequest(new(1)),
         new RemovalReport(new(1), RemovalStep.Writes, "n2"),
         new KillScript(new(1), 2),
-        new RegistryUpdate(new(1), ReplicaRegistry.Begin(5).With(new VoterFloor(Voters: 3, Version: 4))),
+        new RegistryUpdate(new(1), ReplicaRegistry.Begin(5).WithFloor(new VoterFloor(Voters: 3, Version: 4))),
         new TermHistory(new(1), [new(2, 3), new(4, 5)]),
         new ForkNotice(new(1), new(2), Number: 3),
         new KeysRead([[1, 2], []]),

@@ -93,7 +93,7 @@ internal sealed class Disputes(
         peers.All.Where(p => p.Complete && peers.IsReachable(p) && !peers.HasDivergentHistory(p)).Select(Describe)
             .Append(new(
                 context.Identity.Name,
-                board.Gateway,
+                GatewayAddress.Of(board.Gateway, context.Identity.Member),
                 board.Entries,
                 tail.Committed,
                 peers.Registry.Find(context.Identity.ReplicaId) is { Votes: true })),
@@ -101,7 +101,7 @@ internal sealed class Disputes(
 
     private DisputeNode Describe(Peer peer) => new(
         peer.Name,
-        peer.Gateway,
+        GatewayAddress.Of(peer.Gateway, peer.Member),
         peer.Entries,
         peer.Status?.Applied[IncarnationId.OfCommits(peer.Generation)].Number ?? 0,
         peers.Registry.Find(peer.ReplicaId)?.Votes ?? peer.Status?.Vote.Epoch > 0);

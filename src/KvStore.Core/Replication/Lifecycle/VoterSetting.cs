@@ -26,11 +26,11 @@ internal sealed class VoterSetting(ReplicaContext context, Peers peers, Tail tai
             || registry.FindCurrent(context.Identity.Incarnation) is not { Votes: true })
             return null;
         if (floor == 0)
-            return registry.With(new VoterFloor(context.LeastVoters, Version: 1));
+            return registry.WithFloor(new VoterFloor(context.LeastVoters, Version: 1));
         if (floor == settings.LeastVoters || (settings.SeededVoters is not null && !HasForeignSeeds))
             return null;
         var voters = registry.VotingNodes;
         var next = Math.Clamp(settings.LeastVoters, Math.Min(floor, voters), Math.Max(floor, voters));
-        return next == floor ? null : registry.With(new VoterFloor(next, version + 1));
+        return next == floor ? null : registry.WithFloor(new VoterFloor(next, version + 1));
     }
 }

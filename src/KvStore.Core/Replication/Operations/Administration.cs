@@ -25,7 +25,7 @@ public sealed class Administration
     /// <summary>The address that this node advertises for clients; empty if it has none.</summary>
     public string Gateway
     {
-        get => _board.Gateway;
+        get => GatewayAddress.Of(_board.Gateway, _context.Identity.Member);
         set => _board.Gateway = value;
     }
 

@@ -154,19 +154,19 @@ public sealed class ReplicaRegistry
         return other.Hash == Hash
             ? this
             : Merge(Math.Max(Generation, other.Generation), Math.Max(FoundedMs, other.FoundedMs), other.Entries)
-                .With(other.Floor);
+                .WithFloor(other.Floor);
     }
 
     /// <summary>With one entry added or changed.</summary>
     public ReplicaRegistry With(RegisteredReplica entry) => Merge(Generation, FoundedMs, [entry]);
 
     /// <summary>With a floor, unless it has a later one.</summary>
-    public ReplicaRegistry With(VoterFloor floor) =>
+    public ReplicaRegistry WithFloor(VoterFloor floor) =>
         VoterFloor.Later(Floor, floor) == Floor ? this : new(Generation, FoundedMs, floor, _entries);
 
     /// <summary>With no higher floor than it has voters. This wins over a concurrent change by a setting.</summary>
     internal ReplicaRegistry Shrunk() => Floor.Voters > Math.Max(VotingNodes, 1)
-        ? With(new VoterFloor(Math.Max(VotingNodes, 1), Floor.Version + 2))
+        ? WithFloor(new VoterFloor(Math.Max(VotingNodes, 1), Floor.Version + 2))
         : this;
 
     /// <summary>With a store marked as forgotten; the same where it is unknown.</summary>
