@@ -33,6 +33,9 @@ internal sealed class MemoryDisk : IDisk
     /// <summary>Thrown by the next sync of a file whose name begins with this.</summary>
     public string? FailSyncOf { get; set; }
 
+    /// <summary>The error with which a check fails to open a file, if any.</summary>
+    public Func<string, Exception?>? OpenError { get; set; }
+
     public int Syncs { get; private set; }
 
     public IReadOnlyCollection<DiskRequest> Requests => _requests;
@@ -178,7 +181,7 @@ internal sealed class MemoryDisk : IDisk
                 _files[create.Name] = new Content(bytes);
                 return Open(create.Name);
             case FileCheck check:
-                check.Step(Open);
+                check.Step(name => OpenError?.Invoke(name) is { } error ? throw error : Open(name));
                 return null;
             case SyncFile sync:
                 Sync((OpenFile)sync.File);

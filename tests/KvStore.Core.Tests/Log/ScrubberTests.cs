@@ -92,11 +92,39 @@ public sealed class ScrubberTests
     }
 
     [Fact]
-    public void A_file_that_cannot_be_opened_is_not_damaged()
+    public void A_file_that_cannot_be_opened_is_replaced_each_time()
+    {
+        Live(new Random(1), steps: 50);
+        for (var findings = 1; findings <= 2; findings++)
+        {
+            var broken = LogFormat.SegmentName(_log.Writer.Written.Segment);
+            Disk.OpenError = name => name == broken ? new IOException("Input/output error", 5) : null;
+
+            RunPasses();
+
+            (_scrubber.Findings, _scrubber.Error).ShouldBe((findings, null));
+            Disk.DataFiles.ShouldNotContain(name => name == broken);
+        }
+    }
+
+    [Fact]
+    public void If_no_file_can_be_opened_only_one_snapshot_is_taken()
+    {
+        Live(new Random(1), steps: 50);
+        Disk.OpenError = static _ => new UnauthorizedAccessException("Access denied.");
+
+        RunPasses();
+
+        _scrubber.Findings.ShouldBe(1);
+        _scrubber.Error.ShouldEndWith("it can't be opened: Access denied");
+    }
+
+    [Fact]
+    public void A_lack_of_descriptors_is_not_damage()
     {
         var check = new FileCheck(LogFileKind.Segment, 1, new(TestLog.Replica), SliceBytes);
 
-        Should.Throw<IOException>(() => check.Step(static _ => throw new IOException("Too many open files")));
+        Should.Throw<IOException>(() => check.Step(static _ => throw new IOException("Too many open files", 24)));
 
         check.IsOver.ShouldBeFalse();
     }

@@ -36,9 +36,11 @@ public sealed record FileCheck(LogFileKind Kind, long Number, ReplicaId Replica,
 
     internal string? Damage { get; private set; }
 
+    internal bool CannotOpen { get; private set; }
+
     /// <summary>Checks the next slice.</summary>
     /// <param name="open">Opens a file so that the slice is read from the device.</param>
-    /// <exception cref="IOException">The file exists but can't be opened, which need not be damage.</exception>
+    /// <exception cref="IOException">The process lacks the descriptors or memory to open a file.</exception>
     public void Step(Func<string, IDiskFile> open)
     {
         ArgumentNullException.ThrowIfNull(open);
@@ -63,12 +65,20 @@ public sealed record FileCheck(LogFileKind Kind, long Number, ReplicaId Replica,
         {
             Fail(_offset, $"it can't be read: {error.Message.TrimEnd('.')}");
         }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException && !IsShortage(error))
+        {
+            CannotOpen = true;
+            Fail(0, $"it can't be opened: {error.Message.TrimEnd('.')}");
+        }
         finally
         {
             file?.Dispose();
             ArrayPool<byte>.Shared.Return(buffer);
         }
     }
+
+    // ENOMEM, ENFILE and EMFILE say nothing about the file.
+    private static bool IsShortage(Exception error) => error.HResult is 12 or 23 or 24;
 
     private bool CheckHeader(IDiskFile file)
     {

@@ -16,6 +16,7 @@ public sealed class Scrubber(IDisk disk, LogWriter log, SnapshotWriter snapshots
 
     private (IEnumerator<FileCheck> Files, long Snapshot)? _pass;
     private bool _isReading;
+    private bool _hasLastOpenFailed;
     private long? _passAtMs;
     private long _lastSlice;
 
@@ -37,7 +38,7 @@ public sealed class Scrubber(IDisk disk, LogWriter log, SnapshotWriter snapshots
     /// <summary>True from a finding until a snapshot has replaced the files.</summary>
     public bool IsDamaged { get; private set; }
 
-    /// <summary>Why a file can't be opened, which is retried; null if the last one could.</summary>
+    /// <summary>Why the last file could not be opened, if no snapshot would help; otherwise null.</summary>
     public string? Error { get; private set; }
 
     /// <summary>True after a <see cref="Tick"/> if a snapshot that begins now would replace the damage.</summary>
@@ -79,9 +80,13 @@ public sealed class Scrubber(IDisk disk, LogWriter log, SnapshotWriter snapshots
         (_isReading, Error) = (false, done.Error?.Message);
         CheckedBytes += check.LastSliceBytes;
         var isReplaced = snapshots.Published.Number != snapshot;
-        if (check.Damage is { } damage && !isReplaced)
+        // If the replacement can't be opened either, further snapshots would not help.
+        if (check.CannotOpen && _hasLastOpenFailed)
+            Error = check.Damage;
+        else if (check.Damage is { } damage && !isReplaced)
             (IsDamaged, LastDamage, Findings) = (true, damage, Findings + 1);
-        if (isReplaced || IsDamaged || (check.IsOver && !files.MoveNext()))
+        _hasLastOpenFailed = check.CannotOpen;
+        if (isReplaced || check.Damage is not null || (check.IsOver && !files.MoveNext()))
             (_pass, Passes) = (null, Passes + 1);
         return true;
     }
