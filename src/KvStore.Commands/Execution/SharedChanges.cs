@@ -18,6 +18,7 @@ internal static class SharedChanges
         var (session, scripts) = (context.Session, context.Scripts);
         if (context.Replica.Scope.IsDrafting)
             context.Running.ScriptsSinceFlush = [];
+        context.Running.ScriptChanges++;
         context.Running.AfterRound(() =>
         {
             scripts.Flush();
@@ -41,6 +42,7 @@ internal static class SharedChanges
     public static void KeepScript(ref readonly CommandContext context, IScript loaded)
     {
         var (session, scripts) = (context.Session, context.Scripts);
+        context.Running.ScriptChanges++;
         context.Running.AfterRound(() =>
         {
             if (scripts.Load(loaded.Text.Span, out _) is not { } script)

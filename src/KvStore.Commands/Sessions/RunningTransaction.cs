@@ -51,6 +51,9 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
     /// <summary>The scripts that the draft has loaded after a SCRIPT FLUSH; null if it has not flushed.</summary>
     public HashSet<object>? ScriptsSinceFlush { get; set; }
 
+    /// <summary>Counts SCRIPT FLUSH and SCRIPT LOAD, whose effects no entry carries.</summary>
+    public long ScriptChanges { get; set; }
+
     /// <summary>Begins one. Returns false, and does nothing, inside another.</summary>
     public bool TryBegin()
     {

@@ -72,6 +72,27 @@ public sealed class DraftEffectTests : RoundSpec
         reader.Resp(exists).ShouldBe("*2 :0 :1");
     }
 
+    [Theory]
+    [InlineData("SCRIPT FLUSH", "TIMEOUT")]
+    [InlineData("SCRIPT LOAD a", "TIMEOUT")]
+    [InlineData("EVAL PING 0", "PONG 1")]
+    public void A_later_leader_does_not_acknowledge_a_change_of_scripts(string command, string reply)
+    {
+        using var nodes = TestGroups.OfDefaultGroup(["n1", "n2", "n3"], null, static () => new TestScripts());
+        nodes.Run(2_000);
+        var writer = nodes.Connect("n3");
+        writer.Lines("CONSISTENCY linearizable", "SET n 0");
+        nodes.Net.Loses = static (_, _, message) => message is Accepted;
+        writer.Begin("MULTI", command, "INCR n", "EXEC");
+        nodes.Run(100);
+
+        nodes.Net.Crash(nodes["n1"].Replica);
+        nodes.Net.Loses = static (_, _, _) => false;
+
+        writer.AwaitLines().ShouldContain(reply);
+        writer.Lines("GET n").ShouldBe("1");
+    }
+
     [Fact]
     public void Before_protocol_17_the_leader_applies_the_definitions_at_its_commit()
     {

@@ -53,7 +53,7 @@ internal sealed class DraftRunner(
             return;
         }
 
-        var definitions = replica.Definitions.Current;
+        var (definitions, scriptChanges) = (replica.Definitions.Current, running.ScriptChanges);
         var outcome = session.RunsAfterRound ? RunOutcome.Ran : session.Run(execute);
         Ran.Add((session, outcome));
         ReplyBytes += session.ReplyBytes;
@@ -68,7 +68,7 @@ internal sealed class DraftRunner(
         NeedsEntry |= request.IsRepeat;
         var roomBytes = outcome == RunOutcome.Failed ? -1 : (sequencer.RoomBytes - receipts.Drafted.Length) / 2;
         // The next leader may lack the change, and must not replay its acknowledgement then.
-        if (hasDefined && !sequencer.CarriesDefinitions)
+        if ((hasDefined && !sequencer.CarriesDefinitions) || running.ScriptChanges != scriptChanges)
             roomBytes = -1;
         receipts.Add(request.Client, request.Number, session.Replies(), roomBytes - Receipts.HeadBytes);
     }
