@@ -47,6 +47,13 @@ internal sealed class Cutoffs
         }
     }
 
+    /// <summary>The cutoffs at the time when the writes were held.</summary>
+    public Cutoffs(ReturnItem item)
+    {
+        foreach (var (origin, seen) in item.Seen)
+            _origins[origin] = (seen, item.Own[origin], IsExact: true);
+    }
+
     /// <summary>The cutoffs after the rebuild. Another replica may have delivered the same writes meanwhile.</summary>
     public Cutoffs(ReturnItem item, ReplicaRegistry registry, Origins loaded)
     {

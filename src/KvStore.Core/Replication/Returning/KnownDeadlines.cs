@@ -1,3 +1,4 @@
+using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -42,6 +43,21 @@ internal sealed class KnownDeadlines
     /// <summary>Whether the majority has never had a value. A renewal's copy of one that it had is not new.</summary>
     public bool IsNew(in HeldWrite write) =>
         _cutoffs.IsUnseen(write.Version) && !_derived.Contains((RenewalHistory.HashOf(write.Name.Span), write.Version));
+
+    /// <summary>Whether any value is held only for a renewal. A changed chunk is a write of its whole string.</summary>
+    public bool HasOnlyRenewedValue(IEnumerable<HeldWrite> writes)
+    {
+        var isChanged = new Dictionary<byte[], bool>(BytesComparer.Instance);
+        foreach (var write in writes.Where(static write => write.Kind == EntryKind.Value))
+        {
+            var name = StorageKey.Parse(write.Name.Span);
+            if (name.Collection == KeyType.Chunks && name.Owner.ToArray() is var key)
+                isChanged[key] = isChanged.GetValueOrDefault(key) || IsNew(write);
+            else if (!IsNew(write))
+                return true;
+        }
+        return isChanged.ContainsValue(false);
+    }
 
     /// <summary>Judges an absent key or field by the name of its deadline entry and its held deadline.</summary>
     public Restoration Judge(StorageKey entry, Deadline held, long nowMs) =>

@@ -14,10 +14,13 @@ namespace KvStore.Core.Replication.Returning;
 public sealed class Returns
 {
     /// <summary>
-    /// For a merge that exceeds the largest atomic write: a few milliseconds of a tick on each replica, and well below
-    /// what the transport queues.
+    /// For a merge that is not atomic: a few milliseconds of a tick on each replica, and well below what the
+    /// transport queues.
     /// </summary>
     private const int BytesPerSlice = 1024 * 1024;
+
+    /// <summary>An atomic merge is in memory several times, so it may have only this part of the ceiling.</summary>
+    private const int AtomicPart = 8;
 
     /// <summary>Every status prompts a slice too, and a large group must not multiply the rate.</summary>
     private const long SliceIntervalMs = 50;
@@ -122,7 +125,7 @@ public sealed class Returns
     {
         _run = null;
         while (Held.Unmerged is { } unmerged)
-            Held.SetAside(unmerged, obstacle);
+            SetAside(unmerged, obstacle);
     }
 
     /// <summary>Merges all, or the next keys. The replica must have caught up, and have its slot map.</summary>
@@ -139,7 +142,7 @@ public sealed class Returns
             return null;
         }
         if (_context.ElapsedMs < _nextSliceMs || !_peers.Registrations.IsRegistered || !_writes.MayStampOrExtend()
-            || (_run ??= Start(next, map)) is not { } run)
+            || (_run ??= Start(next, map)) is not { } run || _context.ElapsedMs < _nextSliceMs)
             return null;
         _nextSliceMs = _context.ElapsedMs + SliceIntervalMs;
         WriteSlice(run);
@@ -238,15 +241,34 @@ public sealed class Returns
             return null;
         if (next.Item.Phase == ReturnPhase.Loading && next.Writes.Any(write => MayHaveMoved(write, map)))
         {
-            Held.SetAside(next, MergeObstacle.MovedSlots);
+            SetAside(next, MergeObstacle.MovedSlots);
             return null;
         }
+        // The first attempt may have run out of memory.
+        var atomicBytes = next.Item.Phase == ReturnPhase.Merging ? 0
+            : _contents.Ceiling.LowestBytes is > 0 and var ceiling ? ceiling / AtomicPart
+            : long.MaxValue;
         Held.Enter(next, ReturnPhase.Merging);
         _contents.Expiry.ExpireRestored();
         var cutoffs = new Cutoffs(next.Item, _peers.Registry, _stream.Origins);
         var keys = HeldKey.Group(next.Pages);
-        var mayBeAtomic = keys.Sum(static key => key.PayloadBytes) <= _context.LongestAtomicBytes;
+        var bytes = keys.Sum(static key => key.PayloadBytes);
+        var mayBeAtomic = bytes <= Math.Min(atomicBytes, _context.LongestAtomicBytes);
+        // The phase must reach the log before the turn that may run out of memory.
+        if (mayBeAtomic && bytes > BytesPerSlice)
+        {
+            _context.Outbox.Flush();
+            _nextSliceMs = _context.ElapsedMs + SliceIntervalMs;
+        }
         return new(new(_context, _contents, _writes, cutoffs, floor), keys, mayBeAtomic);
+    }
+
+    // The operator is told to restore such a file, which would undo the deletion of a key that was only renewed.
+    private void SetAside(HeldReturn held, MergeObstacle obstacle)
+    {
+        var isUncertain = obstacle != MergeObstacle.OtherDatabase
+            && new KnownDeadlines(_contents.RenewalHistory, new(held.Item)).HasOnlyRenewedValue(held.Writes);
+        Held.SetAside(held, isUncertain ? MergeObstacle.UnknownCutoff : obstacle);
     }
 
     private bool MayHaveMoved(in HeldWrite write, SlotMap map) =>

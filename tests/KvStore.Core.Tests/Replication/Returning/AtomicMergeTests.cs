@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Tests.Replication.Forgetting;
 
 namespace KvStore.Core.Tests.Replication.Returning;
@@ -7,15 +8,39 @@ namespace KvStore.Core.Tests.Replication.Returning;
 public sealed class AtomicMergeTests
 {
     private const int Members = 40;
+    private const string KeyByKey = "40 1 0, 40 1 40, 40 40 40, 0 40 40";
     private static readonly byte[] Value = new byte[40_000];
 
     [Theory]
     [InlineData(4_000_000, "40 1 0, 0 40 40")]
     [InlineData(3_201_000, "40 1 0, 40 1 40, 0 40 40")]
-    [InlineData(2_000_000, "40 1 0, 40 1 40, 40 40 40, 0 40 40")]
-    public void A_merge_is_one_write_or_else_goes_key_by_key(int atomicBytes, string expected)
+    [InlineData(2_000_000, KeyByKey)]
+    [InlineData(4_000_000, "40 1 0, 0 40 40", 32_000_000)]
+    [InlineData(4_000_000, KeyByKey, 12_000_000)]
+    public void A_merge_is_one_write_or_else_goes_key_by_key(int atomicBytes, string expected, int capacityBytes = 0)
     {
-        using var stage = new AbsenceStage(durable: false, with: s => s with { LongestAtomicBytes = atomicBytes });
+        using var stage = new AbsenceStage(
+            durable: false, with: s => s with { LongestAtomicBytes = atomicBytes, CapacityBytes = capacityBytes });
+        Diverge(stage);
+
+        StatesOfMerge(stage).ShouldBe(expected);
+    }
+
+    [Fact]
+    public void After_a_kill_in_the_atomic_merge_it_goes_key_by_key()
+    {
+        using var stage = new AbsenceStage();
+        Diverge(stage);
+        stage.StepUntil(() => stage.Nodes[2].Returns.Held.Last?.Phase >= ReturnPhase.Merging);
+
+        stage.Cluster.Kill(stage.Nodes[2]);
+        stage.Cluster.Join(stage.Cluster.StartAgain(stage.Nodes[2].Incarnation));
+
+        StatesOfMerge(stage).ShouldEndWith("40 1 40, 40 40 40, 0 40 40");
+    }
+
+    private static void Diverge(AbsenceStage stage)
+    {
         stage.Cluster.Turn(stage.Nodes[0], static r => Fill(r, [1], "from"));
         stage.Cluster.Turn(stage.Nodes[0], static r => r.Writes.Set(AbsenceStage.Field("to", "old"), [1]));
         stage.Outvote(2);
@@ -23,16 +48,18 @@ public sealed class AtomicMergeTests
         stage.Write(2, "to", null);
         stage.Cluster.Turn(stage.Nodes[2], static r => Fill(r, Value, "to", "copy"));
         stage.Cluster.Run(1_000);
-        var states = new List<string>();
-
         stage.Cut();
+    }
+
+    private static string StatesOfMerge(AbsenceStage stage)
+    {
+        var states = new List<string>();
         stage.StepUntil(() =>
         {
             states.Add($"{Count("from"u8)} {Count("to"u8)} {Count("copy"u8)}");
             return Count("from"u8) == 0;
         });
-
-        string.Join(", ", states.Distinct(StringComparer.Ordinal)).ShouldBe(expected);
+        return string.Join(", ", states.Distinct(StringComparer.Ordinal));
 
         long Count(ReadOnlySpan<byte> key) => stage.Nodes[0].Data.CountMembers(key).Live;
     }

@@ -105,6 +105,30 @@ public sealed class ReturningRenewalTests : IDisposable
         Run(new(), "cut change-chunks diverge");
 
         Present().ShouldBe(Subjects.Where(static s => s is { Type: KeyType.Chunks, Expires: false }));
+        ShouldListThePresent();
+    }
+
+    [Theory]
+    [InlineData("cut write renew diverge", MergeObstacle.UnknownCutoff)]
+    [InlineData("cut write change-chunks diverge", MergeObstacle.Setting)]
+    public void An_unmerged_return_is_uncertain_if_it_has_a_value_that_was_only_renewed(
+        string steps, MergeObstacle expected)
+    {
+        Run(new(with: static s => s with { MergesOnReturn = false }), steps);
+
+        _alone.Returns.Held.Last!.Obstacle.ShouldBe(expected);
+    }
+
+    // A known fault in guarantees.md.
+    [Fact]
+    public void Without_its_note_a_value_that_PERSIST_writes_again_counts_as_new()
+    {
+        Run(
+            new(memoryBytes: 1 << 30, with: static s =>
+                s with { Eviction = EvictionPolicy.VolatileTtl, ProtocolLimit = ProtocolVersion.LastingFaults }),
+            "cut persist diverge restart");
+
+        Present().ShouldContain(new Subject(KeyType.None, HourMs));
     }
 
     public void Dispose() => _stage.Dispose();
@@ -204,6 +228,11 @@ public sealed class ReturningRenewalTests : IDisposable
     {
         Present().ShouldBe(Subjects.Where(static s => s.Expires));
         Cluster.SetAside(_alone).ShouldBeEmpty();
+        ShouldListThePresent();
+    }
+
+    private void ShouldListThePresent()
+    {
         foreach (var replica in Cluster.Replicas)
         {
             replica.Status.Conflicts.Last(100).Select(static c => StorageKey.Parse(c.Key.Span).Key.ToArray())
