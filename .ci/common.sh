@@ -1,6 +1,8 @@
 # Commands that the scripts in this folder share. Source it after runner.sh.
 
 kv_sim=(dotnet sim/KvStore.Simulator/bin/Release/net10.0/kv-sim.dll)
+# The generated manifests are compared as text, so the version is fixed.
+helm_package=kubernetes-helm=4.2.0
 
 # install_packages PACKAGE...: installs the Debian packages that are missing.
 install_packages() {

@@ -75,12 +75,10 @@ public sealed partial class DeploymentTests
         $"{WebSettings.From(config)!.EndPoint}".ShouldBe("[::]:8080");
     }
 
-    private static Config PodConfiguration(params string[] patches)
+    private static Config PodConfiguration(string file = "kubernetes.yml")
     {
-        var manifest = string.Concat(patches.Prepend("kubernetes.yml")
-            .Select(static file => File.ReadAllText(Path.Combine(Repository.Root, "ops", file))));
-        var latest = Variables().Matches(manifest).Reverse().DistinctBy(static v => v.Groups["name"].Value);
-        var environment = latest.ToDictionary(
+        var manifest = File.ReadAllText(Path.Combine(Repository.Root, "ops", file));
+        var environment = Variables().Matches(manifest).ToDictionary(
             static v => v.Groups["name"].Value,
             static v => v.Groups["value"] is { Success: true } value ? value.Value.Trim() : Secret);
         // Kubernetes wants text, and YAML takes a bare number for one.
@@ -116,8 +114,9 @@ public sealed partial class DeploymentTests
         return new NodeArguments(null, null, null, null, [], [.. words[2..].Where(static (_, i) => i % 2 == 1)]);
     }
 
+    // A key of the ConfigMap, or a variable of the container.
     [GeneratedRegex(
-        @"- name: (?<name>(KV|AKKA)__\S+)\s+(value: (?<value>.+)|valueFrom:)",
+        @" (?<name>(KV|AKKA)__\w+)((\s+value)?: (?<value>.+)|\s+valueFrom:)",
         RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 1000)]
     private static partial Regex Variables();

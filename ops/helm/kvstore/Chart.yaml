@@ -1,0 +1,6 @@
+apiVersion: v2
+name: kvstore
+description: A Redis-compatible distributed store
+type: application
+version: 0.5.0
+appVersion: 0.5.0

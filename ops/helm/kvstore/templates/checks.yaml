@@ -1,0 +1,31 @@
+{{- /* Refusals that the schema cannot express or explain. This file renders no object. */}}
+{{- $name := .Release.Name }}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,46}$" $name) }}
+  {{- fail "the release's name is part of DNS labels: use a letter, then up to 46 letters, digits or hyphens" }}
+{{- end }}
+
+{{- if gt (mul .Values.nodes .Values.groups) 128 }}
+  {{- fail "discovery finds at most 128 pods; lower nodes or groups" }}
+{{- end }}
+
+{{- range list "kv.node.name" "kv.group" "kv.replication-factor" "kv.consistency.voters" "kv.consistency.level"
+  "kv.discovery.name" "kv.discovery.founders" "kv.limits.memory" "kv.data-folder" "kv.durability" "kv.gateway.port"
+  "kv.web.port" "kv.web.enabled" "kv.clients.password" "kv.cluster.secret" }}
+  {{- if hasKey $.Values.settings . }}
+    {{- fail (printf "the chart controls %s; remove it from settings, and see values.yaml" .) }}
+  {{- end }}
+{{- end }}
+
+{{- /* The hook retires only the nodes that the ConfigMap counts. */}}
+{{- $size := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-size") }}
+{{- $counted := ternary (dig "data" "KV__CONSISTENCY__VOTERS" 0 $size) 0 .Release.IsUpgrade }}
+{{- $known := max .Values.nodes $counted }}
+{{- if eq .Values.layout "spares" }}
+  {{- $known = max (mul .Values.nodes .Values.groups) (mul $counted (dig "data" "groups" 0 $size)) }}
+{{- end }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+  {{- if and (eq (dig "spec" "serviceName" "" .) (print $name "-nodes")) (gt (int64 .spec.replicas) $known) }}
+    {{- fail (print "StatefulSet " .metadata.name " was scaled to " .spec.replicas " pods outside Helm, and some "
+      "would be deleted without being retired; first set nodes, groups and layout to what is running") }}
+  {{- end }}
+{{- end }}

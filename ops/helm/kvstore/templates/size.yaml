@@ -1,0 +1,13 @@
+# The counts are not in the pod template, so that changing them restarts no pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}-size
+  labels: {app: {{ .Release.Name }}}
+data:
+  KV__CONSISTENCY__VOTERS: "{{ .Values.nodes }}"
+  # Set this to "0" once the database exists (docs/operations/discovery.md).
+  KV__DISCOVERY__FOUNDERS: "{{ include "kvstore.founders" . }}"
+  # Only the Helm chart reads these.
+  groups: "{{ .Values.groups }}"
+  layout: {{ .Values.layout }}

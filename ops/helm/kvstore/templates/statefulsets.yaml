@@ -1,0 +1,128 @@
+{{- $app := .Release.Name }}
+{{- $named := eq .Values.layout "named" }}
+{{- range $index := until (ternary (int .Values.groups) 1 $named) }}
+{{- $group := print "g" (add1 $index) }}
+{{- $all := printf "{app: %s}" $app }}
+{{- $own := ternary (printf "{app: %s, group: %s}" $app $group) $all $named }}
+{{- $first := eq $index 0 }}
+{{- $backsUp := and $first $.Values.backups.volume }}
+{{- with $ }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $app }}{{ if not $first }}-{{ $group }}{{ end }}
+  labels: {{ $all }}
+spec:
+  serviceName: {{ $app }}-nodes
+  replicas: {{ mul .Values.nodes (ternary 1 .Values.groups $named) }}
+  # A node that starts may need the others to begin.
+  podManagementPolicy: Parallel
+  {{- /* A selector cannot change, so the first keeps that of 0.4.0. A StatefulSet ignores the pods of another. */}}
+  selector:
+    matchLabels: {{ ternary $all $own $first }}
+  template:
+    metadata:
+      labels: {{ $own }}
+      annotations:
+        {{- $scraped := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" }}
+        {{- mergeOverwrite $scraped .Values.podAnnotations | toYaml | nindent 8 }}
+    spec:
+      # A node takes up to 30 s to leave.
+      terminationGracePeriodSeconds: 40
+      {{- include "kvstore.pod" . | nindent 6 }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" .Values.zones.required }}
+          labelSelector:
+            matchLabels: {{ $own }}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {{ $own }}
+      containers:
+        - name: kvstore
+          {{- include "kvstore.container" . | nindent 10 }}
+          {{- with .Values.settings }}
+          args:
+            {{- range $path, $value := . }}
+            - --set
+            - {{ print $path "=" (ternary $value (toRawJson $value) (kindIs "string" $value)) | quote }}
+            {{- end }}
+          {{- end }}
+          ports:
+            - {name: clients, containerPort: 6100}
+            - {name: sentinel, containerPort: 26100}
+            - {name: nodes, containerPort: 4053}
+            - {name: web, containerPort: 8080}
+          envFrom:
+            - configMapRef: {name: {{ $app }}-size}
+          env:
+            {{- include "kvstore.environment" . | nindent 12 }}
+            {{- if not $named }}
+            - name: KV__REPLICATION_FACTOR
+              value: "{{ .Values.nodes }}"
+            {{- else if not $first }}
+            - name: KV__GROUP
+              value: {{ $group }}
+            {{- end }}
+            {{- if $backsUp }}
+            - name: KV__BACKUP__FOLDER
+              value: /backups
+            {{- range $setting, $value := omit .Values.backups "volume" }}
+            - name: KV__BACKUP__{{ upper $setting }}
+              value: {{ quote $value }}
+            {{- end }}
+            {{- end }}
+          # The data, as much again for tombstones while a replica is away, and 1Gi: 128m of incomplete requests, 256m
+          # for the largest reply, 128m for scripts, and 512m for the runtime and the buffers of log and replication.
+          resources:
+            requests: {cpu: {{ .Values.resources.cpu }}, memory: {{ include "kvstore.containerMemory" . }}}
+            limits: {memory: {{ include "kvstore.containerMemory" . }}}
+          # It may read a large data folder first, and is alive while it does.
+          livenessProbe:
+            httpGet: {path: /health/live, port: web}
+            periodSeconds: 10
+            failureThreshold: 3
+          readinessProbe:
+            httpGet: {path: /health/ready, port: web}
+            periodSeconds: 2
+            failureThreshold: 2
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            # For .NET's diagnostics socket, and backups that the console downloads.
+            - {name: temporary, mountPath: /tmp}
+            {{- if .Values.tls.secret }}
+            - {name: tls, mountPath: /tls, readOnly: true}
+            {{- end }}
+            {{- if $backsUp }}
+            - {name: backups, mountPath: /backups}
+            {{- end }}
+      volumes:
+        - name: temporary
+          emptyDir: {}
+        {{- with .Values.tls.secret }}
+        - name: tls
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- if $backsUp }}
+        - name: backups
+          {{- toYaml .Values.backups.volume | nindent 10 }}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.storage.size }}}
+{{- end }}
+{{- end }}

@@ -1,0 +1,84 @@
+# See docs/operations/kubernetes.md. All objects are named after the release.
+
+image:
+  # Build it from the Dockerfile, and push it to your registry.
+  repository: kvstore
+  # If empty, the chart's appVersion.
+  tag: ""
+  # The names of Secrets.
+  pullSecrets: []
+
+# The number of nodes in each group. Each stores all keys of its group.
+nodes: 3
+# The number of groups, which divide the keys among them.
+groups: 1
+# The default consistency level: one, leader, quorum, all or linearizable.
+level: one
+# The limit for each node's data, in m or g.
+memory: 1g
+
+resources:
+  cpu: 500m
+  # The container's request and limit. If empty, it is derived from `memory`: 3Gi for 1g.
+  memory: ""
+
+# Each node's volume. Kubernetes refuses to change these after the installation.
+storage:
+  size: 10Gi
+  # If empty, the default class.
+  className: ""
+
+secrets:
+  # A Secret with the keys `cluster` and `clients`, and `accepted` during a rotation. If empty, the chart generates one.
+  existing: ""
+
+tls:
+  # A Secret with tls.crt, tls.key and ca.crt. Setting it turns TLS on for the connections below.
+  secret: ""
+  clients: true
+  nodes: true
+
+backups:
+  # A volume that several pods can write, such as {persistentVolumeClaim: {claimName: backups}}. Empty for no backups.
+  volume: {}
+  interval: 24h
+  # The number of files that each node of the first StatefulSet keeps.
+  keep: 7
+  # Whether to include the users, and the settings from CONFIG SET.
+  users: false
+  settings: false
+
+monitoring:
+  # The namespace from which the network policy admits Prometheus.
+  namespace: monitoring
+  # A PodMonitor for the Prometheus Operator.
+  podMonitor: false
+  # A PrometheusRule: --set-file monitoring.rules=ops/alerts.yml
+  rules: ""
+  # The labels by which your Prometheus selects those two.
+  labels: {}
+  # A ConfigMap for Grafana's sidecar: --set-file monitoring.dashboard=ops/grafana.json
+  dashboard: ""
+
+networkPolicy:
+  enabled: true
+  # The namespaces of clients, beside that of the release.
+  clientNamespaces: []
+
+zones:
+  # With true, a pod stays pending if it would spread its group unevenly over the zones.
+  required: false
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+
+# Whether the nodes answer as Redis Sentinel on port 26100.
+sentinel: false
+# Other settings of docs/reference/settings.md, such as {kv.limits.eviction: allkeys-lru}. Put no secrets here.
+settings: {}
+
+# The fewest empty nodes that found a database. auto is all of them, and 0 once an upgrade has found a ready pod.
+founders: auto
+# named: each group is a StatefulSet. spares: the pods of one StatefulSet form the groups by themselves, as in
+# ops/kubernetes.sharded.yml. It cannot change after the installation.
+layout: named
