@@ -163,6 +163,20 @@ step_chaos() { tests/chaos/run --seed "$KV_SEED" --seconds 90; }
 step discovery "nodes that find each other by name; skipped without network namespaces"
 step_discovery() { install_packages redis-tools && python3 tests/chaos/discovery.py; }
 
+step helm "the chart and the manifests on a Kubernetes control plane; skipped without micromamba or namespaces"
+step_helm() {
+  local previous
+  if ! command -v micromamba >/dev/null || ! unshare --mount --net --pid --fork --mount-proc true 2>/dev/null; then
+    echo "skipped: the chart's test needs micromamba, and root with the right to create namespaces"
+    return 0
+  fi
+  install_packages iproute2 openssl procps python3 \
+    && quiet micromamba create -y -p "$work/kubernetes" -c conda-forge --override-channels \
+      "$helm_package" kubernetes-server=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16 \
+    && previous=${KV_PREVIOUS_FOLDER:-$(tests/upgrade/build-previous)} \
+    && KV_PREVIOUS_FOLDER=$previous PATH=$work/kubernetes/bin:$PATH tests/platforms/kubernetes
+}
+
 step failover "counters, locks and job queues at level linearizable while the leader fails; needs network namespaces"
 step_failover() {
   install_packages python3-celery python3-redis ruby-sidekiq && install_queue_modules \

@@ -1,5 +1,6 @@
 # Retires the nodes whose pods an upgrade is about to delete. If it fails, Helm changes no object. It can be repeated.
-# The arguments are kv's options. The OLD_ variables describe the running release, and are unset if there is none.
+# The arguments are --at, an address, and kv's other options.
+# The OLD_ variables describe the running release, and are unset if there is none.
 set -eu
 : "${OLD_NODES:=$NEW_NODES}" "${OLD_GROUPS:=$NEW_GROUPS}" "${OLD_LAYOUT:=$NEW_LAYOUT}"
 
@@ -12,6 +13,9 @@ refuse() {
 # Other upgrades ask no node, so that they can repair a cluster that is down.
 [ "$NEW_NODES" -lt "$OLD_NODES" ] || [ "$NEW_GROUPS" -lt "$OLD_GROUPS" ] || exit 0
 [ "$NEW_LAYOUT" = named ] || refuse "with layout=spares, retire the last pods by hand, and upgrade with --no-hooks"
+
+# A loading node's lists may be incomplete. It refuses this command.
+(address=$2 && shift 2 && /app/kv "$@" "$address" DBSIZE)
 
 # After a failed attempt to grow, the cluster does not know all groups and nodes.
 shards=$(/app/kv shards "$@")
