@@ -113,14 +113,21 @@ class Pod:
         self.probes[kind] = (time.monotonic() + probe["periodSeconds"], failures)
         return failures == 0 or (verdict and failures < probe["failureThreshold"])
 
+    def run_probes(self):
+        _, startup_failures = self.probes.get("startupProbe", (0, None))
+        if "startupProbe" in self.container and startup_failures != 0:
+            assert self.probe("startupProbe", True), f"{self.name} failed its startup probe"
+        else:
+            self.is_ready = self.probe("readinessProbe", self.is_ready)
+            assert self.probe("livenessProbe", True), f"{self.name} failed its liveness probe"
+
     def step(self):
         if not self.app or (not self.process and self.name in self.runner.held):
             return self.report("Pending")
         if not self.process or (self.restart_at and time.monotonic() > self.restart_at):
             self.start()
         if self.process.poll() is None:
-            self.is_ready = self.probe("readinessProbe", self.is_ready)
-            assert self.probe("livenessProbe", True), f"{self.name} failed its liveness probe"
+            self.run_probes()
         elif self.spec["restartPolicy"] == "Never":
             return self.report("Failed" if self.process.returncode else "Succeeded")
         else:

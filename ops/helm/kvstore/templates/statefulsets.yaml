@@ -84,14 +84,22 @@ spec:
           resources:
             requests: {cpu: {{ .Values.resources.cpu }}, memory: {{ include "kvstore.containerMemory" . }}}
             limits: {memory: {{ include "kvstore.containerMemory" . }}}
+          # On a busy machine, the web port may open later than the liveness probe allows.
+          startupProbe:
+            httpGet: {path: /health/live, port: web}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
           # It may read a large data folder first, and is alive while it does.
           livenessProbe:
             httpGet: {path: /health/live, port: web}
             periodSeconds: 10
+            timeoutSeconds: 5
             failureThreshold: 3
           readinessProbe:
             httpGet: {path: /health/ready, port: web}
             periodSeconds: 2
+            timeoutSeconds: 5
             failureThreshold: 2
           volumeMounts:
             - {name: data, mountPath: /data}
