@@ -265,14 +265,18 @@ def groups(api, pods):
     yield "both groups lose a node"
 
 
-def manifests(api, pods):
-    release = Release(pods)
+def prepare_last_release(api, pods):
     commit = re.findall(r"^[^#\s]\S*\s+(\S+)", (ROOT / "tests/Released/releases.txt").read_text(), re.M)[-1]
     for file in ("kubernetes.yml", "kubernetes.sharded.yml", "kustomization.yaml"):
         text = run("git", "-C", ROOT, "show", f"{commit}:ops/{file}")
         (pods.work / file).write_text(text.replace("kvstore:latest", "kvstore:previous"))
-    assert "previous" in pods.images, "KV_PREVIOUS_FOLDER is not set"
     api.send("POST", "secrets", {"metadata": {"name": "kvstore"}, "stringData": {"cluster": "c" * 32, "clients": "p"}})
+
+
+def manifests(api, pods):
+    assert "previous" in pods.images, "KV_PREVIOUS_FOLDER is not set"
+    release = Release(pods)
+    prepare_last_release(api, pods)
     api.kubectl("apply", "-f", pods.work / "kubernetes.yml")
     release.settle(3)
     with Connection(pods["kvstore-0"].address) as connection:
@@ -286,20 +290,24 @@ def manifests(api, pods):
     release.await_slots(8192, 8192)
     release.read_keys()
     yield "the sharded manifest adds a group to them"
-    before, adopt = release.processes(), ("--take-ownership", "--force-conflicts")
+
+
+def adoption(api, pods):
+    release = Release(pods)
+    pods.held.update(f"kvstore-{i}" for i in range(6))
+    prepare_last_release(api, pods)
+    api.kubectl("apply", "-k", pods.work)
+    api.kubectl("apply", "-k", ROOT / "ops")
+    yield "the sharded manifest applies over the last release's"
+    before = api.list("statefulsets", "apis/apps")["kvstore"]["spec"]
+    adopt = ("--take-ownership", "--force-conflicts")
     same = "image.tag=latest,secrets.existing=kvstore,groups=2"
     expect_in(release.set(same, *adopt, fails=True), "without being retired")
     release.set(f"{same},layout=spares", *adopt)
     release.set("groups=1", fails=True)
     expect_in(pods.hook_log(), "by hand")
-    release.settle(6)
-    expect(release.processes(), before)
-    yield "Helm adopts them without a restart, and refuses values that would delete pods"
-    pods.close()
-    api.enter("sharded")
-    api.kubectl("apply", "-k", pods.work)
-    api.kubectl("apply", "-k", ROOT / "ops")
-    yield "the sharded manifest applies over the last release's"
+    expect(api.list("statefulsets", "apis/apps")["kvstore"]["spec"], before)
+    yield "Helm adopts its StatefulSet unchanged, and refuses values that would delete pods"
 
 
 def make_images(work):
@@ -312,7 +320,7 @@ def make_images(work):
 
 
 def main():
-    known = {scenario.__name__: scenario for scenario in (values, scaling, tls, groups, manifests)}
+    known = {scenario.__name__: scenario for scenario in (values, scaling, tls, groups, manifests, adoption)}
     chosen = [known[name] for name in sys.argv[1:] or known]
     work, network = pathlib.Path(tempfile.mkdtemp(prefix="kv-kubernetes-")), Network(ADDRESSES)
     network.enter(0)
