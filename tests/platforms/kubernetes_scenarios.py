@@ -196,6 +196,7 @@ def scaling(api, pods):
     pods.held.clear()
     release.await_voters(3)
     before = release.processes()
+    release.ask("CONFIG", "SET", "maxmemory", "512mb")
     release.set("nodes=3,memory=512m")
     release.await_voters(3)
     expect(before & release.processes(), set())

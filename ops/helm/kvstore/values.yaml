@@ -14,7 +14,7 @@ nodes: 3
 groups: 1
 # The default consistency level: one, leader, quorum, all or linearizable.
 level: one
-# The limit for each node's data, in m or g.
+# The limit for each node's data, in m or g. To change it later, run CONFIG SET maxmemory first.
 memory: 1g
 
 resources:
