@@ -10,6 +10,7 @@ internal sealed class CommitTree
     private readonly Dictionary<(IncarnationId Origin, long Number), List<Commit>> _byNumber = [];
     private readonly Dictionary<VersionStamp, Commit> _byVersion = [];
 
+    /// <summary>Appends a commit to its branch.</summary>
     /// <param name="written">The new commit.</param>
     /// <param name="known">Any earlier commit of its leader, which identifies the branch.</param>
     public void Add(Written written, Commit? known)

@@ -71,14 +71,8 @@ public sealed partial class Replica
             case ForgetVote vote:
                 _absent.OnVote(vote);
                 break;
-            case GenerationClaim claim:
-                _life.Generations.OnClaim(claim);
-                break;
-            case TermHistory history:
-                _life.Divergences.OnHistory(history);
-                break;
-            case ForkNotice notice:
-                _life.Divergences.OnNotice(notice);
+            case GenerationClaim or TermHistory or ForkNotice:
+                _life.CompareHistories(message);
                 break;
             case UsersUpdate update:
                 Definitions.OnUpdate(update);

@@ -83,6 +83,16 @@ internal sealed class ReplicaLife(
         board.Send();
     }
 
+    public void CompareHistories(PeerMessage message)
+    {
+        if (message is GenerationClaim claim)
+            Generations.OnClaim(claim);
+        else if (message is TermHistory history)
+            Divergences.OnHistory(history);
+        else if (message is ForkNotice notice)
+            Divergences.OnNotice(notice);
+    }
+
     /// <summary>A completed session of anti-entropy may let this replica serve or vote.</summary>
     public void OnCompleted(SyncSession session)
     {
