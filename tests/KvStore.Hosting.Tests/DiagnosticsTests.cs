@@ -73,7 +73,7 @@ public sealed class DiagnosticsTests
         KvValue[][] commands =
         [
             ["KVNODE", "ACTORS"], ["KVNODE", "PEERS"], ["KVNODE", "LOG"], ["KVCLUSTER", "DOWN-UNREACHABLE"],
-            ["CONFIG", "GET", "loglevel"], ["CONFIG", "SET", "loglevel", "debug"], ["KVCLUSTER", "REMOVE", "n1"],
+            ["CONFIG", "GET", "loglevel"], ["CONFIG", "SET", "loglevel", "debug"],
         ];
         foreach (var category in (string[])["admin", "dangerous"])
         {
@@ -85,6 +85,8 @@ public sealed class DiagnosticsTests
                 error.Message.ShouldStartWith("NOPERM");
                 await cluster[0].Client.ExecuteAsync(command);
             }
+            (await Should.ThrowAsync<KvErrorException>(() => user.ExecuteAsync("KVCLUSTER", "REMOVE", "n1")))
+                .Message.ShouldStartWith("NOPERM");
         }
     }
 

@@ -62,7 +62,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         var voters = replica.Status.Replicas.Where(static r => r.Votes).ToList();
         var live = voters.Count(static r => r.State == ReplicaState.Live);
         var settings = replica.Administration.Settings;
-        return new(voters.Count, live, settings.SeededVoters ?? settings.LeastVoters)
+        return new(voters.Count, live, Math.Max(settings.SeededVoters ?? 1, settings.LeastVoters))
         {
             Stored = replica.Administration.LeastVoters,
             Reserved = replica.Status.Registry.ReservedVotes.Count(),

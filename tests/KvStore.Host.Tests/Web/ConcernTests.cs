@@ -13,7 +13,7 @@ public sealed class ConcernTests
     [InlineData(3, 2, 3, "^$")]
     [InlineData(4, 2, 4, "^problem.*no majority.*restart")]
     [InlineData(1, 1, 3, "^problem.*no majority.*start another")]
-    [InlineData(2, 2, 3, "^problem.*kv.consistency.voters is 3")]
+    [InlineData(2, 2, 3, "^problem.*but expects 3")]
     [InlineData(2, 2, 1, "^advice.*needs 3")]
     [InlineData(1, 1, 1, "^advice.*needs 3")]
     [InlineData(3, 3, 1, "^advice.*set it to 3")]

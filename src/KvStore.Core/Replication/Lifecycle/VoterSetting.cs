@@ -27,7 +27,8 @@ internal sealed class VoterSetting(ReplicaContext context, Peers peers, Tail tai
             return null;
         if (floor == 0)
             return registry.WithFloor(new VoterFloor(context.LeastVoters, Version: 1));
-        if (floor == settings.LeastVoters || (settings.SeededVoters is not null && !HasForeignSeeds))
+        var isAuto = settings is { LeastVoters: 1, SeededVoters: not null };
+        if (floor == settings.LeastVoters || (isAuto && !HasForeignSeeds))
             return null;
         var voters = registry.VotingNodes;
         var next = Math.Clamp(settings.LeastVoters, Math.Min(floor, voters), Math.Max(floor, voters));

@@ -126,7 +126,7 @@ public sealed record ReplicaSettings
     public int LeastVoters { get; init; } = 1;
 
     /// <summary>That number as the seeds imply it, if <c>kv.consistency.voters</c> is auto; otherwise null.</summary>
-    public int? SeededVoters { get; init; }
+    public int? SeededVoters { get; init; } = 1;
 
     /// <summary>
     /// Whether the replica takes the vote by itself when it has loaded; else an operator gives it. The first one always

@@ -13,7 +13,7 @@ public sealed class VoterFloorTests
     public void Commits_go_on_while_the_setting_changes_node_by_node(int from, int to)
     {
         using var stage = ConsensusStage.WithTerm(settings: new() { LeastVoters = from });
-        stage.Cluster.Told = settings => settings with { LeastVoters = to };
+        stage.Cluster.Told = settings => settings with { LeastVoters = to, SeededVoters = null };
 
         for (var node = 3; node > 0; node--)
         {
@@ -82,7 +82,7 @@ public sealed class VoterFloorTests
     public void A_founder_can_correct_a_number_that_was_too_high()
     {
         using var stage = new ConsensusStage(1, new ReplicaSettings { LeastVoters = 3 });
-        stage.Cluster.Told = static settings => settings with { LeastVoters = 1 };
+        stage.Cluster.Told = static settings => settings with { LeastVoters = 1, SeededVoters = null };
 
         stage.Restart(1);
         stage.Cluster.Run(5_000);
