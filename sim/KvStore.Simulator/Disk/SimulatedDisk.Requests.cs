@@ -16,6 +16,9 @@ internal sealed partial class SimulatedDisk
     /// </summary>
     public void FailNextSync(string prefix = "") => _failingSync = prefix;
 
+    /// <summary>A file whose deletion fails; null for none.</summary>
+    public string? Undeletable { get; set; }
+
     /// <summary>Carries a request out wholly.</summary>
     /// <exception cref="IOException">It failed.</exception>
     /// <exception cref="ObjectDisposedException">The file was closed before.</exception>
@@ -62,6 +65,7 @@ internal sealed partial class SimulatedDisk
         TrimFile { File: MountedFile file, Length: var length } => [() => Cut(file, length), () => Sync(file)],
         PublishFile { File: MountedFile file, Name: var name } =>
             [() => Sync(file), () => Rename(file, name), _folder.Sync],
+        DeleteFile { Name: var name } when name == Undeletable => throw new IOException("Input/output error"),
         DeleteFile { Name: var name } => [() => _folder.Remove(name), _folder.Sync],
         KeepDamagedFiles => [KeepDamaged, _folder.Sync],
         _ => throw new NotSupportedException($"{request.GetType().Name} is no request of a disk."),

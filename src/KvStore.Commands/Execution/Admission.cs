@@ -282,7 +282,7 @@ internal sealed partial class Admission(
             "kvcluster|show" or "kvcluster|status" or "kvcluster|members" or "kvdata|nodes" => false,
             "kvshards|status" => false,
             "kvdata|digest" when argumentCount == 2 => false,
-            "kvdata|keep" when views.Replica.Persistence.Salvage.KnowsUsers => false,
+            "kvdata|keep" when views.Replica.Definitions.IsConfirmed => false,
             // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
             _ => views.Replica.Definitions.IsRestoring || _groups.AwaitsUsers,
         };

@@ -27,7 +27,7 @@ internal static class DamagedFiles
 
     /// <summary>The path of the one that the unfinished repair has made; null if it is gone or unknown.</summary>
     public static string? FindCurrent(FileDisk disk) =>
-        Array.Find([disk.PathOf(Unfinished), MarkedPath(disk)], Directory.Exists);
+        Array.Find([disk.PathOf(Unfinished), MarkedPath(disk) ?? OnlyPath(disk.Folder)], Directory.Exists);
 
     /// <summary>
     /// Keeps the files and marks the repair, or finishes doing so after a crash. Runs on the disk's thread.
@@ -46,15 +46,23 @@ internal static class DamagedFiles
             foreach (var name in disk.Files.Where(IsReadByRecovery))
                 Duplicate(disk.PathOf(name), Path.Combine(unfinished, name), mayLink: name != lastSegment);
             FileSync.SyncFolderOf(Path.Combine(unfinished, FolderIdentity.Name));
-            disk.WriteAtomically(KeepDamagedFiles.Marker, Encoding.UTF8.GetBytes(Path.GetFileName(next)));
+            Mark(disk, next);
         }
         // After the marker, so that a repair takes one name however often it is interrupted.
         if (Directory.Exists(unfinished) && (MarkedPath(disk) ?? NextPath(disk.Folder)) is { } path)
         {
+            if (MarkedPath(disk) is null)
+                Mark(disk, path);
             Directory.Move(unfinished, path);
             FileSync.SyncFolderOf(path);
         }
     }
+
+    private static void Mark(FileDisk disk, string path) =>
+        disk.WriteAtomically(KeepDamagedFiles.Marker, Encoding.UTF8.GetBytes(Path.GetFileName(path)));
+
+    // Of two, either may be the newer, since an operator may have freed the first name in between.
+    private static string? OnlyPath(string folder) => List(folder) is [var only] ? only : null;
 
     // The marker of release 0.4.0 is empty.
     private static string? MarkedPath(FileDisk disk)

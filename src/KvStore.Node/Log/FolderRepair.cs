@@ -33,6 +33,7 @@ internal sealed class FolderRepair(
     private LogTail? _tail;
     private bool _wasInterrupted;
     private bool _isMerging;
+    private bool _hasUnmarkFailed;
 
     // The number of log items at the first tick after the merge.
     private long? _mergedItems;
@@ -84,8 +85,7 @@ internal sealed class FolderRepair(
         if (_search is not { } search)
             return;
         search.Hear(message, replica.ElapsedMs);
-        if (message is UsersUpdate update && search.Donors.Select(static d => d.Replica).Contains(update.Replica))
-            Salvage.LearnUsers(update.Definitions);
+        LearnUsers(message, search.Donors.Select(static donor => donor.Replica));
         if (message is ReplicaStatus or RegistryUpdate)
             Decide(search);
     }
@@ -110,8 +110,16 @@ internal sealed class FolderRepair(
     {
         if (!ReferenceEquals(done.Request, _unmark))
             return false;
+        if (done.Error is { } error)
+        {
+            // The next tick tries again. If the replica served, its next start would merge outdated records.
+            if (!_hasUnmarkFailed)
+                log.NotEnded(error.Message);
+            _isMerging = _hasUnmarkFailed = true;
+            return true;
+        }
         log.Repaired(disk is FileDisk ? DamagedFiles.List(settings.Folder) : [], settings.AcceptDamage);
-        if (!Salvage.IsPossible || !Salvage.IsMerged)
+        if (Salvage.HasLeftovers)
             log.NotMerged();
         Salvage.End();
         return true;
@@ -151,7 +159,21 @@ internal sealed class FolderRepair(
         _tail?.Sealed?.Dispose();
     }
 
-    private SalvageReader OpenKept() => new(Disk.KeptFiles, Disk.OpenKept, replica.Persistence.Folder);
+    private SalvageReader OpenKept()
+    {
+        var files = Disk.KeptFiles;
+        if (files.Count == 0)
+        {
+            // Release 0.4.0 left the marker empty, and did not need the files again.
+            using var marker = disk.Open(KeepDamagedFiles.Marker);
+            if (marker.Length > 0 && !settings.AcceptDamage)
+                throw new DataFolderException(
+                    $"The repair of {settings.Folder} needs the subfolder that the file '{marker.Name}' names. "
+                    + "Put it back, or start once with kv.log.accept-damage = on to give up its records.");
+            Salvage.HasLeftovers = true;
+        }
+        return new(files, Disk.OpenKept, replica.Persistence.Folder);
+    }
 
     private void OnSurveyed(SalvageReader reader, FolderSurvey survey)
     {
@@ -175,9 +197,30 @@ internal sealed class FolderRepair(
         log.Waiting(settings.Folder, _damage, DonorSearch.PatienceMs);
     }
 
+    private void LearnUsers(PeerMessage message, IEnumerable<IncarnationId> donors)
+    {
+        switch (message)
+        {
+            case UsersUpdate update when donors.Contains(update.Replica):
+                Salvage.LearnUsers(update.Definitions);
+                break;
+            case MapUpdate { Definitions: { } theirs } update when donors.Contains(update.Replica):
+                Salvage.LearnUsers(theirs);
+                break;
+            case ReplicaStatus status when donors.Contains(status.Replica):
+                if (status.Users == replica.Definitions.Current.Hash)
+                    Salvage.LearnUsers(replica.Definitions.Current);
+                // A peer with a slot map sends its users only with that.
+                else if (status.MapEpoch > 0)
+                    replica.Groups.FetchMap(status.Replica);
+                break;
+            default:
+                break;
+        }
+    }
+
     private void Decide(DonorSearch search)
     {
-        Salvage.KnowsUsers |= search.Donors.Any(donor => donor.Users == replica.Definitions.Current.Hash);
         var verdict = DiscardRule.Decide(search.Evidence with { IsChosen = Salvage.IsAccepted });
         if (verdict == DiscardVerdict.Keep)
         {

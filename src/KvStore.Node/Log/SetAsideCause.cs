@@ -20,7 +20,7 @@ internal sealed record SetAsideCause(string Name, string Contents, string? Mode 
     private static readonly SetAsideCause Outdated = new("outdated", "an outdated copy of this database");
     private static readonly SetAsideCause Forgotten = new("forgotten", "all keys of a forgotten replica");
     private static readonly SetAsideCause Forked = new("forked", "a history that has diverged from this database");
-    private static readonly SetAsideCause Uncertain = new("uncertain", "writes that the majority may have received");
+    private static readonly SetAsideCause Uncertain = new("uncertain", "writes that may have been deleted since");
     private static readonly SetAsideCause Other = new("other-database", "the keys of another database", Newer);
     private static readonly SetAsideCause Unmerged = new("unmerged", "writes that only this node had", Newer);
     private static readonly SetAsideCause Moved = new("moved", "writes whose slots have moved since", "--merge");

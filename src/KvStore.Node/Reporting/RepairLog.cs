@@ -25,7 +25,13 @@ internal sealed class RepairLog(ILoggingAdapter log)
         log.Error("the damaged files could not be kept, so everything after the damage is dropped: {0}", error);
 
     public void NotMerged() => log.Warning(
-        "this node has joined as a new replica, so the records after the damage are only in the damaged files");
+        "some intact records were not merged, and are only in the damaged files: "
+        + "this node has joined as a new replica, the files were moved, or an older release began the repair");
+
+    public void NotEnded(string error) => log.Error(
+        "the file '{0}' can't be deleted, so the node answers LOADING and retries: {1}",
+        KeepDamagedFiles.Marker,
+        error);
 
     public void Repaired(IReadOnlyList<string> kept, bool isAccepted) => log.Warning(
         "the data folder was repaired{0}; check the disk. The damaged files are in {1}",

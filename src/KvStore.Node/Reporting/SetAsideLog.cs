@@ -45,7 +45,7 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
         MergeObstacle.Setting => "kv.replication.merge-on-return is off",
         MergeObstacle.OldProtocol => "the cluster's upgrade to 0.4.0 is not complete",
         MergeObstacle.Flush => "they follow a FLUSHALL that the majority has not run",
-        MergeObstacle.UnknownCutoff => "the majority may have received and deleted some of them",
+        MergeObstacle.UnknownCutoff => "some may have been deleted since, by the majority or in a damaged log",
         MergeObstacle.MovedSlots => "slots have moved since",
         _ => "this node now belongs to a separately founded database",
     };

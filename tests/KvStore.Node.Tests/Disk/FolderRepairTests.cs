@@ -63,6 +63,35 @@ public sealed class FolderRepairTests : NodeSpec
         Contents(Directory.GetDirectories(_folder).ShouldHaveSingleItem()).ShouldBe(before);
     }
 
+    [Theory]
+    [InlineData("damaged-1", null, 1)]
+    [InlineData("damaged.tmp", "damaged-1", 1)]
+    [InlineData("damaged-2", "damaged-1", 0)]
+    [InlineData("elsewhere", null, 0)]
+    public async Task A_repair_of_release_0_4_0_goes_on_with_its_files_unless_they_are_in_doubt(
+        string kept, string? older, int found)
+    {
+        await InterruptAndMoveAsync();
+        Directory.Move(Path.Combine(_folder, "moved"), Path.Combine(_folder, kept));
+        if (older is not null)
+            Directory.CreateDirectory(Path.Combine(_folder, older));
+        await File.WriteAllTextAsync(Path.Combine(_folder, KeepDamagedFiles.Marker), "");
+
+        using var start = Start();
+        start.AcceptLoss();
+        await start.CutLogAsync();
+
+        start.KeptFiles.Count(static name => name == "identity").ShouldBe(found);
+    }
+
+    [Fact]
+    public async Task A_repair_whose_files_were_moved_before_the_merge_asks_for_them()
+    {
+        await InterruptAndMoveAsync();
+
+        Should.Throw<DataFolderException>(() => Start().Dispose()).Message.ShouldContain("Put it back");
+    }
+
     [Fact]
     public async Task A_folder_that_is_damaged_again_and_again_is_refused()
     {
@@ -153,6 +182,15 @@ public sealed class FolderRepairTests : NodeSpec
         return Contents(_folder);
     }
 
+    private async Task InterruptAndMoveAsync()
+    {
+        await DamageAsync();
+        using var start = Start();
+        start.AcceptLoss();
+        await start.CutLogAsync();
+        Directory.Move(Path.Combine(_folder, "damaged-1"), Path.Combine(_folder, "moved"));
+    }
+
     private Attempt Start()
     {
         var attempt = new Attempt(new() { Folder = _folder }, new(Logging.GetLogger(Sys, "store")));
@@ -191,6 +229,8 @@ public sealed class FolderRepairTests : NodeSpec
         public CorruptLogException? Damage { get; private set; }
 
         public ulong Generation => Replica.Status.Registry.Generation;
+
+        public IReadOnlyList<string> KeptFiles => ((IRepairableDisk)_disk).KeptFiles;
 
         public void Recover()
         {

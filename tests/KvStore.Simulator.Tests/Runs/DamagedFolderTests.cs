@@ -8,7 +8,7 @@ namespace KvStore.Simulator.Tests.Runs;
 
 /// <summary>Whole nodes that start on damaged folders beside a peer that lags.</summary>
 [Trait("Category", "Gate")]
-public sealed class DamagedFolderTests
+public sealed partial class DamagedFolderTests
 {
     private const string Linearizable = "CONSISTENCY linearizable";
 
@@ -166,7 +166,8 @@ public sealed class DamagedFolderTests
     private static void Damage(FaultyDiskStage stage, Machine machine, string value)
     {
         stage.Run(seconds: 3);
-        stage.Cluster.Kill(machine);
+        if (machine.IsRunning)
+            stage.Cluster.Kill(machine);
         machine.Disk!.Files.Reverse().Any(name =>
         {
             var content = machine.Disk.Find(name)!;

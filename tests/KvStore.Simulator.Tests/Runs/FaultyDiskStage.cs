@@ -17,13 +17,13 @@ internal sealed class FaultyDiskStage : IDisposable
     private readonly EventQueue _queue = new();
     private long _connections;
 
-    public FaultyDiskStage(int nodes, FsyncPolicy fsync = FsyncPolicy.Interval)
+    public FaultyDiskStage(int nodes, FsyncPolicy fsync = FsyncPolicy.Interval, long forgetAfterMs = 0)
     {
         SynchronizationContext.SetSynchronizationContext(new QueueContext(_queue));
         var plan = PlanGenerator.Draw(1) with
         {
             Nodes = nodes,
-            Replica = new() { Durable = true, LeastVoters = nodes },
+            Replica = new() { Durable = true, LeastVoters = nodes, ForgetAfterMs = forgetAfterMs },
             Durability = new() { Folder = "data", Fsync = fsync, SegmentBytes = 512 * 1024 },
             Skews = new TimeSpan[nodes],
             Schedule = [],

@@ -1,3 +1,5 @@
+using KvStore.Core.Versioning;
+
 namespace KvStore.Core.Replication.Consensus;
 
 /// <content>
@@ -8,6 +10,9 @@ internal sealed partial class Electorate
 {
     // The last commit beyond a gap, before the sessions began. A later gap is only a lost message.
     private OriginMark? _gapEnd;
+
+    // A peer's tail at the beginning of the gap. This replica's own may be beyond it, and must stay.
+    private Proposal? _gapTail;
 
     /// <summary>In memory only: consent that a restart loses is asked for again.</summary>
     public bool IsLossAccepted { get; set; }
@@ -26,14 +31,42 @@ internal sealed partial class Electorate
     private bool HasMetAll => Array.TrueForAll(
         _everVoted, one => one.ReplicaId == context.Identity.ReplicaId || _gathered.ContainsKey(one.ReplicaId));
 
-    private void SkipLostCommits()
+    // True if the epoch must wait for another step.
+    private bool StepOverGap()
     {
-        if (!IsDamaged)
-            return;
         if (_gapEnd is null && tail.LastBeyond != default)
             _gathered.Clear();
         var end = _gapEnd ??= tail.LastBeyond;
-        if (tail.Committed < end.Number && HasConsent && HasMetAll)
-            tail.SkipTo(end);
+        if (tail.Committed >= end.Number || !HasConsent || !HasMetAll)
+            return false;
+        // A tail may be the last copy of the next commit. As for a new leader, the highest term counts.
+        var newest = NewestNext(tail.Proposal, _gapTail);
+        if (RequestTailAbove(newest?.Term ?? default))
+            return true;
+        _gapTail = null;
+        if (newest is not null && TryCommit(newest.Entry))
+            return true;
+        tail.SkipTo(end);
+        return false;
+    }
+
+    private Proposal? NewestNext(params Proposal?[] tails) =>
+        tails.Where(one => one?.Entry.First == tail.Committed + 1).MaxBy(static one => one!.Term);
+
+    private bool RequestTailAbove(VersionStamp term)
+    {
+        var holder = Array.Find(_everVoted, one => _gathered.TryGetValue(one.ReplicaId, out var vote)
+            && vote.Undecided.Number == tail.Committed + 1 && vote.Undecided.Term > term);
+        if (holder is not null && peers.Find(holder.Incarnation) is { } peer)
+            context.Outbox.SendAtOnce(peer.Replica, new Prepare(context.Identity.Incarnation, Registry, default));
+        return holder is not null;
+    }
+
+    // An entry that overlaps a later commit was never chosen. The peers fetch the others like any that they missed.
+    private bool TryCommit(Mutations entry)
+    {
+        if (stream.Origins.Of(entry.Origin).Beyond is [var next, ..] && entry.Last < next.First)
+            stream.Commit(entry, isPublished: false, wasDrafted: false);
+        return tail.Committed >= entry.Last;
     }
 }

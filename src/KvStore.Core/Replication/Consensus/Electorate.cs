@@ -19,7 +19,12 @@ namespace KvStore.Core.Replication.Consensus;
 /// </para>
 /// </summary>
 internal sealed partial class Electorate(
-    ReplicaContext context, Tail tail, Registrations registrations, Peers peers, RenewedValues renewed)
+    ReplicaContext context,
+    Tail tail,
+    Registrations registrations,
+    Peers peers,
+    RenewedValues renewed,
+    MutationStream stream)
 {
     private const ulong HashSeed = 0x2545f4914f6cdd1d;
 
@@ -158,7 +163,8 @@ internal sealed partial class Electorate(
     {
         if (VotesUnder == Epoch || !context.Stage.IsServing || !registrations.IsRegistered || Self!.VoteChanges == 0)
             return;
-        SkipLostCommits();
+        if (IsDamaged && StepOverGap())
+            return;
         if ((HasSyncedWithAll() && !AwaitsConsent) || HasSyncedWithInstalled() || HasSyncedWithMajorities())
         {
             // So the terms of this epoch are above those of earlier ones.
@@ -198,8 +204,11 @@ internal sealed partial class Electorate(
     /// <summary>Takes over the tail of a replica with which a session was completed.</summary>
     public void OnTail(Promise answer)
     {
-        if (VotesUnder != Epoch && answer.Registry == Registry && answer.Tail?.Entry.First == tail.Committed + 1
-            && renewed.TryGather(answer.Replica, answer.Tail.Entry) && tail.Accept(answer.Tail))
+        if (VotesUnder == Epoch || answer.Registry != Registry || answer.Tail?.Entry.First != tail.Committed + 1
+            || !renewed.TryGather(answer.Replica, answer.Tail.Entry))
+            return;
+        _gapTail = IsDamaged ? NewestNext(_gapTail, answer.Tail) : null;
+        if (tail.Accept(answer.Tail))
             Check();
     }
 

@@ -30,7 +30,7 @@ public sealed class Quorum
         var (registrations, origins) = (peers.Registrations, stream.Origins);
         Tail = new(context, registrations, origins, contents.Renewals);
         _renewed = new(context, peers, contents, Tail);
-        Electorate = new(context, Tail, registrations, peers, _renewed);
+        Electorate = new(context, Tail, registrations, peers, _renewed, stream);
         Reserved = new(context, registrations, peers, contents, stream.Causality, Tail);
         Roll = new(context, registrations, peers);
         _definitions = new(context, peers, Electorate);

@@ -33,7 +33,7 @@ public enum MergeObstacle : byte
     /// <summary>One is a FLUSHALL, which would delete the majority's data.</summary>
     Flush,
 
-    /// <summary>The majority may have received and deleted some of them.</summary>
+    /// <summary>Some may have been deleted since, by the majority or in a damaged log.</summary>
     UnknownCutoff,
 
     /// <summary>Slots have moved, which gives their keys another owner and new versions.</summary>

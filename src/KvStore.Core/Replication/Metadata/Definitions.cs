@@ -30,11 +30,20 @@ public sealed class Definitions
     /// <summary>Called after a change by this node or another. Listeners add themselves with +=.</summary>
     public Action? Changed { get; set; }
 
-    /// <summary>True while the log is replayed, so that <see cref="Current"/> may be outdated.</summary>
-    public bool IsRestoring => _context.Stage.IsRecovering;
+    /// <summary>
+    /// True while <see cref="Current"/> may lack users: the log is replayed, or is damaged and a peer will send them.
+    /// </summary>
+    public bool IsRestoring => _context.Stage.IsRecovering
+        || (IsDamaged && !IsConfirmed && (_context.Stage.NeedsDonor || _peers.Serving().Any()));
+
+    /// <summary>True once a replica with a damaged folder has the definitions of a serving peer.</summary>
+    public bool IsConfirmed { get; internal set; }
 
     /// <summary>True within <see cref="Changed"/> if the definitions are those of a cluster just joined.</summary>
     public bool IsReplacing { get; private set; }
+
+    /// <summary>True if this process has started on a damaged folder.</summary>
+    internal bool IsDamaged { get; set; }
 
     /// <summary>The message that carries the definitions between groups.</summary>
     internal MapUpdate WithMap => new(_context.Identity.Incarnation, _context.Map) { Definitions = Current };
@@ -71,6 +80,8 @@ public sealed class Definitions
     /// <summary>Sends the definitions to a peer whose hash differs.</summary>
     internal void Answer(ReplicaStatus theirs)
     {
+        IsConfirmed |= IsDamaged && theirs.Ready && theirs.Users == Current.Hash
+            && theirs.Generation == _peers.Registry.Generation;
         if (theirs.Users != Current.Hash && _context.Stage.IsComplete && !HasMap)
             _context.Outbox.SendAtOnce(theirs.Replica, new UsersUpdate(_context.Identity.Incarnation, Current));
     }

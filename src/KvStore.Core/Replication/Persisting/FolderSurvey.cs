@@ -8,6 +8,7 @@ namespace KvStore.Core.Replication.Persisting;
 /// <param name="folder">The replica id in the folder's identity.</param>
 public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogItemSink
 {
+    private readonly List<ReadOnlyMemory<byte>> _pages = [];
     private long _items;
     private long _unclaimedItems;
     private VersionVector? _snapshotPosition;
@@ -49,6 +50,13 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
     internal byte RequiredProtocol { get; private set; }
 
     internal DefinitionSet Definitions { get; private set; } = DefinitionSet.Empty;
+
+    /// <summary>The last state of each return. It has its pages if it is unfinished and all are readable.</summary>
+    internal Dictionary<ReplicaId, HeldReturn> Returns { get; } = [];
+
+    /// <summary>True if only a part of some held writes is readable.</summary>
+    internal bool HasBrokenReturn => _pages.Count > 0
+        || Returns.Values.Any(static held => held.Item.Phase != ReturnPhase.Done && held.Pages.Count < held.Item.Pages);
 
     private OriginProgress Commits => Origins.GetValueOrDefault(IncarnationId.OfCommits(Registry.Generation)) ?? new();
 
@@ -120,10 +128,25 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
             case UsersItem users:
                 Definitions = DefinitionSet.Decode(users.State);
                 break;
+            case HeldWritesItem page:
+                if (page.Index == 0)
+                    _pages.Clear();
+                _pages.Add(page.Writes.ToArray());
+                break;
+            case ReturnItem state:
+                NoteReturn(state);
+                break;
             default:
                 NoteData(item);
                 break;
         }
+    }
+
+    private void NoteReturn(ReturnItem state)
+    {
+        var pages = _pages.Count == state.Pages ? [.. _pages] : Returns.GetValueOrDefault(state.Id)?.Pages ?? [];
+        Returns[state.Id] = new(state, state.Phase == ReturnPhase.Done ? [] : pages);
+        _pages.Clear();
     }
 
     private void NoteData(LogItem item)

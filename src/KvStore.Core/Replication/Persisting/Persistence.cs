@@ -34,7 +34,7 @@ public sealed class Persistence
         (_quorum, _groups, _returns) = (quorum, groups, returns);
         _snapshot = new(context, _registrations, definitions, contents, _origins, returns.Held, groups.Store, quorum);
         _recovery = new(context, _registrations, definitions, contents, stream, groups.Store, quorum, returns);
-        Salvage = new(context, _registrations, definitions, contents, _origins, quorum, _recovery);
+        Salvage = new(context, _registrations, definitions, contents, _origins, quorum, returns.Held, _recovery);
     }
 
     /// <summary>The repair of a damaged folder.</summary>

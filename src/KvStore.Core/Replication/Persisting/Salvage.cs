@@ -1,4 +1,5 @@
 using KvStore.Core.Log.Reading;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Persisting;
 
@@ -15,6 +16,7 @@ public sealed class Salvage
     private readonly Contents _contents;
     private readonly Origins _origins;
     private readonly Quorum _quorum;
+    private readonly HeldReturns _returns;
     private readonly ReplicaRecovery _recovery;
     private FolderSurvey _survey = null!;
     private Pass? _pass;
@@ -26,10 +28,11 @@ public sealed class Salvage
         Contents contents,
         Origins origins,
         Quorum quorum,
+        HeldReturns returns,
         ReplicaRecovery recovery)
     {
         (_context, _registrations, _definitions, _contents) = (context, registrations, definitions, contents);
-        (_origins, _quorum, _recovery) = (origins, quorum, recovery);
+        (_origins, _quorum, _returns, _recovery) = (origins, quorum, returns, recovery);
     }
 
     /// <summary>The possible loss that an operator is asked to accept; null for none.</summary>
@@ -45,8 +48,8 @@ public sealed class Salvage
     /// <summary>True once an operator has accepted that loss.</summary>
     public bool IsAccepted => _quorum.Electorate.IsLossAccepted;
 
-    /// <summary>True once this replica has a peer's users, and so can tell who may accept it.</summary>
-    public bool KnowsUsers { get; set; }
+    /// <summary>True if some intact records were neither merged nor set aside.</summary>
+    public bool HasLeftovers { get => field || !IsPossible || !IsMerged || _survey.HasBrokenReturn; set; }
 
     /// <summary>True while the replica waits for a <see cref="Step"/>.</summary>
     public bool IsDue => _context.Stage.Salvage is { IsDue: true, IsMerged: false };
@@ -58,7 +61,7 @@ public sealed class Salvage
     /// Whether the records can be merged. The peers have kept no tombstones for a replica that was forgotten. The
     /// founder of a database has no peers.
     /// </summary>
-    public bool IsPossible =>
+    private bool IsPossible =>
         IsSameReplica || _context.Registry.Entries.All(entry => entry.ReplicaId == _context.Identity.ReplicaId);
 
     private bool IsSameReplica =>
@@ -71,7 +74,7 @@ public sealed class Salvage
     public void LearnUsers(DefinitionSet theirs)
     {
         _definitions.Merge(theirs);
-        KnowsUsers = true;
+        _definitions.IsConfirmed = true;
     }
 
     /// <summary>Takes back the protocol and the users, which are needed before the decision.</summary>
@@ -80,6 +83,7 @@ public sealed class Salvage
     {
         ArgumentNullException.ThrowIfNull(survey);
         _survey = survey;
+        _definitions.IsDamaged = true;
         if (survey.RequiredProtocol > _context.Settings.NewestProtocol)
             throw _context.StoredProtocol.Outdated("The data folder needs", survey.RequiredProtocol);
         _context.StoredProtocol.Require(survey.RequiredProtocol);
@@ -105,6 +109,8 @@ public sealed class Salvage
         if (_survey.Promised > _quorum.Tail.Promised)
             Keep(new PromiseItem(_survey.Promised));
         _quorum.Electorate.Forget();
+        foreach (var found in _survey.Returns.Values)
+            Restore(found);
         _context.Stage.Salvage = new(_survey.Origins.Keys);
     }
 
@@ -123,6 +129,13 @@ public sealed class Salvage
         pending.IsMerged = !IsPossible || _pass.Reader.Step(byteBudget, _pass);
         if (!IsPossible || !pending.IsMerged)
             return;
+        // A value that has expired at the donor counts as missing only after its renewal, which is a later record.
+        if (!_pass.IsSecond && _contents.Keyspace.Missing.Now > 0)
+        {
+            Close();
+            (_pass, pending.IsMerged) = (new(this, pending, open()) { IsSecond = true }, false);
+            return;
+        }
         _definitions.Merge(_survey.Definitions);
         // A tail after unreadable commits would refuse the entries that take their numbers.
         if (_survey.Tail is { Entry: var entry } tail && entry.Origin == _registrations.CommitOrigin
@@ -141,12 +154,31 @@ public sealed class Salvage
     /// <summary>Closes the file that is being merged.</summary>
     public void Close() => _pass?.Reader.Dispose();
 
+    // An unreadable record may have ended the return, and a second merge would bring deleted keys back.
+    private void Restore(HeldReturn found)
+    {
+        if (_returns.Find(found.Item.Id) is { } held)
+        {
+            if (found.Item.Phase > held.Item.Phase)
+                Keep(found.Item);
+        }
+        else if (found.Pages.Count > 0)
+        {
+            found.Item = found.Item with { Phase = ReturnPhase.Saving, Obstacle = MergeObstacle.UnknownCutoff };
+            _returns.Add(found);
+        }
+    }
+
     private void Merge(LogItem item, bool isAfterGap)
     {
         switch (item)
         {
             case MutationsItem { Message: var message }:
-                if (_origins.Of(message.Origin) is { IsClosed: false } held && !held.Holds(message.First, message.Last))
+                if (_origins.Of(message.Origin).Holds(message.First, message.Last))
+                    break;
+                if (_origins.Of(message.Origin).IsClosed)
+                    HasLeftovers = true;
+                else
                     Keep(item);
                 break;
             case EntriesItem entries:
@@ -154,7 +186,7 @@ public sealed class Salvage
                 break;
             // These describe all data before them, so they are false after a gap.
             case CoveredItem or BeyondItem when !isAfterGap && IsSameReplica:
-            case FlushVersionItem:
+            case FlushVersionItem or RenewalsItem:
                 Keep(item);
                 break;
             default:
@@ -178,6 +210,30 @@ public sealed class Salvage
             Keep(new EntriesItem(news.Count, news.Take()));
     }
 
+    private void RestoreMissing(LogItem item)
+    {
+        if (item is EntriesItem entries)
+            RestoreMissing(new SingleRecords(entries.Records.Span, IncarnationId.None));
+        if (item is not MutationsItem { Message: var message })
+            return;
+        RestoreMissing(new SingleRecords(message.Records.Span, message.Origin));
+        // A patch may have lacked its document in the first pass.
+        Merge(item, isAfterGap: true);
+    }
+
+    private void RestoreMissing(SingleRecords records)
+    {
+        var values = new RecordBuffer();
+        foreach (var record in records)
+        {
+            if (record.Kind == RecordKind.Value && _contents.Keyspace.TryGet(record.Key, out var entry)
+                && entry.Kind == EntryKind.Missing && entry.Version == record.Version)
+                values.Add(record, IncarnationId.None);
+        }
+        if (values.Count > 0)
+            Keep(new EntriesItem(values.Count, values.Take()));
+    }
+
     private void Keep(LogItem item)
     {
         _recovery.Restore(item);
@@ -192,9 +248,15 @@ public sealed class Salvage
 
         public SalvageReader Reader => reader;
 
+        public bool IsSecond { get; init; }
+
         public override void Apply(LogItem item)
         {
-            if (++_items > salvage._survey.VoidItems)
+            if (++_items <= salvage._survey.VoidItems)
+                return;
+            if (IsSecond)
+                salvage.RestoreMissing(item);
+            else
                 salvage.Merge(item, isAfterGap: reader.Gaps > 0);
         }
     }

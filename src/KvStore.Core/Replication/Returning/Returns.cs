@@ -224,6 +224,8 @@ public sealed class Returns
             _context.StoredProtocol.Written.Required < ProtocolVersion.LastingFaults ? MergeObstacle.OldProtocol
             : isFlushed ? MergeObstacle.Flush
             : !unreplicated.AreExact ? MergeObstacle.UnknownCutoff
+            // The records after the damage may have deleted some of them.
+            : _context.Stage.Salvage is not null ? MergeObstacle.UnknownCutoff
             : MergeObstacle.None;
         var id = _context.Identity.ReplicaId;
         Held.Add(new(new(id, pages.Count, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle), pages));

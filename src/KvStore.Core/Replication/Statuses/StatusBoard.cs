@@ -26,7 +26,8 @@ internal sealed class StatusBoard(
 
     /// <summary>The replica with most is the first to serve. One with a merge ahead lets the others go first.</summary>
     /// <remarks>A damaged one counts as incomplete but not as empty, so no empty peer founds a database.</remarks>
-    public long Entries => context.Stage.NeedsDonor ? Math.Max(1, contents.Keyspace.Count)
+    public long Entries => context.Stage is { NeedsDonor: true } or { IsComplete: false, Salvage.Origins.Count: > 0 }
+        ? Math.Max(1, contents.Keyspace.Count)
         : context.Stage is { IsComplete: true, HasUnmergedWrites: true } ? 0 : contents.Keyspace.Count;
 
     public void SendIfDue()
