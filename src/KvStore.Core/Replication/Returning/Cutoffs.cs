@@ -18,13 +18,13 @@ internal sealed class Cutoffs
     /// <param name="theirs">The majority's vector.</param>
     /// <param name="registry">The majority's registry.</param>
     /// <param name="backlog">Gives the clock of a number, which the mark of a closed origin lacks.</param>
-    /// <param name="watermark">Every registered replica had all writes up to this clock.</param>
+    /// <param name="watermark">Every replica that this one knew had all writes up to it.</param>
     public Cutoffs(
         IEnumerable<KeyValuePair<IncarnationId, OriginProgress>> own,
         VersionVector theirs,
         ReplicaRegistry registry,
         Backlog backlog,
-        ulong watermark)
+        Watermark watermark)
     {
         foreach (var (origin, progress) in own)
         {
@@ -38,12 +38,15 @@ internal sealed class Cutoffs
                 !mark.IsClosed ? mark.Clock : mark.Number == 0 ? 0 : ClockOf(backlog, origin, mark.Number),
                 progress.Applied == mark.Number ? progress.Clock : null,
             ];
+            // An old copy collects without the replicas that it never knew. Its deletions are gone, so it cannot merge.
+            var isShared = watermark.Collected[origin].Number <= mark.Number;
             var least = progress.Beyond.Where(range => range.Last <= mark.Number).Select(static range => range.Clock)
-                .Append(progress.Applied <= mark.Number ? progress.Clock : 0).Append(watermark).Max();
+                .Append(progress.Applied <= mark.Number ? progress.Clock : 0)
+                .Append(isShared ? watermark.Clock : 0).Max();
             _origins[origin] = (
                 new(mark.Number, Math.Max(least, exact.Max() ?? 0)),
                 new(progress.Applied, progress.Clock),
-                IsExact: exact.Max() is not null);
+                IsExact: isShared && exact.Max() is not null);
         }
     }
 

@@ -207,7 +207,7 @@ public sealed class Returns
             holders.Select(static peer => peer.Vector).Aggregate(VersionVector.Max),
             registry,
             _stream.Backlog,
-            _context.Watermark.Clock);
+            _context.Watermark);
     }
 
     private void Hold(Cutoffs cutoffs)

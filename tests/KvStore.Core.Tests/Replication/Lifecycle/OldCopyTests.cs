@@ -55,6 +55,34 @@ public sealed class OldCopyTests
         cluster.CheckIdentical();
     }
 
+    [Fact]
+    public void A_forgotten_copy_sets_aside_the_writes_below_a_watermark_that_only_it_has()
+    {
+        using var cluster = CollectionTests.Started(1, new() { ForgetAfterMs = 10_000 }, durable: true);
+        var first = cluster.Replicas[0];
+        cluster.Write(first, "old", 1);
+        var folder = cluster.Written(first).ToList();
+        Replica[] majority = [cluster.Start("n2"), cluster.Start("n3")];
+        cluster.Run(10_000);
+        cluster.Kill(first);
+        cluster.RestoreCopy(first.Incarnation, folder);
+        cluster.Run(20_000);
+        majority[0].Status.Counters.ForgottenByVote.ShouldBe(1);
+        var copy = cluster.StartAgain(first.Incarnation);
+        cluster.Turn(copy, static r => r.MemberUp(r.Member));
+        cluster.Run(5_000);
+        cluster.Turn(copy, static r => ReplicaCluster.Set(r, "weak", "v"));
+        cluster.Turn(copy, static r => r.Writes.Delete("old:0"u8));
+        cluster.Run(5_000);
+        copy.Status.CollectedClock.ShouldBeGreaterThan(0UL);
+
+        cluster.Join(copy);
+        cluster.Run(10_000);
+
+        cluster.SetAside(copy).ShouldHaveSingleItem().Keys.ShouldBe(["weak"]);
+        cluster.CheckIdentical();
+    }
+
     private static Replica[] StartApart(ReplicaCluster cluster, IncarnationId stopped)
     {
         var copy = cluster.StartAgain(stopped);
