@@ -139,7 +139,7 @@ internal sealed class SimulatedOperator(
     {
         var kept = cluster.Running.FirstOrDefault(
             static m => m.Process!.Replica is { Ready: true, Administration.Rival.IsPreferred: false });
-        // Only once: a node that the other side has forgotten refuses, and says to keep that side.
+        // Only once: a node may refuse, and say to keep the other side.
         if (cluster.Operator.Favourite is { IsRunning: true, Process.Replica.Administration.Rival: not null } favourite)
             (kept, cluster.Operator.Favourite) = (favourite, null);
         if (kept is null)

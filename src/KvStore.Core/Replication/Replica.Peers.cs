@@ -95,6 +95,10 @@ public sealed partial class Replica
 
     private void Repair(PeerMessage message)
     {
+        if (message is DigestRequest { Partition: DigestRequest.Root } digests)
+            _life.Divergences.Terms.OnSessionRequest(digests.Replica);
+        else if (message is TransferRequest { Cursor: 0 } transfer)
+            _life.Divergences.Terms.OnSessionRequest(transfer.Replica);
         var completed = _repairs.Receive(message);
         if (_repairs.Receiver.TakeNewSource() is { } source)
         {

@@ -13,11 +13,12 @@ internal sealed class Disputes(
     /// <inheritdoc cref="Administration.Rival"/>
     public RivalDatabase? Rival => OtherGeneration() ?? OtherHistory();
 
-    // An operator has already decided against a peer that is forgotten without a vote.
+    // An operator has decided against a peer that is forgotten without a vote, but across a fork that may be mutual.
     private IEnumerable<Peer> Diverged => peers.All.Where(p => p.Divergence is { IsKept: false } divergence
         && divergence.Own == context.Identity.ReplicaId
         && peers.IsReachable(p)
-        && peers.Registry.Find(p.ReplicaId) is not { Forgotten: true, IsForgottenByVote: false });
+        && (peers.Registry.Find(p.ReplicaId) is not { Forgotten: true, IsForgottenByVote: false }
+            || CanDropRegistry(p)));
 
     /// <summary>Holds this replica back while it is on the smaller side of diverged histories.</summary>
     public void Check() => context.Stage.IsDisputed = OtherHistory() is { IsPreferred: true };
@@ -28,7 +29,7 @@ internal sealed class Disputes(
         var (rival, diverged) = (generations.FindRival(), Diverged.ToList());
         if (!context.Stage.IsServing && diverged.Count == 0)
             return "This node is still loading; try again when it is ready.";
-        if (diverged.Find(MayHaveForgottenSelf) is { } unaware)
+        if (diverged.Find(p => !CanDropRegistry(p) && MayHaveForgottenSelf(p)) is { } unaware)
             return $"'{unaware.Name}' may have forgotten this node. If this error lasts, run kv keep there, "
                 + "and restore the file that this node then sets aside.";
         // Only such a peer itself knows whether it has lost data, or just reports late.
@@ -47,7 +48,11 @@ internal sealed class Disputes(
         return null;
     }
 
-    // Registries merge in the end, and a forgetting is final. A peer withholds a registry that has forgotten this one.
+    // Otherwise the registries merge in the end, and a forgetting is final.
+    private static bool CanDropRegistry(Peer peer) =>
+        peer is { Divergence.IsFork: true, Protocol.Newest: >= ProtocolVersion.PeerHealth };
+
+    // A peer withholds a registry that has forgotten this one.
     private bool MayHaveForgottenSelf(Peer peer) =>
         peer.Status?.Registry != peers.Registry.Hash
         && (peer.Divergence!.Registry is { } theirs && theirs.Hash == peer.Status?.Registry

@@ -21,12 +21,19 @@ internal sealed class Divergences(
     // The notices that came before their senders' statuses, or during recovery.
     private readonly List<ForkNotice> _notices = [];
 
+    // The peer to which this replica last yielded.
+    private IncarnationId _keeper;
+
+    public TermExchange Terms { get; } = new(context, peers, origins, board);
+
     /// <inheritdoc cref="Administration.Forks"/>
     public IReadOnlyList<CommitFork> Forks { get; private set; } = [];
 
     private bool HasHistory => context.Stage.IsComplete && !context.Stage.IsRecovering;
 
-    private bool HasFork => peers.All.Any(p => p.Divergence is { IsFork: true } fork && fork.Own == Self);
+    private IEnumerable<Peer> Forked => peers.All.Where(p => p.Divergence is { IsFork: true } fork && fork.Own == Self);
+
+    private bool HasFork => Forked.Any();
 
     private ReplicaId Self => context.Identity.ReplicaId;
 
@@ -44,7 +51,7 @@ internal sealed class Divergences(
     /// <summary>Judges a peer's status. If the peer has diverged, answers it and returns true.</summary>
     public bool Rejects(Peer peer, ReplicaStatus status)
     {
-        SendHistory(peer, status);
+        Terms.OnStatus(peer, status);
         Judge(peer);
         if (peer.Divergence is not { } divergence)
             return false;
@@ -84,6 +91,7 @@ internal sealed class Divergences(
         if (peers.Find(history.Replica) is not { } peer || peers.Registry.DivergesFrom(peer.Generation))
             return;
         peer.TermStarts = history.Starts;
+        (peer.AreTermsCurrent, peer.TermsComparedBy) = (true, ReplicaId.None);
         Judge(peer);
     }
 
@@ -114,17 +122,35 @@ internal sealed class Divergences(
 
     private void YieldTo(Peer kept, Divergence divergence)
     {
-        // Once this replica is forgotten, it would take those that loaded from it for strangers, unless it knows them.
-        var registry = peers.Registry.Merge(divergence.Registry ?? ReplicaRegistry.Empty);
-        if (registry.Find(kept.ReplicaId) is not { Forgotten: false }
-            || (divergence is { IsFork: true, Registry: null } && kept.Status?.Registry != registry.Hash))
+        if (!TryAdoptRegistry(kept, divergence))
             return;
-        peers.Registrations.Set(registry);
+        _keeper = kept.Replica;
         registrar.TryRebuild(
             divergence.IsFork ? DiscardCause.Forked : DiscardCause.Outdated,
             new() { IsChosen = true },
             $"its data had diverged from that of '{kept.Name}', which an operator has kept");
     }
+
+    private bool TryAdoptRegistry(Peer kept, Divergence divergence)
+    {
+        // A forgetting is final, so a merge would discard the kept side too.
+        if (divergence.Registry is { } theirs && IsContested(theirs))
+        {
+            peers.Registrations.Replace(theirs);
+            return true;
+        }
+        // Once this replica is forgotten, it would take those that loaded from it for strangers, unless it knows them.
+        var registry = peers.Registry.Merge(divergence.Registry ?? ReplicaRegistry.Empty);
+        if (registry.Find(kept.ReplicaId) is not { Forgotten: false }
+            || (divergence is { IsFork: true, Registry: null } && kept.Status?.Registry != registry.Hash))
+            return false;
+        peers.Registrations.Set(registry);
+        return true;
+    }
+
+    // Whether this side has forgotten a replica across the fork that the other registry still counts.
+    private bool IsContested(ReplicaRegistry other) =>
+        Forked.Any(p => peers.IsForgotten(p) && other.Find(p.ReplicaId) is { Forgotten: false });
 
     private void Notify(Peer peer)
     {
@@ -142,35 +168,33 @@ internal sealed class Divergences(
             context.Outbox.SendAtOnce(peer.Replica, new ForkNotice(Self, peer.ReplicaId, number));
     }
 
-    // It must precede the registry, after which the peer takes this history's commits.
-    private void SendHistory(Peer peer, ReplicaStatus status)
-    {
-        if ((peer.Health.IsHeard && status.Registry == peers.Registry.Hash)
-            || !HasHistory
-            || context.ActiveProtocol < ProtocolVersion.PeerHealth
-            || status.Applied[CommitOrigin].Number == 0
-            || origins.Find(CommitOrigin) is not { } commits)
-            return;
-        if (!peer.Health.IsHeard)
-            board.SendTo(peer.Replica);
-        context.Outbox.SendAtOnce(peer.Replica, new TermHistory(context.Identity.Incarnation, [.. commits.Terms.All]));
-    }
-
     // A replica that hears that the voters forgot it keeps none of its commits.
     private bool MayHearRegistry(Peer peer) =>
         peer.Divergence is not { IsFork: true, IsKept: false } || !IsOutvoted(peer.ReplicaId, peers.Registry);
 
     private bool MayMerge(RegistryUpdate update)
     {
+        // The rest of the side that this replica has left may not have yielded yet.
+        if (!context.Stage.IsComplete && peers.Find(_keeper) is { Ready: true, Health.IsHeard: true } keeper
+            && update.Registry.Find(keeper.ReplicaId) is { Forgotten: true })
+            return false;
         if (peers.Find(update.Replica) is not { } peer)
-            return !update.Registry.Current.Any(entry => IsOutvoted(entry.ReplicaId, peers.Registry));
+            return !Terms.Awaits(null) && !update.Registry.Current.Any(e => IsOutvoted(e.ReplicaId, peers.Registry));
         Judge(peer);
         Notify(peer);
+        if (update.Registry.Hash != peers.Registry.Hash)
+            Terms.Send(peer);
         var self = update.Registry.Find(Self);
         if (peer.Divergence is not { IsFork: true } fork || peers.Registry.DivergesFrom(update.Registry.Generation))
-            return self is not { IsForgottenByVote: true } || !HasFork;
+        {
+            return !Terms.Awaits(peer)
+                && (self is not { IsForgottenByVote: true } || !HasFork)
+                && (peers.Registry.Find(peer.ReplicaId) is { Forgotten: false } || !IsContested(update.Registry));
+        }
         // The other side's voters would enlarge this side's majority, so only an operator's decision crosses.
         peer.Divergence = fork with { Registry = update.Registry };
+        if (fork.IsKept || IsContested(update.Registry))
+            return false;
         return self is { Forgotten: true, IsForgottenByVote: false };
     }
 
@@ -225,10 +249,10 @@ internal sealed class Divergences(
         if (origins.Find(CommitOrigin) is not { } commits
             || peer.Status?.Applied[CommitOrigin] is not { Number: > 0 } last)
             return;
-        // The last commits count too, because a sync session brings no starts of terms.
+        // The last commits count too, because the starts may be lost or too old.
         var own = commits.Terms.All.Append(commits.Mark);
-        var starts = peer.TermStarts;
-        peer.TermStarts = [];
+        var starts = peer.TermsComparedBy == Self ? [] : peer.TermStarts;
+        peer.TermsComparedBy = Self;
         if (FindLater(own, starts.Append(last)) is > 0 and var number)
         {
             Report(peer.ReplicaId, peer.Name, number);

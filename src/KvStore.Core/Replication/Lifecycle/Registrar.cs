@@ -210,8 +210,7 @@ internal sealed class Registrar(
                 $"more than {ReplicaRegistry.MaxEntries} replicas came and were forgotten while it was away");
         // What the sender does not know yet it gets at once, and not with its next status.
         if (peers.Registry.Hash != update.Registry.Hash)
-            context.Outbox.SendAtOnce(
-                update.Replica, new RegistryUpdate(context.Identity.Incarnation, peers.Registry));
+            SendTo(update.Replica);
         return context.NextStatusMs <= 0;
     }
 
@@ -222,8 +221,14 @@ internal sealed class Registrar(
         if (peers.Registry.Find(theirs.ReplicaId) is { IsForgottenByVote: true })
             status.SendTo(theirs.Replica);
         if (theirs.Registry != peers.Registry.Hash && peers.Registry.Entries.Count > 0)
-            context.Outbox.SendAtOnce(
-                theirs.Replica, new RegistryUpdate(context.Identity.Incarnation, peers.Registry));
+            SendTo(theirs.Replica);
+    }
+
+    // The rest of the log may replace the registry that recovery has read so far.
+    private void SendTo(IncarnationId peer)
+    {
+        if (!context.Stage.IsRecovering)
+            context.Outbox.SendAtOnce(peer, new RegistryUpdate(context.Identity.Incarnation, peers.Registry));
     }
 
     // It returns to the generation that it left only if no other is served: else it would load and leave in a loop.

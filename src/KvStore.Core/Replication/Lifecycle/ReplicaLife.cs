@@ -96,6 +96,7 @@ internal sealed class ReplicaLife(
     /// <summary>A completed session of anti-entropy may let this replica serve or vote.</summary>
     public void OnCompleted(SyncSession session)
     {
+        Divergences.Terms.OnCompleted(session);
         quorum.Electorate.OnCompleted(session);
         Bootstrap.BecomeReady();
         repairs.Receiver.InviteIfMore(session);

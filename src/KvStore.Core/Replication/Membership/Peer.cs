@@ -88,8 +88,14 @@ internal sealed class Peer(IncarnationId replica, string member, HealthTracker h
     /// <summary>Set while its data and this replica's are of one database, but cannot be merged.</summary>
     public Divergence? Divergence { get; set; }
 
-    /// <summary>Its <see cref="TermHistory"/>, until that has been compared.</summary>
+    /// <summary>Its last <see cref="TermHistory"/>.</summary>
     public OriginMark[] TermStarts { get; set; } = [];
+
+    /// <summary>Whether those came after its last silence.</summary>
+    public bool AreTermsCurrent { get; set; }
+
+    /// <summary>This replica's identity when it compared them; none until then.</summary>
+    public ReplicaId TermsComparedBy { get; set; }
 
     /// <summary>Its last status.</summary>
     public ReplicaStatus? Status { get; private set; }

@@ -22,6 +22,9 @@ internal sealed class Registrations(ReplicaContext context)
     private readonly Dictionary<ReplicaId, ReplicaReport> _reports = [];
     private readonly Dictionary<ReplicaId, ReplicaReport> _relayed = [];
 
+    // The last registry that recovery has read was empty, so the next one replaces all before it.
+    private bool _wasDropped;
+
     public ReplicaRegistry Registry { get => context.Registry; private set => context.Registry = value; }
 
     public Vouching Vouching => field ??= new(context, this);
@@ -156,12 +159,20 @@ internal sealed class Registrations(ReplicaContext context)
         return true;
     }
 
+    /// <summary>Drops the registry for another. An empty one in the log keeps recovery from merging the two.</summary>
+    public void Replace(ReplicaRegistry registry)
+    {
+        Set(ReplicaRegistry.Empty);
+        Set(registry);
+    }
+
     /// <summary>
     /// Takes back what an earlier process knew: of two generations the later is the one to which it went over.
     /// </summary>
     public void Restore(ReplicaRegistry registry)
     {
-        Registry = Registry.DivergesFrom(registry.Generation) ? registry : Registry.Merge(registry);
+        Registry = _wasDropped || Registry.DivergesFrom(registry.Generation) ? registry : Registry.Merge(registry);
+        _wasDropped = registry.Generation == 0;
         ChangedMs = context.ElapsedMs;
     }
 

@@ -14,6 +14,9 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
     private VersionVector? _snapshotPosition;
     private int _gapsBeforePosition;
 
+    // An empty registry in the log means that the next one replaces all before it.
+    private bool _wasDropped;
+
     /// <summary>The last identity that is readable.</summary>
     public ReplicaId ReplicaId { get; private set; } = folder;
 
@@ -86,7 +89,10 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
     public void Follow(ReplicaRegistry later)
     {
         ArgumentNullException.ThrowIfNull(later);
-        Registry = Registry.DivergesFrom(later.Generation) ? later : Registry.Merge(later);
+        Registry = (_wasDropped && later.Generation != 0) || Registry.DivergesFrom(later.Generation)
+            ? later
+            : Registry.Merge(later);
+        _wasDropped = later.Generation == 0;
     }
 
     /// <inheritdoc/>

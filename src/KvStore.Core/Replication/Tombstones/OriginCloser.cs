@@ -17,6 +17,9 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
 
     private long _nextMs;
 
+    // The commit that was announced at the last check, but that no replica had reported.
+    private long _unreported;
+
     /// <summary>
     /// Origins that are gone, and of which this replica has not found yet that all there is of them is here: collection
     /// waits for them.
@@ -53,6 +56,7 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
         if (registrations.AgreedReports(orRelayed: true) is not { } reports
             || !reports.TrueForAll(r => mine.CoversCollected(r.Status.Collected)))
             return;
+        DropUnreportedCommits(reports);
         var closed = new List<KeyValuePair<IncarnationId, OriginMark>>();
         foreach (var origin in KnownOrigins(reports))
         {
@@ -105,6 +109,20 @@ internal sealed class OriginCloser(ReplicaContext context, Registrations registr
         && origins.AppliedOf(origin) == 0
         && !origins.HoldsBeyond(origin)
         && reports.TrueForAll(r => r.Status.Applied[origin].Number == 0 && !r.Status.Open.Contains(origin));
+
+    // A position from across a fork names commits that this history lacks, and their origin is never closed.
+    private void DropUnreportedCommits(List<ReplicaReport> reports)
+    {
+        var origin = registrations.CommitOrigin;
+        var before = _unreported;
+        _unreported = 0;
+        if (origins.Find(origin) is not { HasGap: true } commits
+            || reports.Exists(r => r.Status.Applied[origin].Number > commits.Applied))
+            return;
+        _unreported = commits.Known;
+        if (_unreported == before)
+            commits.ForgetAnnounced();
+    }
 
     private bool HoldsAll(IncarnationId origin, List<ReplicaReport> reports, IncarnationId donor)
     {

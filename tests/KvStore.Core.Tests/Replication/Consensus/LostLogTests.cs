@@ -67,7 +67,6 @@ public sealed class LostLogTests
         Start(stage, 1);
         stage.Heal(10_000);
 
-        stage.N1.Administration.KeepGeneration().ShouldNotBeNull().ShouldContain("may have forgotten this node");
         ShouldAskAndSetAside(stage);
     }
 
@@ -83,10 +82,14 @@ public sealed class LostLogTests
         ShouldAskAndSetAside(stage);
     }
 
-    [Fact]
-    public void An_operator_can_keep_the_commits_of_the_single_intact_voter()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(30_000)]
+    public void An_operator_can_keep_the_commits_of_the_single_intact_voter(int forgetAfterMs)
     {
-        using var stage = AfterFork(Settings, writes: 1);
+        using var stage = AfterFork(Settings with { ForgetAfterMs = forgetAfterMs }, writes: 1);
+        stage.Cluster.Run(forgetAfterMs * 4 / 3);
+        stage.N2.Status.Counters.ForgottenByVote.ShouldBe(Math.Sign(forgetAfterMs));
         Start(stage, 1);
 
         stage.Cluster.Turn(stage.N1, static r => r.Administration.KeepGeneration().ShouldBeNull());

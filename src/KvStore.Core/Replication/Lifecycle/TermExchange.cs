@@ -1,0 +1,69 @@
+namespace KvStore.Core.Replication.Lifecycle;
+
+/// <summary>
+/// Exchanges the starts of terms, by which <see cref="Divergences"/> finds forks. They precede a registry, after which
+/// the peer takes this history's commits, and a sync session, which brings commits without their numbers.
+/// </summary>
+internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins origins, StatusBoard board)
+{
+    private IncarnationId CommitOrigin => peers.Registrations.CommitOrigin;
+
+    // Null while this replica has nothing to compare.
+    private OriginProgress? Commits =>
+        context is { Stage: { IsComplete: true, IsRecovering: false }, ActiveProtocol: >= ProtocolVersion.PeerHealth }
+        && origins.Find(CommitOrigin) is { Applied: > 0 } commits
+            ? commits
+            : null;
+
+    /// <summary>Call it before the status counts as a sign of life.</summary>
+    public void OnStatus(Peer peer, ReplicaStatus status)
+    {
+        if (WasApart(peer))
+            peer.AreTermsCurrent = false;
+        if (!peer.Health.IsHeard && Commits is not null)
+            board.SendTo(peer.Replica);
+        if (!peer.Health.IsHeard || status.Registry != peers.Registry.Hash)
+            Send(peer);
+    }
+
+    public void OnSessionRequest(IncarnationId receiver)
+    {
+        if (peers.Find(receiver) is { } peer
+            && Commits?.Terms.All.LastOrDefault().Number > peer.Vector[CommitOrigin].Number)
+            Send(peer);
+    }
+
+    /// <summary>Adopts and logs the donor's starts that a completed session has covered.</summary>
+    public void OnCompleted(SyncSession session)
+    {
+        if (peers.Find(session.Donor) is not { } donor || origins.Find(CommitOrigin) is not { } commits)
+            return;
+        var last = session.Vector![CommitOrigin].Number;
+        foreach (var (number, clock) in donor.TermStarts.Where(s => s.Number > session.OwnCommit && s.Number <= last))
+        {
+            commits.Terms.Add(number, clock);
+            context.Outbox.Persist(new BeyondItem(CommitOrigin, number, number, clock));
+        }
+    }
+
+    /// <summary>Whether a sender may be on a fork that only its next status and terms can show.</summary>
+    public bool Awaits(Peer? peer)
+    {
+        if (Commits is not { } commits)
+            return false;
+        if (peer?.Status is not { } status || WasApart(peer))
+            return true;
+        return !peer.AreTermsCurrent
+            && status is { Complete: true, Protocol.Active: >= ProtocolVersion.PeerHealth }
+            && status.Applied[CommitOrigin] is { Number: > 0 } last
+            && last != commits.Mark;
+    }
+
+    public void Send(Peer peer)
+    {
+        if (Commits?.Terms.All is { } starts)
+            context.Outbox.SendAtOnce(peer.Replica, new TermHistory(context.Identity.Incarnation, [.. starts]));
+    }
+
+    private bool WasApart(Peer peer) => peer.Health.StatusAgeMs >= context.Times.TimeoutMs;
+}
