@@ -188,6 +188,7 @@ internal sealed class Divergences(
         if (peer.Divergence is not { IsFork: true } fork || peers.Registry.DivergesFrom(update.Registry.Generation))
         {
             return !Terms.Awaits(peer)
+                && !MayBridge(peer, update.Registry)
                 && (self is not { IsForgottenByVote: true } || !HasFork)
                 && (peers.Registry.Find(peer.ReplicaId) is { Forgotten: false } || !IsContested(update.Registry));
         }
@@ -197,6 +198,26 @@ internal sealed class Divergences(
             return false;
         return self is { Forgotten: true, IsForgottenByVote: false };
     }
+
+    // A loading replica has no history of its own, so it belongs to its donor's side.
+    private bool MayBridge(Peer sender, ReplicaRegistry theirs)
+    {
+        if (context.Stage.IsComplete)
+        {
+            return !sender.Complete && FindServing(theirs.Find(sender.ReplicaId)?.Donor) is { } source
+                && (source.Divergence is { IsFork: true }
+                    || (!peers.Registry.IsCurrent(source.Replica) && Terms.Awaits(source)));
+        }
+        if (FindServing(peers.Registrations.Donor) is not { } donor || donor == sender)
+            return false;
+        var (own, other) = (CommitsOf(donor), CommitsOf(sender));
+        return Terms.AreDue(sender, own[^1]) || FindLater(own, other) > 0 || FindLater(other, own) > 0;
+    }
+
+    private Peer? FindServing(ReplicaId? replica) =>
+        peers.All.FirstOrDefault(p => p.ReplicaId == replica && p is { Ready: true, Health.IsHeard: true });
+
+    private OriginMark[] CommitsOf(Peer peer) => [.. peer.TermStarts, peer.Status?.Applied[CommitOrigin] ?? default];
 
     private static bool IsOutvoted(ReplicaId replica, ReplicaRegistry registry) =>
         registry.Find(replica) is { IsForgottenByVote: true };

@@ -44,19 +44,25 @@ internal sealed class TermExchange(ReplicaContext context, Peers peers, Origins 
             commits.Terms.Add(number, clock);
             context.Outbox.Persist(new BeyondItem(CommitOrigin, number, number, clock));
         }
+        // Peers that already have its registry believe its first complete status.
+        if (!context.Stage.IsComplete && last > 0 && context.ActiveProtocol >= ProtocolVersion.PeerHealth)
+            context.Outbox.BroadcastAtOnce(new TermHistory(context.Identity.Incarnation, [.. commits.Terms.All]));
     }
 
     /// <summary>Whether a sender may be on a fork that only its next status and terms can show.</summary>
-    public bool Awaits(Peer? peer)
+    public bool Awaits(Peer? peer) => Commits is { } commits && AreDue(peer, commits.Mark);
+
+    /// <summary>The same for a history that ends with a given commit.</summary>
+    public bool AreDue(Peer? peer, OriginMark own)
     {
-        if (Commits is not { } commits)
+        if (own.Number == 0)
             return false;
         if (peer?.Status is not { } status || WasApart(peer))
             return true;
         return !peer.AreTermsCurrent
             && status is { Complete: true, Protocol.Active: >= ProtocolVersion.PeerHealth }
             && status.Applied[CommitOrigin] is { Number: > 0 } last
-            && last != commits.Mark;
+            && last != own;
     }
 
     public void Send(Peer peer)

@@ -59,9 +59,7 @@ internal sealed class ForkStage : IDisposable
 
     public void Dispose() => _stage.Dispose();
 
-    private bool IsLeft(IncarnationId id) => Array.Exists(Left, r => r.Incarnation == id);
-
-    private void Connect(IReadOnlyList<Replica> replicas)
+    public void Connect(IReadOnlyList<Replica> replicas)
     {
         foreach (var (index, one) in replicas.Index())
         {
@@ -71,6 +69,8 @@ internal sealed class ForkStage : IDisposable
         foreach (var replica in replicas)
             Cluster.Turn(replica, static r => r.MemberUp(r.Member));
     }
+
+    private bool IsLeft(IncarnationId id) => Array.Exists(Left, r => r.Incarnation == id);
 
     private Replica Commit(Replica at, string value, int writes, string joinerName, int forgetAfterMs)
     {

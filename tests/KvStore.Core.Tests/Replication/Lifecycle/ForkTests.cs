@@ -35,6 +35,25 @@ public sealed class ForkTests
         ReplicaCluster.Get(stage.Left[0], "k").ShouldBe("left");
     }
 
+    [Fact]
+    public void A_loading_replica_carries_no_registry_across_a_fork()
+    {
+        using var stage = new ForkStage();
+        var isApart = stage.Cluster.Loses;
+        stage.Cluster.Loses = (from, to, message) => message is TransferChunk || isApart(from, to, message);
+        stage.Connect([.. stage.Right, stage.Cluster.StartUnseen("n6")]);
+        stage.Cluster.Run(1_000);
+
+        stage.Meet(static (_, _, message) => message is TransferChunk);
+
+        stage.Left[0].Status.Registry.Find(stage.Right[1].Status.ReplicaId).ShouldBeNull();
+        stage.Right[0].Status.Registry.Find(stage.Left[1].Status.ReplicaId).ShouldBeNull();
+        stage.Keep(stage.Left[0]);
+        stage.Cluster.Run(1_000);
+        stage.Meet();
+        stage.ShouldSettleOn("left");
+    }
+
     [Theory]
     [InlineData("left")]
     [InlineData("right")]
