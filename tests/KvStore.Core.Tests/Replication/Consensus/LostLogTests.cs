@@ -77,6 +77,9 @@ public sealed class LostLogTests
         Start(stage, 1);
 
         stage.Cluster.Run(40_000);
+        // Any later change of the registry is broadcast like this.
+        var update = new RegistryUpdate(stage.N2.Incarnation, stage.N2.Status.Registry);
+        stage.Cluster.Turn(stage.N1, r => r.Receive(update));
 
         stage.N2.Status.Counters.ForgottenByVote.ShouldBe(1);
         ShouldAskAndSetAside(stage);
