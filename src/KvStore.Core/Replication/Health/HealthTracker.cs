@@ -59,7 +59,11 @@ public sealed class HealthTracker
     /// <summary>The number of other voters that make a majority with this replica.</summary>
     internal int Needed { get; private set; } = 1;
 
-    internal bool IsProbing => _context.Stage.IsServing && _context.ActiveProtocol >= ProtocolVersion.LastingFaults;
+    internal bool IsProbing => _context.ActiveProtocol >= ProtocolVersion.LastingFaults
+        && (_context.Stage.IsServing || (_context.Stage.State is LifecycleState.CatchingUp && ProbesEarly));
+
+    // So a replica knows a sick leader by the time that it has caught up.
+    private bool ProbesEarly => _context.ActiveProtocol >= ProtocolVersion.PeerHealth;
 
     private IncarnationId Self => _context.Identity.Incarnation;
 
@@ -98,7 +102,8 @@ public sealed class HealthTracker
         var node = Track(status.Replica, status.Member, status.Name);
         node.OnStatus(status, status.Ready && isOfThisDatabase);
         node.OnSignOfLife(isBusy: false);
-        Probe(node, status.Ready && isOfThisDatabase, status.Protocol);
+        Probe(node, isOfThisDatabase && (status.Ready || (status.Complete && ProbesEarly)), status.Ready,
+            status.Protocol);
     }
 
     /// <summary>Takes in the heartbeat of a member.</summary>
@@ -107,7 +112,7 @@ public sealed class HealthTracker
         var node = Track(heartbeat.Replica, heartbeat.Member, heartbeat.Name);
         node.OnSignOfLife(isBusy: false);
         if (heartbeat.Group != _context.Settings.Group.Name)
-            Probe(node, heartbeat.Is(NodeTraits.Serving), heartbeat.Protocol);
+            Probe(node, heartbeat.Is(NodeTraits.Serving) && _context.Stage.IsServing, serves: true, heartbeat.Protocol);
     }
 
     internal void Receive(PeerMessage message)
@@ -120,7 +125,7 @@ public sealed class HealthTracker
             case DiskReport disk:
                 _nodes.GetValueOrDefault(disk.Replica)?.OnReport(disk);
                 break;
-            case ReachReport report when report.Receiver == Self && Of(report.Replica) is { Trips: { } trips } node:
+            case ReachReport report when report.Receiver == Self && Of(report.Replica) is { Exchange: { } trips } node:
                 var hadEcho = trips.EchoMs != 0;
                 node.OnReport(report);
                 if (!hadEcho && trips.EchoMs != 0)
@@ -161,7 +166,7 @@ public sealed class HealthTracker
         foreach (var (id, node) in _nodes)
         {
             if (!IsProbing)
-                node.Probe(isOn: false);
+                node.Probe(isOn: false, serves: false);
             node.Judge(_context.TickMs, Own, usualMs, Disks.IsMoving);
             if (node.Member is null && node.SilentMs > _context.Times.ProbationMs)
                 _nodes.Remove(id);
@@ -179,7 +184,7 @@ public sealed class HealthTracker
         _sent = (reach, voters, isDue ? _context.ElapsedMs : _sent.AtMs);
         foreach (var node in All)
         {
-            var hasNews = node.IsInGroup && (hasChanged || node.Lags != node.Trips?.ToldLags);
+            var hasNews = node.IsInGroup && (hasChanged || node.Lags != node.Exchange?.ToldLags);
             // Long enough to tell a node that it is not heard.
             if ((isDue || hasNews) && node.SilentMs < _context.Times.PatienceMs)
                 Send(node);
@@ -211,18 +216,18 @@ public sealed class HealthTracker
         return node;
     }
 
-    private void Probe(PeerHealth node, bool serves, ProtocolReport protocol)
+    private void Probe(PeerHealth node, bool answers, bool serves, ProtocolReport protocol)
     {
         var isNew = node.Trips is null;
-        node.Probe(serves && IsProbing && protocol.Active >= ProtocolVersion.LastingFaults
-            && protocol.Cluster == _context.Protocol().Cluster);
+        node.Probe(answers && IsProbing && protocol.Active >= ProtocolVersion.LastingFaults
+            && protocol.Cluster == _context.Protocol().Cluster, serves);
         if (isNew)
             Send(node);
     }
 
     private void Send(PeerHealth node)
     {
-        if (node.Trips is { } trips && IsProbing)
+        if (node.Exchange is { } trips && IsProbing)
             _context.Outbox.SendWithoutData(
                 node.Node, trips.Next(_sent.Reach, _sent.Voters, new(node.Lags, IsBusy, _backlogMs, CeilingBytes)));
     }

@@ -21,6 +21,7 @@ public sealed class PeerHealth
     private (DiskReport Report, long AtMs)? _disk;
     private int _busySignals;
     private bool _isDeaf;
+    private bool _serves;
     private bool _hasStopped;
 
     internal PeerHealth(ReplicaContext context, IncarnationId node) =>
@@ -83,8 +84,11 @@ public sealed class PeerHealth
     /// <summary>True if its last status offered to lead this database.</summary>
     internal bool IsEligible { get; private set; }
 
-    /// <summary>Null unless both nodes serve, with protocol 16 or later.</summary>
-    internal RoundTrips? Trips { get; private set; }
+    /// <summary>The exchange of reports; null while either node has no keyspace, and before protocol 16.</summary>
+    internal RoundTrips? Exchange { get; private set; }
+
+    /// <summary>That exchange if the node serves. One that catches up is answered, but not judged.</summary>
+    internal RoundTrips? Trips => _serves ? Exchange : null;
 
     /// <summary>Its recent report on its disk; null if it has sent none, as while all disks are quick.</summary>
     internal DiskReport? Disk => IsWithin(_disk?.AtMs, Times.TimeoutMs) ? _disk?.Report : null;
@@ -124,7 +128,7 @@ public sealed class PeerHealth
         (_heardMs, _hasStopped) = (_context.RunningMs, _hasStopped && isBusy);
         _contactMs = _isDeaf ? _contactMs : _heardMs;
         if (isBusy)
-            Trips?.Excuse();
+            Exchange?.Excuse();
         if (_busySignals >= HealthTracker.SignalsOfLongTurn)
             OnLongTurn();
     }
@@ -149,14 +153,14 @@ public sealed class PeerHealth
             else if (gapMs > Times.PauseMs && !IsBusy)
                 Charge(ref _slowMs, gapMs);
         }
-        Trips?.Receive(report);
+        Exchange?.Receive(report);
     }
 
     /// <summary>Starts or ends the round trips. Without them, only its disk can make a node lag.</summary>
-    internal void Probe(bool isOn)
+    internal void Probe(bool isOn, bool serves)
     {
-        Trips = isOn ? Trips ?? new(_context, Node) : null;
-        if (!isOn)
+        (Exchange, _serves) = (isOn ? Exchange ?? new(_context, Node) : null, serves);
+        if (Trips is null)
             Forgive();
     }
 

@@ -45,7 +45,7 @@ internal sealed class Bootstrap(
             return;
         // The minority that serves may be the sick part. The rest of its writes then arrive as after a partition.
         // A repair needs all of them first, and so does a merge, which could overwrite them.
-        if (_quorum.IsMajorityHeldUp && _target is not null
+        if (_target is var (chosen, _) && _quorum.IsMajorityHeldUpBy(chosen)
             && context.Stage is { NeedsDonor: false, HasUnmergedWrites: false })
             BecomeReady();
         if (context.Stage.IsServing || receiver.SyncSession is not null)

@@ -15,8 +15,9 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
     private long? _majoritySinceMs;
     private long? _majorityLoadsSinceMs;
 
-    /// <summary>True once a majority with complete copies has been catching up for the leader timeout.</summary>
-    public bool IsMajorityHeldUp => context.ElapsedMs - _majorityLoadsSinceMs >= context.Times.TimeoutMs;
+    /// <summary>True if a majority with complete copies awaits a lagging donor, or any for the timeout.</summary>
+    public bool IsMajorityHeldUpBy(Peer donor) =>
+        context.ElapsedMs - _majorityLoadsSinceMs >= (donor.Health.Lags ? 0 : context.Times.TimeoutMs);
 
     /// <summary>Whether a majority has waited long enough for this many better replicas to serve first.</summary>
     public bool HasWaitedFor(int better) =>
