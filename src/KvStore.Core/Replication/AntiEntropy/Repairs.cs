@@ -15,7 +15,7 @@ internal sealed class Repairs
     {
         _donor = new(context, peers.Registrations, peers, contents, stream.Origins, stream);
         Receiver = new(context, peers, contents, stream, new(context, contents, stream));
-        Scheduler = new(context, peers.Registrations, peers, contents, Receiver);
+        Scheduler = new(context, peers.Registrations, peers, contents, stream.Origins, Receiver);
     }
 
     public SyncReceiver Receiver { get; }

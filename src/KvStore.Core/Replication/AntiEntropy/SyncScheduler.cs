@@ -7,7 +7,8 @@ namespace KvStore.Core.Replication.AntiEntropy;
 /// When to have a session, and with which peer: the most urgent reason first, then the peer that has waited longest.
 /// </summary>
 internal sealed class SyncScheduler(
-    ReplicaContext context, Registrations registrations, Peers peers, Contents contents, SyncReceiver receiver)
+    ReplicaContext context, Registrations registrations, Peers peers, Contents contents, Origins origins,
+    SyncReceiver receiver)
 {
     private ulong _intervals;
     private long _nextIntervalMs;
@@ -135,6 +136,7 @@ internal sealed class SyncScheduler(
         var due = peers.Serving()
             .Where(
                 p => p.DueSync != SyncSessionReason.None
+                    && (p.DueSync >= SyncSessionReason.Gap || !AwaitsBackfill(p))
                     && p.Health.IsHeard
                     && p.RetryMs <= context.ElapsedMs
                     && registrations.IsAgreed(p.Replica))
@@ -155,6 +157,10 @@ internal sealed class SyncScheduler(
         if (due is not null && receiver.SyncSession is null)
             receiver.Start(due, due.DueSync);
     }
+
+    // A session would show a dead process's last transactions entry by entry. If no backlog has them, it is a gap.
+    private bool AwaitsBackfill(Peer peer) => peer.Vector.Any(theirs => registrations.IsGone(theirs.Key)
+        && theirs.Value.Number > origins.AppliedOf(theirs.Key) && origins.Find(theirs.Key) is not { IsClosed: true });
 
     private Peer? NextServing() =>
         peers.Serving().OrderBy(static p => p.LastSyncSession).ThenBy(static p => p.Replica).FirstOrDefault();

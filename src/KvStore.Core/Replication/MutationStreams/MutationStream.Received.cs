@@ -137,7 +137,11 @@ internal sealed partial class MutationStream
         if (!isWhole)
             return;
         NoteTerm(message, progress);
-        _backlog.Add(message);
+        // A merge must reach the peers whole, and these records are in the reader's buffer.
+        if (context.Stage.HasUnmergedWrites)
+            _backlog.AddAnySize(message with { Records = message.Records.ToArray() });
+        else
+            _backlog.Add(message);
     }
 
     /// <summary>A session is complete: this keyspace dominates what the donor held.</summary>

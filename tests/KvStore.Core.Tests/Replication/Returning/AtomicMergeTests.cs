@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Tests.Replication.Forgetting;
 
 namespace KvStore.Core.Tests.Replication.Returning;
@@ -37,6 +38,27 @@ public sealed class AtomicMergeTests
         stage.Cluster.Join(stage.Cluster.StartAgain(stage.Nodes[2].Incarnation));
 
         StatesOfMerge(stage).ShouldEndWith("40 1 40, 40 40 40, 0 40 40");
+    }
+
+    [Theory]
+    [InlineData(16_000_000)]
+    [InlineData(1_000_000)]
+    public void A_merge_that_was_logged_but_not_sent_arrives_whole_after_a_restart(int backlogBytes)
+    {
+        using var stage = new AbsenceStage(with: s => s with { BacklogBytes = backlogBytes });
+        Diverge(stage);
+        var returning = stage.Nodes[2];
+        stage.Cluster.Loses = (from, _, message) =>
+            from == returning.Incarnation && message is Mutations or DigestReply or BackfillEnd;
+        stage.StepUntil(() => returning.Returns.Held.Last?.Phase >= ReturnPhase.Saving);
+        stage.Cluster.Run(500);
+        stage.Cluster.Kill(returning);
+
+        var untilMs = stage.Cluster.NowMs + 2_000;
+        stage.Cluster.Loses = (_, _, message) => message is BackfillRequest && stage.Cluster.NowMs < untilMs;
+        stage.Cluster.Join(stage.Cluster.StartAgain(returning.Incarnation));
+
+        StatesOfMerge(stage).ShouldBe("40 1 0, 0 40 40");
     }
 
     private static void Diverge(AbsenceStage stage)
