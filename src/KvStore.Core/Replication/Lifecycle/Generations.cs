@@ -10,6 +10,10 @@ internal sealed class Generations(
     // In memory only: a choice that is lost before it takes effect is asked for again.
     private (ulong Kept, ulong Replaced) _choice;
 
+    // Its damaged files may have the last copy of this generation, unless it has given that up.
+    private bool IsRepairing =>
+        context.Stage.NeedsDonor && peers.Registry.Find(context.Identity.ReplicaId) is { Forgotten: false };
+
     public GenerationStanding Standing
     {
         get
@@ -52,7 +56,7 @@ internal sealed class Generations(
         registrar.LeaveGeneration(
             context.Stage.IsComplete
                 ? DivergentHistory.Against(Standing, claim.Standing)
-                : new() { IsAccidental = !peers.Serving().Any() && !context.Stage.NeedsDonor },
+                : new() { IsAccidental = !peers.Serving().Any() && !IsRepairing },
             $"'{peer.Name}' serves a separately founded database that takes precedence");
     }
 
