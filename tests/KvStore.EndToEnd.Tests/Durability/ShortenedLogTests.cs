@@ -83,7 +83,7 @@ public sealed class ShortenedLogTests
     [Theory]
     [InlineData(10)]
     [InlineData(400)]
-    public async Task The_history_that_an_older_copy_has_lost_is_reported_and_set_aside(int increments)
+    public async Task The_history_that_an_older_copy_has_lost_stays_until_an_operator_chooses(int increments)
     {
         await using var cluster = await StartAsync();
         var folder = LogFiles.Of(cluster.Nodes[1]).Folder;
@@ -98,6 +98,10 @@ public sealed class ShortenedLogTests
         var first = await cluster.RestartAsync(cluster.Nodes[0]);
 
         await UntilLoggedAsync(first, "histories have diverged");
+        (await first.InfoAsync())["discards"].ShouldBe("0");
+        (await KvAsync(first, exitCode: 1, "doctor"))
+            .ShouldContain($"kv keep --at 127.0.0.1:{cluster.Nodes[1].GatewayPort}");
+        await KvAsync(cluster.Nodes[1], exitCode: 0, "keep", "--yes");
         await UntilCounterIsAsync(first, 100 + increments);
         var info = await first.InfoAsync();
         info["diverged_history_nodes"].ShouldBe("n1");
