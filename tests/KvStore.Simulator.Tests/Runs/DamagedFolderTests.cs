@@ -16,7 +16,9 @@ public sealed partial class DamagedFolderTests
     [InlineData(true, false)]
     [InlineData(true, true)]
     [InlineData(false, false)]
-    public void The_peer_and_the_intact_records_together_have_all_keys(bool inSnapshot, bool isInterrupted)
+    [InlineData(true, false, 600)]
+    public void The_peer_and_the_intact_records_together_have_all_keys(
+        bool inSnapshot, bool isInterrupted, int delayMs = 0)
     {
         using var stage = new FaultyDiskStage(2);
         var (n1, n2) = (stage.Cluster.Machines[0], stage.Cluster.Machines[1]);
@@ -29,11 +31,14 @@ public sealed partial class DamagedFolderTests
         stage.Ask(n1, "SET new 1", "DEL deleted");
         Damage(stage, n1, "unreadable");
 
+        // A slow load gives the peer time to close the old process's origin.
+        stage.Cluster.Network.DelayAt[n1.Name] = TimeSpan.FromMilliseconds(delayMs);
         // The merge must not be on disk yet when the power fails.
         SetLatency(n1, seconds: 0.3);
         Start(stage, 0, n2, n1);
         for (var i = 0; i < 1_000 && n1.Process!.Replica?.Persistence.Salvage.IsMerged != true; i++)
             stage.Run(seconds: 0.02);
+        stage.Cluster.Network.DelayAt.Clear();
         if (isInterrupted)
         {
             stage.Cluster.Kill(n1);
