@@ -28,7 +28,7 @@ internal static class HelpText
           status             show the membership status of the node at --at
           members            list the members' addresses
           remove NAME        retire a running node for good, without losing a write or the majority; scripts pass --yes
-          leave NODE         ask a member to leave gracefully; its process exits
+          leave NODE         ask a member to leave; its process exits, but it keeps its vote
           down NODE          remove a dead member
           down-unreachable   remove all unreachable members that are out of contact; a majority only with --force
           join ADDR          make the node at --at join the cluster of ADDR
@@ -79,8 +79,8 @@ internal static class HelpText
           replicas                         list the registered replicas and their lag
           voters [add NODE | remove NODE | replace OLD NEW]
                                            list or change the nodes that count towards quorums
-          forget NODE [--yes]              stop keeping tombstones for a replica that is gone for good; asks first
-          keep [--yes]                     if the cluster has two databases, keep the one at --at; asks first
+          forget NODE [--yes]              give up a lost node's vote, and the writes that only it had; asks first
+          keep [--yes]                     keep the data at --at, where kv doctor asks for a choice; asks first
           conflicts [COUNT]                list the latest writes that lost to a concurrent write (default: 10)
           shards [pin PREFIX | unpin PREFIX]
                                            list the groups with their slots, keys, memory, leader, nodes and pins
