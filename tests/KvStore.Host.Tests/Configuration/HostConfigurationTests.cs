@@ -100,7 +100,7 @@ public sealed class HostConfigurationTests : IDisposable
         settings.Durability!.Folder.ShouldBe($"./data/{name}");
         settings.Replica.LeastVoters.ShouldBe(3);
         settings.Replica.WaitsForSeeds.ShouldBeTrue();
-        var replica = settings.Replica with { Name = "node", LeastVoters = 1, WaitsForSeeds = false };
+        var replica = settings.Replica with { Name = "node", LeastVoters = 1, SeededVoters = 1, WaitsForSeeds = false };
         (settings with { Gateway = null, Durability = settings.Durability with { Folder = "./data/node" }, Replica = replica })
             .ShouldBe(new NodeSettings { Gateway = null }, "kvstore.conf shows the defaults");
     }

@@ -53,7 +53,8 @@ public sealed class MutantFileTests
         {
             var names = story.Test.Split('.');
             var file = Path.Combine([Mutant.Root, "tests", string.Join('.', names[..3]), .. names[3..^1]]) + ".cs";
-            File.ReadAllText(file).ShouldContain($" {names[^1]}(", Case.Sensitive, file);
+            var parts = Directory.GetFiles(Path.GetDirectoryName(file)!, $"{names[^2]}.*.cs").Append(file);
+            string.Concat(parts.Select(File.ReadAllText)).ShouldContain($" {names[^1]}(", Case.Sensitive, file);
         }
     }
 
