@@ -52,6 +52,9 @@ internal sealed class Generations(
             || !peers.Registry.DivergesFrom(peer.Generation))
             return;
         peer.Standing = claim.Standing;
+        // With accepted damage it looks empty until its intact records are merged, which needs no donor.
+        if (context.Stage is { Salvage.Origins.Count: > 0, NeedsDonor: false })
+            return;
         // A replica that is still loading has no say: it follows its donors for as long as it has any.
         registrar.LeaveGeneration(
             context.Stage.IsComplete

@@ -44,6 +44,10 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
     {
         if (!context.Settings.MayFoundDatabase && !context.Stage.IsComplete && !groups.IsNewGroup)
             return NoCompleteCopy;
+        // A second database exists already, and the intact records must be merged to be compared with it.
+        if (context.Stage is { IsComplete: false, Salvage: not null }
+            && peers.All.Any(p => p.Ready && registrations.Registry.DivergesFrom(p.Generation)))
+            return null;
         if (!groups.IsNewGroup && context.Stage is { IsComplete: false, OutsideCopy: { } address })
             return $"it is waiting for {address}, which has the data; if that node is lost, restart this one";
         if (!groups.IsNewGroup && context.Stage is { IsComplete: false, SeedObstacle: { } obstacle })
