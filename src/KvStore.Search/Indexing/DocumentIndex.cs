@@ -1,5 +1,6 @@
 using KvStore.Search.Indexing.Storage;
 using KvStore.Search.Model;
+using KvStore.Search.Vectors;
 
 namespace KvStore.Search.Indexing;
 
@@ -23,6 +24,19 @@ internal sealed class DocumentIndex(IndexSchema schema)
     public long Bytes { get; private set; }
 
     public long VectorBytes { get; private set; }
+
+    /// <summary>The index of each vector field, in the schema's order.</summary>
+    public IEnumerable<VectorIndex> Vectors => _corpus.Vectors;
+
+    /// <summary>
+    /// Appends the new fields of a schema that begins with the current ones. It runs alone. A document has no value in
+    /// them, and does not count as missing them, until it is applied again.
+    /// </summary>
+    public void Extend(IndexSchema extended)
+    {
+        _corpus.Extend(extended);
+        (Bytes, VectorBytes) = _corpus.CountBytes();
+    }
 
     /// <summary>Adds or replaces each document, or removes it if it has no fields.</summary>
     public void Apply(ReadOnlySpan<Document> documents)
@@ -49,6 +63,16 @@ internal sealed class DocumentIndex(IndexSchema schema)
     public Hits Select(Selection selection, Func<string, bool>? isVisible, Budget budget) =>
         new Selector(_corpus, selection, isVisible, budget)
             .Run((Statistics?.Count > Count ? Statistics : this)._corpus);
+
+    /// <summary>
+    /// Up to <paramref name="count"/> matches in the order of their ids, from the id <paramref name="from"/> on.
+    /// <c>Next</c> is where the next page begins, which may be empty, or null at the end. The selection's offset and
+    /// limit are ignored, and it must have no KNN clause.
+    /// </summary>
+    public (List<Hit> Hits, int? Next) Page(
+        Selection selection, int from, int count, Func<string, bool>? isVisible, Budget budget) =>
+        new Selector(_corpus, selection, isVisible, budget)
+            .Page((Statistics?.Count > Count ? Statistics : this)._corpus, from, count);
 
     /// <summary>The distinct tags of the visible documents, in order.</summary>
     public List<string> TagValues(Field field, Func<string, bool>? isVisible, Budget budget)

@@ -31,6 +31,20 @@ internal sealed class Selector(Corpus corpus, Selection selection, Func<string, 
         return top.ToHits();
     }
 
+    public (List<Hit> Hits, int? Next) Page(Corpus statistics, int from, int count)
+    {
+        var planner = new Planner(corpus, statistics, budget);
+        var clause = planner.Plan(selection.Query);
+        List<Hit> hits = [];
+        for (; from < corpus.Rows.End && hits.Count < count; from++)
+        {
+            if (corpus.Rows[from] is { } row && ScoreIfVisible(clause, row) is { } score)
+                hits.Add(ToHit(row, score, planner.Distances?.GetValueOrDefault(from, double.NaN) ?? double.NaN));
+        }
+
+        return (hits, from < corpus.Rows.End ? from : null);
+    }
+
     private bool IsSelective(Clause clause) => clause.Estimate <= corpus.Rows.End / RowsPerCandidate;
 
     // Part of the work is counted in advance, so that a small budget fails at once.

@@ -14,26 +14,24 @@ internal sealed class Corpus
     /// <summary>A smaller vocabulary stays in the processor's cache.</summary>
     private const int MaxCachedTerms = 1_000;
 
-    private readonly Field[] _fields;
-    private readonly FieldValues[] _noValues;
+    private Field[] _fields = [];
+    private FieldValues[] _noValues = [];
 
     // By ordinal, and null for fields of other types.
-    private readonly TermIndex?[] _tags;
-    private readonly Postings?[] _numbers;
-    private readonly VectorIndex?[] _vectors;
+    private TermIndex?[] _tags = [];
+    private Postings?[] _numbers = [];
+    private VectorIndex?[] _vectors = [];
 
     private long _rowBytes;
 
     public Corpus(IndexSchema schema)
     {
         Language = schema.Language;
-        _fields = [.. schema.Fields];
-        _noValues = new FieldValues[_fields.Length];
-        Text = new(schema, Array.FindAll(_fields, f => f.Type == FieldType.Text));
-        _tags = Array.ConvertAll(_fields, f => f.Type == FieldType.Tag ? new TermIndex(schema, [f]) : null);
-        _numbers = Array.ConvertAll(_fields, f => f.Type is FieldType.Numeric or FieldType.Geo ? new Postings() : null);
-        _vectors = Array.ConvertAll(_fields, f => f.Vector is null ? null : VectorIndex.Create(f.Vector));
+        Text = new(schema, []);
+        Extend(schema);
     }
+
+    public IEnumerable<VectorIndex> Vectors => _vectors.OfType<VectorIndex>();
 
     public string Language { get; }
 
@@ -52,6 +50,24 @@ internal sealed class Corpus
     public Postings NumbersOf(Field field) => _numbers[field.Ordinal]!;
 
     public VectorIndex VectorsOf(Field field) => _vectors[field.Ordinal]!;
+
+    public void Extend(IndexSchema schema)
+    {
+        Field[] added = [.. schema.Fields.Skip(_fields.Length)];
+        _fields = [.. schema.Fields];
+        _noValues = new FieldValues[_fields.Length];
+        Text.Fields = Array.FindAll(_fields, f => f.Type == FieldType.Text);
+        _tags = [.. _tags, .. added.Select(f => f.Type == FieldType.Tag ? new TermIndex(schema, [f]) : null)];
+        _numbers =
+            [.. _numbers, .. added.Select(f => f.Type is FieldType.Numeric or FieldType.Geo ? new Postings() : null)];
+        _vectors = [.. _vectors, .. added.Select(f => f.Vector is null ? null : VectorIndex.Create(f.Vector))];
+        _rowBytes = 0;
+        for (var id = 0; id < Rows.End; id++)
+        {
+            Rows[id]?.Extend(_fields.Length);
+            _rowBytes += Rows[id]?.Bytes ?? 0;
+        }
+    }
 
     public (long All, long Vectors) CountBytes()
     {

@@ -15,7 +15,7 @@ internal sealed class Row(int id, string key, int fields) : Named(id, key)
     /// <summary>Marks a single value, which is kept in its cell so that updating it allocates nothing.</summary>
     private static readonly byte[] Inline = new byte[1];
 
-    private readonly Cell[] _cells = new Cell[fields];
+    private Cell[] _cells = new Cell[fields];
 
     public string Key => Name;
 
@@ -39,6 +39,8 @@ internal sealed class Row(int id, string key, int fields) : Named(id, key)
             return bytes;
         }
     }
+
+    public void Extend(int count) => Array.Resize(ref _cells, count);
 
     public void PrefetchCells() => CpuCache.Load(_cells);
 

@@ -25,7 +25,9 @@ internal sealed class TermIndex(IndexSchema schema, Field[] fields)
     private readonly List<string> _tags = [];
 
     public Vocabulary Vocabulary { get; } =
-        new(fields.Any(f => f is { Type: FieldType.Text, IsStemmed: true }) ? schema.Language : null);
+        new(fields is [{ Type: FieldType.Tag }] ? null : schema.Language);
+
+    public Field[] Fields { get; set; } = fields;
 
     public long Bytes => Vocabulary.Bytes;
 
@@ -35,7 +37,7 @@ internal sealed class TermIndex(IndexSchema schema, Field[] fields)
     public long Update(Row row, FieldValues[] values)
     {
         long length = 0;
-        foreach (var field in fields)
+        foreach (var field in Fields)
         {
             var (texts, start) = (values[field.Ordinal].Texts, _after.Count);
             if (field is { IsIndexed: true, Type: FieldType.Tag })
