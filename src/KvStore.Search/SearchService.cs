@@ -25,6 +25,7 @@ public sealed class SearchService : ISearch, IDisposable
     private readonly QueryRuns _runs;
     private readonly Cursors _cursors;
     private long _mapChanges;
+    private bool _mayExceedLimit;
     private (long TurnMs, double SpentMs) _blocking;
 
     /// <summary>Creates the service. Its owner calls <see cref="Tick"/> and <see cref="RunTurn"/>.</summary>
@@ -121,10 +122,11 @@ public sealed class SearchService : ISearch, IDisposable
         // Queries come between two batches, or a steady load of writes would starve them.
         _indexes.Collect();
         _runs.Resume();
-        if (_indexes.Advance() || _indexes.HasWork)
+        var hasAdvanced = _indexes.Advance();
+        // An index grows after the write that caused it, or with no write at all.
+        _mayExceedLimit = (_indexes.Report() || _mayExceedLimit) && _parts.EvictSlice();
+        if (hasAdvanced || _indexes.HasWork)
             _runs.Host.RequestTurn();
-        _parts.Views.Replica.Window.Indexes.Report(_indexes.BacklogBytes);
-        _parts.Views.Replica.Data.Writes.CountDerived(Figures.Bytes, _indexes.SourceBytes);
     }
 
     /// <summary>Ends the queries, so that their jobs stop.</summary>
@@ -157,7 +159,8 @@ public sealed class SearchService : ISearch, IDisposable
     private QueryRun Start(long began, ref readonly CommandContext context)
     {
         var (index, mapChanges) = (_indexes.Find(Encoding.Latin1.GetString(context[1])), _mapChanges);
-        var query = Parse(index.Schema, context.Arguments, in context);
+        var schema = index.Schema;
+        var query = Parse(schema, context.Arguments, in context);
         var mayWait = !context.IsNested && context.MayRunInSlices;
         if (_blocking.TurnMs != context.Replica.ElapsedMs)
             _blocking = (context.Replica.ElapsedMs, 0);
@@ -167,13 +170,16 @@ public sealed class SearchService : ISearch, IDisposable
         {
             MayWait = mayWait,
             Output = (context.Reply.Format, context.Limits.MaxReplyBytes),
-            IsOutdated = () => index.IsRetired || _mapChanges != mapChanges,
+            IsOutdated = () => index.IsRetired || !ReferenceEquals(index.Schema, schema) || _mapChanges != mapChanges,
         };
         var isCommitted = context.Replica.Scope is { HasUncommittedWrites: false, IsDrafting: false };
-        var view = new IndexView(index, run, Visibility.Of(in context), isCommitted);
+        var view = new IndexView(index, run, Visibility.Of(in context), isCommitted)
+        {
+            NeededFields = (index.IsBuilding ? query.NeededFields : null) ?? schema.Fields.Count,
+        };
         run.Start(query.Run(view, isPart: !context.Session.ExpectedRegion.IsEmpty));
         _blocking.SpentMs += mayWait ? 0 : run.ElapsedMs;
-        if (!run.IsOver && index.HasWork)
+        if (!run.IsOver && _indexes.HasWork)
             _runs.Host.RequestTurn();
         return run;
     }

@@ -13,7 +13,7 @@ internal sealed class ClientPause(TimeProvider time)
     private long _until;
     private bool _isForWrites;
 
-    private bool IsOver => _until == 0 || time.GetTimestamp() >= _until;
+    public bool IsOver => _until == 0 || time.GetTimestamp() >= _until;
 
     private long MsLeft => (long)time.GetElapsedTime(time.GetTimestamp(), _until).TotalMilliseconds;
 

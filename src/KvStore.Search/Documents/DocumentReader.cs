@@ -2,6 +2,8 @@ using System.Text;
 using KvStore.Commands.Values;
 using KvStore.Commands.Values.Json;
 using KvStore.Commands.Views;
+using KvStore.Core.Memory;
+using KvStore.Core.Storage;
 using KvStore.Search.Expressions;
 using KvStore.Search.Model;
 
@@ -19,6 +21,8 @@ internal sealed class DocumentReader
     private readonly FieldReader[] _fields;
     private readonly ValuePath? _score;
     private readonly Func<bool>? _passesFilter;
+    private readonly HashSet<byte[]>.AlternateLookup<ReadOnlySpan<byte>> _paths =
+        new HashSet<byte[]>(BytesComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
 
     /// <summary>Prepares the schema's paths and filter.</summary>
     /// <exception cref="SearchException">One of them is invalid.</exception>
@@ -29,6 +33,27 @@ internal sealed class DocumentReader
         _fields = [.. schema.Fields.Select(field => new FieldReader(field, PathOf(field.Path, field.Name), _stored))];
         _score = schema.ScoreField is { } score ? PathOf(score, "SCORE_FIELD") : null;
         _passesFilter = schema.Filter is { } filter ? Prepare(Expression.Parse(filter)) : null;
+    }
+
+    public IReadOnlyList<byte[]> Prefixes => _prefixes;
+
+    public KeyType Type => _schema.IsJson ? KeyType.Json : KeyType.Hash;
+
+    /// <summary>Whether an attribute, the filter or the score depends on a field of a hash.</summary>
+    public bool ReadsField(ReadOnlySpan<byte> field) => _schema.IsJson || _paths.Contains(field);
+
+    /// <summary>Whether a key of the index's type exists, and until when at least, without reading a value.</summary>
+    public bool Exists(IKeyspace keyspace, string key, Budget budget, out long changesAtMs)
+    {
+        try
+        {
+            return _stored.Open(keyspace, key, budget);
+        }
+        finally
+        {
+            changesAtMs = _stored.ChangesAtMs;
+            _stored.Close();
+        }
     }
 
     /// <summary>Whether a key has one of the index's prefixes.</summary>
@@ -73,9 +98,14 @@ internal sealed class DocumentReader
     private Document Omitted(string key, string? failure) =>
         new(key, Fields: null) { Failure = failure, ChangesAtMs = _stored.ChangesAtMs };
 
-    private ValuePath PathOf(string text, string name) => new ValuePath(_schema, text) is { IsInvalid: false } path
-        ? path
-        : throw new SearchException($"Invalid JSONPath '{text}' in attribute '{name}' in index '{_schema.Name}'");
+    private ValuePath PathOf(string text, string name)
+    {
+        var path = new ValuePath(_schema, text);
+        if (path.IsInvalid)
+            throw new SearchException($"Invalid JSONPath '{text}' in attribute '{name}' in index '{_schema.Name}'");
+        _paths.Set.Add(path.Bytes);
+        return path;
+    }
 
     private Func<bool> Prepare(Expression filter)
     {

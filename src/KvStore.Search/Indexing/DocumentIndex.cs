@@ -38,6 +38,8 @@ internal sealed class DocumentIndex(IndexSchema schema)
         (Bytes, VectorBytes) = _corpus.CountBytes();
     }
 
+    public bool Contains(string key) => _corpus.Rows.Find(key) is not null;
+
     /// <summary>Adds or replaces each document, or removes it if it has no fields.</summary>
     public void Apply(ReadOnlySpan<Document> documents)
     {

@@ -2,106 +2,148 @@ using KvStore.Commands.Views;
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Search.Documents;
+using KvStore.Search.Indexing;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Live;
 
 /// <summary>
-/// Finds the keys that an index must read: those that existed before it, those that have changed, and those that have
-/// expired. Used on the store's turn.
+/// The keys that an index must read. Those that have changed or expired have a queue of their own, so that they do not
+/// wait behind those that a scan finds. Used on the store's turn.
 /// </summary>
-internal sealed class Backlog(DocumentReader reader, KeyType type, ReplicaData data, IKeyspace keyspace)
+internal sealed class Backlog(DocumentReader reader, ReplicaData data, IKeyspace keyspace, Action wake)
 {
-    /// <summary>A few hundred microseconds of scanning.</summary>
-    private const int KeysPerStep = 2048;
+    /// <summary>A millisecond or two of reading.</summary>
+    private const int StepsPerBatch = 100_000;
 
     private readonly ExpiringKeys _expiring = new();
+    private ChangedKeys? _scanned;
 
-    // Null once the scan has ended.
-    private ulong? _cursor = 0;
-    private long _scanned;
-
-    // The position of the last key that a step has found.
-    private long _found;
+    public DocumentReader Reader { get; set; } = reader;
 
     public ChangedKeys Changed { get; } = new();
 
-    /// <summary>The position of the last key that the scan has found; null until it has ended.</summary>
-    public long? ScannedUpTo { get; private set; }
+    /// <summary>The scan of the existing keys; null once all that it found are read.</summary>
+    public KeyScan? RunningScan { get; private set; }
 
-    /// <summary>About how many keys the scan has yet to pass.</summary>
-    public long Unscanned => _cursor is null ? 0 : Math.Max(1, keyspace.Count - _scanned);
+    /// <summary>About how many keys the scan has yet to pass, or has found and are not read.</summary>
+    public long Unscanned => (_scanned?.Count ?? 0)
+        + (RunningScan is { HasEnded: false } scan ? Math.Max(1, keyspace.Count - scan.Passed) : 0);
+
+    /// <summary>True if a batch would read scanned keys, or complete the scan.</summary>
+    public bool HasScanned => _scanned?.Count > 0 || RunningScan is { HasEnded: true };
 
     public long Bytes => Changed.Bytes + _expiring.Bytes;
 
-    /// <summary>True if a step is due. It waits for the keys of the last one to be read, which bounds them.</summary>
-    public bool NeedsStep => !IsComplete(data.NowMs) && Changed.Added - Changed.Count >= _found - KeysPerStep;
+    public void Wake() => wake();
 
-    /// <summary>Whether <see cref="Changed"/> has had every key that a query at some time depends on.</summary>
-    public bool IsComplete(long atMs) => _cursor is null && !_expiring.HasDue(Math.Min(atMs, data.NowMs));
+    /// <summary>Whether a document that expired by some time is missing from <see cref="Changed"/>.</summary>
+    public bool HasExpired(long atMs = long.MaxValue) => _expiring.HasDue(Math.Min(atMs, data.NowMs));
 
-    /// <summary>Finds more keys. A transaction must not call it, since the keys that it deleted may return.</summary>
-    public void Step()
+    public void AddExpired()
     {
-        var before = Changed.Added;
-        // A share of the backlog, or the scan would crawl behind a steady load of writes.
-        var count = Math.Clamp(Changed.Count, KeysPerStep, 16 * KeysPerStep);
-        if (_cursor is { } cursor)
-        {
-            var visitor = new Visitor(reader, type, Changed);
-            _cursor = Scan(cursor, count, ref visitor);
-            _scanned += visitor.Visited;
-            ScannedUpTo = _cursor is null ? Changed.Added : null;
-        }
-
-        for (; count > 0 && _expiring.HasDue(data.NowMs); count--)
+        for (var left = KeyScan.KeysPerStep; left > 0 && HasExpired(); left--)
             Changed.Add(_expiring.Take());
-        if (Changed.Added > before)
-            _found = Changed.Added;
     }
 
-    /// <summary>Lists all keys that have not been read, without advancing the scan.</summary>
-    public IEnumerable<string> ListUnread(Budget budget)
+    public void BeginScan(KeyScans scans)
     {
-        for (; _expiring.HasDue(data.NowMs); budget.Spend(10))
+        EndScan();
+        (RunningScan = scans.Next()).Add(this);
+    }
+
+    public void EndScan()
+    {
+        RunningScan?.Remove(this);
+        RunningScan?.Unread -= _scanned?.Count ?? 0;
+        (RunningScan, _scanned) = (null, null);
+    }
+
+    public void AddScanned(ReadOnlySpan<byte> key)
+    {
+        if (Changed.Contains(key))
+            Changed.Add(key);
+        else if ((_scanned ??= new()).Add(key))
+            RunningScan!.Unread++;
+        Wake();
+    }
+
+    /// <summary>Lists the keys that have not been read, without advancing the scan.</summary>
+    public IEnumerable<string> ListUnread(bool needsScan, Budget budget)
+    {
+        for (; HasExpired(); budget.Spend(10))
             Changed.Add(_expiring.Take());
+        Wake();
+        if (!needsScan)
+            return Changed.All;
         var (unscanned, passed) = (new ChangedKeys(), 0L);
-        for (var next = _cursor; next is { } cursor;)
+        for (var next = RunningScan?.Cursor; next is { } cursor;)
             next = Scan(cursor, unscanned, budget, ref passed);
-        return Changed.All.Concat(unscanned.All);
+        return Changed.All.Concat(_scanned?.All ?? []).Concat(unscanned.All);
     }
 
     /// <summary>Collects a step of the keys with the index's prefixes and type. Returns null at the end.</summary>
     public ulong? Scan(ulong cursor, ChangedKeys keys, Budget budget, ref long passed)
     {
-        var visitor = new Visitor(reader, type, keys);
-        var next = Scan(cursor, KeysPerStep, ref visitor);
+        var visitor = new Visitor(Reader, keys);
+        var next = data.ScanStoredKeys(cursor, KeyScan.KeysPerStep, keyspace.Database, ref visitor);
         passed += visitor.Visited;
         budget.Spend(10 * (visitor.Visited + 1));
-        return next;
+        return next == 0 ? null : next;
     }
 
-    /// <summary>Reads the key that has waited longest.</summary>
-    public Document ReadNext(Budget budget)
+    /// <summary>Reads the keys that have waited longest, up to a count from each queue.</summary>
+    public List<Document> ReadBatch(int count, DocumentIndex indexed, Budget budget)
     {
-        if ((Changed.Added - Changed.Count) % Keyspace.MaxAhead == 0)
-            Changed.FetchAhead(keyspace);
-        var document = reader.Read(keyspace, Changed.Take(), budget);
-        _expiring.Set(document.Key, document.ChangesAtMs == 0 ? 0 : Math.Max(document.ChangesAtMs, data.NowMs + 1));
+        var documents = new List<Document>(Math.Min(count, Changed.Count + (_scanned?.Count ?? 0)));
+        Read(Changed);
+        RunningScan?.Unread -= _scanned is null ? 0 : Read(_scanned);
+        if (Unscanned == 0)
+            EndScan();
+        return documents;
+
+        int Read(ChangedKeys keys)
+        {
+            var (taken, endSteps) = (0, budget.Steps + StepsPerBatch);
+            for (; taken < count && keys.Count > 0 && budget.Steps < endSteps; taken++)
+            {
+                if (taken % Keyspace.MaxAhead == 0)
+                    keys.FetchAhead(keyspace);
+                if (ReadNext(keys, indexed, budget) is { } document)
+                    documents.Add(document);
+            }
+
+            return taken;
+        }
+    }
+
+    // Null if the index has the document as it is.
+    private Document? ReadNext(ChangedKeys keys, DocumentIndex indexed, Budget budget)
+    {
+        // A field outside the schema can still create a document, or be its last one.
+        var key = keys.Take(out var isUnindexed);
+        if (isUnindexed && indexed.Contains(key) && Reader.Exists(keyspace, key, budget, out var changesAtMs))
+        {
+            if (changesAtMs != 0)
+                SetExpiry(key, changesAtMs);
+            return null;
+        }
+
+        var document = Reader.Read(keyspace, key, budget);
+        SetExpiry(key, document.ChangesAtMs);
         return document;
     }
 
-    private ulong? Scan(ulong cursor, int count, ref Visitor visitor) =>
-        data.ScanStoredKeys(cursor, count, keyspace.Database, ref visitor) is not 0 and var next ? next : null;
+    private void SetExpiry(string key, long atMs) => _expiring.Set(key, atMs == 0 ? 0 : Math.Max(atMs, data.NowMs + 1));
 
-    private struct Visitor(DocumentReader reader, KeyType wanted, ChangedKeys keys) : IKeyVisitor
+    private struct Visitor(DocumentReader reader, ChangedKeys keys) : IKeyVisitor
     {
         public int Visited { get; private set; }
 
         public void Visit(ReadOnlySpan<byte> key, KeyType type)
         {
             Visited++;
-            if (type == wanted && reader.Covers(key))
+            if (type == reader.Type && reader.Covers(key))
                 keys.Add(key);
         }
     }

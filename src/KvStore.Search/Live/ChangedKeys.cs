@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
@@ -13,10 +14,12 @@ internal sealed class ChangedKeys
     /// <summary>Larger tables are given back once they are empty.</summary>
     private const int RetainedKeys = 16 * 1024;
 
-    private readonly HashSet<PackedKey> _keys;
-    private readonly HashSet<PackedKey>.AlternateLookup<ReadOnlySpan<byte>> _byBytes;
+    // The value is true if only fields outside the schema have changed.
+    private readonly Dictionary<PackedKey, bool> _keys;
+    private readonly Dictionary<PackedKey, bool>.AlternateLookup<ReadOnlySpan<byte>> _byBytes;
     private readonly Queue<PackedKey> _order = new();
     private readonly KeyBlocks _blocks = new();
+    private bool _isLastUnindexed;
 
     public ChangedKeys()
     {
@@ -33,16 +36,27 @@ internal sealed class ChangedKeys
 
     public IEnumerable<string> All => _order.Select(key => Encoding.Latin1.GetString(_blocks.BytesOf(key)));
 
-    public bool Contains(string key) => Count > 0 && _byBytes.Contains(Encoding.Latin1.GetBytes(key));
+    public bool Contains(string key) => Count > 0 && Contains(Encoding.Latin1.GetBytes(key));
 
-    public void Add(ReadOnlySpan<byte> key)
+    public bool Contains(ReadOnlySpan<byte> key) => Count > 0 && _byBytes.ContainsKey(key);
+
+    /// <summary>False if the key was waiting already.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="isUnindexed">True if the change is to a field outside the schema.</param>
+    public bool Add(ReadOnlySpan<byte> key, bool isUnindexed = false)
     {
         // A command reports each of its fields.
-        if ((Count > 0 && key.SequenceEqual(_blocks.BytesOf(_blocks.Last))) || !_byBytes.Add(key))
-            return;
+        if (Count > 0 && (isUnindexed || !_isLastUnindexed) && key.SequenceEqual(_blocks.BytesOf(_blocks.Last)))
+            return false;
+        ref var isOnlyUnindexed = ref CollectionsMarshal.GetValueRefOrAddDefault(_byBytes, key, out var exists);
+        isOnlyUnindexed = isUnindexed && (isOnlyUnindexed || !exists);
+        if (exists)
+            return false;
         _order.Enqueue(_blocks.Last);
+        _isLastUnindexed = isUnindexed;
         Added++;
         Bytes += BytesPerKey + key.Length;
+        return true;
     }
 
     public void Add(string key) => Add(Encoding.Latin1.GetBytes(key));
@@ -56,11 +70,13 @@ internal sealed class ChangedKeys
         keyspace.FetchRecordsAhead();
     }
 
-    public string Take()
+    public string Take() => Take(out _);
+
+    public string Take(out bool isUnindexed)
     {
         var key = _order.Dequeue();
         var text = Encoding.Latin1.GetString(_blocks.BytesOf(key));
-        _keys.Remove(key);
+        _keys.Remove(key, out isUnindexed);
         _blocks.ReleaseBefore(key);
         Bytes -= BytesPerKey + key.Length;
         if (Count == 0 && _order.Capacity > RetainedKeys)

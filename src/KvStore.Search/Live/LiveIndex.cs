@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Views;
-using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Search.Documents;
 using KvStore.Search.Indexing;
@@ -19,37 +18,32 @@ internal sealed class LiveIndex
     /// <summary>Fewer changed keys wait for a query or a tick, since each batch wakes two threads.</summary>
     public const int KeysPerBatch = 1024;
 
-    /// <summary>An insertion into a graph takes up to a millisecond, and queries wait for the whole batch.</summary>
-    private const int KeysPerGraphBatch = 32;
-
-    /// <summary>A millisecond or two of reading.</summary>
-    private const int StepsPerBatch = 100_000;
-
-    /// <summary>A batch that was this cheap to read is applied faster than another thread wakes up.</summary>
-    private const int InlineSteps = 1_000;
-
-    private readonly ISearchHost _host;
-    private readonly bool _hasGraph;
+    private readonly IndexingParts _parts;
     private readonly List<Job> _readers = [];
     private readonly List<ReindexedKeys> _watches = [];
     private Job? _writer;
     private long _wanted;
+    private long _countedBytes;
 
-    public LiveIndex(IndexSchema schema, ReplicaData data, IKeyspace keyspace, ISearchHost host)
+    // The schema of the last batch.
+    private IndexSchema _written;
+
+    public LiveIndex(IndexSchema schema, IndexingParts parts)
     {
-        (Schema, Keyspace, _host) = (schema, keyspace, host);
-        (Reader, Documents) = (new(schema), new(schema));
-        Backlog = new(Reader, schema.IsJson ? KeyType.Json : KeyType.Hash, data, keyspace);
-        _hasGraph = schema.Fields.Any(static field => field.Vector is { IsHnsw: true });
+        (Schema, _written, _parts, Documents) = (schema, schema, parts, new(schema));
+        Backlog = new(new(schema), parts.Data, Keyspace, Wake);
+        Backlog.BeginScan(parts.Scans);
     }
 
-    public IndexSchema Schema { get; }
+    public IndexSchema Schema { get; private set; }
 
-    public IKeyspace Keyspace { get; }
+    public IKeyspace Keyspace => _parts.Keyspace;
 
-    public DocumentReader Reader { get; }
+    public DocumentReader Reader => Backlog.Reader;
 
     public Backlog Backlog { get; }
+
+    public PendingChanges Pending { get; } = new();
 
     /// <summary>Read it only while <see cref="IsReadable"/>, or in a job that <see cref="AddReader"/> has.</summary>
     public DocumentIndex Documents { get; }
@@ -57,14 +51,22 @@ internal sealed class LiveIndex
     /// <summary>The position in <see cref="ChangedKeys"/> of the last key that is in <see cref="Documents"/>.</summary>
     public long Applied { get; private set; }
 
-    /// <summary>The sizes and failures as of that key.</summary>
+    /// <summary>How many of the first fields cover the keys that existed before them.</summary>
+    public int BuiltFields { get; private set; }
+
+    /// <summary>The sizes and failures as of the last batch.</summary>
     public IndexFigures Figures { get; private set; } = new(0, 0, 0, 0, 0, 0, null, null, 0);
+
+    public long Bytes => IsRetired ? 0 : Figures.Bytes + Backlog.Bytes;
 
     /// <summary>The number of queries.</summary>
     public long Uses { get; set; }
 
     /// <summary>True once it no longer follows the data.</summary>
-    public bool IsRetired { get; set; }
+    public bool IsRetired { get; private set; }
+
+    /// <summary>True while it is in <see cref="IndexingParts.Busy"/>.</summary>
+    public bool IsBusy { get; private set; }
 
     public bool IsReadable => _writer is null;
 
@@ -74,28 +76,68 @@ internal sealed class LiveIndex
     public bool StopsReaders { get; set; }
 
     /// <summary>About how many keys it is behind the data.</summary>
-    public long Lag => Backlog.Changed.Added - Applied + Backlog.Unscanned;
+    public long Lag => LagOf(Schema.Fields.Count);
 
-    /// <summary>True until it has the keys that existed before it.</summary>
-    public bool IsBuilding => Applied < (Backlog.ScannedUpTo ?? long.MaxValue);
+    public bool IsBuilding => BuiltFields < Schema.Fields.Count;
+
+    /// <summary>True while its build pauses for lack of memory.</summary>
+    public bool IsOutOfMemory => Backlog.RunningScan is { HasEnded: false } && _parts.Scans.IsOutOfMemory;
 
     /// <summary>The share of its keys that are indexed, from 0 to 1.</summary>
     public double Progress => Lag == 0 ? 1 : (double)Figures.Documents / (Figures.Documents + Lag);
 
-    /// <summary>True if <see cref="Advance"/> would do something.</summary>
-    public bool HasWork => Backlog.NeedsStep || MayStartBatch;
+    /// <summary>True if <see cref="TakeTurn"/> would start a batch.</summary>
+    public bool HasWork => !IsRetired && IsReadable && !HasReaders
+        && (Applied < _wanted || Backlog.Changed.Count >= KeysPerBatch || Backlog.HasScanned || Backlog.HasExpired());
 
-    private bool MayStartBatch =>
-        IsReadable && !HasReaders && (Applied < _wanted || Backlog.Changed.Count >= KeysPerBatch);
+    /// <summary>About how many keys its first fields are behind the data.</summary>
+    public long LagOf(int fields) =>
+        Backlog.Changed.Added - Applied + (fields > BuiltFields ? Math.Max(Backlog.Unscanned, 1) : 0);
+
+    /// <summary>Queues a changed key. Returns by about how much more the index will change.</summary>
+    public long Note(in StorageKey name, in Change change)
+    {
+        var isUnindexed = change.Kind == ChangeKind.Written && name.Collection == KeyType.Hash
+            && !Reader.ReadsField(name.Member);
+        var before = Pending.IndexBytes;
+        if (Backlog.Changed.Add(name.Key, isUnindexed))
+            Pending.AddKey(maxValues: Schema.IsJson ? 1 : Schema.Fields.Count);
+        if (!isUnindexed && name.Collection == Reader.Type)
+            Pending.AddValue(change.Entry.Value.Length);
+        Wake();
+        return Pending.IndexBytes - before;
+    }
+
+    /// <summary>Takes a schema that only adds fields, and reads all keys again. The old fields stay usable.</summary>
+    public bool TryExtend(IndexSchema schema)
+    {
+        if (!schema.Extends(Schema))
+            return false;
+        (Schema, Backlog.Reader, Figures) = (schema, new(schema), Figures with { Failures = 0 });
+        Backlog.BeginScan(_parts.Scans);
+        return true;
+    }
+
+    public void Retire()
+    {
+        IsRetired = true;
+        Backlog.EndScan();
+        Wake();
+    }
 
     /// <summary>Has the keys that have changed so far indexed without delay. Returns their last position.</summary>
-    public long WantAll() => _wanted = Backlog.Changed.Added;
+    public long WantAll()
+    {
+        Wake();
+        return _wanted = Backlog.Changed.Added;
+    }
 
     /// <summary>Keeps the index unchanged until a job is done.</summary>
     public void AddReader(Job job)
     {
         if (!job.IsDone)
             _readers.Add(job);
+        Wake();
     }
 
     /// <summary>Collects the keys of all later batches, until a query is over.</summary>
@@ -103,27 +145,38 @@ internal sealed class LiveIndex
     {
         _watches.RemoveAll(static watch => watch.IsOver);
         _watches.Add(new(isOver));
+        Wake();
         return _watches[^1];
     }
 
-    /// <summary>Does a slice of work. The keyspace must have no uncommitted write.</summary>
+    /// <summary>Does a slice of work for a query. The keyspace must have no uncommitted write.</summary>
     public void Advance()
+    {
+        if (Backlog.RunningScan is { } scan)
+            _parts.Scans.Step(scan);
+        WantAll();
+        if (HasWork)
+            TakeTurn();
+        _parts.Batches.Flush();
+    }
+
+    /// <summary>Starts a batch, if it <see cref="HasWork"/>. The caller flushes the turn's batches.</summary>
+    public void TakeTurn()
     {
         try
         {
-            if (Backlog.NeedsStep)
+            if (Backlog.HasExpired())
             {
-                Backlog.Step();
+                Backlog.AddExpired();
                 WantAll();
             }
 
-            if (MayStartBatch)
-                StartBatch();
+            StartBatch();
         }
         catch
         {
             // Keys may have been taken and not indexed.
-            IsRetired = true;
+            Retire();
             throw;
         }
     }
@@ -136,9 +189,14 @@ internal sealed class LiveIndex
         StopsReaders &= HasReaders;
         if (_writer is not { IsDone: true } writer)
             return;
-        IsRetired |= writer.Error is not null;
+        if (writer.Error is not null)
+            Retire();
         writer.ThrowIfFailed();
-        (_writer, Applied) = (null, Backlog.Changed.Added - Backlog.Changed.Count);
+        var (added, left) = (Backlog.Changed.Added, Backlog.Changed.Count);
+        Pending.Shrink((double)left / Math.Max(added - Applied, 1), Documents.Bytes / Math.Max(Documents.Count, 1));
+        (_writer, Applied) = (null, added - left);
+        if (Backlog.RunningScan is null && !IsRetired)
+            BuiltFields = Schema.Fields.Count;
         Figures = Figures with
         {
             Documents = Documents.Count,
@@ -155,24 +213,48 @@ internal sealed class LiveIndex
         Collect();
     }
 
+    /// <summary>By how much <see cref="Bytes"/> has grown since the last call.</summary>
+    public long Recount()
+    {
+        (var before, _countedBytes) = (_countedBytes, Bytes);
+        return _countedBytes - before;
+    }
+
+    /// <summary>Stops being busy if a turn has nothing to do for it.</summary>
+    public bool TryRest()
+    {
+        IsBusy = !IsRetired && (!IsReadable || HasReaders || _watches.Count + Backlog.Changed.Count > 0 || HasWork);
+        return !IsBusy;
+    }
+
+    private void Wake()
+    {
+        if (!IsBusy)
+            _parts.Busy.Add(this);
+        IsBusy = true;
+    }
+
     private void StartBatch()
     {
-        var count = Math.Min(Backlog.Changed.Count, _hasGraph ? KeysPerGraphBatch : KeysPerBatch);
-        var (documents, budget) = (new List<Document>(count), new Budget());
-        while (documents.Count < count && budget.Steps < StepsPerBatch)
+        var budget = new Budget();
+        var documents = Backlog.ReadBatch(KeysPerBatch, Documents, budget);
+        foreach (var document in documents)
         {
-            documents.Add(Backlog.ReadNext(budget));
-            if (documents[^1] is { Failure: { } failure, Key: var key })
+            if (document is { Failure: { } failure, Key: var key })
                 Figures = Figures with { Failures = Figures.Failures + 1, LastFailure = failure, LastFailedKey = key };
         }
 
         List<string>? keys = null;
         foreach (var watch in _watches)
             watch.Add(keys ??= documents.ConvertAll(static document => document.Key));
-        _writer = new(() => Documents.Apply(CollectionsMarshal.AsSpan(documents)));
-        if (budget.Steps <= InlineSteps && !_hasGraph)
-            FinishBatch();
-        else
-            _host.Offload(_writer.Run, isIndexing: true);
+        (var extended, _written) = (ReferenceEquals(_written, Schema) ? null : Schema, Schema);
+        _writer = new(() =>
+        {
+            if (extended is not null)
+                Documents.Extend(extended);
+            Documents.Apply(CollectionsMarshal.AsSpan(documents));
+        });
+        _parts.Batches.Add(_writer, documents.Count == 0 ? 0 : budget.Steps);
+        Collect();
     }
 }

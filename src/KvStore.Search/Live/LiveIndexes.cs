@@ -1,5 +1,6 @@
 using KvStore.Commands.Views;
 using KvStore.Core;
+using KvStore.Core.Replication.Entries;
 using KvStore.Core.Storage;
 using KvStore.Search.Catalog;
 using KvStore.Search.Jobs;
@@ -7,7 +8,10 @@ using KvStore.Search.Model;
 
 namespace KvStore.Search.Live;
 
-/// <summary>Has one live index for each definition, and tells them of changed keys. Used on the store's turn.</summary>
+/// <summary>
+/// Has one live index for each definition, and tells them of changed keys. A write reaches only the indexes of its
+/// prefix, and a turn only those that are busy. Used on the store's turn.
+/// </summary>
 internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISearchHost host) : IChangeListener
 {
     /// <summary>With this many deleted keys in its backlog, an index is cheaper to build again.</summary>
@@ -16,81 +20,106 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
     /// <summary>Indexes begin no further slice of work in a turn that has taken this long.</summary>
     private static readonly TimeSpan LongestTurn = TimeSpan.FromMilliseconds(2);
 
-    private readonly List<LiveIndex> _all = [];
-    private bool _isListening;
+    private readonly Dictionary<string, LiveIndex> _byName = new(StringComparer.Ordinal);
+    private readonly PrefixMap<LiveIndex> _byPrefix = new();
+    private readonly IndexingParts _parts = new(views, host);
+    private readonly DerivedMemory _memory = views.Replica.Data.Writes.Derived;
+    private IReadOnlyList<IndexSchema>? _followed;
+    private long _bytes;
     private bool _hasFailed;
     private int _next;
 
-    // The keyspace's size at some tick, and how far each index must get to reflect it.
-    private (long Bytes, List<(LiveIndex Index, long Position)> Positions) _sample = (0, []);
-
-    /// <summary>The size of the keyspace at a time whose changes are all indexed.</summary>
-    public long SourceBytes { get; private set; }
-
-    public SearchFigures Figures => _all.Where(static index => !index.IsRetired).Aggregate(
+    public SearchFigures Figures => _byName.Values.Where(static index => !index.IsRetired).Aggregate(
         default(SearchFigures),
         static (sum, index) => new(
-            sum.Indexes + 1, sum.Documents + index.Figures.Documents,
-            sum.Bytes + index.Figures.Bytes + index.Backlog.Bytes, sum.Backlog + index.Lag,
+            sum.Indexes + 1, sum.Documents + index.Figures.Documents, sum.Bytes + index.Bytes, sum.Backlog + index.Lag,
             sum.Failures + index.Figures.Failures));
 
-    /// <summary>False after a failure, which may repeat, so that nothing waits for ever.</summary>
-    public bool IsBuilding => !_hasFailed && _all.Exists(static index => index.IsBuilding);
+    /// <summary>False if a build may never end, so that nothing waits for it.</summary>
+    public bool IsBuilding =>
+        !_hasFailed && !_parts.Scans.IsOutOfMemory && _byName.Values.Any(static index => index.IsBuilding);
 
-    /// <summary>The size of the changed keys that wait. Writers do not wait for an index that is being built.</summary>
-    public long BacklogBytes =>
-        _all.Sum(static index => index.IsRetired || index.IsBuilding ? 0 : index.Backlog.Changed.Bytes);
+    public bool HasWork => !views.Server.Loading && (_parts.Scans.HasWork || Busy.Exists(static i => i.HasWork));
 
-    public bool HasWork => !views.Server.Loading && _all.Exists(static index => !index.IsRetired && index.HasWork);
+    private List<LiveIndex> Busy => _parts.Busy;
 
     /// <summary>The index that a query names.</summary>
     /// <exception cref="SearchException">There is no such index or alias.</exception>
-    public LiveIndex Find(string name) => Of(catalog.Resolve(name));
+    public LiveIndex Find(string name)
+    {
+        var schema = catalog.Resolve(name);
+        // A changed definition that may be undone gets an index for this query alone.
+        return views.Replica.Scope is not { HasUncommittedWrites: false, IsDrafting: false }
+            && _byName.TryGetValue(schema.Name, out var index) && !ReferenceEquals(index.Schema, schema)
+                ? new(schema, new(views, host))
+                : Of(schema);
+    }
 
     /// <summary>Follows the definitions, and has every changed key indexed.</summary>
     public void Tick()
     {
         // Reading a key may expire it, which must wait until the node has its latest deadline.
         var schemas = views.Server.Loading ? [] : catalog.Schemas;
-        var defined = schemas.ToHashSet(ReferenceEqualityComparer.Instance);
-        foreach (var index in _all)
+        if (!ReferenceEquals(schemas, _followed))
         {
-            index.IsRetired |= !defined.Contains(index.Schema)
-                || index.Backlog.Changed.Count > (2 * index.Keyspace.Count) + MaxDeletedKeys;
-            index.WantAll();
+            foreach (var dropped in _byName.Values.Except(schemas.Select(Of).ToList()).ToList())
+                Remove(dropped);
+            _followed = schemas;
         }
 
-        _all.RemoveAll(static index => index.IsRetired);
-        if (_all.Count != schemas.Count)
+        var maxKeys = (2 * _parts.Keyspace.Count) + MaxDeletedKeys;
+        foreach (var index in _byName.Values)
         {
-            foreach (var schema in schemas)
-                Of(schema);
-        }
-
-        Listen(_all.Count > 0);
-        if (_sample.Positions.TrueForAll(static at => at.Index.IsRetired || at.Index.Applied >= at.Position))
-        {
-            SourceBytes = _sample.Bytes;
-            _sample = (views.Replica.Data.MemoryBytes, _all.ConvertAll(static index => (index, index.WantAll())));
+            if (index.IsBusy && index.Backlog.Changed.Count > maxKeys)
+                index.Retire();
+            else if (index.IsBusy || index.Backlog.HasExpired())
+                index.WantAll();
         }
     }
 
-    public void Collect() => _all.ForEach(index => Guard(index, static index => index.Collect()));
+    public void Collect() => Busy.ForEach(index => Guard(index, static index => index.Collect()));
 
     /// <summary>Does a slice of work, for the indexes in turn. True if a query may no longer have to wait.</summary>
     public bool Advance()
     {
+        if (_memory.IsPressing)
+            Busy.ForEach(static index => index.WantAll());
+        if (!HasWork)
+            return false;
+        _parts.Scans.Step();
         var (began, hasAdvanced) = (views.Time.GetTimestamp(), false);
-        for (var left = HasWork ? _all.Count : 0; left > 0 && views.Time.GetElapsedTime(began) < LongestTurn; left--)
+        for (var left = Busy.Count; left > 0; left--)
         {
-            var index = _all[_next = (_next + 1) % _all.Count];
-            if (index.IsRetired || !index.HasWork)
+            var index = Busy[_next = (_next + 1) % Busy.Count];
+            if (!index.HasWork)
                 continue;
-            Guard(index, static index => index.Advance());
+            Guard(index, static index => index.TakeTurn());
             hasAdvanced |= index.IsReadable;
+            if (views.Time.GetElapsedTime(began) >= LongestTurn)
+                break;
         }
 
+        _parts.Batches.Flush();
         return hasAdvanced;
+    }
+
+    /// <summary>Reports their sizes to the memory limit and the write window. True if they have changed.</summary>
+    public bool Report()
+    {
+        var (before, pendingBytes, backlogBytes) = (_bytes, 0L, 0L);
+        foreach (var index in Busy)
+        {
+            if (index.IsRetired && _byName.GetValueOrDefault(index.Schema.Name) == index)
+                Remove(index);
+            _bytes += index.Recount();
+            pendingBytes += index.IsRetired ? 0 : index.Pending.IndexBytes;
+            backlogBytes += index.IsRetired ? 0 : index.Pending.ValueBytes + index.Backlog.Changed.Bytes;
+        }
+
+        Busy.RemoveAll(static index => index.TryRest());
+        _memory.Report(_bytes, pendingBytes);
+        views.Replica.Window.Indexes.Report(backlogBytes);
+        return _bytes != before;
     }
 
     // Marking a key is harmless if its change is undone, and a transaction's query must know its writes.
@@ -98,34 +127,44 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
     {
         if (change.AffectsAllKeys)
         {
-            _all.ForEach(static index => index.IsRetired = true);
+            _byName.Values.ToList().ForEach(Remove);
             return;
         }
 
         var name = StorageKey.Parse(change.Name);
-        if (name.Database != 0)
-            return;
-        foreach (var index in _all)
+        foreach (var index in name.Database == 0 ? _byPrefix.Find(name.Key) : [])
         {
-            if (index.IsRetired || !index.Reader.Covers(name.Key))
-                continue;
-            index.Backlog.Changed.Add(name.Key);
-            if (index.Backlog.Changed.Count == LiveIndex.KeysPerBatch)
+            _memory.Expect(index.Note(name, change));
+            if (index.Backlog.Changed.Count == LiveIndex.KeysPerBatch || _memory.IsPressing)
                 host.RequestTurn();
         }
     }
 
     private LiveIndex Of(IndexSchema schema)
     {
-        foreach (var index in _all)
+        if (_byName.TryGetValue(schema.Name, out var index))
         {
-            if (ReferenceEquals(index.Schema, schema) && !index.IsRetired)
+            if (!index.IsRetired && (ReferenceEquals(index.Schema, schema) || index.TryExtend(schema)))
                 return index;
+            Remove(index);
         }
 
-        _all.Add(new(schema, views.Replica.Data, views.Databases[0], host));
-        Listen(true);
-        return _all[^1];
+        if (_byName.Count == 0)
+            views.Replica.Changes.SubscribeEarly(this);
+        _byName.Add(schema.Name, index = new(schema, _parts));
+        _byPrefix.Add(index.Reader.Prefixes, index);
+        _followed = null;
+        return index;
+    }
+
+    private void Remove(LiveIndex index)
+    {
+        index.Retire();
+        _byName.Remove(index.Schema.Name);
+        _byPrefix.Remove(index.Reader.Prefixes, index);
+        _followed = null;
+        if (_byName.Count == 0)
+            views.Replica.Changes.Unsubscribe(this);
     }
 
     // An index that fails has retired, and is built again. The store goes on.
@@ -141,14 +180,5 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
             _hasFailed = true;
             views.Server.OnExecutorFailure("indexing", error);
         }
-    }
-
-    private void Listen(bool isWanted)
-    {
-        if (isWanted && !_isListening)
-            views.Replica.Changes.SubscribeEarly(this);
-        else if (!isWanted && _isListening)
-            views.Replica.Changes.Unsubscribe(this);
-        _isListening = isWanted;
     }
 }

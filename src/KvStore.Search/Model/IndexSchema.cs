@@ -26,6 +26,17 @@ internal sealed record IndexSchema(string Name, IReadOnlyList<Field> Fields)
     public string? ScoreField { get; init; }
 
     public Field? Find(string name) => Fields.FirstOrDefault(field => field.Name == name);
+
+    /// <summary>Whether it only adds fields to another schema, and so has the same documents.</summary>
+    public bool Extends(IndexSchema old) => Fields.Count > old.Fields.Count
+        && this with { Fields = old.Fields, Prefixes = old.Prefixes, StopWords = old.StopWords } == old
+        && Fields.Take(old.Fields.Count).SequenceEqual(old.Fields)
+        && AreEqual(Prefixes, old.Prefixes) && AreEqual(StopWords, old.StopWords)
+        // A name in the filter may now stand for another path or type.
+        && !Fields.Skip(old.Fields.Count).Any(added => Filter?.Contains(added.Name, StringComparison.Ordinal) == true);
+
+    private static bool AreEqual(IReadOnlyList<string>? a, IReadOnlyList<string>? b) =>
+        a is null ? b is null : b is not null && a.SequenceEqual(b, StringComparer.Ordinal);
 }
 
 internal enum FieldType

@@ -1,8 +1,29 @@
+using System.Diagnostics;
+
 namespace KvStore.Search.Model;
 
 /// <summary>A parsed query. Parameters are substituted, escapes resolved and stop words removed.</summary>
 internal abstract record Query
 {
+    /// <summary>The fields whose indexes it reads.</summary>
+    public IEnumerable<Field> ListFields() => this switch
+    {
+        All or Keys => [],
+        And all => all.Parts.SelectMany(static part => part.ListFields()),
+        Or any => any.Parts.SelectMany(static part => part.ListFields()),
+        Not negation => negation.Part.ListFields(),
+        Optional optional => optional.Part.ListFields(),
+        Weighted weighted => weighted.Part.ListFields(),
+        Word word => word.Fields,
+        Phrase phrase => phrase.Words.SelectMany(static word => word.Fields),
+        Tag tag => [tag.Field],
+        Range range => [range.Field],
+        Circle circle => [circle.Field],
+        VectorRange range => [range.Field],
+        Missing missing => [missing.Field],
+        _ => throw new UnreachableException(),
+    };
+
     public sealed record All : Query;
 
     /// <summary>An <see cref="Optional"/> part only adds to the score.</summary>

@@ -18,6 +18,10 @@ internal sealed record Selection(Query Query)
     public bool NeedsScores { get; init; } = true;
 
     public Load Load { get; init; } = Load.Nothing;
+
+    /// <summary>How many of the schema's first fields must be indexed to answer it.</summary>
+    public int CountNeededFields() =>
+        1 + Query.ListFields().Append(Nearest?.Field).Append(Order.Field).Max(static used => used?.Ordinal ?? 0);
 }
 
 /// <summary>A KNN clause. <paramref name="Ef"/> is the size of HNSW's candidate list.</summary>

@@ -19,6 +19,8 @@ internal sealed class HitsQuery(IRequest request) : IndexQuery<Hits>
 
     public override long TimeoutMs => request.TimeoutMs;
 
+    public override int? NeededFields => _selection.CountNeededFields();
+
     protected override bool HasCursor => request.HasCursor;
 
     protected override IEnumerable<Until> Find(IndexView view, bool isPart, List<Hits> results)

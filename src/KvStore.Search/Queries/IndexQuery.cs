@@ -10,6 +10,9 @@ internal interface IIndexQuery
     /// <summary>Its own time limit; 0 if it has none.</summary>
     long TimeoutMs { get; }
 
+    /// <summary>See <see cref="IndexView.NeededFields"/>; null for all.</summary>
+    int? NeededFields { get; }
+
     IEnumerable<Until> Run(IndexView view, bool isPart);
 
     IEnumerable<Until> Join(QueryRun run, IReadOnlyList<ReadOnlyMemory<byte>> replies);
@@ -22,6 +25,8 @@ internal abstract class IndexQuery<T> : IIndexQuery
     private const int BytesPerStep = 64;
 
     public virtual long TimeoutMs => 0;
+
+    public virtual int? NeededFields => null;
 
     protected virtual bool HasCursor => false;
 

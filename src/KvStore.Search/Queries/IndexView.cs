@@ -32,12 +32,17 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
 
     public QueryRun Run => run;
 
+    /// <summary>How many of the first fields the query reads. It does not wait for later ones to be built.</summary>
+    public int NeededFields { get; init; } = index.Schema.Fields.Count;
+
+    private bool NeedsScan => NeededFields > index.BuiltFields;
+
     public bool IsVisible(string key) => isVisible?.Invoke(key) != false;
 
     /// <summary>Whether the index has every write that came before the query. If not, this asks for them.</summary>
     public bool HasCaughtUp()
     {
-        if (_position is null && index.Backlog.IsComplete(_beganAtMs))
+        if (_position is null && !NeedsScan && !index.Backlog.HasExpired(_beganAtMs))
             _position = index.WantAll();
         return index.Applied >= _position;
     }
@@ -118,12 +123,12 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     // Null if that would keep the store for too long.
     private List<Document>? ReadUnindexed()
     {
-        if (index.Lag > (run.MayWait ? LiveIndex.KeysPerBatch : MaxOverlayKeys))
+        if (index.LagOf(NeededFields) > (run.MayWait ? LiveIndex.KeysPerBatch : MaxOverlayKeys))
             return null;
         try
         {
             var budget = run.MayWait ? new Budget(2 * run.StepsPerSlice) : run.NewBudget();
-            var keys = index.Backlog.ListUnread(budget).Distinct(StringComparer.Ordinal).ToList();
+            var keys = index.Backlog.ListUnread(NeedsScan, budget).Distinct(StringComparer.Ordinal).ToList();
             return keys.ConvertAll(key => Read(key, budget));
         }
         catch (TimeoutException)
@@ -133,6 +138,7 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     }
 
     // Not TRYAGAIN, for which some clients repeat a whole pipeline with its writes.
-    private string DescribeLag() =>
-        $"INDEXING index '{index.Schema.Name}' has yet to read about {index.Lag} keys; FT.INFO shows its progress";
+    private string DescribeLag() => NeedsScan && index.IsOutOfMemory
+        ? $"OOM index '{index.Schema.Name}' does not fit into this node's memory; drop it, delete keys or add memory"
+        : $"INDEXING index '{index.Schema.Name}' has yet to read about {index.Lag} keys; FT.INFO shows its progress";
 }

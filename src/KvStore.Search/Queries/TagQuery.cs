@@ -16,6 +16,8 @@ internal sealed class TagQuery(IndexSchema schema, string name) : IndexQuery<Lis
         _ => throw new SearchException("ERR Not a tag field"),
     };
 
+    public override int? NeededFields => _field.Ordinal + 1;
+
     protected override IEnumerable<Until> Find(IndexView view, bool isPart, List<List<string>> results) =>
         view.Ask((documents, isVisible, budget) => documents.TagValues(_field, isVisible, budget), results);
 

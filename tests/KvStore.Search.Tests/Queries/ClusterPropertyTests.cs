@@ -1,10 +1,11 @@
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Search.Tests.Queries;
 
 /// <summary>
-/// Compares queries with a plain scan on two groups, under writes, expiry, undone transactions, repair, restarts and
-/// moves. Set <c>KV_SEED</c> to repeat a run.
+/// Compares queries with a plain scan on two groups, under writes, expiry, eviction, undone transactions, new fields,
+/// repair, restarts and moves. Set <c>KV_SEED</c> to repeat a run.
 /// </summary>
 public sealed class ClusterPropertyTests
 {
@@ -26,6 +27,9 @@ public sealed class ClusterPropertyTests
     {
         private static readonly string[] Keys = [.. Enumerable.Range(10, 40).Select(static n => $"d{n}")];
 
+        // Each added field is another name for the number.
+        private readonly List<string> _numbers = ["n"];
+
         public int Compared { get; private set; }
 
         private string AnyNode => $"g{random.Next(1, 3)}-{random.Next(1, 4)}";
@@ -40,8 +44,10 @@ public sealed class ClusterPropertyTests
             {
                 foreach (var host in cluster.Hosts)
                     host.Service.Runs.StepsPerSlice = random.Next(2) == 0 ? 30 : 50_000;
-                Action act = random.Next(40) switch
+                Action act = random.Next(-3, 40) switch
                 {
+                    -3 => Evict,
+                    < 0 => Alter,
                     0 => Restart,
                     1 => LoseAndRepair,
                     2 or 3 => Move,
@@ -68,6 +74,31 @@ public sealed class ClusterPropertyTests
             (4, var key) => ["MULTI", Put(key), "FT.SEARCH i *", SearchCluster.Excess(key), "EXEC"],
             (_, var key) => [Put(key)],
         };
+
+        private void Alter()
+        {
+            _numbers.Add($"n{_numbers.Count}");
+            cluster.Laziness = 0.9;
+            Ask($"FT.ALTER i SCHEMA ADD n AS {_numbers[^1]} NUMERIC").ShouldBe("OK");
+            Ask(Write());
+            Compare(AnyNode, "linearizable");
+            cluster.Laziness = 0;
+        }
+
+        private void Evict()
+        {
+            var node = AnyNode;
+            var replica = cluster.Groups[node].Replica;
+            var bytes = replica.Data.MemoryBytes + cluster[node].Service.Figures.Bytes - random.Next(1, 400);
+            cluster.Groups[node].Turn(() =>
+            {
+                replica.Administration.ChangeMemoryLimit(bytes, EvictionPolicy.AllKeysLru);
+                replica.Data.Writes.MakeRoom();
+                replica.Administration.ChangeMemoryLimit(0, EvictionPolicy.NoEviction);
+            });
+            cluster.Run(100);
+            Compare(node, "one");
+        }
 
         private void Move()
         {
@@ -101,7 +132,8 @@ public sealed class ClusterPropertyTests
         // The query comes first, because the scan would find the expired keys for it.
         private void Compare(string node, string level)
         {
-            var (query, atMs) = (ScannedQuery.Next(random), cluster.Groups.Net.NowMs);
+            var number = _numbers[random.Next(2) == 0 ? ^1 : 0];
+            var (query, atMs) = (ScannedQuery.Next(random, number), cluster.Groups.Net.NowMs);
             var reply = cluster.Ask(cluster.Connect(node, level), query.Command);
             var items = Scan();
             reply.ShouldNotContain("error", customMessage: query.Command);

@@ -4,49 +4,109 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Search.Tests.Queries;
 
+/// <summary>The texts have no word in common, so their index is several times their size.</summary>
 public sealed class MemoryLimitTests
 {
-    private const long LimitBytes = 2 << 20;
+    private const long LimitBytes = 3 << 20;
+    private const int Texts = 8_000;
+    private const string Create = "FT.CREATE i SCHEMA w TEXT NOSTEM";
+    private const string CountAll = "FT.SEARCH i * LIMIT 0 0";
 
     [Theory]
-    [InlineData(EvictionPolicy.NoEviction)]
-    [InlineData(EvictionPolicy.AllKeysLru)]
-    public void Data_and_index_together_stay_near_the_limit(EvictionPolicy policy)
+    [InlineData(EvictionPolicy.NoEviction, "one")]
+    [InlineData(EvictionPolicy.NoEviction, "linearizable")]
+    [InlineData(EvictionPolicy.AllKeysLru, "one")]
+    [InlineData(EvictionPolicy.AllKeysLru, "linearizable")]
+    public void An_import_that_outruns_the_index_fills_the_limit_and_no_more(EvictionPolicy policy, string level)
     {
-        var settings = new ReplicaSettings { MemoryLimitBytes = LimitBytes, Eviction = policy };
-        using var cluster = new SearchCluster(TestGroups.OfDefaultGroup(settings, "n1"));
-        var client = cluster.Connect("n1");
-        cluster.Ask(client, "FT.CREATE i SCHEMA t TAG n NUMERIC");
-        foreach (var numbers in Enumerable.Range(0, 15_000).Chunk(100))
-        {
-            cluster.Ask(client, [.. numbers.Select(static n => $"HSET d{n} t tag{n} n {n}")]);
-            cluster.Run(100);
-        }
+        using var cluster = Start(policy, "n1");
+        var client = cluster.Connect("n1", level);
+        cluster.Ask(client, Create, CountAll);
+        Import(cluster, client).Contains("OOM", StringComparison.Ordinal).ShouldBe(policy == EvictionPolicy.NoEviction);
+        ShouldBeFull(cluster, "n1");
+    }
 
-        var (data, index) = (cluster.Groups["n1"].Replica.Data.MemoryBytes, cluster["n1"].Service.Figures.Bytes);
-        ((double)(data + index) / LimitBytes).ShouldBeInRange(0.7, 1.25);
-        var keys = cluster.Ask(client, "DBSIZE");
-        int.Parse(keys, provider: null).ShouldBeInRange(1_000, 14_000);
-        cluster.Ask(client, "FT.SEARCH i * LIMIT 0 0").ShouldBe(keys);
+    [Theory]
+    [InlineData("n1")]
+    [InlineData("n1", "n2", "n3")]
+    public void A_new_index_evicts_only_the_documents_that_do_not_fit(params string[] nodes)
+    {
+        using var cluster = Start(EvictionPolicy.AllKeysLru, nodes);
+        var client = cluster.Connect(nodes[^1]);
+        Import(cluster, client);
+        cluster.Ask(client, "DBSIZE", Create).ShouldBe($"{Texts} OK");
+        foreach (var node in nodes)
+        {
+            ShouldBeFull(cluster, node);
+            cluster.Ask(cluster.Connect(node), "HSET x w word").ShouldNotContain("OOM");
+            ShouldBeFull(cluster, node);
+        }
     }
 
     [Fact]
-    public void An_index_that_is_behind_causes_no_further_evictions()
+    public void An_index_that_is_stuck_neither_empties_the_cache_nor_stops_writes()
     {
-        var settings = new ReplicaSettings { MemoryLimitBytes = LimitBytes, Eviction = EvictionPolicy.AllKeysLru };
-        using var cluster = new SearchCluster(TestGroups.OfDefaultGroup(settings, "n1"));
-        var (client, padding) = (cluster.Connect("n1"), new string('x', 200));
-        foreach (var numbers in Enumerable.Range(0, 4_000).Chunk(100))
-            cluster.Ask(client, [.. numbers.Select(n => $"HSET d{n} t {padding}{n}")]);
-        cluster.Ask(client, "FT.CREATE i SCHEMA t TAG");
-        cluster.Run(300);
+        using var cluster = Start(EvictionPolicy.NoEviction, "n1");
+        var client = cluster.Connect("n1");
+        Import(cluster, client);
+        cluster.Ask(client, Create, CountAll).ShouldBe($"OK {Texts}");
         cluster["n1"].HoldsIndexing = true;
+        cluster.Groups["n1"].Replica.Administration.ChangeMemoryLimit(LimitBytes, EvictionPolicy.AllKeysLru);
         for (var i = 0; i < 20; i++)
         {
-            cluster.Ask(client, "SET other value").ShouldBe("OK");
+            cluster.Ask(client, $"HSET x{i} w word").ShouldBe("1");
             cluster.Run(100);
         }
 
-        int.Parse(cluster.Ask(client, "DBSIZE"), provider: null).ShouldBeInRange(500, 3_000);
+        cluster["n1"].HoldsIndexing = false;
+        ShouldBeFull(cluster, "n1");
+    }
+
+    [Fact]
+    public void A_write_after_deletions_is_not_refused_for_memory_that_the_index_is_about_to_free()
+    {
+        using var cluster = Start(EvictionPolicy.NoEviction, "n1");
+        var client = cluster.Connect("n1");
+        Import(cluster, client);
+        cluster.Ask(client, Create, CountAll, "SET x 1").ShouldContain("OOM");
+        cluster.Ask(client, $"DEL d{string.Join(" d", Enumerable.Range(0, 7_500))}", "SET x 1").ShouldBe("7500 OK");
+    }
+
+    [Fact]
+    public void A_build_that_would_exhaust_the_machine_pauses_until_there_is_room()
+    {
+        var settings = new ReplicaSettings { CapacityBytes = LimitBytes };
+        using var cluster = new SearchCluster(TestGroups.OfDefaultGroup(settings, "n1"));
+        var client = cluster.Connect("n1");
+        Import(cluster, client);
+        cluster.Ask(client, Create, CountAll).ShouldContain("OOM index 'i' does not fit");
+        cluster["n1"].Service.IsBuilding.ShouldBeFalse();
+        cluster.Ask(client, $"DEL d{string.Join(" d", Enumerable.Range(0, 7_500))}").ShouldBe("7500");
+        cluster.Ask(client, CountAll).ShouldBe("500");
+    }
+
+    private static SearchCluster Start(EvictionPolicy policy, params string[] nodes) =>
+        new(TestGroups.OfDefaultGroup(new ReplicaSettings { MemoryLimitBytes = LimitBytes, Eviction = policy }, nodes));
+
+    // Search gets a turn only while the client waits.
+    private static string Import(SearchCluster cluster, TestClient client)
+    {
+        var random = new Random(1);
+        return string.Concat(Enumerable.Range(0, Texts).Chunk(50)
+            .Select(numbers => cluster.Ask(client, [.. numbers.Select(n => $"HSET d{n} w \"{Text()}\"")])));
+
+        string Text() => string.Join(' ', Enumerable.Range(0, 15).Select(_ => random.GetString("abcdefghijklmno", 8)));
+    }
+
+    // Tombstones have taken up to an eighth of the limit.
+    private static void ShouldBeFull(SearchCluster cluster, string node)
+    {
+        cluster.Run(1_000);
+        var bytes = cluster.Groups[node].Replica.Data.MemoryBytes + cluster[node].Service.Figures.Bytes;
+        ((double)bytes / LimitBytes).ShouldBeInRange(0.75, 1.1);
+        var client = cluster.Connect(node);
+        var keys = cluster.Ask(client, "DBSIZE");
+        int.Parse(keys, provider: null).ShouldBeInRange(1_500, Texts - 1);
+        cluster.Ask(client, CountAll).ShouldBe(keys);
     }
 }

@@ -9,9 +9,10 @@ internal sealed record ScannedQuery(string Command, Func<List<Item>, string> Ans
     public const string Schema =
         "PREFIX 1 d SCHEMA t TAG n NUMERIC w TEXT v VECTOR FLAT 6 TYPE UINT8 DIM 1 DISTANCE_METRIC L2";
 
-    public static ScannedQuery Next(Random random)
+    public static ScannedQuery Next(Random random, string number = "n")
     {
         var (filter, matches) = Filter(random, depth: 2);
+        filter = filter.Replace("@n:", $"@{number}:", StringComparison.Ordinal);
         var (offset, count, place) = (random.Next(4), random.Next(1, 12), (char)('a' + random.Next(26)));
         var page = $"SORTBY n LIMIT {offset} {count} RETURN 1 n DIALECT 2";
         return random.Next(6) switch

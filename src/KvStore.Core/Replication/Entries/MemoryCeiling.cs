@@ -14,8 +14,8 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
     /// <summary>The lowest ceiling of the group, even if a limit replaces it; 0 for none.</summary>
     public long LowestBytes { get; private set; } = context.Settings.CapacityBytes;
 
-    /// <summary>The size of the indexes, which share the capacity with the keyspace.</summary>
-    public long DerivedBytes { get; set; }
+    /// <summary>The indexes, which share the capacity and the limit with the keyspace.</summary>
+    public DerivedMemory Derived { get; } = new(context);
 
     /// <summary>The size that the keyspace may reach, as of the last tick; 0 for none. A limit replaces it.</summary>
     public long Bytes => context.Settings.MemoryLimitBytes == 0 ? LowestBytes : 0;
@@ -47,7 +47,7 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
         var capacity = context.Settings.CapacityBytes;
         if (capacity == 0)
             return 0;
-        var ceiling = capacity - DerivedBytes;
+        var ceiling = capacity - Derived.Bytes;
         // Holes count only once they take the slack, because writes usually fill them.
         var withHoles = ceiling + (capacity / SlackPart) - (keyspace.Memory.Reserved - keyspace.Memory.Used);
         return Math.Max(1, keyspace.MemoryBytes > withHoles ? Math.Min(ceiling, withHoles) : ceiling);

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Entries;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Writes;
@@ -21,36 +22,26 @@ public sealed partial class ClientWrites
     private long? _fullSinceMs;
     private long? _missedSinceMs;
     private long _retryAtMs;
-    private long _derivedBytes;
-    private double _keyspaceShare;
+
+    /// <summary>The memory of the indexes, which counts towards the limit.</summary>
+    public DerivedMemory Derived => _contents.Ceiling.Derived;
 
     /// <summary>True if the last <see cref="MakeRoom"/> failed and a later one may succeed, so writes wait.</summary>
     public bool IsMakingRoom { get; private set; }
 
     /// <summary>True while that later call is not worth making yet.</summary>
-    public bool IsEvictionPaused => IsMakingRoom && _context.ElapsedMs < _retryAtMs;
+    public bool IsEvictionPaused => IsMakingRoom && (_context.ElapsedMs < _retryAtMs || AwaitsIndexes);
 
     /// <summary>True only if <see cref="MakeRoom"/> would succeed and have nothing to do.</summary>
     public bool HasRoom => !Scope.IsOpen && !IsMakingRoom && _missedSinceMs is null
-        && (_context.Settings.MemoryLimitBytes == 0 ? _contents.Ceiling.LowestBytes : KeyspaceLimitBytes) is var limit
+        && (_context.Settings.MemoryLimitBytes == 0 ? _contents.Ceiling.LowestBytes : LimitBeside(Derived.MostBytes))
+            is var limit
         && (limit == 0 || _contents.Keyspace.MemoryBytes <= limit);
 
     private bool MayBeEvictedByPeer => _context.Settings.Eviction.IsVolatile() && _stream.HasPeers;
 
-    // Derived data shrinks only after its keys have gone, so above the limit the keyspace frees just its own share.
-    private long KeyspaceLimitBytes => _context.Settings.MemoryLimitBytes is var limit && _derivedBytes == 0
-        ? limit
-        : Math.Max(limit - _derivedBytes, (long)Math.Ceiling(limit * _keyspaceShare));
-
-    /// <summary>Counts the current size of the data that is derived from the keys towards the memory limit.</summary>
-    /// <param name="bytes">Its size.</param>
-    /// <param name="sourceBytes">The size of the keyspace that it reflects, which may have shrunk since.</param>
-    public void CountDerived(long bytes, long sourceBytes)
-    {
-        double keyspace = Math.Max(sourceBytes, _contents.Keyspace.MemoryBytes);
-        (_derivedBytes, _keyspaceShare) = (bytes, keyspace / (keyspace + bytes));
-        _contents.Ceiling.DerivedBytes = bytes;
-    }
+    private bool AwaitsIndexes =>
+        _context.Settings.MemoryLimitBytes > 0 && Derived.IsAwaited && !IsWithin(LimitBeside(Derived.MostBytes));
 
     /// <summary>
     /// Call before a command that may grow the data. False if the memory limit is exceeded and eviction did not free
@@ -76,8 +67,18 @@ public sealed partial class ClientWrites
 
     private bool EvictToLimit()
     {
-        var limit = KeyspaceLimitBytes;
         IsMakingRoom = false;
+        if (!EvictCertainExcess())
+            return false;
+        IsMakingRoom = AwaitsIndexes;
+        return !IsMakingRoom;
+    }
+
+    private long LimitBeside(long derivedBytes) => Math.Max(1, _context.Settings.MemoryLimitBytes - derivedBytes);
+
+    private bool EvictCertainExcess()
+    {
+        var limit = _context.Settings.MemoryLimitBytes == 0 ? 0 : LimitBeside(Derived.LeastBytes);
         if (limit == 0 || IsWithin(limit))
         {
             _missedSinceMs = null;
@@ -115,6 +116,7 @@ public sealed partial class ClientWrites
                 Drop(KeyOf(key));
             // A key leaves a tombstone, and its members leave nothing.
             evicted += 1 + before - _contents.Keyspace.Count;
+            limit = LimitBeside(Derived.LeastBytes);
             if (IsWithin(limit))
                 return true;
         }

@@ -202,7 +202,7 @@ public sealed class MemoryLimitTests
     public void Indexes_take_from_the_capacity()
     {
         using var cluster = Machines(2 * Limit);
-        cluster.Replicas[0].Writes.CountDerived(Limit, 0);
+        cluster.Replicas[0].Writes.Derived.Report(Limit, 0);
         cluster.Tick();
         cluster.Replicas[0].Status.MemoryCeiling.Bytes.ShouldBe(Limit);
     }

@@ -1,0 +1,20 @@
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Writes;
+using KvStore.Search.Jobs;
+
+namespace KvStore.Search.Live;
+
+/// <summary>The parts that all live indexes of a store share.</summary>
+internal sealed class IndexingParts(CommandViews views, ISearchHost host)
+{
+    public ReplicaData Data { get; } = views.Replica.Data;
+
+    public IKeyspace Keyspace { get; } = views.Databases[0];
+
+    public KeyScans Scans { get; } = new(views.Replica.Data);
+
+    public TurnBatches Batches { get; } = new(host);
+
+    /// <summary>The indexes that have keys to read or jobs to collect. Each adds itself.</summary>
+    public List<LiveIndex> Busy { get; } = [];
+}
