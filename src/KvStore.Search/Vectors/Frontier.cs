@@ -18,6 +18,7 @@ internal sealed class Frontier : IDisposable
     // By negated distance, so that the farthest is first.
     private readonly PriorityQueue<int, double> _results = new();
 
+    private int _nodes;
     private int _count;
     private double _radius;
 
@@ -34,16 +35,17 @@ internal sealed class Frontier : IDisposable
         if (frontier._isVisited.Length < nodes)
             frontier._isVisited.Length = 2 * nodes;
         (frontier._count, frontier._radius, frontier.Limit) = (count, radius, double.PositiveInfinity);
+        frontier._nodes = nodes;
         return frontier;
     }
 
-    /// <summary>Marks nodes as visited, and returns those that were not.</summary>
+    /// <summary>Marks nodes as visited, and returns those that were not. It skips newer nodes.</summary>
     public ReadOnlySpan<int> Visit(ReadOnlySpan<int> nodes)
     {
         var start = _visited.Count;
         foreach (var node in nodes)
         {
-            if (_isVisited[node])
+            if (node >= _nodes || _isVisited[node])
                 continue;
             _isVisited[node] = true;
             _visited.Add(node);

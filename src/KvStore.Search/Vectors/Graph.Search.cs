@@ -20,16 +20,19 @@ internal sealed partial class Graph
     // After this much of a vector, the processor's own prefetcher takes over.
     private const int PrefetchBytes = 4096;
 
-    /// <summary>Null if the walk used up its visits or reached too few points. The graph must not be empty.</summary>
+    /// <summary>Null if the walk used up its visits or reached too few points.</summary>
     public Point[]? Search(in Walk walk) =>
-        Explore(walk, Descend(walk, 0), 0) is { } found && found.Length >= walk.Ef
-            ? Array.ConvertAll(found, entry => _nodes[entry.Node].Point)
+        Descend(walk, 0) is { } start && Explore(walk, start, 0) is { } found && found.Length >= walk.Ef
+            ? [.. found.Select(entry => _nodes[entry.Node].Point).OfType<Point>()]
             : null;
 
-    private (double Distance, int Node) Descend(in Walk walk, int toLayer)
+    private (double Distance, int Node)? Descend(in Walk walk, int toLayer)
     {
-        var nearest = (space.Distance(walk.Target, _nodes[_entry].Point), _entry);
-        for (var layer = HeightOf(_entry) - 1; layer > toLayer; layer--)
+        var entry = _entry;
+        if (entry == None || _nodes[entry].Point is not { } point)
+            return null;
+        var nearest = (space.Distance(walk.Target, point), entry);
+        for (var layer = HeightOf(entry) - 1; layer > toLayer; layer--)
             nearest = Explore(new Walk(walk.Target, 1, walk.Budget), nearest, layer)![0];
         return nearest;
     }
@@ -37,12 +40,14 @@ internal sealed partial class Graph
     // Best-first search of one layer. The result has the nearest node first.
     private (double Distance, int Node)[]? Explore(in Walk walk, (double Distance, int Node) start, int layer)
     {
-        using var frontier = Frontier.Rent(_nodes.Count, walk.Ef, walk.Radius);
+        using var frontier = Frontier.Rent(_nodes.Length, walk.Ef, walk.Radius);
         frontier.Visit([start.Node]);
-        frontier.Add(start.Node, start.Distance, IsWanted(walk, start.Node));
+        frontier.Add(start.Node, start.Distance, IsWanted(walk, _nodes[start.Node].Point));
         while (frontier.TryTake(out var current))
         {
-            var neighbours = frontier.Visit(LinksOf(current, layer).Outgoing.Nodes);
+            if (_nodes[current].Layers is not { } layers || layer >= layers.Length)
+                continue;
+            var neighbours = frontier.Visit(layers[layer].Outgoing.Nodes);
             if (frontier.Visits > walk.MaxVisits)
                 return null;
             walk.Budget.Spend((neighbours.Length + 1L) * space.Steps);
@@ -54,19 +59,22 @@ internal sealed partial class Graph
                 if (i + 1 < neighbours.Length)
                     Prefetch(neighbours[i + 1], PrefetchBytes);
                 var node = neighbours[i];
-                var distance = space.Distance(walk.Target, _nodes[node].Point, frontier.Limit);
+                if (_nodes[node].Point is not { } point)
+                    continue;
+                var distance = space.Distance(walk.Target, point, frontier.Limit);
                 if (frontier.Admits(distance))
-                    frontier.Add(node, distance, IsWanted(walk, node));
+                    frontier.Add(node, distance, IsWanted(walk, point));
             }
         }
         return frontier.TakeResults();
     }
 
-    private bool IsWanted(in Walk walk, int node) => walk.Accepts is null || _nodes[node].Point.HasAny(walk.Accepts);
+    private static bool IsWanted(in Walk walk, Point? point) =>
+        walk.Accepts is null || point?.HasAny(walk.Accepts) == true;
 
     private void Prefetch(int node, int maxBytes)
     {
-        var blob = _nodes[node].Point.Blob;
-        CpuCache.Load(ref MemoryMarshal.GetArrayDataReference(blob), Math.Min(blob.Length, maxBytes));
+        if (_nodes[node].Point?.Blob is { } blob)
+            CpuCache.Load(ref MemoryMarshal.GetArrayDataReference(blob), Math.Min(blob.Length, maxBytes));
     }
 }

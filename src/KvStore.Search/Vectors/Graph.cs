@@ -6,15 +6,21 @@ namespace KvStore.Search.Vectors;
 /// An HNSW graph (Malkov and Yashunin, arXiv:1603.09320). The paper has no removal. Here a removed node's neighbours
 /// are linked to each other, so that it leaves neither a tombstone nor a gap.
 /// </summary>
+/// <remarks>
+/// One thread changes it while others search it, without a lock. A search may therefore follow a link to a node that is
+/// gone or has been replaced. That only changes its path, since it measures the points that it finds.
+/// </remarks>
 internal sealed partial class Graph(VectorSpace space, VectorOptions options)
 {
-    // A node's arrays, and both ends of a link, with their average spare room.
-    private const int NodeBytes = 150;
-    private const int LinkBytes = 9;
-    private const int TableBytesPerNode = 20;
+    /// <summary>Enough for 16 million nodes at the smallest M.</summary>
+    public const int MaxLayers = 24;
 
-    // Enough for 16 million nodes at the smallest M.
-    private const int MaxLayers = 24;
+    // A node's entry and arrays, and both ends of a link, with their average spare room.
+    private const int NodeBytes = 170;
+    private const int LinkBytes = 9;
+
+    // However large M is, few nodes have more diverse neighbours.
+    private const int MaxExpectedLinks = 128;
 
     // Without this bound, the work of a removal would grow with the cube of M.
     private const int MaxRepairLinks = 16;
@@ -23,61 +29,124 @@ internal sealed partial class Graph(VectorSpace space, VectorOptions options)
 
     private readonly int _m = Math.Max(2, options.M);
     private readonly Random _random = new(1);
-    private readonly List<(Point Point, Links[] Layers)> _nodes = [];
     private readonly Stack<int> _freeNodes = [];
-    private int _entry = None;
-    private long _links;
 
-    public long Bytes => ((long)_nodes.Capacity * TableBytesPerNode)
-        + ((long)(_nodes.Count - _freeNodes.Count) * NodeBytes) + (_links * LinkBytes);
+    // It never shrinks. A free entry has two nulls.
+    private volatile (Point? Point, Links[]? Layers)[] _nodes = [];
+    private volatile int _entry = None;
 
-    public void Add(Point point)
+    public int Count { get; private set; }
+
+    public IEnumerable<Point> Points => _nodes.Select(static node => node.Point).OfType<Point>();
+
+    /// <summary>The expected memory of a node, whose lowest layer is about five eighths full.</summary>
+    public static int BytesPerNode(VectorOptions options) =>
+        NodeBytes + (LinkBytes * (int)Math.Min(options.M * 5L / 4, MaxExpectedLinks));
+
+    public int MaxLinks(int layer) => layer == 0 ? 2 * _m : _m;
+
+    public void Add(Point point, Budget budget)
     {
         var height = 1;
         while (height < MaxLayers && _random.Next(_m) == 0)
             height++;
-        if (!_freeNodes.TryPop(out var node))
-        {
-            node = _nodes.Count;
-            _nodes.Add(default);
-        }
-        point.Node = node;
-        _nodes[node] = (point, new Links[height]);
+        var node = Allocate(point, height);
         if (_entry != None)
-            Connect(node);
-        if (_entry == None || height > HeightOf(_entry))
+            Connect(node, budget);
+        OfferAsEntry(node);
+    }
+
+    /// <summary>Adds a node without links, and returns its number.</summary>
+    public int Place(Point point, int height)
+    {
+        OfferAsEntry(Allocate(point, height));
+        return point.Node;
+    }
+
+    public void Remove(Point point, Budget budget)
+    {
+        var node = point.Node;
+        if (node == _entry)
+            _entry = Count == 1 ? None : Enumerable.Range(0, _nodes.Length).Where(n => n != node).MaxBy(HeightOf);
+        for (var layer = HeightOf(node) - 1; layer >= 0; layer--)
+            Bypass(node, layer, budget);
+        _nodes[node] = default;
+        _freeNodes.Push(node);
+        Count--;
+    }
+
+    /// <summary>The nodes, numbered without gaps.</summary>
+    public IEnumerable<SavedNode> Export()
+    {
+        var next = 0;
+        var numbers = Array.ConvertAll(_nodes, node => node.Point is null ? None : next++);
+        return _nodes.Where(static node => node.Point is not null)
+            .Select(node => new SavedNode(node.Point!.Digest, Array.ConvertAll(node.Layers!, Renumber)));
+
+        int[] Renumber(Links links)
+        {
+            var targets = links.Outgoing.Nodes.ToArray();
+            foreach (ref var target in targets.AsSpan())
+                target = numbers[target];
+            return targets;
+        }
+    }
+
+    /// <summary>Searches for a node's neighbours, and links it with them.</summary>
+    public void Connect(int node, Budget budget)
+    {
+        var walk = new Walk(PointOf(node), Math.Max(_m, options.EfConstruction), budget);
+        var neighbours = new List<int>[Math.Min(HeightOf(node), HeightOf(_entry))];
+        var start = Descend(walk, neighbours.Length - 1)!.Value;
+        for (var layer = neighbours.Length - 1; layer >= 0; layer--)
+        {
+            var nearest = Explore(walk, start, layer)!;
+            (neighbours[layer], start) = (Diverse(node, nearest, _m), nearest[0]);
+        }
+        // From the bottom, so that a concurrent search does not descend into a dead end.
+        for (var layer = 0; layer < neighbours.Length; layer++)
+            LinkBothWays(node, neighbours[layer], layer);
+    }
+
+    /// <summary>Links a node that has lost a neighbour with the best of its other ones and some candidates.</summary>
+    public void Mend(int node, int layer, IEnumerable<int> candidates, Budget budget)
+    {
+        int[] linked = [.. LinksOf(node, layer).Outgoing.Nodes];
+        var nearest = ByDistance(node, [.. linked.Union(candidates)]);
+        // Choosing among them takes about two more distances for each.
+        budget.Spend(3L * nearest.Length * space.Steps);
+        LinkBothWays(node, Diverse(node, nearest, Math.Min(_m, MaxRepairLinks)), layer);
+    }
+
+    public void Link(int source, int target, int layer)
+    {
+        ref var outgoing = ref LinksOf(source, layer).Outgoing;
+        if (outgoing.Nodes.Contains(target))
+            return;
+        outgoing.Add(target);
+        LinksOf(target, layer).Incoming.Add(source);
+        if (outgoing.Count > MaxLinks(layer))
+            Prune(source, layer, MaxLinks(layer));
+    }
+
+    private int Allocate(Point point, int height)
+    {
+        var (nodes, node) = (_nodes, _freeNodes.TryPop(out var free) ? free : Count);
+        if (node == nodes.Length)
+            Array.Resize(ref nodes, Math.Max(VectorIndex.ScanSize, node + (node / 2)));
+        nodes[node] = (point, new Links[height]);
+        _nodes = nodes;
+        Count++;
+        return point.Node = node;
+    }
+
+    private void OfferAsEntry(int node)
+    {
+        if (_entry == None || HeightOf(node) > HeightOf(_entry))
             _entry = node;
     }
 
-    public void Remove(Point point)
-    {
-        var node = point.Node;
-        for (var layer = 0; layer < HeightOf(node); layer++)
-            Bypass(node, layer);
-        _nodes[node] = (null!, []);
-        _freeNodes.Push(node);
-        if (node == _entry)
-            _entry = _freeNodes.Count == _nodes.Count ? None : Enumerable.Range(0, _nodes.Count).MaxBy(HeightOf);
-    }
-
-    private void Connect(int node)
-    {
-        var walk = new Walk(_nodes[node].Point, Math.Max(_m, options.EfConstruction), new Budget());
-        var top = Math.Min(HeightOf(node), HeightOf(_entry)) - 1;
-        var start = Descend(walk, top);
-        for (var layer = top; layer >= 0; layer--)
-        {
-            var nearest = Explore(walk, start, layer)!;
-            foreach (var neighbour in Diverse(nearest, _m))
-            {
-                Link(node, neighbour, layer);
-                Link(neighbour, node, layer);
-            }
-            start = nearest[0];
-        }
-    }
-
-    private void Bypass(int node, int layer)
+    private void Bypass(int node, int layer, Budget budget)
     {
         int[] sources = [.. LinksOf(node, layer).Incoming.Nodes], targets = [.. LinksOf(node, layer).Outgoing.Nodes];
         foreach (var source in sources)
@@ -85,41 +154,28 @@ internal sealed partial class Graph(VectorSpace space, VectorOptions options)
         foreach (var target in targets)
             Unlink(node, target, layer);
         foreach (var neighbour in sources.Union(targets))
-        {
-            int[] linked = [.. LinksOf(neighbour, layer).Outgoing.Nodes];
-            var candidates = ByDistance(neighbour, [.. linked.Union(targets).Where(other => other != neighbour)]);
-            foreach (var other in Diverse(candidates, Math.Min(_m, MaxRepairLinks)))
-            {
-                Link(neighbour, other, layer);
-                Link(other, neighbour, layer);
-            }
-        }
+            Mend(neighbour, layer, targets, budget);
     }
 
-    private void Link(int source, int target, int layer)
+    private void LinkBothWays(int node, List<int> neighbours, int layer)
     {
-        ref var outgoing = ref LinksOf(source, layer).Outgoing;
-        if (outgoing.Nodes.Contains(target))
-            return;
-        outgoing.Add(target);
-        LinksOf(target, layer).Incoming.Add(source);
-        _links++;
-        var maxLinks = layer == 0 ? 2 * _m : _m;
-        if (outgoing.Count > maxLinks)
-            Prune(source, layer, maxLinks);
+        foreach (var neighbour in neighbours)
+        {
+            Link(node, neighbour, layer);
+            Link(neighbour, node, layer);
+        }
     }
 
     private void Unlink(int source, int target, int layer)
     {
         LinksOf(source, layer).Outgoing.Remove(target);
         LinksOf(target, layer).Incoming.Remove(source);
-        _links--;
     }
 
     private void Prune(int node, int layer, int maxLinks)
     {
         var neighbours = ByDistance(node, LinksOf(node, layer).Outgoing.Nodes);
-        var kept = Diverse(neighbours, maxLinks);
+        var kept = Diverse(node, neighbours, maxLinks);
         var room = maxLinks - kept.Count;
         foreach (var (_, neighbour) in neighbours)
         {
@@ -130,12 +186,13 @@ internal sealed partial class Graph(VectorSpace space, VectorOptions options)
     }
 
     // The paper's heuristic: a candidate is skipped if it is better reached through one that is already chosen.
-    private List<int> Diverse((double Distance, int Node)[] nearestFirst, int count)
+    private List<int> Diverse(int self, (double Distance, int Node)[] nearestFirst, int count)
     {
         List<int> chosen = [];
         foreach (var (distance, node) in nearestFirst)
         {
-            if (chosen.Count < count && !IsAnyNearer(chosen, _nodes[node].Point, space.ClearlyBelow(distance)))
+            if (chosen.Count < count && node != self
+                && !IsAnyNearer(chosen, PointOf(node), space.ClearlyBelow(distance)))
                 chosen.Add(node);
         }
         return chosen;
@@ -145,7 +202,7 @@ internal sealed partial class Graph(VectorSpace space, VectorOptions options)
     {
         foreach (var node in nodes)
         {
-            if (space.Distance(point, _nodes[node].Point, distance) < distance)
+            if (space.Distance(point, PointOf(node), distance) < distance)
                 return true;
         }
         return false;
@@ -155,12 +212,14 @@ internal sealed partial class Graph(VectorSpace space, VectorOptions options)
     {
         var sorted = new (double, int)[others.Length];
         for (var i = 0; i < others.Length; i++)
-            sorted[i] = (space.Distance(_nodes[node].Point, _nodes[others[i]].Point), others[i]);
+            sorted[i] = (space.Distance(PointOf(node), PointOf(others[i])), others[i]);
         Array.Sort(sorted);
         return sorted;
     }
 
-    private int HeightOf(int node) => _nodes[node].Layers.Length;
+    private Point PointOf(int node) => _nodes[node].Point!;
 
-    private ref Links LinksOf(int node, int layer) => ref _nodes[node].Layers[layer];
+    private int HeightOf(int node) => _nodes[node].Layers?.Length ?? 0;
+
+    private ref Links LinksOf(int node, int layer) => ref _nodes[node].Layers![layer];
 }

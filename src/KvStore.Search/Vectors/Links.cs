@@ -14,7 +14,9 @@ internal struct NodeList
 
     public int Count { get; private set; }
 
-    public readonly ReadOnlySpan<int> Nodes => _nodes.AsSpan(0, Count);
+    /// <summary>During a change, another thread may miss a number or get an outdated one.</summary>
+    public readonly ReadOnlySpan<int> Nodes =>
+        _nodes is { } nodes ? nodes.AsSpan(0, Math.Min(Count, nodes.Length)) : default;
 
     public void Add(int node)
     {

@@ -1,3 +1,5 @@
+using System.IO.Hashing;
+
 namespace KvStore.Search.Vectors;
 
 /// <summary>
@@ -6,7 +8,7 @@ namespace KvStore.Search.Vectors;
 /// </summary>
 internal sealed class Point(byte[] blob, double squaredNorm)
 {
-    private const int None = -1;
+    public const int None = -1;
 
     private int _id = None;
     private HashSet<int>? _otherIds;
@@ -27,6 +29,15 @@ internal sealed class Point(byte[] blob, double squaredNorm)
 
     /// <summary>Its number in the graph, if there is one.</summary>
     public int Node { get; set; }
+
+    /// <summary>Its position among the unlinked points, or <see cref="None"/>.</summary>
+    public int Place { get; set; } = None;
+
+    /// <summary>True once its index has forgotten it. It may still be in the graph.</summary>
+    public bool IsRemoved { get; set; }
+
+    /// <summary>Identifies it in a saved graph. Only the linking thread asks for it.</summary>
+    public ulong Digest => field != 0 ? field : field = XxHash3.HashToUInt64(blob);
 
     public bool IsUsed => _id != None || _otherIds is not null;
 

@@ -6,6 +6,7 @@ namespace KvStore.Search.Vectors;
 /// <summary>
 /// The vectors of one field, by document id. Every search ends in an exact scan, for which an HNSW graph may narrow the
 /// candidates. A document's distance is that of its nearest vector. Searches may run at once; a change runs alone.
+/// Neither waits for the <see cref="Linker"/>: the points that it has yet to link are always candidates.
 /// </summary>
 internal sealed class VectorIndex
 {
@@ -13,7 +14,7 @@ internal sealed class VectorIndex
     public const int ScanSize = 256;
 
     // The objects around a blob, an entry of the set, and a document's reference to a point.
-    private const int PointBytes = 72;
+    private const int PointBytes = 88;
     private const int EntryBytes = 20;
     private const int UseBytes = 32;
 
@@ -24,14 +25,23 @@ internal sealed class VectorIndex
     private readonly VectorSpace _space;
     private readonly HashSet<Point> _points = new(Point.ByContent);
     private readonly List<Point[]> _documents = [];
-    private Graph? _graph;
     private int _documentCount;
     private long _uses;
 
-    private VectorIndex(VectorOptions options) => (_options, _space) = (options, new VectorSpace(options));
+    private VectorIndex(VectorOptions options)
+    {
+        (_options, _space) = (options, new VectorSpace(options));
+        Linker = options.IsHnsw ? new(_space, options) : null;
+    }
 
-    public long Bytes => ((long)_points.Count * (_options.BlobBytes + PointBytes)) + (_uses * UseBytes)
-        + ((long)_points.Capacity * EntryBytes) + ((long)_documents.Capacity * IntPtr.Size) + (_graph?.Bytes ?? 0);
+    /// <summary>Null for a FLAT field.</summary>
+    public Linker? Linker { get; }
+
+    /// <summary>Its memory once the linker has caught up, so only <see cref="Set"/> changes it.</summary>
+    public long Bytes => ((long)_points.Count * (_options.BlobBytes + PointBytes + NodeBytes)) + (_uses * UseBytes)
+        + ((long)_points.Capacity * EntryBytes) + ((long)_documents.Capacity * IntPtr.Size);
+
+    private int NodeBytes => Linker is { NeedsGraph: true } ? Graph.BytesPerNode(_options) : 0;
 
     public static VectorIndex Create(VectorOptions options) => new(options);
 
@@ -71,9 +81,9 @@ internal sealed class VectorIndex
         for (long width = Math.Max(count, ef); IsWalkCheaper(width, matches); width *= 4)
         {
             filter ??= FilterOf(among, accepts, budget);
-            if (Propose(new Walk(target, (int)width, budget), filter, matches) is not { } ids)
+            if (Propose(new Walk(target, (int)width, budget), filter, matches) is not var (ids, walked))
                 break;
-            if (ids.Count >= count)
+            if (walked >= count)
                 return Scan(target, ids, null, count, double.PositiveInfinity, budget);
         }
         return Scan(target, among, accepts, count, double.PositiveInfinity, budget);
@@ -87,7 +97,7 @@ internal sealed class VectorIndex
             Radius = double.MaxNumber(radius, radius + (Math.Abs(radius) * epsilon)),
         };
         var ids = IsWalkCheaper(walk.Ef, _documentCount)
-            ? Propose(walk, FilterOf(null, null, budget), _documentCount)
+            ? Propose(walk, FilterOf(null, null, budget), _documentCount)?.Ids
             : null;
         return Scan(walk.Target, ids, null, int.MaxValue, radius, budget);
     }
@@ -102,31 +112,21 @@ internal sealed class VectorIndex
         var point = _space.PointAt(vector);
         if (!_points.Add(point) && _points.TryGetValue(point, out var known))
             return known;
-        if (_graph is not null)
-        {
-            _graph.Add(point);
-        }
-        else if (_options.IsHnsw && _points.Count > ScanSize)
-        {
-            _graph = new Graph(_space, _options);
-            foreach (var each in _points)
-                _graph.Add(each);
-        }
+        Linker?.Add(point);
         return point;
     }
 
     private void Forget(Point point)
     {
         _points.Remove(point);
-        if (_points.Count < _points.Capacity / 8)
+        if (_points.Count < _points.Capacity / 4)
             _points.TrimExcess();
-        if (_points.Count < ScanSize / 2)
-            _graph = null;
-        _graph?.Remove(point);
+        Linker?.Remove(point);
     }
 
     // A walk computes about M / 2 distances for each point that it passes, and a filter makes it pass more of them.
-    private bool IsWalkCheaper(long ef, int matches) => _graph is not null && matches > 0 && ef < _points.Count
+    private bool IsWalkCheaper(long ef, int matches) => Linker is { NeedsGraph: true } && matches > 0
+        && ef < _points.Count - (2L * Linker.Unlinked)
         && ScanSize + (_options.M / 2d * ef * _documentCount / matches) < VectorsOf(matches);
 
     private int VectorsOf(int documents) => (int)(_uses * documents / _documentCount);
@@ -149,14 +149,19 @@ internal sealed class VectorIndex
     }
 
     // The matches may all be far from the target, so the walk is abandoned once it has cost about as much as a scan.
-    private HashSet<int>? Propose(Walk walk, Func<int, bool> filter, int matches)
+    private (HashSet<int> Ids, int Walked)? Propose(Walk walk, Func<int, bool> filter, int matches)
     {
-        if (_graph!.Search(walk with { Accepts = filter, MaxVisits = VectorsOf(matches) / 2 }) is not { } points)
+        walk.Budget.Spend(Linker!.Unlinked);
+        var (graph, unlinked) = Linker.View();
+        if (graph?.Search(walk with { Accepts = filter, MaxVisits = VectorsOf(matches) / 2 }) is not { } points)
             return null;
         var ids = new HashSet<int>(points.Length);
         foreach (var point in points)
             point.CopyIds(ids, filter);
-        return ids;
+        var walked = ids.Count;
+        foreach (var point in unlinked)
+            point.CopyIds(ids, filter);
+        return (ids, walked);
     }
 
     private List<(int Id, double Distance)> Scan(

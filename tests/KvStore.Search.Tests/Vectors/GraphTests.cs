@@ -120,7 +120,10 @@ public sealed class GraphTests
         {
             var index = VectorIndex.Create(new(true, VectorType.Float32, 2, metric) { M = 1, EfConstruction = 1 });
             for (var i = 0; i < Size; i++)
+            {
                 index.Set(i % (Size / 2), [Next()]);
+                index.Linker!.Link();
+            }
 
             index.Nearest(Next(), 20, 0, null, null, new Budget()).Count.ShouldBeGreaterThanOrEqualTo(20);
         }

@@ -10,16 +10,24 @@ internal sealed class TwinIndexes
     private const int Queries = 30;
 
     private readonly Random _random = new(1);
+    private readonly VectorOptions _options;
 
-    public TwinIndexes(int documents, Metric metric = Metric.L2)
+    public TwinIndexes(int documents, Metric metric = Metric.L2, bool linksAtOnce = true)
     {
         var options = new VectorOptions(true, VectorType.Float32, Dimensions, metric) { M = 6, EfConstruction = 24 };
+        (_options, LinksAtOnce) = (options, linksAtOnce);
         (Graph, Flat) = (VectorIndex.Create(options), VectorIndex.Create(options with { IsHnsw = false }));
         for (var id = 0; id < documents; id++)
             Set(id, Next());
     }
 
-    public VectorIndex Graph { get; }
+    public VectorIndex Graph { get; private set; }
+
+    public Linker Linker => Graph.Linker!;
+
+    public bool LinksAtOnce { get; set; }
+
+    public Dictionary<int, byte[][]> Documents { get; } = [];
 
     public VectorIndex Flat { get; }
 
@@ -29,6 +37,26 @@ internal sealed class TwinIndexes
     {
         Graph.Set(id, vectors);
         Flat.Set(id, vectors);
+        Documents[id] = vectors;
+        if (LinksAtOnce)
+            Linker.Link();
+    }
+
+    public byte[] Save()
+    {
+        var file = new MemoryStream();
+        GraphFile.Write(file, id: 1, Linker.Save());
+        return file.ToArray();
+    }
+
+    /// <summary>Replaces the HNSW index with one that begins with a saved graph.</summary>
+    public void Restart(byte[] file)
+    {
+        var saved = GraphFile.Read(new MemoryStream(file), id: 1);
+        Graph = VectorIndex.Create(_options);
+        foreach (var (id, vectors) in Documents.Reverse())
+            Graph.Set(id, vectors);
+        Linker.Restore(saved);
     }
 
     /// <summary>The share of the exact hits that the graph finds at the same distance, and its share of work.</summary>
