@@ -9,7 +9,7 @@ public interface ISearch
     /// <summary>The totals of all indexes.</summary>
     SearchFigures Figures { get; }
 
-    /// <summary>True while an index has yet to read keys that existed before it.</summary>
+    /// <summary>True while an index has yet to read keys that existed before it, or to link their vectors.</summary>
     bool IsBuilding { get; }
 
     /// <summary>Runs an FT command. A query that another node has split replies in the form that it joins.</summary>

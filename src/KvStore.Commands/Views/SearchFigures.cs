@@ -9,4 +9,8 @@ namespace KvStore.Commands.Views;
 /// <param name="Backlog">About how many keys they have yet to read.</param>
 /// <param name="Failures">The values that they could not index.</param>
 [StructLayout(LayoutKind.Auto)]
-public readonly record struct SearchFigures(int Indexes, long Documents, long Bytes, long Backlog, long Failures);
+public readonly record struct SearchFigures(int Indexes, long Documents, long Bytes, long Backlog, long Failures)
+{
+    /// <summary>The vectors that are not in their HNSW graph yet, and which queries therefore scan.</summary>
+    public long UnlinkedVectors { get; init; }
+}

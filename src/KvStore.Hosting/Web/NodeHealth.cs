@@ -54,7 +54,8 @@ internal static class NodeHealth
         if (status is { AwaitsVote: true, IsLoading: false })
             reasons.Add("the node does not vote yet; 'kv voters' shows what it waits for");
         if (status is { IsRebuildingIndexes: true, IsLoading: false })
-            reasons.Add($"the node is building its indexes, and has yet to read about {status.Search.Backlog} keys");
+            reasons.Add($"the node is building its indexes, and has yet to read about {status.Search.Backlog} keys"
+                + (status.Search.UnlinkedVectors is > 0 and var vectors ? $" and to link {vectors} vectors" : ""));
         if (status.LeaderOutOfReach is { } cause)
             reasons.Add(cause);
         if (status.Membership != "up")

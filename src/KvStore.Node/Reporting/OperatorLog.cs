@@ -60,6 +60,9 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     public RepairLog Repair { get; } = new(log);
 
+    /// <summary>Reports a problem with the saved vector graphs. Any thread may call it.</summary>
+    public void Graphs(string problem) => log.Warning("{0}", problem);
+
     public void Up(Member member) => log.Info("member up: {0}", member.Address);
 
     public void Removed(Member member) => log.Info("member removed: {0}", member.Address);

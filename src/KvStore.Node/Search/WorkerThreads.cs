@@ -5,7 +5,7 @@ namespace KvStore.Node.Search;
 
 /// <summary>
 /// Threads for long computations, which would delay the cluster's heartbeats in the thread pool. They start when they
-/// are needed. Each connection and each index queues one item at a time.
+/// are needed. Each connection, index and graph queues one item at a time.
 /// </summary>
 internal sealed partial class WorkerThreads(string name, int maxThreads) : IDisposable
 {

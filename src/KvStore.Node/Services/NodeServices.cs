@@ -8,6 +8,7 @@ using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Clients;
+using KvStore.Node.Disk;
 using KvStore.Node.Log;
 using KvStore.Node.PubSub;
 using KvStore.Node.Reporting;
@@ -33,6 +34,7 @@ internal sealed class NodeServices : IDisposable
     private readonly SharedSettings _settings;
     private readonly StatusReporter _reporter;
     private readonly SentinelEvents _sentinel;
+    private readonly bool _hadSavedGraphs;
     private long? _tickedAtMs;
     private SearchDriver? _search;
 
@@ -59,7 +61,9 @@ internal sealed class NodeServices : IDisposable
         Commands.Memory.WakeStore = () => store.Tell(RoomGranted.Instance, ActorRefs.NoSender);
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
         Commands.RedisVersion = settings.RedisVersion;
-        Commands.Search = new(() => (_search = new(Commands, store)).Service, isThreadSafe: false);
+        var disk = node.Disk as FileDisk;
+        _hadSavedGraphs = Directory.Exists(disk?.PathOf(GraphFolder.Name));
+        Commands.Search = new(() => (_search = new(Commands, store, disk, log.Graphs)).Service, isThreadSafe: false);
         (shard.Log as StoreDisk)?.Log.Latency = Commands.Statistics.Latency;
         // Clients wait for a script unless an operator lowers this.
         Commands.LongScripts.ThresholdMs = (long)settings.Scripts.TimeLimit.TotalMilliseconds;
@@ -127,7 +131,8 @@ internal sealed class NodeServices : IDisposable
         _notifier.Tick();
         Messages.Tick();
         _sentinel.Tick();
-        if (_replica.Definitions.Current.HasIndexes)
+        // Search also deletes the graphs of indexes that were dropped while the node was down.
+        if (_replica.Definitions.Current.HasIndexes || _hadSavedGraphs)
             _ = Commands.Search!.Value;
         _search?.Tick();
         Commands.ObserveIndexes();
@@ -147,6 +152,9 @@ internal sealed class NodeServices : IDisposable
     }
 
     public void RunSearch() => _search?.RunTurn();
+
+    /// <inheritdoc cref="GraphFolder.Close"/>
+    public void CloseFiles() => _search?.CloseFiles();
 
     public void Dispose()
     {

@@ -58,6 +58,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     {
         _busy.Dispose();
         _cluster.Stop();
+        _services.CloseFiles();
         _shard.Stop(isInOrder: !_busy.IsInTurn && !_endpoints.IsCrashing);
         _services.Dispose();
     }

@@ -6,11 +6,12 @@ namespace KvStore.Search.Tests.Queries;
 internal sealed class ManualHost : ISearchHost
 {
     private readonly TestHost _node;
-    private readonly List<(Action Work, bool IsIndexing)> _jobs = [];
+    private readonly List<(Action Work, Func<bool> IsHeld)> _jobs = [];
     private bool _wantsTurn;
 
-    public ManualHost(TestHost node)
+    public ManualHost(TestHost node, MemoryGraphStore? saved = null)
     {
+        Saved = saved ?? new();
         (_node, Service) = (node, new(node.Store.Parts, this));
         node.Store.Parts.Search = new(Service);
     }
@@ -21,7 +22,16 @@ internal sealed class ManualHost : ISearchHost
 
     public bool HoldsQueries { get; set; }
 
-    public void Offload(Action work, bool isIndexing) => _jobs.Add((work, isIndexing));
+    public bool HoldsGraphs { get; set; }
+
+    public MemoryGraphStore Saved { get; }
+
+    IGraphStore ISearchHost.Graphs => Saved;
+
+    public void Offload(Action work, bool isIndexing) =>
+        _jobs.Add((work, () => isIndexing ? HoldsIndexing : HoldsQueries));
+
+    public void OffloadGraphWork(Action work) => _jobs.Add((work, () => HoldsGraphs));
 
     public void RequestTurn() => _wantsTurn = true;
 
@@ -36,7 +46,7 @@ internal sealed class ManualHost : ISearchHost
     /// <summary>Runs one job or turn; false if there is none.</summary>
     public bool TryStep(Random random)
     {
-        var ready = _jobs.FindAll(job => !(job.IsIndexing ? HoldsIndexing : HoldsQueries));
+        var ready = _jobs.FindAll(static job => !job.IsHeld());
         if (_wantsTurn && random.Next(ready.Count + 1) == 0)
         {
             _wantsTurn = false;

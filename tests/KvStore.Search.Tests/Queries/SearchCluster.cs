@@ -72,5 +72,10 @@ internal sealed class SearchCluster(TestGroups groups, int seed = 1) : IDisposab
         _hosts.Keys.SelectMany(static host => host.Store.ServerInfo.Failures).ShouldBeEmpty();
     }
 
-    private ManualHost Of(TestHost node) => _hosts.TryGetValue(node, out var host) ? host : _hosts[node] = new(node);
+    private static string NameOf(TestHost node) => node.Replica.Administration.Settings.Name;
+
+    // A restarted node keeps its saved graphs.
+    private ManualHost Of(TestHost node) => _hosts.TryGetValue(node, out var host)
+        ? host
+        : _hosts[node] = new(node, _hosts.FirstOrDefault(old => NameOf(old.Key) == NameOf(node)).Value?.Saved);
 }

@@ -100,6 +100,7 @@ internal static class ServerSections
         info.Field("search_documents", figures.Documents);
         info.Field("search_used_memory_indexes", figures.Bytes);
         info.Field("search_backlog_keys", figures.Backlog);
+        info.Field("search_unlinked_vectors", figures.UnlinkedVectors);
         info.Field("search_errors_indexing_failures", figures.Failures);
     }
 

@@ -20,4 +20,7 @@ public sealed class LocalConsumer
     /// <summary>Records the bytes that it has yet to work off.</summary>
     public void Report(long backlogBytes) =>
         _behindSinceMs = backlogBytes < LimitBytes ? null : _behindSinceMs ?? _context.RunningMs;
+
+    /// <summary>Keeps writers waiting for a consumer that is slow by nature, but has just made progress.</summary>
+    public void RenewPatience() => _behindSinceMs = _behindSinceMs is null ? null : _context.RunningMs;
 }
