@@ -194,7 +194,7 @@ public sealed class SearchService : ISearch, IDisposable
             args[i] = Encoding.Latin1.GetString(arguments[i]);
         return context.Spec.Name switch
         {
-            "ft.info" => new InfoQuery(schema),
+            "ft.info" => new InfoQuery(schema, _indexes.Graphs, context.Replica.Upgrades.Active),
             "ft.tagvals" => new TagQuery(schema, args[2]),
             "ft.search" => new HitsQuery(SearchRequest.Parse(schema, args)),
             _ => new HitsQuery(ParseAggregate(schema, args, in context)),

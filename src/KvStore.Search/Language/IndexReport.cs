@@ -9,7 +9,7 @@ namespace KvStore.Search.Language;
 /// <summary>The state of an index. Its bytes include those of vectors, and its progress goes from 0 to 1.</summary>
 internal sealed record IndexFigures(
     long Documents, long Terms, long Bytes, long VectorBytes, double Progress, long Failures, string? LastFailure,
-    string? LastFailedKey, long Uses);
+    string? LastFailedKey, long Uses, long Unlinked = 0);
 
 /// <summary>
 /// Writes the reply to FT.INFO. The order matters: node-redis 4 reads everything up to the stop words by position, as
@@ -54,6 +54,7 @@ internal static class IndexReport
             ("last indexing error", figures.LastFailure ?? "N/A"),
             ("last indexing error key", figures.LastFailedKey ?? "N/A"),
         }),
+        ("unlinked_vectors", figures.Unlinked),
     });
 
     // Redis.OM takes an index for outdated if it reports a language that the model does not name.

@@ -42,5 +42,6 @@ internal sealed class GraphPacing(LocalConsumer consumer)
         consumer.Report(holds ? consumer.LimitBytes : keyBytes);
     }
 
-    private bool IsBehind(LiveIndex index) => _debt + index.Lag >= MaxDebt && !index.IsBuilding && !index.IsRetired;
+    private bool IsBehind(LiveIndex index) =>
+        _debt + index.LagOf(fields: 0) >= MaxDebt && index is { BuiltFields: > 0, IsRetired: false };
 }

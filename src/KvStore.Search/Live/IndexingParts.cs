@@ -1,17 +1,20 @@
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Writes;
+using KvStore.Search.Catalog;
 using KvStore.Search.Jobs;
 
 namespace KvStore.Search.Live;
 
 /// <summary>The parts that all live indexes of a store share.</summary>
-internal sealed class IndexingParts(CommandViews views, ISearchHost host)
+internal sealed class IndexingParts(IndexCatalog catalog, CommandViews views, ISearchHost host)
 {
     public ReplicaData Data { get; } = views.Replica.Data;
 
     public IKeyspace Keyspace { get; } = views.Databases[0];
 
     public KeyScans Scans { get; } = new(views.Replica.Data);
+
+    public GraphUpkeep Graphs { get; } = new(catalog, views, host);
 
     public TurnBatches Batches { get; } = new(host);
 

@@ -35,7 +35,7 @@ internal sealed class LiveGraph(LiveIndex index, Field vectorField, Linker linke
     /// <summary>False until the index has all its vectors, without which the saved graph cannot be checked.</summary>
     public bool TryBegin()
     {
-        if (_buildSize is null && !index.IsBuilding)
+        if (_buildSize is null && vectorField.Ordinal < index.BuiltFields)
         {
             _buildSize = linker.Unlinked;
             linker.ClearDebt();

@@ -101,7 +101,11 @@ internal sealed class LiveIndex
             && !Reader.ReadsField(name.Member);
         var before = Pending.IndexBytes;
         if (Backlog.Changed.Add(name.Key, isUnindexed))
+        {
             Pending.AddKey(maxValues: Schema.IsJson ? 1 : Schema.Fields.Count);
+            _parts.Graphs.Pacing.OnWrite(this);
+        }
+
         if (!isUnindexed && name.Collection == Reader.Type)
             Pending.AddValue(change.Entry.Value.Length);
         Wake();
@@ -122,6 +126,7 @@ internal sealed class LiveIndex
     {
         IsRetired = true;
         Backlog.EndScan();
+        _parts.Graphs.OnRetired(this);
         Wake();
     }
 
@@ -187,7 +192,7 @@ internal sealed class LiveIndex
         _readers.RemoveAll(static job => job.IsDone);
         _watches.RemoveAll(static watch => watch.IsOver);
         StopsReaders &= HasReaders;
-        if (_writer is not { IsDone: true } writer)
+        if (IsRetired || _writer is not { IsDone: true } writer)
             return;
         if (writer.Error is not null)
             Retire();
@@ -195,7 +200,7 @@ internal sealed class LiveIndex
         var (added, left) = (Backlog.Changed.Added, Backlog.Changed.Count);
         Pending.Shrink((double)left / Math.Max(added - Applied, 1), Documents.Bytes / Math.Max(Documents.Count, 1));
         (_writer, Applied) = (null, added - left);
-        if (Backlog.RunningScan is null && !IsRetired)
+        if (Backlog.RunningScan is null)
             BuiltFields = Schema.Fields.Count;
         Figures = Figures with
         {
@@ -204,6 +209,7 @@ internal sealed class LiveIndex
             Bytes = Documents.Bytes,
             VectorBytes = Documents.VectorBytes,
         };
+        _parts.Graphs.OnBatch(this);
     }
 
     /// <summary>Blocks until the index is readable.</summary>

@@ -22,22 +22,24 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
 
     private readonly Dictionary<string, LiveIndex> _byName = new(StringComparer.Ordinal);
     private readonly PrefixMap<LiveIndex> _byPrefix = new();
-    private readonly IndexingParts _parts = new(views, host);
+    private readonly IndexingParts _parts = new(catalog, views, host);
     private readonly DerivedMemory _memory = views.Replica.Data.Writes.Derived;
     private IReadOnlyList<IndexSchema>? _followed;
     private long _bytes;
     private bool _hasFailed;
     private int _next;
 
+    public GraphUpkeep Graphs => _parts.Graphs;
+
     public SearchFigures Figures => _byName.Values.Where(static index => !index.IsRetired).Aggregate(
         default(SearchFigures),
         static (sum, index) => new(
             sum.Indexes + 1, sum.Documents + index.Figures.Documents, sum.Bytes + index.Bytes, sum.Backlog + index.Lag,
-            sum.Failures + index.Figures.Failures));
+            sum.Failures + index.Figures.Failures)) with { UnlinkedVectors = Graphs.Unlinked };
 
     /// <summary>False if a build may never end, so that nothing waits for it.</summary>
-    public bool IsBuilding =>
-        !_hasFailed && !_parts.Scans.IsOutOfMemory && _byName.Values.Any(static index => index.IsBuilding);
+    public bool IsBuilding => !_hasFailed && !_parts.Scans.IsOutOfMemory
+        && (Graphs.IsBuilding || _byName.Values.Any(static index => index.IsBuilding));
 
     public bool HasWork => !views.Server.Loading && (_parts.Scans.HasWork || Busy.Exists(static i => i.HasWork));
 
@@ -51,7 +53,7 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
         // A changed definition that may be undone gets an index for this query alone.
         return views.Replica.Scope is not { HasUncommittedWrites: false, IsDrafting: false }
             && _byName.TryGetValue(schema.Name, out var index) && !ReferenceEquals(index.Schema, schema)
-                ? new(schema, new(views, host))
+                ? new(schema, new(catalog, views, host))
                 : Of(schema);
     }
 
@@ -75,9 +77,15 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
             else if (index.IsBusy || index.Backlog.HasExpired())
                 index.WantAll();
         }
+
+        Graphs.Tick();
     }
 
-    public void Collect() => Busy.ForEach(index => Guard(index, static index => index.Collect()));
+    public void Collect()
+    {
+        Busy.ForEach(index => Guard(index, static index => index.Collect()));
+        Graphs.Collect();
+    }
 
     /// <summary>Does a slice of work, for the indexes in turn. True if a query may no longer have to wait.</summary>
     public bool Advance()
@@ -118,7 +126,7 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
 
         Busy.RemoveAll(static index => index.TryRest());
         _memory.Report(_bytes, pendingBytes);
-        views.Replica.Window.Indexes.Report(backlogBytes);
+        Graphs.Pacing.Report(backlogBytes);
         return _bytes != before;
     }
 

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Indexing;
 using KvStore.Search.Language;
@@ -7,7 +8,7 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Queries;
 
 /// <summary>FT.INFO. A part is the members of <see cref="IndexFigures"/> in their order.</summary>
-internal sealed class InfoQuery(IndexSchema schema) : IndexQuery<IndexFigures>
+internal sealed class InfoQuery(IndexSchema schema, GraphUpkeep graphs, int protocol) : IndexQuery<IndexFigures>
 {
     /// <summary>It waits this long for recent writes, and otherwise reports that the index is behind.</summary>
     private const int PatienceMs = 100;
@@ -25,7 +26,7 @@ internal sealed class InfoQuery(IndexSchema schema) : IndexQuery<IndexFigures>
             figures = figures with { LastFailure = null, LastFailedKey = null };
         foreach (var wait in view.HasCaughtUp() ? view.Ask(Count, counts) : CountKeys(view, counts))
             yield return wait;
-        results.Add(figures with { Documents = counts.Sum() });
+        results.Add(figures with { Documents = counts.Sum(), Unlinked = graphs.UnlinkedOf(index) });
     }
 
     protected override Action<ReplyWriter> Answer(List<IndexFigures> results, Budget budget)
@@ -33,7 +34,7 @@ internal sealed class InfoQuery(IndexSchema schema) : IndexQuery<IndexFigures>
         var total = results.Aggregate(static (a, b) => new(
             a.Documents + b.Documents, Math.Max(a.Terms, b.Terms), a.Bytes + b.Bytes, a.VectorBytes + b.VectorBytes,
             Math.Min(a.Progress, b.Progress), a.Failures + b.Failures, a.LastFailure ?? b.LastFailure,
-            a.LastFailedKey ?? b.LastFailedKey, Math.Max(a.Uses, b.Uses)));
+            a.LastFailedKey ?? b.LastFailedKey, Math.Max(a.Uses, b.Uses), a.Unlinked + b.Unlinked));
         return reply => IndexReport.Write(reply, schema, total);
     }
 
@@ -48,11 +49,14 @@ internal sealed class InfoQuery(IndexSchema schema) : IndexQuery<IndexFigures>
         WriteOptional(to, result.LastFailure);
         WriteOptional(to, result.LastFailedKey);
         to.Write(result.Uses);
+        if (protocol >= ProtocolVersion.PeerHealth)
+            to.Write(result.Unlinked);
     }
 
     protected override IndexFigures Read(BinaryReader from) => new(
         from.ReadInt64(), from.ReadInt64(), from.ReadInt64(), from.ReadInt64(), from.ReadDouble(), from.ReadInt64(),
-        ReadOptional(from), ReadOptional(from), from.ReadInt64());
+        ReadOptional(from), ReadOptional(from), from.ReadInt64(),
+        from.BaseStream.Position < from.BaseStream.Length ? from.ReadInt64() : 0);
 
     private static long Count(DocumentIndex documents, Func<string, bool>? isVisible, Budget budget) =>
         isVisible is null ? documents.Count : documents.Select(CountAll, isVisible, budget).Total;
