@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Search.Tests.Queries;
@@ -88,15 +87,7 @@ public sealed class ClusterPropertyTests
         private void Evict()
         {
             var node = AnyNode;
-            var replica = cluster.Groups[node].Replica;
-            var bytes = replica.Data.MemoryBytes + cluster[node].Service.Figures.Bytes - random.Next(1, 400);
-            cluster.Groups[node].Turn(() =>
-            {
-                replica.Administration.ChangeMemoryLimit(bytes, EvictionPolicy.AllKeysLru);
-                replica.Data.Writes.MakeRoom();
-                replica.Administration.ChangeMemoryLimit(0, EvictionPolicy.NoEviction);
-            });
-            cluster.Run(100);
+            cluster.Evict(node, random.Next(1, 400));
             Compare(node, "one");
         }
 

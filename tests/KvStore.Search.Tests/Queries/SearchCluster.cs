@@ -1,4 +1,5 @@
 using KvStore.Commands.Tests.Routing;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Search.Tests.Queries;
 
@@ -36,6 +37,21 @@ internal sealed class SearchCluster(TestGroups groups, int seed = 1) : IDisposab
     {
         RunUntil(() => !client.IsWaiting);
         return string.Join(' ', client.AwaitLines().Split(' ', StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    /// <summary>Lowers a node's memory limit to some bytes below its size, for one slice of evictions.</summary>
+    public void Evict(string node, int bytes)
+    {
+        Run(200);
+        var replica = groups[node].Replica;
+        var limit = replica.Data.MemoryBytes + this[node].Service.Figures.Bytes - bytes;
+        groups[node].Turn(() =>
+        {
+            replica.Administration.ChangeMemoryLimit(limit, EvictionPolicy.AllKeysLru);
+            replica.Data.Writes.MakeRoom();
+            replica.Administration.ChangeMemoryLimit(0, EvictionPolicy.NoEviction);
+        });
+        Run(100);
     }
 
     public void Run(long ms)
