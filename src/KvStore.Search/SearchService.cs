@@ -25,7 +25,6 @@ public sealed class SearchService : ISearch, IDisposable
     private readonly QueryRuns _runs;
     private readonly Cursors _cursors;
     private long _mapChanges;
-    private bool _mayExceedLimit;
     private (long TurnMs, double SpentMs) _blocking;
 
     /// <summary>Creates the service. Its owner calls <see cref="Tick"/> and <see cref="RunTurn"/>.</summary>
@@ -67,6 +66,8 @@ public sealed class SearchService : ISearch, IDisposable
                 _cursors.Delete(ref context);
             else
                 _catalog.Execute(ref context);
+            if (context.Spec.Name is "ft.dropindex" or "ft.drop")
+                _indexes.ForgetIfDropped(Encoding.Latin1.GetString(context[1]));
         }
         catch (SearchException error)
         {
@@ -123,8 +124,10 @@ public sealed class SearchService : ISearch, IDisposable
         _indexes.Collect();
         _runs.Resume();
         var hasAdvanced = _indexes.Advance();
+        _indexes.Report();
         // An index grows after the write that caused it, or with no write at all.
-        _mayExceedLimit = (_indexes.Report() || _mayExceedLimit) && _parts.EvictSlice();
+        if (!_indexes.IsEmpty)
+            _parts.EvictSlice();
         if (hasAdvanced || _indexes.HasWork)
             _runs.Host.RequestTurn();
     }

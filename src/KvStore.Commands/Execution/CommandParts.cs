@@ -154,14 +154,14 @@ public sealed class CommandParts
     public void ObserveIndexes() => _hasBuiltIndexes = !Views.Server.Loading
         && (_hasBuiltIndexes || Search is not { IsValueCreated: true, Value.IsBuilding: true });
 
-    /// <summary>
-    /// Evicts keys outside a command, and returns true if more must follow. Only the leader does, since each replica
-    /// would choose other keys.
-    /// </summary>
-    internal bool EvictSlice() => Views.Replica.Data.Writes is { HasRoom: false } writes
-        && Views.Replica.Leadership.IsLeading && Pause.IsOver
-        && Admission.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null }
-        && (writes.IsEvictionPaused || (!writes.MakeRoom() && writes.IsMakingRoom));
+    /// <summary>Evicts keys outside a command. Only the leader does, since each replica would choose others.</summary>
+    internal void EvictSlice()
+    {
+        if (Views.Replica.Data.Writes is { HasRoom: false, IsEvictionPaused: false } writes
+            && Views.Replica.Leadership.IsLeading && Pause.IsOver
+            && Admission.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
+            writes.MakeRoom();
+    }
 
     /// <summary>Has CONFIG SET apply to the cluster. Call it once every setting can be read.</summary>
     public SharedSettings ShareSettings() => SharedSettings = new(Settings, Views.Replica.Definitions);

@@ -26,8 +26,11 @@ internal sealed class Backlog(DocumentReader reader, ReplicaData data, IKeyspace
     /// <summary>The scan of the existing keys; null once all that it found are read.</summary>
     public KeyScan? RunningScan { get; private set; }
 
+    /// <summary>True if the scan was given up, and must begin again.</summary>
+    public bool IsScanAbandoned { get; private set; }
+
     /// <summary>About how many keys the scan has yet to pass, or has found and are not read.</summary>
-    public long Unscanned => (_scanned?.Count ?? 0)
+    public long Unscanned => (IsScanAbandoned ? keyspace.Count + 1 : _scanned?.Count ?? 0)
         + (RunningScan is { HasEnded: false } scan ? Math.Max(1, keyspace.Count - scan.Passed) : 0);
 
     /// <summary>True if a batch would read scanned keys, or complete the scan.</summary>
@@ -52,11 +55,11 @@ internal sealed class Backlog(DocumentReader reader, ReplicaData data, IKeyspace
         (RunningScan = scans.Next()).Add(this);
     }
 
-    public void EndScan()
+    public void EndScan(bool isAbandoned = false)
     {
         RunningScan?.Remove(this);
         RunningScan?.Unread -= _scanned?.Count ?? 0;
-        (RunningScan, _scanned) = (null, null);
+        (RunningScan, _scanned, IsScanAbandoned) = (null, null, isAbandoned);
     }
 
     public void AddScanned(ReadOnlySpan<byte> key)
@@ -77,7 +80,7 @@ internal sealed class Backlog(DocumentReader reader, ReplicaData data, IKeyspace
         if (!needsScan)
             return Changed.All;
         var (unscanned, passed) = (new ChangedKeys(), 0L);
-        for (var next = RunningScan?.Cursor; next is { } cursor;)
+        for (var next = IsScanAbandoned ? 0 : RunningScan?.Cursor; next is { } cursor;)
             next = Scan(cursor, unscanned, budget, ref passed);
         return Changed.All.Concat(_scanned?.All ?? []).Concat(unscanned.All);
     }

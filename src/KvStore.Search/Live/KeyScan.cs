@@ -41,8 +41,10 @@ internal sealed class KeyScan(ReplicaData data) : IKeyVisitor
 
     public void Step()
     {
-        var visitor = this;
-        Cursor = data.ScanStoredKeys(Cursor!.Value, KeysPerStep, 0, ref visitor) is not 0 and var next ? next : null;
+        // Each key may go to all members.
+        var (visitor, count) = (this, Math.Max(1, KeysPerStep / _members.Count));
+        for (var left = KeysPerStep; left > 0 && NeedsStep; left -= count)
+            Cursor = data.ScanStoredKeys(Cursor!.Value, count, 0, ref visitor) is not 0 and var next ? next : null;
         foreach (var backlog in HasEnded ? _members : [])
             backlog.Wake();
     }

@@ -13,9 +13,6 @@ internal sealed class KeyScans(ReplicaData data)
 
     private readonly List<KeyScan> _scans = [];
 
-    /// <summary>True while builds pause, since they would exhaust the machine's memory.</summary>
-    public bool IsOutOfMemory => !data.Writes.Derived.HasRoomToBuild(data.MemoryBytes);
-
     public bool HasWork => _scans.Count > 0 && _scans.Exists(MayStep);
 
     /// <summary>A scan that has not begun.</summary>
@@ -40,6 +37,6 @@ internal sealed class KeyScans(ReplicaData data)
             scan.Step();
     }
 
-    private bool MayStep(KeyScan scan) => scan.NeedsStep && !IsOutOfMemory
+    private bool MayStep(KeyScan scan) => scan.NeedsStep
         && (scan.HasBegun || _scans.Count(static other => other is { HasBegun: true, HasEnded: false }) < MaxRunning);
 }

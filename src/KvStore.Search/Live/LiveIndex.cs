@@ -25,12 +25,9 @@ internal sealed class LiveIndex
     private long _wanted;
     private long _countedBytes;
 
-    // The schema of the last batch.
-    private IndexSchema _written;
-
     public LiveIndex(IndexSchema schema, IndexingParts parts)
     {
-        (Schema, _written, _parts, Documents) = (schema, schema, parts, new(schema));
+        (Schema, KnownFields, _parts, Documents) = (schema, schema.Fields.Count, parts, new(schema));
         Backlog = new(new(schema), parts.Data, Keyspace, Wake);
         Backlog.BeginScan(parts.Scans);
     }
@@ -50,6 +47,12 @@ internal sealed class LiveIndex
 
     /// <summary>The position in <see cref="ChangedKeys"/> of the last key that is in <see cref="Documents"/>.</summary>
     public long Applied { get; private set; }
+
+    /// <summary>The number of batches that it has applied.</summary>
+    public long Batches { get; private set; }
+
+    /// <summary>How many fields <see cref="Documents"/> has, once it is readable.</summary>
+    public int KnownFields { get; private set; }
 
     /// <summary>How many of the first fields cover the keys that existed before them.</summary>
     public int BuiltFields { get; private set; }
@@ -81,14 +84,17 @@ internal sealed class LiveIndex
     public bool IsBuilding => BuiltFields < Schema.Fields.Count;
 
     /// <summary>True while its build pauses for lack of memory.</summary>
-    public bool IsOutOfMemory => Backlog.RunningScan is { HasEnded: false } && _parts.Scans.IsOutOfMemory;
+    public bool IsOutOfMemory => Backlog.IsScanAbandoned;
 
     /// <summary>The share of its keys that are indexed, from 0 to 1.</summary>
     public double Progress => Lag == 0 ? 1 : (double)Figures.Documents / (Figures.Documents + Lag);
 
     /// <summary>True if <see cref="TakeTurn"/> would start a batch.</summary>
     public bool HasWork => !IsRetired && IsReadable && !HasReaders
-        && (Applied < _wanted || Backlog.Changed.Count >= KeysPerBatch || Backlog.HasScanned || Backlog.HasExpired());
+        && (Applied < _wanted || Backlog.Changed.Count >= KeysPerBatch || Backlog.HasExpired() || HasBuildWork);
+
+    /// <summary>True if the next batch would advance its build.</summary>
+    public bool HasBuildWork => Backlog.HasScanned || KnownFields < Schema.Fields.Count;
 
     /// <summary>About how many keys its first fields are behind the data.</summary>
     public long LagOf(int fields) =>
@@ -119,7 +125,19 @@ internal sealed class LiveIndex
             return false;
         (Schema, Backlog.Reader, Figures) = (schema, new(schema), Figures with { Failures = 0 });
         Backlog.BeginScan(_parts.Scans);
+        Wake();
         return true;
+    }
+
+    /// <summary>Stops a build that would exhaust the machine's memory, and begins it again once it may fit.</summary>
+    public void FitBuildToMemory()
+    {
+        if (IsRetired || Backlog is { RunningScan: null, IsScanAbandoned: false })
+            return;
+        if (!_parts.Data.Writes.Derived.HasRoomToBuild(Figures.Bytes, _parts.Data.MemoryBytes))
+            Backlog.EndScan(isAbandoned: true);
+        else if (IsOutOfMemory)
+            Backlog.BeginScan(_parts.Scans);
     }
 
     public void Retire()
@@ -199,8 +217,8 @@ internal sealed class LiveIndex
         writer.ThrowIfFailed();
         var (added, left) = (Backlog.Changed.Added, Backlog.Changed.Count);
         Pending.Shrink((double)left / Math.Max(added - Applied, 1), Documents.Bytes / Math.Max(Documents.Count, 1));
-        (_writer, Applied) = (null, added - left);
-        if (Backlog.RunningScan is null)
+        (_writer, Applied, Batches) = (null, added - left, Batches + 1);
+        if (Backlog is { RunningScan: null, IsScanAbandoned: false })
             BuiltFields = Schema.Fields.Count;
         Figures = Figures with
         {
@@ -210,6 +228,7 @@ internal sealed class LiveIndex
             VectorBytes = Documents.VectorBytes,
         };
         _parts.Graphs.OnBatch(this);
+        FitBuildToMemory();
     }
 
     /// <summary>Blocks until the index is readable.</summary>
@@ -253,14 +272,15 @@ internal sealed class LiveIndex
         List<string>? keys = null;
         foreach (var watch in _watches)
             watch.Add(keys ??= documents.ConvertAll(static document => document.Key));
-        (var extended, _written) = (ReferenceEquals(_written, Schema) ? null : Schema, Schema);
+        (var extended, KnownFields) = (KnownFields < Schema.Fields.Count ? Schema : null, Schema.Fields.Count);
+        var steps = (documents.Count == 0 ? 0 : budget.Steps) + (extended is null ? 0 : Documents.Count);
         _writer = new(() =>
         {
             if (extended is not null)
                 Documents.Extend(extended);
             Documents.Apply(CollectionsMarshal.AsSpan(documents));
         });
-        _parts.Batches.Add(_writer, documents.Count == 0 ? 0 : budget.Steps);
+        _parts.Batches.Add(_writer, steps);
         Collect();
     }
 }

@@ -38,10 +38,14 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
             sum.Failures + index.Figures.Failures)) with { UnlinkedVectors = Graphs.Unlinked };
 
     /// <summary>False if a build may never end, so that nothing waits for it.</summary>
-    public bool IsBuilding => !_hasFailed && !_parts.Scans.IsOutOfMemory
+    public bool IsBuilding => !_hasFailed && !_byName.Values.Any(static index => index.IsOutOfMemory)
         && (Graphs.IsBuilding || _byName.Values.Any(static index => index.IsBuilding));
 
     public bool HasWork => !views.Server.Loading && (_parts.Scans.HasWork || Busy.Exists(static i => i.HasWork));
+
+    public bool IsEmpty => _byName.Count == 0;
+
+    private bool IsCommitted => views.Replica.Scope is { HasUncommittedWrites: false, IsDrafting: false };
 
     private List<LiveIndex> Busy => _parts.Busy;
 
@@ -50,11 +54,20 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
     public LiveIndex Find(string name)
     {
         var schema = catalog.Resolve(name);
-        // A changed definition that may be undone gets an index for this query alone.
-        return views.Replica.Scope is not { HasUncommittedWrites: false, IsDrafting: false }
-            && _byName.TryGetValue(schema.Name, out var index) && !ReferenceEquals(index.Schema, schema)
-                ? new(schema, new(catalog, views, host))
-                : Of(schema);
+        // A changed definition that may be undone, or cannot be applied now, gets an index for this query alone.
+        return IsCommitted || !_byName.TryGetValue(schema.Name, out var index)
+            || (ReferenceEquals(index.Schema, schema) && index.KnownFields == schema.Fields.Count)
+                ? Of(schema)
+                : new(schema, new(catalog, views, host));
+    }
+
+    /// <summary>Frees an index's memory for the next write, if it has been dropped.</summary>
+    public void ForgetIfDropped(string name)
+    {
+        if (!IsCommitted || !_byName.TryGetValue(name, out var index) || catalog.Has(index.Schema))
+            return;
+        Remove(index);
+        Report();
     }
 
     /// <summary>Follows the definitions, and has every changed key indexed.</summary>
@@ -72,6 +85,7 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
         var maxKeys = (2 * _parts.Keyspace.Count) + MaxDeletedKeys;
         foreach (var index in _byName.Values)
         {
+            index.FitBuildToMemory();
             if (index.IsBusy && index.Backlog.Changed.Count > maxKeys)
                 index.Retire();
             else if (index.IsBusy || index.Backlog.HasExpired())
@@ -111,10 +125,10 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
         return hasAdvanced;
     }
 
-    /// <summary>Reports their sizes to the memory limit and the write window. True if they have changed.</summary>
-    public bool Report()
+    /// <summary>Reports their sizes to the memory limit and the write window.</summary>
+    public void Report()
     {
-        var (before, pendingBytes, backlogBytes) = (_bytes, 0L, 0L);
+        var (pendingBytes, backlogBytes) = (0L, 0L);
         foreach (var index in Busy)
         {
             if (index.IsRetired && _byName.GetValueOrDefault(index.Schema.Name) == index)
@@ -127,7 +141,6 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
         Busy.RemoveAll(static index => index.TryRest());
         _memory.Report(_bytes, pendingBytes);
         Graphs.Pacing.Report(backlogBytes);
-        return _bytes != before;
     }
 
     // Marking a key is harmless if its change is undone, and a transaction's query must know its writes.
@@ -136,6 +149,7 @@ internal sealed class LiveIndexes(IndexCatalog catalog, CommandViews views, ISea
         if (change.AffectsAllKeys)
         {
             _byName.Values.ToList().ForEach(Remove);
+            _memory.Report(0, 0);
             return;
         }
 

@@ -33,6 +33,14 @@ public sealed class AlterTests : SingleNodeSpec
     }
 
     [Fact]
+    public void A_transaction_can_use_a_new_field_before_the_scan_has_found_a_key()
+    {
+        Fill(3_000);
+        Ask("FT.CREATE j PREFIX 1 none SCHEMA t TAG", "FT.SEARCH j *");
+        Ask("FT.ALTER j SCHEMA ADD u TAG n NUMERIC", "MULTI", "FT.SEARCH j \"@n:[0 9]\"", "EXEC").ShouldEndWith("D 0");
+    }
+
+    [Fact]
     public void A_transaction_can_use_the_field_that_it_adds()
     {
         Ask("HSET d1 n 1", CountAll);

@@ -12,6 +12,8 @@ public sealed class MemoryLimitTests
     private const string Create = "FT.CREATE i SCHEMA w TEXT NOSTEM";
     private const string CountAll = "FT.SEARCH i * LIMIT 0 0";
 
+    private static readonly string DeleteMost = $"DEL d{string.Join(" d", Enumerable.Range(0, 7_500))}";
+
     [Theory]
     [InlineData(EvictionPolicy.NoEviction, "one")]
     [InlineData(EvictionPolicy.NoEviction, "linearizable")]
@@ -62,14 +64,17 @@ public sealed class MemoryLimitTests
         ShouldBeFull(cluster, "n1");
     }
 
-    [Fact]
-    public void A_write_after_deletions_is_not_refused_for_memory_that_the_index_is_about_to_free()
+    [Theory]
+    [InlineData("DEL")]
+    [InlineData("FT.DROPINDEX i")]
+    [InlineData("FLUSHALL")]
+    public void A_write_is_not_refused_for_memory_that_the_last_command_has_freed(string command)
     {
         using var cluster = Start(EvictionPolicy.NoEviction, "n1");
         var client = cluster.Connect("n1");
         Import(cluster, client);
         cluster.Ask(client, Create, CountAll, "SET x 1").ShouldContain("OOM");
-        cluster.Ask(client, $"DEL d{string.Join(" d", Enumerable.Range(0, 7_500))}", "SET x 1").ShouldBe("7500 OK");
+        cluster.Ask(client, command == "DEL" ? DeleteMost : command, "SET x 1").ShouldEndWith(" OK");
     }
 
     [Fact]
@@ -79,9 +84,12 @@ public sealed class MemoryLimitTests
         using var cluster = new SearchCluster(TestGroups.OfDefaultGroup(settings, "n1"));
         var client = cluster.Connect("n1");
         Import(cluster, client);
-        cluster.Ask(client, Create, CountAll).ShouldContain("OOM index 'i' does not fit");
+        cluster.Ask(client, "FT.CREATE small PREFIX 1 d123 SCHEMA w TEXT", Create);
+        cluster.Run(200);
+        cluster.Ask(client, CountAll).ShouldContain("OOM index 'i' does not fit");
+        cluster.Ask(client, "FT.SEARCH small * LIMIT 0 0").ShouldBe("11");
         cluster["n1"].Service.IsBuilding.ShouldBeFalse();
-        cluster.Ask(client, $"DEL d{string.Join(" d", Enumerable.Range(0, 7_500))}").ShouldBe("7500");
+        cluster.Ask(client, DeleteMost).ShouldBe("7500");
         cluster.Ask(client, CountAll).ShouldBe("500");
     }
 

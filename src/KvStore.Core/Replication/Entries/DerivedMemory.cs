@@ -13,6 +13,9 @@ public sealed class DerivedMemory
     /// <summary>A build may exceed the capacity by this part, so that full data can be indexed again.</summary>
     private const int BuildPart = 8;
 
+    /// <summary>An index below this part of all is built in any case, so that a large one cannot disable it.</summary>
+    private const int SmallPart = 16;
+
     private readonly ReplicaContext _context;
     private long _pendingBytes;
     private long _allowedBytes;
@@ -53,11 +56,11 @@ public sealed class DerivedMemory
         (Bytes, _pendingBytes) = (bytes, pendingBytes);
     }
 
-    /// <summary>Whether the machine has room to index more of a keyspace of this size.</summary>
-    public bool HasRoomToBuild(long keyspaceBytes)
+    /// <summary>Whether the machine has room for an index of some size to go on with its build.</summary>
+    public bool HasRoomToBuild(long indexBytes, long keyspaceBytes)
     {
         var capacity = Math.Max(_context.Settings.CapacityBytes, _context.Settings.MemoryLimitBytes);
-        return _context.Settings.CapacityBytes == 0
+        return _context.Settings.CapacityBytes == 0 || indexBytes < Bytes / SmallPart
             || Bytes <= Math.Max(0, capacity - keyspaceBytes) + (capacity / BuildPart);
     }
 }
