@@ -20,6 +20,12 @@ internal sealed class StoredKey(bool isJson, int maxBytes)
     /// <summary>The memory of a copied value beside its bytes.</summary>
     private const int OverheadBytes = 32;
 
+    /// <summary>In a longer JSON document, its outline finds a value faster than a scan.</summary>
+    private const int MaxScannedBytes = 256 << 10;
+
+    /// <summary>Each path scans the document again, so many paths are faster on its parsed form.</summary>
+    private const int MaxStepsInPlace = 2_000;
+
     private const int BytesPerStep = 32;
     private const int StepsPerLookup = 4;
     private const int StepsPerExpirySlice = 50_000;
@@ -31,6 +37,7 @@ internal sealed class StoredKey(bool isJson, int maxBytes)
     private byte[] _name = [];
     private JsonItem? _root;
     private long _copiedBytes;
+    private long _openedAtSteps;
     private bool _ignoredUses;
     private bool _hasFieldDeadlines;
 
@@ -48,6 +55,7 @@ internal sealed class StoredKey(bool isJson, int maxBytes)
     {
         (_data, _key, Budget, _copiedBytes) = (((DatabaseView)keyspace).Data, key, budget, 0);
         (_ignoredUses, _data.IgnoresUses) = (_data.IgnoresUses, true);
+        _openedAtSteps = budget.Steps;
         budget.Spend(StepsPerLookup + (key.Length / BytesPerStep));
         if (_keyBytes.Length < key.Length)
             _keyBytes = new byte[key.Length];
@@ -100,7 +108,7 @@ internal sealed class StoredKey(bool isJson, int maxBytes)
     /// <summary>Reads a value as clients and expressions see it; false if it is absent.</summary>
     public bool TryRender(ValuePath path, bool allMatches, out string? value)
     {
-        if (isJson && Find(path) is [var first, ..] matches)
+        if (isJson && (FindInPlace(path) ?? Find(path)) is [var first, ..] matches)
         {
             value = allMatches ? $"[{string.Join(',', matches.Select(m => Copy(m.Text.Span)))}]" : Render(first);
             return true;
@@ -136,6 +144,18 @@ internal sealed class StoredKey(bool isJson, int maxBytes)
         JsonKind.Number when item.Text.Span.EndsWith(".0"u8) => Copy(item.Text.Span[..^2]),
         _ => Copy(item.Text.Span),
     };
+
+    // Spares copying or outlining a document for a few of its values. Null if it does not apply.
+    private List<JsonItem>? FindInPlace(ValuePath path)
+    {
+        if (_root is not null || path.Names is not [_, ..] names || Budget.Steps - _openedAtSteps > MaxStepsInPlace
+            || !TryGet(OpenDocument.Member, out var entry) || entry.Value.Length > MaxScannedBytes)
+            return null;
+        var text = entry.Value;
+        foreach (var name in names)
+            text = JsonMembers.Find(text, name.Span, Budget);
+        return text.IsEmpty ? [] : [new(text.ToArray(), new())];
+    }
 
     private JsonItem? ReadRoot()
     {

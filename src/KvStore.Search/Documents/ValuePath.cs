@@ -26,9 +26,14 @@ internal sealed class ValuePath
         // Patterns are bounded by time, so nodes could disagree on which documents can be read.
         if (_json is { HasFilter: true } && path.Contains("=~", StringComparison.Ordinal))
             throw SearchException.Unsupported("the operator =~ in a JSON path");
+        if (_json?.Segments.TrueForAll(static segment => segment is PathSegment.Names { All: [_] }) == true)
+            Names = [.. _json.Segments.Select(static segment => ((PathSegment.Names)segment).All[0])];
     }
 
     public byte[] Bytes { get; }
+
+    /// <summary>The quoted names of a JSON path like <c>$.a.b</c>; null for any other.</summary>
+    public ReadOnlyMemory<byte>[]? Names { get; }
 
     public bool IsKey { get; }
 
