@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
@@ -6,7 +5,6 @@ using KvStore.Protocol.Resp;
 using KvStore.Search.Aggregation;
 using KvStore.Search.Catalog;
 using KvStore.Search.Jobs;
-using KvStore.Search.Language;
 using KvStore.Search.Live;
 using KvStore.Search.Model;
 using KvStore.Search.Queries;
@@ -14,7 +12,7 @@ using KvStore.Search.Queries;
 namespace KvStore.Search;
 
 /// <summary>Runs the FT commands of one store, and keeps its indexes up to date. Used on the store's turn.</summary>
-public sealed class SearchService : ISearch, IDisposable
+public sealed partial class SearchService : ISearch, IDisposable
 {
     /// <summary>All clients wait for the queries of a transaction or script, which share this limit.</summary>
     private const long MaxBlockingMs = 1_000;
@@ -58,10 +56,8 @@ public sealed class SearchService : ISearch, IDisposable
     {
         try
         {
-            if (context.Spec.Has(CommandFlags.Query))
+            if (context.Spec.Has(CommandFlags.Query) || context.Spec.Name == "ft.cursor|read")
                 RunQuery(ref context);
-            else if (context.Spec.Name == "ft.cursor|read")
-                _cursors.Read(ref context);
             else if (context.Spec.Name == "ft.cursor|del")
                 _cursors.Delete(ref context);
             else
@@ -92,8 +88,8 @@ public sealed class SearchService : ISearch, IDisposable
         {
             if (context.Session.Waiting is not QueryRun run)
             {
-                var query = Parse(_catalog.Resolve(Encoding.Latin1.GetString(part[1])), part, in context);
-                run = new(_runs, context.Session, context.Time.GetTimestamp(), TimeoutOf(query))
+                var query = Parse(_catalog.Resolve(Encoding.Latin1.GetString(part[1])), TextsOf(part), in context);
+                run = new(_runs, context.Session, context.Time.GetTimestamp(), TimeoutOf(query.TimeoutMs))
                 {
                     MayWait = true,
                     Output = (context.Reply.Format, context.Limits.MaxReplyBytes),
@@ -101,7 +97,7 @@ public sealed class SearchService : ISearch, IDisposable
                 run.Start(query.Join(run, replies));
             }
 
-            Deliver(run, ref context);
+            run.Deliver(ref context);
         }
         catch (SearchException error)
         {
@@ -135,81 +131,9 @@ public sealed class SearchService : ISearch, IDisposable
     /// <summary>Ends the queries, so that their jobs stop.</summary>
     public void Dispose() => _runs.EndAll();
 
-    private static void Deliver(QueryRun run, ref CommandContext context)
-    {
-        if (!run.IsOver)
-            context.Suspend(run);
-        else if (run.Error is { } error)
-            ExceptionDispatchInfo.Throw(error);
-        else
-            run.Reply!(context.Reply);
-    }
-
     private static void Refuse(SearchException error, ref CommandContext context)
     {
         context.Reply.Rollback();
         context.Reply.Error(error.Message);
-    }
-
-    private void RunQuery(ref CommandContext context)
-    {
-        var run = context.Session.Waiting as QueryRun;
-        if (run is null || (run.Error is null && run.IsOutdated()))
-            run = Start(run?.Began ?? context.Time.GetTimestamp(), in context);
-        Deliver(run, ref context);
-    }
-
-    private QueryRun Start(long began, ref readonly CommandContext context)
-    {
-        var (index, mapChanges) = (_indexes.Find(Encoding.Latin1.GetString(context[1])), _mapChanges);
-        var schema = index.Schema;
-        var query = Parse(schema, context.Arguments, in context);
-        var mayWait = !context.IsNested && context.MayRunInSlices;
-        if (_blocking.TurnMs != context.Replica.ElapsedMs)
-            _blocking = (context.Replica.ElapsedMs, 0);
-        var timeoutMs =
-            Math.Clamp(mayWait ? long.MaxValue : MaxBlockingMs - (long)_blocking.SpentMs, 0, TimeoutOf(query));
-        var run = new QueryRun(_runs, context.Session, began, timeoutMs)
-        {
-            MayWait = mayWait,
-            Output = (context.Reply.Format, context.Limits.MaxReplyBytes),
-            IsOutdated = () => index.IsRetired || !ReferenceEquals(index.Schema, schema) || _mapChanges != mapChanges,
-        };
-        var isCommitted = context.Replica.Scope is { HasUncommittedWrites: false, IsDrafting: false };
-        var view = new IndexView(index, run, Visibility.Of(in context), isCommitted)
-        {
-            NeededFields = (index.IsBuilding ? query.NeededFields : null) ?? schema.Fields.Count,
-        };
-        run.Start(query.Run(view, isPart: !context.Session.ExpectedRegion.IsEmpty));
-        _blocking.SpentMs += mayWait ? 0 : run.ElapsedMs;
-        if (!run.IsOver && _indexes.HasWork)
-            _runs.Host.RequestTurn();
-        return run;
-    }
-
-    private long TimeoutOf(IIndexQuery query) =>
-        query.TimeoutMs > 0 ? Math.Min(query.TimeoutMs, CommandParts.MaxSearchTimeoutMs) : _parts.SearchTimeoutMs;
-
-    private IIndexQuery Parse(IndexSchema schema, RequestArguments arguments, ref readonly CommandContext context)
-    {
-        var args = new string[arguments.Count];
-        for (var i = 0; i < args.Length; i++)
-            args[i] = Encoding.Latin1.GetString(arguments[i]);
-        return context.Spec.Name switch
-        {
-            "ft.info" => new InfoQuery(schema, _indexes.Graphs, context.Replica.Upgrades.Active),
-            "ft.tagvals" => new TagQuery(schema, args[2]),
-            "ft.search" => new HitsQuery(SearchRequest.Parse(schema, args)),
-            _ => new HitsQuery(ParseAggregate(schema, args, in context)),
-        };
-    }
-
-    private AggregateRequest ParseAggregate(IndexSchema schema, string[] args, ref readonly CommandContext context)
-    {
-        // A transaction may run on another node than the later reads of its cursor.
-        var request = AggregateRequest.Parse(schema, args, _cursors, context.Session.User);
-        return request.HasCursor && context.IsNested
-            ? throw SearchException.Unsupported("WITHCURSOR in a transaction or script")
-            : request;
     }
 }

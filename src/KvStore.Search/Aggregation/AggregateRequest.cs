@@ -21,12 +21,12 @@ internal sealed class AggregateRequest : IRequest
     private readonly QueryOptions _options = new();
     private readonly Cursors _cursors;
     private readonly Pipeline _pipeline;
-    private readonly CursorOptions? _cursor;
     private long _clauseBytes;
 
-    private AggregateRequest(IndexSchema schema, ArgumentReader reader, Cursors cursors, User user)
+    private AggregateRequest(IndexSchema schema, string[] args, Cursors cursors, User user)
     {
-        _cursors = cursors;
+        (Schema, Arguments, _cursors) = (schema, args, cursors);
+        var reader = new ArgumentReader(args, 1);
         var (index, text) = (reader.Next("FT.AGGREGATE"), reader.Next("FT.AGGREGATE"));
         // Clauses are bound last: they may use the query's distance, and the query needs the options after them.
         var clauses = new List<Action<Pipeline>>();
@@ -36,7 +36,7 @@ internal sealed class AggregateRequest : IRequest
             if (reader.Take("ADDSCORES"))
                 hasScores = true;
             else if (reader.Take("WITHCURSOR"))
-                _cursor = CursorOptions.Read(reader, user, schema, index);
+                Cursor = CursorOptions.Read(reader, user, schema, index);
             else if (!_options.TryRead(reader))
                 clauses.Add(ReadClause(reader));
             if (clauses.Count > MaxClauses)
@@ -49,32 +49,46 @@ internal sealed class AggregateRequest : IRequest
         var query = QueryParser.Parse(schema, text, _options);
         _pipeline = new(new HitColumns(schema, query.DistanceName, hasScores), cursors.NextSeed());
         clauses.ForEach(bind => bind(_pipeline));
-        Selection = _pipeline.PushDown(new(query.Query)
+        Plan = _pipeline.Build(new(query.Query)
         {
             Nearest = query.Nearest,
             Order = query.Nearest is null ? Order.ByKey : Order.ByDistance,
             NeedsScores = hasScores,
         });
+        KeyPlan = HasCursor ? _pipeline.KeyPlanOf(Plan) : null;
         if (schema.IsJson && _options.Dialect >= 3 && !Selection.Load.IsEmpty)
             throw SearchException.Unsupported($"DIALECT {_options.Dialect} in an aggregation of JSON values");
     }
 
-    public Selection Selection { get; }
+    public IndexSchema Schema { get; }
+
+    public string[] Arguments { get; }
+
+    public Plan Plan { get; }
+
+    /// <summary>Finds the keys for a cursor over documents; null for any other request.</summary>
+    public Plan? KeyPlan { get; }
+
+    public CursorOptions? Cursor { get; }
+
+    public Selection Selection => Plan.Selection;
 
     public long TimeoutMs => _options.TimeoutMs;
 
-    public bool HasCursor => _cursor is not null;
+    public bool HasCursor => Cursor is not null;
 
     public static AggregateRequest Parse(IndexSchema schema, string[] args, Cursors cursors, User user) =>
-        new(schema, new(args, 1), cursors, user);
+        new(schema, args, cursors, user);
 
-    public Action<ReplyWriter> Answer(Hits hits, Budget budget)
+    public Action<ReplyWriter> Answer(Hits hits, Budget budget) =>
+        Answer(Plan.Run(hits, new(budget, Plan.MaxBytes)), budget);
+
+    public Action<ReplyWriter> Answer(Table table, Budget budget)
     {
-        var allowance = new Allowance(budget);
-        var results = new Results(_pipeline.Run(hits, allowance), _pipeline.Output, allowance);
-        return _cursor is null
+        var results = new Results(table, _pipeline.Output, new Allowance(budget));
+        return Cursor is null
             ? reply => results.Write(reply, 0, results.Count)
-            : reply => _cursors.Open(reply, results, _cursor);
+            : reply => _cursors.WriteNext(reply, new(Cursor, results));
     }
 
     private Action<Pipeline> ReadClause(ArgumentReader reader)

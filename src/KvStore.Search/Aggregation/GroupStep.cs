@@ -8,50 +8,86 @@ namespace KvStore.Search.Aggregation;
 /// <param name="Keys">Columns of the input.</param>
 /// <param name="Reducers">Their results follow the keys in each new row.</param>
 /// <param name="Output">The columns of the new rows, including those that later steps add.</param>
-internal sealed record GroupStep(int[] Keys, List<Reducer> Reducers, Columns Output) : Step
+internal sealed record GroupStep(int[] Keys, List<Reducer> Reducers, Columns Output) : BlockingStep
 {
-    /// <summary>A dictionary entry and a short list.</summary>
-    private const int GroupBytes = 112;
+    /// <summary>A dictionary entry, a group and its array.</summary>
+    private const int GroupBytes = 72;
 
-    public override Table Run(Table table, Allowance allowance)
+    public override ICollector Begin() => new Groups(this);
+
+    private sealed class Group(Accumulator[] accumulators)
     {
-        var groups = new OrderedDictionary<Value, List<Row>>();
-        var key = new Value[Keys.Length];
-        foreach (var row in table.Rows)
-            Distribute(row, 0);
-        return new(groups.Count, [.. groups.Select(group => Reduce(group.Key.Items!, group.Value, allowance))]);
+        public Accumulator[] Accumulators => accumulators;
 
-        void Distribute(Row row, int position)
+        public Rank First { get; set; }
+    }
+
+    private sealed class Groups(GroupStep step) : ICollector
+    {
+        private static readonly EqualityComparer<Value[]> SameValues =
+            EqualityComparer<Value[]>.Create(static (x, y) => x.AsSpan().SequenceEqual(y), HashOf);
+
+        private readonly Dictionary<Value[], Group> _groups = new(SameValues);
+        private readonly Value[] _values = new Value[step.Keys.Length];
+        private long _arrivals;
+
+        public void Add(Row row, string? key, Allowance allowance) => Distribute(row, key, 0, allowance);
+
+        public Table Finish(long total, Allowance allowance)
         {
-            if (position == key.Length)
+            allowance.Spend((long)_groups.Count * Rank.SortSteps);
+            var rows = new List<Row>(_groups.Count);
+            foreach (var (values, group) in _groups.OrderBy(static pair => pair.Value.First, Rank.Order))
             {
-                allowance.Allocate(Row.InlineBytes);
-                if (groups.TryGetValue(allowance.Read(key), out var members))
-                {
-                    members.Add(row);
-                    return;
-                }
-                allowance.Allocate(GroupBytes + (key.Length * Value.InlineBytes));
-                groups.Add(key.ToArray(), [row]);
+                var row = Row.Create(step.Output, allowance);
+                values.CopyTo(row.Values, 0);
+                for (var i = 0; i < group.Accumulators.Length; i++)
+                    row.Values[values.Length + i] = allowance.Read(group.Accumulators[i].Finish(allowance));
+                rows.Add(row);
+            }
+            return new(rows.Count, rows);
+        }
+
+        private static int HashOf(Value[] values)
+        {
+            var hash = new HashCode();
+            foreach (var value in values)
+                hash.Add(value);
+            return hash.ToHashCode();
+        }
+
+        private void Distribute(Row row, string? key, int position, Allowance allowance)
+        {
+            if (position == _values.Length)
+            {
+                Accumulate(row, new(key, _arrivals++), allowance);
                 return;
             }
-            var value = row.Values[Keys[position]];
+            var value = row.Values[step.Keys[position]];
             if (value.IsMissing || value.Items is [])
                 value = Value.Null;
             foreach (var item in value.Items ?? new ReadOnlySpan<Value>(in value))
             {
-                key[position] = item;
-                Distribute(row, position + 1);
+                _values[position] = item;
+                Distribute(row, key, position + 1, allowance);
             }
         }
-    }
 
-    private Row Reduce(Value[] key, List<Row> members, Allowance allowance)
-    {
-        var row = Row.Create(Output, allowance);
-        key.CopyTo(row.Values, 0);
-        for (var i = 0; i < Reducers.Count; i++)
-            row.Values[key.Length + i] = allowance.Keep(Reducers[i](members, allowance));
-        return row;
+        private void Accumulate(Row row, Rank rank, Allowance allowance)
+        {
+            allowance.Spend(1 + step.Reducers.Count);
+            foreach (var value in _values)
+                allowance.Read(value);
+            if (!_groups.TryGetValue(_values, out var group))
+            {
+                allowance.Allocate(GroupBytes + rank.Bytes + (step.Reducers.Count * Accumulator.Bytes));
+                group = new([.. step.Reducers.Select(static begin => begin())]) { First = rank };
+                _groups.Add(allowance.Keep(_values.ToArray()).Items!, group);
+            }
+            if (rank.IsBefore(group.First))
+                group.First = rank;
+            foreach (var accumulator in group.Accumulators)
+                accumulator.Add(row, rank, allowance);
+        }
     }
 }

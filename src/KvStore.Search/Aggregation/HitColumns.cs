@@ -29,11 +29,15 @@ internal sealed class HitColumns : Columns
 
     public List<(string Path, string Name)> Paths => [.. _sources.Select(pair => (pair.Value.Path, this[pair.Key]))];
 
+    /// <summary>The properties that the steps so far read.</summary>
+    public HashSet<string> Used { get; } = new(StringComparer.Ordinal);
+
     /// <summary>A field of the schema needs no LOAD.</summary>
     public override int Resolve(string name)
     {
         if (Find(name) is null && (LoadsAll || name == KeyName || _schema.Find(name) is not null))
             Load(name, name, isImplicit: true);
+        Used.Add(name);
         return base.Resolve(name);
     }
 
@@ -53,6 +57,15 @@ internal sealed class HitColumns : Columns
             _sources[column] = new(field?.Path ?? source, field?.Type == FieldType.Numeric ? field : null, isFolded);
     }
 
+    /// <summary>Loads only some properties, with the values that the full load would give them.</summary>
+    public Load LoadOf(string[] names)
+    {
+        var paths = Paths.FindAll(path => names.Contains(path.Name, StringComparer.Ordinal));
+        // With LOAD *, a hash field with the name of an alias is used if the alias's own field is absent.
+        var aliases = paths.Where(path => LoadsAll && !_schema.IsJson && path.Path != path.Name);
+        return new(IsWhole: false, [.. aliases.Select(static alias => (alias.Name, alias.Name)), .. paths]);
+    }
+
     /// <summary>The order in which the index can deliver hits sorted by this key, if any.</summary>
     public Order? OrderOf(SortKey key)
     {
@@ -65,7 +78,7 @@ internal sealed class HitColumns : Columns
 
     public Row RowOf(Hit hit, Allowance allowance)
     {
-        var row = Row.Create(this, allowance);
+        var row = Row.Create(this, allowance).Of(hit);
         foreach (var (name, text) in hit.Values)
         {
             var value = allowance.Read(text);

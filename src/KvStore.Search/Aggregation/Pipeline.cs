@@ -4,12 +4,15 @@ using KvStore.Search.Model;
 
 namespace KvStore.Search.Aggregation;
 
-/// <summary>Builds the steps of an aggregation from its clauses, and runs them.</summary>
+/// <summary>Builds the plan of an aggregation from its clauses.</summary>
 /// <param name="input">The columns of the hits.</param>
 /// <param name="seed">For RANDOM_SAMPLE.</param>
 internal sealed class Pipeline(HitColumns input, int seed)
 {
     private readonly List<Step> _steps = [];
+
+    // The properties that are read up to the last FILTER or SORTBY.
+    private string[] _deciding = [];
 
     /// <summary>The columns after the last step so far.</summary>
     public Columns Output { get; private set; } = input;
@@ -32,8 +35,11 @@ internal sealed class Pipeline(HitColumns input, int seed)
     public void Apply(string expression, string name) => _steps.Add(
         new ApplyStep(ExpressionParser.Parse(expression, Output.Resolve), Output.Find(name) ?? Output.Add(name)));
 
-    public void Filter(string expression) =>
+    public void Filter(string expression)
+    {
         _steps.Add(new FilterStep(ExpressionParser.Parse(expression, Output.Resolve)));
+        _deciding = [.. input.Used];
+    }
 
     public void Group(string[] properties, List<(string Name, string[] Args, string Alias)> reductions)
     {
@@ -64,6 +70,7 @@ internal sealed class Pipeline(HitColumns input, int seed)
         for (var reader = new ArgumentReader(args); !reader.IsAtEnd;)
             keys.Add(SortKey.Read(reader, Output, "SORTBY"));
         _steps.Add(page with { Keys = keys, Count = max > 0 ? max : page.Count });
+        _deciding = [.. input.Used];
     }
 
     public void Limit(int offset, int count)
@@ -74,8 +81,23 @@ internal sealed class Pipeline(HitColumns input, int seed)
             _steps.Add(new PageStep([], offset, count));
     }
 
-    /// <summary>Ends the building. Moves a leading count, sort or limit into the selection.</summary>
-    public Selection PushDown(Selection selection)
+    /// <summary>Ends the building.</summary>
+    public Plan Build(Selection selection) => new(PushDown(selection), input, _steps);
+
+    /// <summary>Reduces its plan to what decides the documents and their order. Null if the rows are groups.</summary>
+    public Plan? KeyPlanOf(Plan plan)
+    {
+        if (IsGrouped)
+            return null;
+        var last = _steps.FindLastIndex(step => step is FilterStep or PageStep { Keys: not [] });
+        List<Step> steps = [.. _steps.Where((step, i) => i <= last || step is PageStep)];
+        if (steps is [.., PageStep page])
+            steps[^1] = page with { DropsValues = true };
+        return new(plan.Selection with { Load = input.LoadOf(last < 0 ? [] : _deciding) }, input, steps);
+    }
+
+    // Moves a leading count, sort or limit into the selection.
+    private Selection PushDown(Selection selection)
     {
         selection = selection with { Load = new(input.LoadsAll && !IsGrouped, input.Paths) };
         var at = _steps.FindIndex(step => step is not ApplyStep);
@@ -100,10 +122,6 @@ internal sealed class Pipeline(HitColumns input, int seed)
             _ => null,
         };
     }
-
-    public Table Run(Hits hits, Allowance allowance) => _steps.Aggregate(
-        new Table(hits.Total, [.. hits.Items.Select(hit => input.RowOf(hit, allowance))]),
-        (table, step) => step.Run(table, allowance));
 
     // As in RediSearch, SORTBY and LIMIT are one step in either order, unless FILTER or GROUPBY is between them.
     private int? OpenPage() =>

@@ -10,9 +10,9 @@ internal sealed record SortKey(int Column, bool IsDescending)
     public static SortKey Read(ArgumentReader reader, Columns columns, string option) =>
         new(columns.Resolve(Columns.NameOf(reader.Next(option))), !reader.Take("ASC") && reader.Take("DESC"));
 
-    public int Compare(Row x, Row y, Allowance allowance)
+    public int Compare(Value left, Value right, Allowance allowance)
     {
-        var (left, right) = (allowance.Read(x.Values[Column]), y.Values[Column]);
+        allowance.Read(left);
         return IsDescending || !left.Exists || !right.Exists ? Value.Compare(right, left) : Value.Compare(left, right);
     }
 }

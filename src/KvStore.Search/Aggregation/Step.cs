@@ -8,20 +8,51 @@ internal abstract record Step
     public abstract Table Run(Table table, Allowance allowance);
 }
 
-internal sealed record ApplyStep(Formula Formula, int Column) : Step
+/// <summary>A step that needs only one row at a time.</summary>
+internal abstract record RowStep : Step
 {
-    public override Table Run(Table table, Allowance allowance)
+    /// <summary>Changes or tests a row. False if the row is dropped.</summary>
+    public abstract bool Pass(Row row, Allowance allowance);
+
+    public override Table Run(Table table, Allowance allowance) =>
+        table with { Total = table.Total - table.Rows.RemoveAll(row => !Pass(row, allowance)) };
+}
+
+internal sealed record ApplyStep(Formula Formula, int Column) : RowStep
+{
+    public override bool Pass(Row row, Allowance allowance)
     {
-        foreach (var row in table.Rows)
-            row.Values[Column] = Formula(row.Values, allowance);
-        return table;
+        row.Values[Column] = Formula(row.Values, allowance);
+        return true;
     }
 }
 
-internal sealed record FilterStep(Formula Condition) : Step
+internal sealed record FilterStep(Formula Condition) : RowStep
 {
-    public override Table Run(Table table, Allowance allowance) =>
-        table with { Total = table.Total - table.Rows.RemoveAll(row => !Condition(row.Values, allowance).IsTrue) };
+    public override bool Pass(Row row, Allowance allowance) => Condition(row.Values, allowance).IsTrue;
+}
+
+/// <summary>A step that has no result before it has seen all rows.</summary>
+internal abstract record BlockingStep : Step
+{
+    public abstract ICollector Begin();
+
+    public override Table Run(Table table, Allowance allowance)
+    {
+        var collector = Begin();
+        foreach (var row in table.Rows)
+            collector.Add(row, key: null, allowance);
+        return collector.Finish(table.Total, allowance);
+    }
+}
+
+/// <summary>One run of a <see cref="BlockingStep"/>. It keeps only what its result needs.</summary>
+internal interface ICollector
+{
+    /// <summary>Takes a row. The key is that of its <see cref="Rank"/>.</summary>
+    void Add(Row row, string? key, Allowance allowance);
+
+    Table Finish(long total, Allowance allowance);
 }
 
 /// <summary>Replaces a GROUPBY that only counts the hits, so that none has to be loaded.</summary>

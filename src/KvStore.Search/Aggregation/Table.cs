@@ -1,4 +1,5 @@
 using KvStore.Search.Expressions;
+using KvStore.Search.Model;
 
 namespace KvStore.Search.Aggregation;
 
@@ -14,9 +15,20 @@ internal readonly record struct Row(Value[] Values, (string Name, string? Value)
 {
     public const int InlineBytes = 16;
 
+    /// <summary>The document's key; null for a group.</summary>
+    public string? Key { get; private init; }
+
+    public (double Score, double Distance) Measures { get; private init; }
+
+    /// <summary>The memory that it keeps, with its values.</summary>
+    public long Bytes => InlineBytes + ((Value)Values).Bytes
+        + Others.Sum(static other => ((Value)other.Name).Bytes + ((Value)other.Value).Bytes);
+
     public static Row Create(Columns columns, Allowance allowance)
     {
         allowance.Allocate(InlineBytes + Value.HeaderBytes + (columns.Count * Value.InlineBytes));
         return new(new Value[columns.Count], []);
     }
+
+    public Row Of(Hit hit) => this with { Key = hit.Key, Measures = (hit.Score, hit.Distance) };
 }

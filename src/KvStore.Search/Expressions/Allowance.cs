@@ -2,15 +2,15 @@ using KvStore.Search.Model;
 
 namespace KvStore.Search.Expressions;
 
-/// <summary>Bounds the time and the memory of one computation on values. Freed memory is not credited.</summary>
-internal sealed class Allowance(Budget budget, long maxBytes = Allowance.MaxBytes)
+/// <summary>Bounds the time and the memory of one computation on values.</summary>
+internal sealed class Allowance(Budget budget, long maxBytes = Allowance.MaxBytes, long usedBytes = 0)
 {
-    /// <summary>Enough to group a million rows. Nested calls of format() could otherwise fill any memory.</summary>
+    /// <summary>Enough for a million rows. Nested calls of format() could otherwise fill any memory.</summary>
     public const long MaxBytes = 256 << 20;
 
     private const int BytesPerStep = 32;
 
-    private long _bytes;
+    public long Bytes { get; private set; } = usedBytes;
 
     public void Spend(long steps) => budget.Spend(steps);
 
@@ -24,11 +24,13 @@ internal sealed class Allowance(Budget budget, long maxBytes = Allowance.MaxByte
     /// <summary>Counts memory, and the work of filling it.</summary>
     public void Allocate(long bytes)
     {
-        _bytes += bytes;
-        if (_bytes > maxBytes)
+        Bytes += bytes;
+        if (Bytes > maxBytes)
             throw new SearchException($"ERR the aggregation needs more than {maxBytes >> 20} MiB; narrow the query");
         Spend(1 + (bytes / BytesPerStep));
     }
+
+    public void Free(long bytes) => Bytes -= bytes;
 
     /// <summary>Counts the memory of a new value, and returns the value.</summary>
     public Value Keep(Value value)

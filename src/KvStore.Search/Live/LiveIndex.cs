@@ -23,6 +23,7 @@ internal sealed class LiveIndex
     private readonly List<ReindexedKeys> _watches = [];
     private Job? _writer;
     private long _wanted;
+    private long _batches;
     private long _countedBytes;
 
     public LiveIndex(IndexSchema schema, IndexingParts parts)
@@ -48,9 +49,6 @@ internal sealed class LiveIndex
     /// <summary>The position in <see cref="ChangedKeys"/> of the last key that is in <see cref="Documents"/>.</summary>
     public long Applied { get; private set; }
 
-    /// <summary>The number of batches that it has applied.</summary>
-    public long Batches { get; private set; }
-
     /// <summary>How many fields <see cref="Documents"/> has, once it is readable.</summary>
     public int KnownFields { get; private set; }
 
@@ -74,9 +72,6 @@ internal sealed class LiveIndex
     public bool IsReadable => _writer is null;
 
     public bool HasReaders => _readers.Count > 0;
-
-    /// <summary>True if the current readers must stop, because they have held up other queries for too long.</summary>
-    public bool StopsReaders { get; set; }
 
     /// <summary>About how many keys it is behind the data.</summary>
     public long Lag => LagOf(Schema.Fields.Count);
@@ -155,6 +150,13 @@ internal sealed class LiveIndex
         return _wanted = Backlog.Changed.Added;
     }
 
+    /// <summary>Asks for a batch. The result says whether one has been applied since, or none is needed.</summary>
+    public Func<bool> NextBatch()
+    {
+        var (position, batches) = (WantAll(), _batches);
+        return () => _batches > batches || (Applied >= position && !HasBuildWork);
+    }
+
     /// <summary>Keeps the index unchanged until a job is done.</summary>
     public void AddReader(Job job)
     {
@@ -209,7 +211,6 @@ internal sealed class LiveIndex
     {
         _readers.RemoveAll(static job => job.IsDone);
         _watches.RemoveAll(static watch => watch.IsOver);
-        StopsReaders &= HasReaders;
         if (IsRetired || _writer is not { IsDone: true } writer)
             return;
         if (writer.Error is not null)
@@ -217,7 +218,7 @@ internal sealed class LiveIndex
         writer.ThrowIfFailed();
         var (added, left) = (Backlog.Changed.Added, Backlog.Changed.Count);
         Pending.Shrink((double)left / Math.Max(added - Applied, 1), Documents.Bytes / Math.Max(Documents.Count, 1));
-        (_writer, Applied, Batches) = (null, added - left, Batches + 1);
+        (_writer, Applied, _batches) = (null, added - left, _batches + 1);
         if (Backlog is { RunningScan: null, IsScanAbandoned: false })
             BuiltFields = Schema.Fields.Count;
         Figures = Figures with

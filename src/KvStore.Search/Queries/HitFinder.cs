@@ -7,10 +7,16 @@ namespace KvStore.Search.Queries;
 /// Selects a group's hits, and loads their values in slices. A hit that has changed since it was selected is tested
 /// again, so its values always match the query. If too few remain, it begins again with spare hits.
 /// </summary>
-internal sealed class HitFinder(IndexView view, Selection selection)
+internal sealed class HitFinder(IndexView view, Selection selection, string? after = null)
 {
     /// <summary>The hits of one group. They take about 100 MB before their values are loaded.</summary>
     private const int MaxHits = 2_000_000;
+
+    /// <summary>A scan returns about this much for each of <see cref="QueryRuns.HitsPerPage"/>: 4 MiB in all.</summary>
+    private const int ScannedBytesPerHit = 1024;
+
+    /// <summary>A scan's first page is this much smaller, since the size of the values is not known yet.</summary>
+    private const int FirstPageDivisor = 16;
 
     private const int BytesPerHit = 120;
     private const int BytesPerValue = 48;
@@ -42,6 +48,19 @@ internal sealed class HitFinder(IndexView view, Selection selection)
         return new(total, items);
     }
 
+    /// <summary>The hits before the offset that need no loading, because no others can come between them.</summary>
+    public static int SkippedBy(Selection selection, bool isPart) =>
+        isPart || selection.Nearest is not null ? 0 : selection.Offset;
+
+    /// <summary>Merges hits, and keeps those from the offset to the limit.</summary>
+    public static Hits Cut(List<Hits> parts, Selection selection, int skipped, Budget budget)
+    {
+        var (total, items) = Merge(parts, selection, budget);
+        var end = Math.Clamp(selection.Limit - skipped, 0, items.Count);
+        var start = Math.Min(selection.Offset - skipped, end);
+        return new(total, end - start == items.Count ? items : items[start..end]);
+    }
+
     public static long SizeOf(Hit hit)
     {
         long bytes = BytesPerHit + hit.Key.Length + (hit.SortText?.Length ?? 0);
@@ -57,7 +76,7 @@ internal sealed class HitFinder(IndexView view, Selection selection)
         {
             var count = (int)Math.Min(_wanted + spare, MaxHits + 1);
             var (widened, answers) = (WithCount(count), new List<Hits>());
-            foreach (var wait in view.Ask((index, shows, budget) => index.Select(widened, shows, budget), answers))
+            foreach (var wait in new HitSelector(view, widened, after).Select(answers))
                 yield return wait;
             (_total, var items) = answers is [var only] ? only : Merge(answers, widened, view.Run.NewBudget());
             var end = Math.Min(items.Count, count);
@@ -75,6 +94,28 @@ internal sealed class HitFinder(IndexView view, Selection selection)
             else
                 yield return view.Run.NextTurn();
         }
+    }
+
+    /// <summary>Adds a few megabytes of hits from an id on, and reports the next id, or null at the end.</summary>
+    public IEnumerable<Until> Scan(int from, List<Hits> results, Action<int?> report)
+    {
+        var (run, pages) = (view.Run, new List<(List<Hit> Hits, int? Next)>());
+        var (before, maxBytes) = (run.Bytes, (long)run.HitsPerPage * ScannedBytesPerHit);
+        var (next, count) = ((int?)from, 1 + (run.HitsPerPage / FirstPageDivisor));
+        while (next is { } id && run.Bytes - before < maxBytes)
+        {
+            view.ForgetChanges();
+            foreach (var wait in view.AskPage(selection, id, count, pages))
+                yield return wait;
+            (var items, next) = pages[0];
+            run.Keep((long)items.Count * BytesPerHit);
+            for (var at = 0; (at = LoadSlice(items, at, items.Count, last: null)) < items.Count;)
+                yield return run.NextTurn();
+            count = (int)Math.Clamp(maxBytes * (_loaded.Count + 1) / (run.Bytes - before + 1), 1, run.HitsPerPage);
+        }
+
+        results.Add(new(_loaded.Count, _loaded));
+        report(next);
     }
 
     private static bool IsSorted(List<Hit> items, Order order)
@@ -122,6 +163,8 @@ internal sealed class HitFinder(IndexView view, Selection selection)
             return null;
         if (!view.HasChanged(hit.Key))
             return hit with { Values = values };
+        if (selection is { Query: Query.All, Nearest: null, Order.Field: null })
+            return view.Read(hit.Key, budget).Fields is null ? null : hit with { Values = values };
         var retested = view.AskAbout(
             [view.Read(hit.Key, budget)], (index, shows, steps) => index.Select(WithCount(1), shows, steps), budget,
             statistics: null);

@@ -4,7 +4,8 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Queries;
 
 /// <summary>
-/// FT.SEARCH and FT.AGGREGATE. Texts have <see cref="BinaryWriter"/>'s format, and a flag if they are optional.
+/// FT.SEARCH, and FT.AGGREGATE between nodes before protocol 17. Each group sends all of its hits at once.
+/// Texts have <see cref="BinaryWriter"/>'s format, and a flag if they are optional.
 /// <code>
 ///   part  total 8, count 4, hits
 ///   hit   key, score 8, distance 8, sort number 8, optional sort text, count 4, { name, optional value }
@@ -17,6 +18,8 @@ internal sealed class HitsQuery(IRequest request) : IndexQuery<Hits>
     // The hits before the offset that were left out, because no others could come between them.
     private int _skipped;
 
+    public IRequest Request => request;
+
     public override long TimeoutMs => request.TimeoutMs;
 
     public override int? NeededFields => _selection.CountNeededFields();
@@ -26,17 +29,12 @@ internal sealed class HitsQuery(IRequest request) : IndexQuery<Hits>
     protected override IEnumerable<Until> Find(IndexView view, bool isPart, List<Hits> results)
     {
         view.Index.Uses++;
-        _skipped = isPart || _selection.Nearest is not null ? 0 : _selection.Offset;
+        _skipped = HitFinder.SkippedBy(_selection, isPart);
         return new HitFinder(view, _selection with { Offset = _skipped }).Find(results);
     }
 
-    protected override Action<ReplyWriter> Answer(List<Hits> results, Budget budget)
-    {
-        var (total, items) = HitFinder.Merge(results, _selection, budget);
-        var end = Math.Clamp(_selection.Limit - _skipped, 0, items.Count);
-        var start = Math.Min(_selection.Offset - _skipped, end);
-        return request.Answer(new(total, end - start == items.Count ? items : items[start..end]), budget);
-    }
+    protected override Action<ReplyWriter> Answer(List<Hits> results, Budget budget) =>
+        request.Answer(HitFinder.Cut(results, _selection, _skipped, budget), budget);
 
     protected override void Write(BinaryWriter to, Hits result, Budget budget)
     {

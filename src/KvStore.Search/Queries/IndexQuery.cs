@@ -34,14 +34,34 @@ internal abstract class IndexQuery<T> : IIndexQuery
     {
         var (run, results) = (view.Run, new List<T>());
         return Find(view, isPart, results)
-            .Concat(Finish(run, budget => isPart ? Encode(results, budget) : Reply(run, results, budget)));
+            .Concat(run.Finish(budget => isPart ? Encode(results, budget) : Reply(run, results, budget)));
     }
 
     public IEnumerable<Until> Join(QueryRun run, IReadOnlyList<ReadOnlyMemory<byte>> replies)
     {
         // Decoded strings and rows take several times their bytes.
         run.Keep(4 * replies.Sum(static reply => (long)reply.Length));
-        return Finish(run, budget => Reply(run, [.. replies.SelectMany(reply => Decode(reply.Span, budget))], budget));
+        return run.Finish(budget => Reply(run, [.. replies.SelectMany(reply => Decode(reply.Span, budget))], budget));
+    }
+
+    public Action<ReplyWriter> Encode(List<T> results, Budget budget)
+    {
+        using var bytes = new MemoryStream();
+        using var to = new BinaryWriter(bytes, Encoding.Latin1);
+        results.ForEach(result => Write(to, result, budget));
+        var encoded = bytes.GetBuffer().AsMemory(0, (int)bytes.Length);
+        return reply => reply.Bulk(encoded.Span);
+    }
+
+    public List<T> Decode(ReadOnlySpan<byte> reply, Budget budget)
+    {
+        budget.Spend(reply.Length / 4);
+        RespValues.Read(ref reply, out var encoded, out _);
+        using var from = new BinaryReader(new MemoryStream(encoded.ToArray()), Encoding.Latin1);
+        var results = new List<T>();
+        while (from.BaseStream.Position < encoded.Length)
+            results.Add(Read(from));
+        return results;
     }
 
     protected static void WriteOptional(BinaryWriter to, string? text)
@@ -61,46 +81,10 @@ internal abstract class IndexQuery<T> : IIndexQuery
 
     protected abstract T Read(BinaryReader from);
 
-    private static IEnumerable<Until> Finish(QueryRun run, Func<Budget, Action<ReplyWriter>> answer)
-    {
-        Action<ReplyWriter>? reply = null;
-        var job = run.Compute(budget => reply = answer(budget));
-        yield return () => job.IsDone;
-        job.ThrowIfFailed();
-        run.Reply = reply;
-    }
-
-    // A long reply is written in advance, so that the store only copies it.
     private Action<ReplyWriter> Reply(QueryRun run, List<T> results, Budget budget)
     {
         budget.Spend(run.Bytes / BytesPerStep);
         var write = Answer(results, budget);
-        if (HasCursor || !run.MayWait || budget.Steps <= run.StepsPerSlice)
-            return write;
-        var buffer = new ReplyBuffer(run.Output.MaxBytes);
-        var writer = new ReplyWriter(buffer);
-        writer.Begin(run.Output.Format);
-        write(writer);
-        return reply => reply.Replay(buffer.Written);
-    }
-
-    private Action<ReplyWriter> Encode(List<T> results, Budget budget)
-    {
-        using var bytes = new MemoryStream();
-        using var to = new BinaryWriter(bytes, Encoding.Latin1);
-        results.ForEach(result => Write(to, result, budget));
-        var encoded = bytes.GetBuffer().AsMemory(0, (int)bytes.Length);
-        return reply => reply.Bulk(encoded.Span);
-    }
-
-    private List<T> Decode(ReadOnlySpan<byte> reply, Budget budget)
-    {
-        budget.Spend(reply.Length / 4);
-        RespValues.Read(ref reply, out var encoded, out _);
-        using var from = new BinaryReader(new MemoryStream(encoded.ToArray()), Encoding.Latin1);
-        var results = new List<T>();
-        while (from.BaseStream.Position < encoded.Length)
-            results.Add(Read(from));
-        return results;
+        return HasCursor ? write : run.WriteAhead(write, budget);
     }
 }

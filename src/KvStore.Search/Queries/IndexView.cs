@@ -20,13 +20,17 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     /// <summary>After this, so does a query behind a long one that keeps the index from changing.</summary>
     private const int OverlayAfterMs = 50;
 
-    /// <summary>After this, the long query is stopped.</summary>
-    private const int StopOthersAfterMs = 1_000;
+    /// <summary>After this, a question that can also be asked in pages gives up if writes wait for it.</summary>
+    private const int GiveUpAfterMs = 100;
 
     private readonly long _beganAtMs = index.Keyspace.NowMs;
     private ReindexedKeys? _reindexed;
     private long? _position;
     private (long? Applied, double SinceMs) _heldUp;
+    private bool _hasPaged;
+
+    // Set on the store's turn, and read by a job.
+    private volatile bool _givesUp;
 
     public LiveIndex Index => index;
 
@@ -56,18 +60,23 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
             index.Advance();
         if (!run.MayWait)
             index.FinishBatch();
-        return () => (HasCaughtUp() || !run.MayWait || HeldUpMs() >= OverlayAfterMs) && index.IsReadable;
+        // Overlapping queries of the old fields would otherwise starve the build of a new one.
+        var isBuildServed = index.HasReaders && index.HasBuildWork ? index.NextBatch() : static () => true;
+        return () => index.IsReadable
+            && (!run.MayWait || (HasCaughtUp() ? isBuildServed() : HeldUpMs() >= OverlayAfterMs));
     }
 
-    /// <summary>Asks the index once it is up to date. The answers are about different documents.</summary>
-    public IEnumerable<Until> Ask<T>(Question<T> question, List<T> answers)
+    /// <summary>
+    /// Asks the index once it is up to date. The answers are about different documents. There are none if it gave up.
+    /// </summary>
+    public IEnumerable<Until> Ask<T>(Question<T> question, List<T> answers, bool mayGiveUp = false)
     {
         run.Delay = DescribeLag;
         yield return CatchUp();
         var overlay = HasCaughtUp() ? [] : ReadUnindexed();
         if (overlay is null)
-            yield return run.MayWait ? HasOvertaken : throw new SearchException(DescribeLag());
-        (overlay, run.Delay) = (overlay ?? [], null);
+            yield return run.MayWait ? IsUpToDate : throw new SearchException(DescribeLag());
+        (overlay, run.Delay, _givesUp) = (overlay ?? [], null, false);
         (_reindexed ??= index.Watch(() => run.IsOver)).Clear();
         var replaced = overlay.Count == 0 ? null : overlay.Select(static d => d.Key).ToHashSet(StringComparer.Ordinal);
         var shows = replaced is null ? isVisible : key => !replaced.Contains(key) && IsVisible(key);
@@ -77,13 +86,46 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
             if (overlay.Count > 0)
                 answers.Add(AskAbout(overlay, question, budget, index.Documents));
             answers.Add(question(index.Documents, shows, budget));
-        });
+        }, () => _givesUp);
         index.AddReader(job);
-        yield return () => job.IsDone || index.StopsReaders;
-        if (!job.IsDone)
-            throw new SearchException($"ERR the query was stopped, as it held up others for {StopOthersAfterMs} ms");
+        var giveUpAtMs = mayGiveUp ? run.ElapsedMs + GiveUpAfterMs : double.PositiveInfinity;
+        yield return () => job.IsDone || (run.ElapsedMs >= giveUpAtMs && index.Lag > 0);
+        _givesUp = !job.IsDone;
+        yield return () => job.IsDone;
+        if (_givesUp && job.Error is TimeoutException)
+            answers.Clear();
+        else
+            job.ThrowIfFailed();
+    }
+
+    /// <summary>Replaces the answers with a page of matches. Other clients and writes come between two pages.</summary>
+    public IEnumerable<Until> AskPage(Selection selection, int from, int count, List<(List<Hit>, int?)> answers)
+    {
+        if (_hasPaged)
+        {
+            // Waiting for one batch keeps overlapping scans from starving the writes.
+            var hasApplied = index.NextBatch();
+            yield return run.NextTurn();
+            yield return () => hasApplied() && index.IsReadable;
+        }
+        else
+        {
+            run.Delay = DescribeLag;
+            yield return CatchUp();
+            yield return IsUpToDate;
+            (run.Delay, _hasPaged) = (null, true);
+        }
+
+        _reindexed ??= index.Watch(() => run.IsOver);
+        answers.Clear();
+        var job = run.Compute(budget => answers.Add(index.Documents.Page(selection, from, count, isVisible, budget)));
+        index.AddReader(job);
+        yield return () => job.IsDone;
         job.ThrowIfFailed();
     }
+
+    /// <summary>Says that <see cref="HasChanged"/> will not be asked about the pages so far.</summary>
+    public void ForgetChanges() => _reindexed?.Clear();
 
     /// <summary>Asks a temporary index of some documents.</summary>
     public T AskAbout<T>(List<Document> documents, Question<T> question, Budget budget, DocumentIndex? statistics)
@@ -114,16 +156,13 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
         return run.ElapsedMs - _heldUp.SinceMs;
     }
 
-    private bool HasOvertaken()
-    {
-        index.StopsReaders |= HeldUpMs() >= StopOthersAfterMs;
-        return HasCaughtUp() && index.IsReadable;
-    }
+    private bool IsUpToDate() => HasCaughtUp() && index.IsReadable;
 
     // Null if that would keep the store for too long.
     private List<Document>? ReadUnindexed()
     {
-        if (index.LagOf(NeededFields) > (run.MayWait ? LiveIndex.KeysPerBatch : MaxOverlayKeys))
+        if (NeededFields > index.KnownFields
+            || index.LagOf(NeededFields) > (run.MayWait ? LiveIndex.KeysPerBatch : MaxOverlayKeys))
             return null;
         try
         {

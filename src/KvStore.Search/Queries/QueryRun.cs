@@ -1,3 +1,5 @@
+using System.Runtime.ExceptionServices;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Protocol.Resp;
@@ -34,6 +36,11 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     /// <summary>If this becomes true, the run ends without a reply, and its command is admitted again.</summary>
     public Func<bool> IsOutdated { get; init; } = static () => false;
 
+    /// <summary>For a command that is not suspended on the run itself: whether it still wants the reply.</summary>
+    public Func<bool>? IsAwaited { get; init; }
+
+    public int HitsPerPage => all.HitsPerPage;
+
     public int StepsPerSlice => all.StepsPerSlice;
 
     public long Began => began;
@@ -68,9 +75,21 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
 
     public void Resume()
     {
-        if (session.Waiting != this || session.Closing || (session.IsGone && ElapsedMs > MaxMsWhenGone))
+        if (IsOver)
+            return;
+        var isAwaited = IsAwaited?.Invoke() ?? session.Waiting == this;
+        if (!isAwaited || session.Closing || (session.IsGone && ElapsedMs > MaxMsWhenGone))
             End(new SearchException("ERR the query was cancelled"));
-        else if (IsOutdated())
+        else
+            Proceed();
+    }
+
+    /// <summary>Runs the steps that no longer have to wait.</summary>
+    public void Proceed()
+    {
+        if (IsOver)
+            return;
+        if (IsOutdated())
             End(error: null);
         else if (IsTimeUp)
             End(new TimeoutException());
@@ -87,25 +106,60 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
         (_steps, _isOver) = (null, true);
     }
 
+    /// <summary>Writes its reply or error, or suspends the command until it has one.</summary>
+    public void Deliver(ref CommandContext context)
+    {
+        if (!IsOver)
+            context.Suspend(this);
+        else if (Error is SearchException refusal)
+            context.Reply.Error(refusal.Message);
+        else if (Error is not null)
+            ExceptionDispatchInfo.Throw(Error);
+        else
+            Reply!(context.Reply);
+    }
+
     /// <summary>A budget that ends with its time.</summary>
     public Budget NewBudget() => new(isTimeUp: () => IsTimeUp);
 
     /// <summary>Does cheap work at once. Work that turns out longer begins again on another thread.</summary>
-    public Job Compute(Action<Budget> work)
+    /// <param name="work">The work.</param>
+    /// <param name="isAbandoned">Ends the budget on the other thread early.</param>
+    public Job Compute(Action<Budget> work, Func<bool>? isAbandoned = null)
     {
         var attempt = new Job(() => work(MayWait ? new Budget(StepsPerSlice) : NewBudget()));
         attempt.Run();
-        if (!MayWait || attempt.Error is not TimeoutException)
-            return attempt;
-        var job = new Job(() => work(IsTimeUp ? throw new TimeoutException() : NewBudget()));
-        all.Host.Offload(job.Run, isIndexing: false);
-        return job;
+        return MayWait && attempt.Error is TimeoutException ? Offload(work, isAbandoned) : attempt;
+    }
+
+    /// <summary>Computes as a step. Work that cannot begin again goes straight to another thread.</summary>
+    public IEnumerable<Until> Await(Action<Budget> work, bool mayRepeat = true)
+    {
+        var job = mayRepeat ? Compute(work) : Offload(work, isAbandoned: null);
+        yield return () => job.IsDone;
+        job.ThrowIfFailed();
+    }
+
+    /// <summary>The last step, which computes the reply.</summary>
+    public IEnumerable<Until> Finish(Func<Budget, Action<ReplyWriter>> answer) =>
+        Await(budget => Reply = answer(budget));
+
+    /// <summary>Writes a reply now if this is another thread, so that the store only copies it.</summary>
+    public Action<ReplyWriter> WriteAhead(Action<ReplyWriter> write, Budget budget)
+    {
+        if (!MayWait || budget.Steps <= StepsPerSlice)
+            return write;
+        var buffer = new ReplyBuffer(Output.MaxBytes);
+        var writer = new ReplyWriter(buffer);
+        writer.Begin(Output.Format);
+        write(writer);
+        return reply => reply.Replay(buffer.Written);
     }
 
     /// <summary>Lets other clients go first, if it may.</summary>
     public Until NextTurn() => MayWait ? all.NextTurn() : static () => true;
 
-    /// <summary>Counts memory that it keeps until it ends.</summary>
+    /// <summary>Counts memory that it keeps.</summary>
     public void Keep(long bytes)
     {
         Bytes += bytes;
@@ -114,6 +168,18 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
             throw new SearchException(
                 $"ERR the results of running queries exceed {QueryRuns.MaxBytes} bytes; load fewer values");
         }
+    }
+
+    /// <summary>Counts all other memory as freed.</summary>
+    public void KeepOnly(long bytes) => Keep(bytes - Bytes);
+
+    private Job Offload(Action<Budget> work, Func<bool>? isAbandoned)
+    {
+        var job = new Job(() => work(MustStop() ? throw new TimeoutException() : new(isTimeUp: MustStop)));
+        all.Host.Offload(job.Run, isIndexing: false);
+        return job;
+
+        bool MustStop() => IsTimeUp || isAbandoned?.Invoke() == true;
     }
 
     private void Step()

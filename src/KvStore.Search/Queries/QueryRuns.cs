@@ -20,14 +20,18 @@ internal sealed class QueryRuns(ISearchHost host, TimeProvider time)
     /// <summary>About a millisecond, for which other clients wait.</summary>
     public int StepsPerSlice { get; set; } = 50_000;
 
+    /// <summary>The matches that a scan takes from an index at a time, before writes are indexed again.</summary>
+    public int HitsPerPage { get; set; } = 4096;
+
     public ISearchHost Host => host;
 
     public TimeProvider Time => time;
 
     public void Add(QueryRun run) => _waiting.Enqueue(run);
 
-    public long MaxBytesOf(QueryRun running) =>
-        running.Bytes <= FreeBytes ? FreeBytes : MaxBytes - _waiting.Sum(static run => run.Bytes);
+    public long MaxBytesOf(QueryRun running) => running.Bytes <= FreeBytes
+        ? FreeBytes
+        : MaxBytes - _waiting.Sum(run => run == running || run.IsOver ? 0 : run.Bytes);
 
     public Until NextTurn()
     {

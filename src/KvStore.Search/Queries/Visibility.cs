@@ -10,9 +10,9 @@ internal static class Visibility
     private const int StackKeyBytes = 128;
 
     /// <summary>A test that any thread may call; null if all keys are visible.</summary>
-    public static Func<string, bool>? Of(ref readonly CommandContext context)
+    public static Func<string, bool>? Of(CommandSpec spec, ref readonly CommandContext context)
     {
-        var (groups, patterns) = (context.Replica.Groups, ReadablePatterns(in context));
+        var (groups, patterns) = (context.Replica.Groups, ReadablePatterns(spec, in context));
         if (patterns is null && !groups.IsRouting)
             return null;
         var (pins, owned) = (groups.IsRouting ? groups.Map.Pins : null, groups.Owned);
@@ -33,9 +33,9 @@ internal static class Visibility
     }
 
     // Null for all keys. A selector counts only if it also allows the command.
-    private static byte[][]? ReadablePatterns(ref readonly CommandContext context)
+    private static byte[][]? ReadablePatterns(CommandSpec spec, ref readonly CommandContext context)
     {
-        var (user, command) = (context.Session.User, context.Spec.Ordinal);
+        var (user, command) = (context.Session.User, spec.Ordinal);
         if (user.MayDoAll)
             return null;
         byte[][] patterns =

@@ -119,8 +119,9 @@ public sealed class AggregateTests
         for (var i = 0; i < 16; i++)
             pipeline.Apply(string.Format(expression, i), $"p{i + 1}");
         pipeline.Group([.. Enumerable.Range(1, keys).Select(i => $"p{i}")], []);
+        var plan = pipeline.Build(new(new Query.All()));
 
-        Should.Throw<SearchException>(() => pipeline.Run(new(1, [new("k")]), new Allowance(new Budget(), 1 << 20)))
+        Should.Throw<SearchException>(() => plan.Run(new(1, [new("k")]), new Allowance(new Budget(), 1 << 20)))
             .Message.ShouldContain("more than 1 MiB");
     }
 

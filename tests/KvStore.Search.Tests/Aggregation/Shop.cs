@@ -52,13 +52,20 @@ internal sealed class Shop
         };
     }
 
-    public IRequest Parse(string clauses, string query = "*") => AggregateRequest.Parse(
+    public AggregateRequest Parse(string clauses, string query = "*") => AggregateRequest.Parse(
         Schema, ["FT.AGGREGATE", "alias", query, .. clauses.Split(' ')], Cursors, new User("ann", UserRules.None));
 
     public string Run(string clauses, string query = "*", ReplyFormat format = ReplyFormat.Resp2)
     {
         var request = Parse(clauses, query);
-        return Show(Written(request.Answer(Select(request.Selection), new Budget()), format));
+        var hits = Select(request.Selection);
+        if (!request.Plan.IsScan)
+            return Show(Written(request.Answer(hits, new Budget()), format));
+        // A scan has no order.
+        var (fold, random) = (new Fold(request.Plan), new Random(clauses.Length));
+        foreach (var page in hits.Items.OrderBy(_ => random.Next()).Chunk(3))
+            fold.Add([.. page], new Budget());
+        return Show(Written(request.Answer(fold.Finish(new Budget()), new Budget()), format));
     }
 
     public Hits Select(Selection selection) => new(

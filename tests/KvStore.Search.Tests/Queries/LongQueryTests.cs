@@ -28,14 +28,35 @@ public sealed class LongQueryTests : SingleNodeSpec
     }
 
     [Fact]
-    public void A_long_query_is_stopped_if_others_cannot_get_past_it()
+    public void A_long_query_goes_on_in_pages_if_writes_wait_for_it()
     {
         var slow = BeginSlow(FirstTwo + " TIMEOUT 60000");
+        Host.Service.Runs.HitsPerPage = 3;
         Fill(2_000);
         Client.Begin(CountAll);
-        Cluster.Await(slow).ShouldContain("held up others");
+        Cluster.Run(2_000);
         Host.HoldsQueries = false;
+
+        // One pass would have counted the ten documents that were indexed when it began.
+        Cluster.Await(slow).ShouldBe("2000 d0 n 0 d1 n 1");
         Cluster.Await(Client).ShouldBe("2000");
+    }
+
+    [Fact]
+    public void Overlapping_aggregations_let_writes_and_other_queries_pass()
+    {
+        Fill(2_000);
+        Ask(CountAll);
+        (Host.Service.Runs.HitsPerPage, Host.Service.Runs.StepsPerSlice, Cluster.Laziness) = (4, 1, 0.02);
+        const string Sum = "FT.AGGREGATE i @t:{x} GROUPBY 1 @t REDUCE SUM 1 @n AS s TIMEOUT 600000";
+        TestClient[] reports = [Cluster.Connect("n1").Begin(Sum), Cluster.Connect("n1").Begin(Sum)];
+
+        for (var n = 1; n <= 10; n++)
+            Ask($"HSET d{n} w new", "FT.SEARCH i new LIMIT 0 0").ShouldBe($"1 {n}");
+
+        reports.ShouldAllBe(static report => report.IsWaiting);
+        Cluster.Laziness = 0;
+        reports.Select(Cluster.Await).ShouldBe(["1 t x s 1999000", "1 t x s 1999000"]);
     }
 
     [Fact]

@@ -30,6 +30,18 @@ public sealed class RestartTests
     }
 
     [Fact]
+    public void The_read_of_a_cursor_turns_to_that_leader_too()
+    {
+        using var cluster = Filled(new(groups: 2, replicas: 3), "g1-1");
+        RestartWithoutIndexing(cluster, "g2-3");
+        var first = cluster.Ask(cluster.Connect("g1-2"), "FT.AGGREGATE i * SORTBY 1 @n WITHCURSOR COUNT 1");
+        var id = first.Split(' ')[^1];
+
+        for (var n = 1; n <= 3; n++)
+            cluster.Ask(cluster.Connect("g1-2", "one"), $"FT.CURSOR READ i {id}").ShouldBe($"{Documents} n {n} {id}");
+    }
+
+    [Fact]
     public void Once_built_a_node_answers_itself_and_a_new_index_does_not_change_that()
     {
         using var cluster = Filled(TestGroups.OfDefaultGroup("n1", "n2", "n3"), "n1");

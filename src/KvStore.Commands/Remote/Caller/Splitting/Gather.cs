@@ -22,6 +22,9 @@ internal abstract class Gather
     /// <summary>True once a part has run without an error.</summary>
     public bool HasRun { get; set; }
 
+    /// <summary>The command of its parts, if that is not the client's.</summary>
+    public CommandSpec? PartSpec { get; init; }
+
     /// <summary>True if it may wait for as long as its client has asked.</summary>
     public virtual bool MayBlock => false;
 

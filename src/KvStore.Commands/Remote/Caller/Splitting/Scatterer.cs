@@ -29,6 +29,8 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         // Until it is suspended again, so that an exception ends it too.
         client.Gather = null;
         var bounced = Collect(client, gather, in context);
+        if (bounced?.Outcome == RunOutcome.NeedsLeader && gather.PartSpec?.Has(CommandFlags.Query) == true)
+            context.Session.QueriesOnLeader = true;
         var verdict = !gather.Error.IsEmpty ? Fail(gather, ref context)
             : bounced is null ? Send(client, gather, ref context)
             : retries.AfterBounce(bounced, ref context) ?? Send(client, gather, ref context);
@@ -102,10 +104,10 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
             return Verdict.Refuse(Errors.Stopping);
         if (parts.Exists(part => !part.Region.Within(groups.Map.Fenced).IsEmpty))
             return retries.AwaitFence(ref context);
-        var handles = new List<SessionHandle>(parts.Count);
+        var (handles, spec) = (new List<SessionHandle>(parts.Count), gather.PartSpec ?? context.Spec);
         foreach (var part in parts)
         {
-            var target = targets.Of(part.Group, context.Spec, part.Arguments, context.Session);
+            var target = targets.Of(part.Group, spec, part.Arguments, context.Session);
             if (targets.SessionAt(part.Group, target, client) is not { } handle)
                 return retries.AwaitNode(part.Group, target, ref context);
             handles.Add(handle);
@@ -118,7 +120,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
             handle.Region = part.Region;
             var writes = gather.WritesIn(part.Group, in context);
             writer.Begin(handle, in context, gather.ExpectsRegion ? part.Region : default, writes);
-            writer.Add(context.Spec, part.Arguments);
+            writer.Add(spec, part.Arguments);
             writer.End();
         }
 

@@ -1,0 +1,89 @@
+using KvStore.Search.Aggregation;
+using KvStore.Search.Expressions;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Queries;
+
+/// <summary>FT.AGGREGATE, or FT.CURSOR READ of documents. It pulls hits from a source, a page at a time.</summary>
+/// <param name="request">The aggregation.</param>
+/// <param name="cursors">The node's cursors.</param>
+/// <param name="read">The cursor to read, with the wanted count; null to run the request from its start.</param>
+internal sealed class AggregateQuery(AggregateRequest request, Cursors cursors, KeyCursor? read = null)
+{
+    private KeyCursor? _claimed;
+
+    public AggregateRequest Request => request;
+
+    /// <summary>True if another connection has read or deleted the cursor since this run began.</summary>
+    public bool IsOutdated => _claimed is not null && !cursors.IsCurrent(_claimed);
+
+    public IEnumerable<Until> Run(QueryRun run, IHitSource source)
+    {
+        if (read is not null)
+            return Continue(run, source, read);
+        return request.KeyPlan is { } plan ? Open(run, source, plan) : Answer(run, source);
+    }
+
+    // The finishing work runs on any thread, and may be repeated.
+    private static IEnumerable<Until> Evaluate(QueryRun run, IHitSource source, Plan plan, Action<Table, Budget> finish)
+    {
+        if (plan.IsScan)
+            return Scan(run, source, plan, finish);
+        return source.Get(new(FetchKind.Select, plan.Selection.Limit))
+            .Concat(run.Await(budget => finish(plan.Run(source.Read(budget), new(budget, Plan.MaxBytes)), budget)));
+    }
+
+    private static IEnumerable<Until> Scan(QueryRun run, IHitSource source, Plan plan, Action<Table, Budget> finish)
+    {
+        Fold? fold = null;
+        do
+        {
+            run.KeepOnly(fold?.Bytes ?? 0);
+            foreach (var wait in source.Get(new(FetchKind.Scan, int.MaxValue)))
+                yield return wait;
+            // Only the first page can be repeated, by beginning with a new fold.
+            var earlier = fold;
+            foreach (var wait in run.Await(budget => Add(earlier ?? new(plan), budget), mayRepeat: earlier is null))
+                yield return wait;
+        }
+        while (source.HasMore);
+
+        void Add(Fold to, Budget budget)
+        {
+            fold = to;
+            to.Add(source.Read(budget).Items, budget);
+            if (!source.HasMore)
+                finish(to.Finish(budget), budget);
+        }
+    }
+
+    private IEnumerable<Until> Answer(QueryRun run, IHitSource source) =>
+        Evaluate(run, source, request.Plan, (table, budget) =>
+        {
+            var write = request.Answer(table, budget);
+            run.Reply = request.HasCursor ? write : run.WriteAhead(write, budget);
+        });
+
+    private IEnumerable<Until> Open(QueryRun run, IHitSource source, Plan plan)
+    {
+        KeyCursor? cursor = null;
+        var limited = plan.IsInKeyOrder ? plan.FirstKeys(CursorRead.WindowOf(run)) : plan;
+        foreach (var wait in Evaluate(run, source, limited, KeepKeys))
+            yield return wait;
+        foreach (var wait in new CursorRead(run, source, cursor!).Run(cursors))
+            yield return wait;
+
+        void KeepKeys(Table table, Budget budget)
+        {
+            var isLast = !plan.IsInKeyOrder || table.Total <= table.Rows.Count;
+            cursor = new(request.Cursor!, request, new(table.Rows, isLast, new Allowance(budget)), table.Total);
+        }
+    }
+
+    private IEnumerable<Until> Continue(QueryRun run, IHitSource source, KeyCursor cursor)
+    {
+        _claimed = cursors.Claim(cursor.Id, isReading: () => !run.IsOver);
+        foreach (var wait in new CursorRead(run, source, _claimed with { Options = cursor.Options }).Run(cursors))
+            yield return wait;
+    }
+}

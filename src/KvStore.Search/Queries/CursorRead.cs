@@ -1,0 +1,81 @@
+using KvStore.Search.Aggregation;
+using KvStore.Search.Expressions;
+using KvStore.Search.Model;
+
+namespace KvStore.Search.Queries;
+
+/// <summary>Loads a cursor's next documents. Those that are gone or no longer match are left out.</summary>
+internal sealed class CursorRead(QueryRun run, IHitSource source, KeyCursor start)
+{
+    /// <summary>Each window of keys costs a pass over the matches, and keeps a few megabytes.</summary>
+    private const int PagesPerWindow = 32;
+
+    private readonly List<Row> _rows = [];
+    private KeyCursor _cursor = start;
+    private long _rowBytes;
+
+    private int Missing => _cursor.Options.Count - _rows.Count;
+
+    /// <summary>The number of keys that a cursor in key order selects at a time.</summary>
+    public static int WindowOf(QueryRun run) => PagesPerWindow * run.HitsPerPage;
+
+    public IEnumerable<Until> Run(Cursors cursors)
+    {
+        // Spare keys get it past many dropped documents in few fetches.
+        for (var spare = 0; Missing > 0 && !_cursor.IsAtEnd; spare = Math.Min((4 * spare) + 4, run.HitsPerPage))
+        {
+            if (spare > 0)
+                yield return run.NextTurn();
+            run.KeepOnly(_rowBytes);
+            var left = Math.Min(_cursor.Keys.Count - _cursor.Position, run.HitsPerPage);
+            foreach (var wait in left == 0 ? SelectWindow() : Load((int)Math.Min((long)Missing + spare, left)))
+                yield return wait;
+        }
+
+        foreach (var wait in run.Await(Print))
+            yield return wait;
+
+        void Print(Budget budget)
+        {
+            var page = new Results(new(_cursor.Total, _rows), _cursor.Request.Plan.Input, new Allowance(budget));
+            run.Reply = reply => cursors.Write(reply, page, .., _cursor);
+        }
+    }
+
+    // The work changes this object only after its last use of the budget, so it can be repeated.
+    private IEnumerable<Until> Work(Fetch fetch, Action<Hits, Allowance> take) =>
+        source.Get(fetch).Concat(run.Await(budget => take(source.Read(budget), new(budget))));
+
+    private IEnumerable<Until> SelectWindow() =>
+        Work(new(FetchKind.KeysAfter, WindowOf(run), _cursor.Keys[^1]), (hits, allowance) =>
+        {
+            var rows = hits.Items.ConvertAll(static hit => new Row([], []).Of(hit));
+            _cursor = _cursor with { Keys = new(rows, hits.Total <= rows.Count, allowance), Position = 0 };
+        });
+
+    private IEnumerable<Until> Load(int count)
+    {
+        string[] keys = [.. Enumerable.Range(_cursor.Position, count).Select(position => _cursor.Keys[position])];
+        return Work(new(FetchKind.Load, count, keys), (hits, allowance) => AddRows(keys, hits, allowance));
+    }
+
+    private void AddRows(string[] keys, Hits hits, Allowance allowance)
+    {
+        var loaded = hits.Items.ToDictionary(static hit => hit.Key, StringComparer.Ordinal);
+        var (plan, rows, used) = (_cursor.Request.Plan, new List<Row>(), 0);
+        // SORTBY and LIMIT have had their effect on the keys.
+        List<RowStep> steps = [.. plan.Steps.OfType<RowStep>()];
+        for (; used < keys.Length && rows.Count < Missing; used++)
+        {
+            if (!loaded.TryGetValue(keys[used], out var hit))
+                continue;
+            var row = plan.Input.RowOf(_cursor.Keys.Restore(_cursor.Position + used, hit), allowance);
+            if (steps.TrueForAll(step => step.Pass(row, allowance)))
+                rows.Add(row);
+        }
+
+        _rows.AddRange(rows);
+        _rowBytes += rows.Sum(static row => row.Bytes);
+        _cursor = _cursor with { Position = _cursor.Position + used };
+    }
+}
