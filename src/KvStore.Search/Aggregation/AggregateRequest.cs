@@ -43,9 +43,6 @@ internal sealed class AggregateRequest : IRequest
                 throw new SearchException($"ERR a pipeline may have at most {MaxClauses} steps");
         }
 
-        // redis-py names TFIDF in every aggregation.
-        if (hasScores)
-            _options.CheckScorer();
         var query = QueryParser.Parse(schema, text, _options);
         _pipeline = new(new HitColumns(schema, query.DistanceName, hasScores), cursors.NextSeed());
         clauses.ForEach(bind => bind(_pipeline));
@@ -54,6 +51,7 @@ internal sealed class AggregateRequest : IRequest
             Nearest = query.Nearest,
             Order = query.Nearest is null ? Order.ByKey : Order.ByDistance,
             NeedsScores = hasScores,
+            Scoring = hasScores ? _options.ParseScorer() : default,
         });
         KeyPlan = HasCursor ? _pipeline.KeyPlanOf(Plan) : null;
         if (schema.IsJson && _options.Dialect >= 3 && !Selection.Load.IsEmpty)

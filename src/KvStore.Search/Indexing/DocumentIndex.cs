@@ -1,4 +1,6 @@
+using KvStore.Search.Indexing.Postings;
 using KvStore.Search.Indexing.Storage;
+using KvStore.Search.Indexing.Tables;
 using KvStore.Search.Model;
 using KvStore.Search.Vectors;
 
@@ -38,7 +40,7 @@ internal sealed class DocumentIndex(IndexSchema schema)
         (Bytes, VectorBytes) = _corpus.CountBytes();
     }
 
-    public bool Contains(string key) => _corpus.Rows.Find(key) is not null;
+    public bool Contains(string key) => _corpus.Keys.Find(key) != NameTable.None;
 
     /// <summary>Adds or replaces each document, or removes it if it has no fields.</summary>
     public void Apply(ReadOnlySpan<Document> documents)
@@ -54,7 +56,7 @@ internal sealed class DocumentIndex(IndexSchema schema)
                 _corpus.Set(document.Key, document.Fields, document.Score);
         }
 
-        (Count, Terms) = (_corpus.Rows.Count, _corpus.Text.Vocabulary.Count);
+        (Count, Terms) = (_corpus.Keys.Count, _corpus.Words.Terms.Count);
         (Bytes, VectorBytes) = _corpus.CountBytes();
     }
 
@@ -63,8 +65,7 @@ internal sealed class DocumentIndex(IndexSchema schema)
     /// and takes no place among the nearest, but it is part of the statistics of BM25.
     /// </summary>
     public Hits Select(Selection selection, Func<string, bool>? isVisible, Budget budget) =>
-        new Selector(_corpus, selection, isVisible, budget)
-            .Run((Statistics?.Count > Count ? Statistics : this)._corpus);
+        Begin(selection, isVisible, budget).Run();
 
     /// <summary>
     /// Up to <paramref name="count"/> matches in the order of their ids, from the id <paramref name="from"/> on.
@@ -73,16 +74,27 @@ internal sealed class DocumentIndex(IndexSchema schema)
     /// </summary>
     public (List<Hit> Hits, int? Next) Page(
         Selection selection, int from, int count, Func<string, bool>? isVisible, Budget budget) =>
-        new Selector(_corpus, selection, isVisible, budget)
-            .Page((Statistics?.Count > Count ? Statistics : this)._corpus, from, count);
+        Begin(selection, isVisible, budget).Page(from, count);
 
     /// <summary>The distinct tags of the visible documents, in order.</summary>
     public List<string> TagValues(Field field, Func<string, bool>? isVisible, Budget budget)
     {
-        var index = _corpus.TermsOf(field);
-        return [.. index.Vocabulary.All(budget).Where(HasVisibleDocument).Select(tag => tag.Text)];
+        var tags = _corpus.TermsOf(field).Vocabulary;
+        return [.. tags.All(budget).Where(tag => isVisible is null || IsShown(tag)).Select(tag => tags.Terms[tag])];
 
-        bool HasVisibleDocument(Term tag) =>
-            isVisible is null || tag.Any(id => isVisible(_corpus.Rows[id]!.Key), budget);
+        bool IsShown(int tag)
+        {
+            for (var cursor = tags.Postings.Open(tag); cursor.Document != PostingCursor.End; cursor.Advance())
+            {
+                budget.Spend(1 + Costs.VisibilitySteps);
+                if (isVisible!(_corpus.Keys[cursor.Document]))
+                    return true;
+            }
+
+            return false;
+        }
     }
+
+    private Selector Begin(Selection selection, Func<string, bool>? isVisible, Budget budget) =>
+        new(_corpus, (Statistics?.Count > Count ? Statistics : this)._corpus, selection, isVisible, budget);
 }

@@ -1,120 +1,177 @@
 using KvStore.Commands.Families.Geo;
 using KvStore.Search.Indexing.Clauses;
 using KvStore.Search.Indexing.Storage;
+using KvStore.Search.Indexing.Tables;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Indexing;
 
 /// <summary>One run of a selection.</summary>
-internal sealed class Selector(Corpus corpus, Selection selection, Func<string, bool>? isVisible, Budget budget)
+internal sealed class Selector
 {
-    /// <summary>Listing, sorting and fetching a candidate costs as much as scanning this many rows.</summary>
-    private const int RowsPerCandidate = 4;
+    private const int ComparedBytesPerStep = 64;
 
-    public Hits Run(Corpus statistics)
+    private readonly Corpus _corpus;
+    private readonly Selection _selection;
+    private readonly Func<string, bool>? _isVisible;
+    private readonly Budget _budget;
+    private readonly Scorer _scorer;
+    private readonly Planner _planner;
+    private readonly Clause _query;
+
+    public Selector(Corpus corpus, Corpus statistics, Selection selection, Func<string, bool>? isVisible, Budget budget)
     {
-        if (selection is { Query: Query.All, Nearest: null, Limit: 0 } && isVisible is null)
-            return new(corpus.Rows.Count, []);
-        var planner = new Planner(corpus, statistics, budget);
-        var clause = planner.Plan(selection.Query);
-        var top = new TopHits(selection.Order, selection.Limit, budget);
-        if (selection.Nearest is { } nearest)
+        (_corpus, _selection, _isVisible, _budget) = (corpus, selection, isVisible, budget);
+        _scorer = new(selection.NeedsScores ? selection.Scoring : Scoring.Document, corpus, statistics, budget);
+        _planner = new(new(corpus, _scorer, budget), statistics);
+        _query = _planner.Plan(selection.Query);
+    }
+
+    private bool MatchesAll => _query is AllClause && _isVisible is null;
+
+    private long Candidates => Math.Min(_query.Estimate, _corpus.Keys.Count);
+
+    public Hits Run()
+    {
+        var top = new TopHits(_selection.Order, _selection.Limit, _budget);
+        if (_selection.Nearest is { } nearest)
         {
-            FindNearest(nearest, clause).ForEach(top.Add);
-        }
-        else
-        {
-            VisitMatches(clause, (row, score) =>
-                top.Add(ToHit(row, score, planner.Distances?.GetValueOrDefault(row.Id, double.NaN) ?? double.NaN)));
+            FindNearest(nearest).ForEach(top.Add);
+            return top.ToHits();
         }
 
+        if (MatchesAll && _selection.Limit == 0)
+            return new(_corpus.Keys.Count, []);
+        if ((MatchesAll || !_selection.NeedsTotal) && TryReadSorted() is { } first)
+            return new(MatchesAll ? _corpus.Keys.Count : first.Count, first);
+
+        // Part of the work is counted in advance, so that a small budget fails at once.
+        _budget.Spend(Candidates / 2);
+        VisitMatches(0, int.MaxValue, (id, sum) =>
+        {
+            var score = ScoreOf(id, sum);
+            if (_selection.Limit == 0 || (top.IsFull && IsAfter(id, score, in top.Last)))
+                top.Skip();
+            else
+                top.Add(ToHit(id, score));
+        });
         return top.ToHits();
     }
 
-    public (List<Hit> Hits, int? Next) Page(Corpus statistics, int from, int count)
+    public (List<Hit> Hits, int? Next) Page(int from, int count)
     {
-        var planner = new Planner(corpus, statistics, budget);
-        var clause = planner.Plan(selection.Query);
         List<Hit> hits = [];
-        for (; from < corpus.Rows.End && hits.Count < count; from++)
-        {
-            if (corpus.Rows[from] is { } row && ScoreIfVisible(clause, row) is { } score)
-                hits.Add(ToHit(row, score, planner.Distances?.GetValueOrDefault(from, double.NaN) ?? double.NaN));
-        }
-
-        return (hits, from < corpus.Rows.End ? from : null);
+        var next = VisitMatches(from, count, (id, sum) => hits.Add(ToHit(id, ScoreOf(id, sum))));
+        return (hits, next < _corpus.End ? next : null);
     }
 
-    private bool IsSelective(Clause clause) => clause.Estimate <= corpus.Rows.End / RowsPerCandidate;
-
-    // Part of the work is counted in advance, so that a small budget fails at once.
-    private void VisitMatches(Clause clause, Action<Row, double> visitor)
+    // A range of a field that every match satisfies.
+    private static Query.Range? RangeOf(Query query, Field field) => query switch
     {
-        if (!IsSelective(clause))
+        Query.Range range when range.Field.Ordinal == field.Ordinal => range,
+        Query.And all => all.Parts.Select(part => RangeOf(part, field)).FirstOrDefault(range => range is not null),
+        _ => null,
+    };
+
+    // In the order of their ids. Returns the first id that may be a further match.
+    private int VisitMatches(int from, int count, Action<int, double> visitor)
+    {
+        using var window = new Window(count);
+        for (var end = _corpus.End; from < end && count > 0;)
         {
-            budget.Spend(corpus.Rows.End / 2);
-            for (var id = 0; id < corpus.Rows.End; id++)
-                Visit(id);
-            return;
+            window.Move(from, end);
+            from = _query.Fill(window);
+            while (window.TryTake(out var id, out var sum))
+            {
+                if (count == 0)
+                    return id;
+                if (!IsVisible(id))
+                    continue;
+                visitor(id, sum);
+                count--;
+            }
         }
 
-        budget.Spend(clause.Estimate * RowsPerCandidate);
-        List<int> ids = new((int)clause.Estimate);
-        clause.Collect(ids, budget);
-        ids.Sort();
-        for (var i = 0; i < ids.Count; i++)
-        {
-            if (i == 0 || ids[i] != ids[i - 1])
-                Visit(ids[i]);
-        }
-
-        void Visit(int id)
-        {
-            if (corpus.Rows[id] is { } row && ScoreIfVisible(clause, row) is { } score)
-                visitor(row, score);
-        }
+        return from;
     }
 
-    private double? ScoreIfVisible(Clause clause, Row row)
+    // Reads the first hits from a numeric field's tree. Null once visiting all matches would be about as fast.
+    private List<Hit>? TryReadSorted()
     {
-        budget.Spend();
-        var score = clause.Score(row, budget);
-        if (score is null || isVisible is null)
-            return score;
-        budget.Spend(Costs.VisibilitySteps);
-        return isVisible(row.Key) ? score : null;
+        if (_selection is not { Order.Field: { Type: FieldType.Numeric } field, Limit: > 0 and var limit })
+            return null;
+        var index = _corpus.NumbersOf(field);
+        var (min, max) = index.IsSingleValued && RangeOf(_selection.Query, field) is { } range
+            ? (range.Min, range.Max)
+            : (double.NegativeInfinity, double.PositiveInfinity);
+        var tests = Candidates / UnsortedClause.TestsPerCandidate;
+        if (limit > tests || limit * index.Estimate(min, max) > tests * Candidates)
+            return null;
+        List<Hit> hits = [];
+        index.VisitSorted(min, max, _selection.Order.IsDescending, _budget, id =>
+        {
+            if (_query.Score(id) is { } sum && IsVisible(id))
+                hits.Add(ToHit(id, ScoreOf(id, sum)));
+            return hits.Count < limit && --tests > 0;
+        });
+        return hits.Count == limit ? hits : null;
     }
 
-    private List<Hit> FindNearest(Nearest nearest, Clause filter)
+    private List<Hit> FindNearest(Nearest nearest)
     {
-        List<int>? among = IsSelective(filter) ? [] : null;
+        List<int>? among = _query.Estimate <= _corpus.End / UnsortedClause.TestsPerCandidate ? [] : null;
         Func<int, bool>? accepts = null;
         if (among is not null)
-            VisitMatches(filter, (row, _) => among.Add(row.Id));
-        else if (filter is not AllClause || isVisible is not null)
-            accepts = id => ScoreIfVisible(filter, corpus.Rows[id]!) is not null;
+            VisitMatches(0, int.MaxValue, (id, _) => among.Add(id));
+        else if (!MatchesAll)
+            accepts = id => _query.Score(id) is not null && IsVisible(id);
 
-        var top = new TopHits(Order.ByDistance, nearest.Count, budget);
-        var index = corpus.VectorsOf(nearest.Field);
-        foreach (var (id, distance) in index.Nearest(nearest.Vector, nearest.Count, nearest.Ef, among, accepts, budget))
-        {
-            var row = corpus.Rows[id]!;
-            top.Add(ToHit(row, filter.Score(row, budget)!.Value, distance));
-        }
-
+        var top = new TopHits(Order.ByDistance, nearest.Count, _budget);
+        var found = _corpus.VectorsOf(nearest.Field)
+            .Nearest(nearest.Vector, nearest.Count, nearest.Ef, among, accepts, _budget);
+        foreach (var (id, distance) in found)
+            top.Add(ToHit(id, ScoreOf(id, _query.Score(id)!.Value)) with { Distance = distance });
         return top.ToHits().Items;
     }
 
-    private Hit ToHit(Row row, double score, double distance)
+    private bool IsVisible(int id)
     {
-        var hit = new Hit(row.Key) { Score = selection.NeedsScores ? score * row.Score : 0, Distance = distance };
-        return selection.Order.Field switch
+        _budget.Spend(_isVisible is null ? 1 : 1 + Costs.VisibilitySteps);
+        return _isVisible is null || _isVisible(_corpus.Keys[id]);
+    }
+
+    private double ScoreOf(int id, double sum) => _selection.NeedsScores ? _scorer.OfDocument(id, sum, _query) : 0;
+
+    // Rejects most matches without making strings of their keys. False if in doubt.
+    private bool IsAfter(int id, double score, ref readonly Hit last)
+    {
+        var order = _selection.Order;
+        var sign = order switch
+        {
+            { Kind: OrderKind.Key } => 0,
+            { Kind: OrderKind.Score } => order.Compare(score, last.Score),
+            { Field: { Type: FieldType.Numeric } field } =>
+                order.Compare(_corpus.NumbersOf(field).FirstOf(id), last.SortNumber),
+            { Field: { Type: FieldType.Text or FieldType.Tag } field } when last.SortText is { } text =>
+                (_corpus.TermsOf(field).CompareSortText(id, text) * (order.IsDescending ? -1 : 1)) ?? 1,
+            _ => -1,
+        };
+        _budget.Spend((last.Key.Length + (last.SortText?.Length ?? 0)) / ComparedBytesPerStep);
+        return (sign != 0 ? sign : _corpus.Keys.Names.Compare(id, last.Key)) > 0;
+    }
+
+    private Hit ToHit(int id, double score)
+    {
+        _budget.Spend(2);
+        var distance = _planner.Distances?.GetValueOrDefault(id, double.NaN) ?? double.NaN;
+        var hit = new Hit(_corpus.Keys[id]) { Score = score, Distance = distance };
+        return _selection.Order.Field switch
         {
             { Type: FieldType.Text or FieldType.Tag } field =>
-                hit with { SortText = corpus.TermsOf(field).SortText(row, field) },
-            { } field when row.Numbers(field.Ordinal) is [var first, ..] => field.Type == FieldType.Geo
-                ? hit with { SortText = GeoPoint.OfScore(first).Geohash() }
-                : hit with { SortNumber = first },
+                hit with { SortText = _corpus.TermsOf(field).SortText(id) },
+            { Type: FieldType.Numeric } field => hit with { SortNumber = _corpus.NumbersOf(field).FirstOf(id) },
+            { Type: FieldType.Geo } field when _corpus.NumbersOf(field).FirstOf(id) is var first and not double.NaN =>
+                hit with { SortText = GeoPoint.OfScore(first).Geohash() },
             _ => hit,
         };
     }

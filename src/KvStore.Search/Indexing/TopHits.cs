@@ -12,14 +12,28 @@ internal sealed class TopHits(Order order, int limit, Budget budget) : IComparer
     // Replaces the list once the limit is exceeded. Its root is the last of the kept hits.
     private PriorityQueue<bool, Hit>? _heap;
     private long _total;
+    private Hit _last;
+
+    /// <summary>True once a hit has been dropped for the kept ones.</summary>
+    public bool IsFull { get; private set; }
+
+    /// <summary>The last of the kept hits, if it is full.</summary>
+    public ref readonly Hit Last => ref _last;
 
     public void Add(Hit hit)
     {
         if (++_total <= limit)
+        {
             _hits.Add(hit);
-        else
-            (_heap ??= new(_hits.Select(kept => (false, kept)), this)).EnqueueDequeue(false, hit);
+            return;
+        }
+
+        (_heap ??= new(_hits.Select(kept => (false, kept)), this)).EnqueueDequeue(false, hit);
+        IsFull = _heap.TryPeek(out _, out _last);
     }
+
+    /// <summary>Counts a hit that would not be kept.</summary>
+    public void Skip() => _total++;
 
     public Hits ToHits()
     {

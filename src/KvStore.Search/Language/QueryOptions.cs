@@ -6,12 +6,14 @@ namespace KvStore.Search.Language;
 internal sealed class QueryOptions
 {
     private Dictionary<string, string>? _parameters;
-    private string? _otherScorer;
+    private string _scorer = "BM25STD";
 
     public int Dialect { get; private set; } = 1;
 
     /// <summary>0 if there is none.</summary>
     public long TimeoutMs { get; private set; }
+
+    public bool NeedsTotal { get; private set; } = true;
 
     public bool IsVerbatim { get; private set; }
 
@@ -52,16 +54,30 @@ internal sealed class QueryOptions
         else if (reader.Take("INFIELDS"))
             InFields = reader.List("INFIELDS", SchemaParser.MaxFields) is [_, ..] names ? [.. names] : null;
         else if (reader.Take("SCORER"))
-            _otherScorer = reader.Take("BM25STD") || reader.Take("BM25") ? null : reader.Next("SCORER");
+            _scorer = reader.Next("SCORER");
         else if (reader.Take("FORMAT"))
             Refuse("FORMAT", reader.Take("STRING") ? null : reader.Next("FORMAT"));
+        else if (reader.Take("WITHCOUNT"))
+            NeedsTotal = true;
+        else if (reader.Take("WITHOUTCOUNT"))
+            NeedsTotal = false;
         else
-            return reader.Take("WITHCOUNT") || reader.Take("WITHOUTCOUNT"); // The count is always exact.
+            return false;
         return true;
     }
 
     /// <summary>Refuses a scorer that is not built. Only a request that can use scores needs this.</summary>
-    public void CheckScorer() => Refuse("SCORER", _otherScorer);
+    public Scoring ParseScorer() => _scorer.ToUpperInvariant() switch
+    {
+        "BM25STD" => Scoring.Bm25,
+        "BM25STD.TANH" => Scoring.Bm25Tanh,
+        "BM25" => Scoring.LegacyBm25,
+        "TFIDF" => Scoring.TfIdf,
+        "TFIDF.DOCNORM" => Scoring.TfIdfByLength,
+        "DISMAX" => Scoring.DisMax,
+        "DOCSCORE" => Scoring.Document,
+        _ => throw SearchException.Unsupported($"SCORER {Literal.Excerpt(_scorer)}"),
+    };
 
     private static void Refuse(string option, string? value)
     {

@@ -23,7 +23,6 @@ internal sealed class SearchRequest : IRequest
         var text = reader.Next("FT.SEARCH");
         while (!reader.IsAtEnd)
             ReadOption(reader);
-        _options.CheckScorer();
         if ((long)_page.Offset + _page.Count > MaxResults)
             throw new SearchException($"ERR LIMIT exceeds maximum of {MaxResults}");
 
@@ -35,6 +34,8 @@ internal sealed class SearchRequest : IRequest
         {
             Nearest = query.Nearest,
             Order = _page.Count == 0 ? Order.ByKey : order,
+            Scoring = _options.ParseScorer(),
+            NeedsTotal = _options.NeedsTotal,
             Offset = _page.Offset,
             Limit = _page.Offset + _page.Count,
             NeedsScores = _page.Count > 0 && (_reply.HasScores || order.Kind == OrderKind.Score),

@@ -8,8 +8,8 @@ internal static unsafe class CpuCache
 {
     public const int LineBytes = 64;
 
-    /// <summary>The line of an object's header, and the next one.</summary>
-    public static void Load(object? item) => Load(Unsafe.As<object?, nint>(ref item), 2 * LineBytes);
+    /// <summary>The first lines of an object.</summary>
+    public static void Load(object? item, int lines = 2) => Load(Unsafe.As<object?, nint>(ref item), lines * LineBytes);
 
     public static void Load<T>(ref T start, int bytes = 1) => Load((nint)Unsafe.AsPointer(ref start), bytes);
 

@@ -32,7 +32,8 @@ internal sealed record Order(OrderKind Kind, bool IsDescending = false, Field? F
         return order != 0 ? order : string.CompareOrdinal(x.Key, y.Key);
     }
 
-    private int Compare(double x, double y) => Direct(x.CompareTo(y), double.IsNaN(x) || double.IsNaN(y));
+    /// <summary>Compares two scores, distances or numbers.</summary>
+    public int Compare(double x, double y) => Direct(x.CompareTo(y), double.IsNaN(x) || double.IsNaN(y));
 
     // .NET puts null and NaN first.
     private int Direct(int order, bool isAnyAbsent) => IsDescending || isAnyAbsent ? -order : order;

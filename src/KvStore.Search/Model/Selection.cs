@@ -17,6 +17,11 @@ internal sealed record Selection(Query Query)
     /// <summary>False if neither the order nor the reply uses <see cref="Hit.Score"/>.</summary>
     public bool NeedsScores { get; init; } = true;
 
+    public Scoring Scoring { get; init; }
+
+    /// <summary>False if <see cref="Hits.Total"/> may stop at <see cref="Limit"/>, where that saves work.</summary>
+    public bool NeedsTotal { get; init; } = true;
+
     public Load Load { get; init; } = Load.Nothing;
 
     /// <summary>How many of the schema's first fields must be indexed to answer it.</summary>

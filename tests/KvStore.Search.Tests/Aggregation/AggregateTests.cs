@@ -88,7 +88,7 @@ public sealed class AggregateTests
     [InlineData("GROUPBY 0 REDUCE COUNT 1 @kind", "too many arguments")]
     [InlineData("GROUPBY 0 REDUCE QUANTILE 2 @price 2", "QUANTILE")]
     [InlineData("SORTBY 1 @kind SORTBY 1 @name", "Multiple SORTBY")]
-    [InlineData("SCORER TFIDF ADDSCORES", "SCORER TFIDF is not supported")]
+    [InlineData("SCORER HAMMING ADDSCORES", "SCORER HAMMING is not supported")]
     [InlineData("WITHSCHEMA", "WITHSCHEMA is not supported")]
     public void A_bad_request_is_refused(string clauses, string error) =>
         Should.Throw<SearchException>(() => _shop.Parse(clauses)).Message.ShouldContain(error);

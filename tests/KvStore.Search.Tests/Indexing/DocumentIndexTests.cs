@@ -1,4 +1,5 @@
 using KvStore.Search.Indexing;
+using KvStore.Search.Language;
 
 namespace KvStore.Search.Tests.Indexing;
 
@@ -26,6 +27,30 @@ public sealed class DocumentIndexTests
         // The frequency is 4, the length 5 and the average length 3.
         var bm25 = Math.Log(2) * 4 * 2.2 / (4 + (1.2 * (0.25 + (0.75 * 5 / 3))));
         Find(new Query.Weighted(Word("foo"), 7)).Single().Score.ShouldBe(7 * 0.5 * bm25, 1e-12);
+    }
+
+    // The frequencies are 4 and 1, the older IDFs 2 and 1, the length 6, its average 3.5 and the words' distance 2.
+    [Theory]
+    [InlineData("BM25", "foo bar", 0.5 * ((2 * 4 / (4 + 2.7)) + (1 / (1 + 2.7))) / 2)]
+    [InlineData("TFIDF", "foo bar", 0.5 * 9 / 4 / 2)]
+    [InlineData("tfidf", "foo|none", 0.5 * 8 / 4)]
+    [InlineData("TFIDF.DOCNORM", "foo bar", 0.5 * 9 / 6 / 2)]
+    [InlineData("DISMAX", "foo bar", 5)]
+    [InlineData("DISMAX", "foo|bar", 4)]
+    [InlineData("DOCSCORE", "foo", 0.5)]
+    [InlineData("BM25STD.TANH", "foo", 0.12976)]
+    public void Each_scorer_has_its_formula(string scorer, string query, double score)
+    {
+        _index.Apply([Article("a", "foo", "foo baz bar") with { Score = 0.5 }, Article("b", "", "bar")]);
+        var request = SearchRequest.Parse(new("i", [Title, Body]), ["FT.SEARCH", "i", query, "SCORER", scorer]);
+        _index.Select(request.Selection, null, new()).Items.Single(hit => hit.Key == "a").Score.ShouldBe(score, 1e-5);
+    }
+
+    [Fact]
+    public void The_rarest_word_of_a_prefix_ranks_first()
+    {
+        _index.Apply([Article("a", "", "cart"), Article("b", "", "cart"), Article("z", "", "carbon")]);
+        Find(Word("") with { Pattern = new("car", PatternKind.Prefix) })[0].Key.ShouldBe("z");
     }
 
     [Fact]

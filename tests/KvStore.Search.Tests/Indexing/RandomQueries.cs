@@ -12,6 +12,7 @@ internal sealed class RandomQueries(Random random, RandomDocuments values)
         {
             Order = values.Pick([Order.ByKey, Order.ByDistance, new(OrderKind.Field, Flip(), sorted)]),
             Limit = values.Pick([0, 1, 10, int.MaxValue]),
+            Scoring = Flip() ? Scoring.Bm25 : values.Pick(Enum.GetValues<Scoring>()),
         };
         return random.Next(8) switch
         {

@@ -4,75 +4,51 @@ namespace KvStore.Search.Tests.Indexing;
 
 public sealed class VocabularyTests
 {
-    [Fact]
-    public void A_term_keeps_its_documents_as_it_becomes_common_and_rare_again()
-    {
-        var (random, term, set) = (new Random(1), new Term(0, "t", null), new SortedSet<int>());
-        foreach (var target in (int[])[3, 0, 400, 100, 20, 200, 1, 0])
-        {
-            while (set.Count != target)
-            {
-                var document = random.Next(1_000);
-                if (set.Count < target && set.Add(document))
-                    term.Add(document);
-                else if (set.Count > target && set.Remove(document = set.ElementAt(document % set.Count)))
-                    term.Remove(document);
-                List<int> ids = [];
-                term.Collect(ids, new());
-                Assert.True(ids.Order().SequenceEqual(set) && term.Documents == set.Count);
-            }
-        }
-
-        term.PostingBytes.ShouldBe(0);
-    }
-
-    [Fact]
-    public void A_table_finds_its_items_by_name_as_it_grows_and_shrinks()
-    {
-        var (random, table, known) = (new Random(1), new IdTable<Term>(), new Dictionary<string, Term>());
-        foreach (var additions in (int[])[9, 1, 5, 0])
-        {
-            for (var i = 0; i < 20_000; i++)
-            {
-                var name = $"t{random.Next(1_000)}";
-                var found = table.Find(name);
-                Assert.Same(known.GetValueOrDefault(name), found);
-                if (found is null && random.Next(10) < additions)
-                    table.Add(known[name] = new(table.Reserve(), name, null));
-                else if (found is not null && random.Next(10) >= additions && known.Remove(name))
-                    table.Remove(found);
-            }
-        }
-
-        (table.Count, table.End).ShouldBe((0, 0));
-        table.Bytes.ShouldBeLessThan(1_000);
-    }
+    private readonly Vocabulary _vocabulary = new();
 
     [Fact]
     public void Unused_terms_are_not_found_and_do_not_pile_up()
     {
-        var vocabulary = new Vocabulary(language: null);
-        vocabulary.Post(vocabulary.FindOrAdd("kept").Id, 0);
-        for (var i = 0; i < 10_000; i++)
+        _vocabulary.StartStemming("english");
+        Post("kept", 1);
+        for (var i = 0; i < 1_000; i++)
         {
-            var id = vocabulary.FindOrAdd($"t{i}").Id;
-            vocabulary.Post(id, 1);
-            vocabulary.Unpost(id, 1);
+            Post($"{i}cats", 1);
+            Post($"{i}cats", 0);
         }
 
-        vocabulary.Expand(new("t9999"), new()).ShouldBeEmpty();
-        vocabulary.All(new()).ShouldHaveSingleItem().Text.ShouldBe("kept");
-        vocabulary.Bytes.ShouldBeLessThan(4_000);
+        _vocabulary.Expand(new("999cats"), new()).ShouldBeEmpty();
+        _vocabulary.Inflections("999cat", new()).ShouldBeEmpty();
+        Texts(_vocabulary.All(new())).ShouldBe(["kept"]);
+        _vocabulary.Bytes.ShouldBeLessThan(2_000);
+    }
+
+    [Fact]
+    public void A_first_stemmed_field_finds_the_stems_of_older_terms()
+    {
+        Post("cats", 1);
+        _vocabulary.StartStemming("english");
+        Texts(_vocabulary.Inflections("cat", new())).ShouldBe(["cats"]);
     }
 
     [Fact]
     public void Terms_are_ordered_by_all_of_their_bytes()
     {
-        var (random, vocabulary, document) = (new Random(1), new Vocabulary(language: null), 0);
+        var random = new Random(1);
         var texts = Enumerable.Range(0, 2_000)
             .Select(_ => new string('a', random.Next(14)) + random.GetString("\0a\u00ff", random.Next(5))).ToList();
-        texts.ForEach(text => vocabulary.Post(vocabulary.FindOrAdd(text).Id, document++));
+        texts.ForEach(text => Post(text, 1));
 
-        vocabulary.All(new()).Select(static term => term.Text).ShouldBe(texts.Distinct().Order(StringComparer.Ordinal));
+        var sorted = new SortedSet<string>(texts, StringComparer.Ordinal).ToList();
+        Texts(_vocabulary.All(new())).ShouldBe(sorted);
+        foreach (var prefix in texts.Where(text => text.Length > 0).Take(30))
+        {
+            Texts(_vocabulary.Expand(new(prefix, PatternKind.Prefix), new()))
+                .ShouldBe(sorted.FindAll(text => text.StartsWith(prefix, StringComparison.Ordinal)));
+        }
     }
+
+    private void Post(string text, int count) => _vocabulary.Post(_vocabulary.FindOrAdd(text), new(0, 0, count));
+
+    private List<string> Texts(List<int> terms) => terms.ConvertAll(term => _vocabulary.Terms[term]);
 }

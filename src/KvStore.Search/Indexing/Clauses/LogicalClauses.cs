@@ -1,75 +1,79 @@
-using KvStore.Search.Indexing.Storage;
-using KvStore.Search.Model;
-
 namespace KvStore.Search.Indexing.Clauses;
 
-internal sealed class AllClause : Clause
+internal sealed class AllClause(Scope scope) : Clause(scope)
 {
-    public override double? Score(Row row, Budget budget) => 1;
+    public override double? Score(int id) => Scorer.OfMatch;
 }
 
-internal sealed class AndClause(Clause[] parts) : Clause
+/// <summary>Its most selective part lists candidates, and the others test them.</summary>
+internal sealed class AndClause(Scope scope, Clause[] all)
+    : DerivedClause(scope, all.MinBy(part => part.Estimate) ?? new AllClause(scope))
 {
-    public override long Estimate { get; } = parts.Length == 0 ? Unbounded : parts.Min(part => part.Estimate);
+    private readonly Clause[] _parts = all;
 
-    public override void Collect(List<int> ids, Budget budget) =>
-        parts.MinBy(part => part.Estimate)!.Collect(ids, budget);
+    public override IReadOnlyList<Clause> Parts => _parts;
 
-    // In the query's order: estimates depend on an index's history, and the rounding of the sum must not.
-    public override double? Score(Row row, Budget budget)
+    protected override double? Derive(int id, double score)
     {
         double? sum = 0;
-        for (var i = 0; i < parts.Length && sum is not null; i++)
+        for (var i = 0; i < _parts.Length && sum is not null; i++)
         {
-            budget.Spend();
-            sum += parts[i].Score(row, budget);
+            Budget.Spend();
+            sum += _parts[i] == Source ? score : _parts[i].Score(id);
         }
 
         return sum;
     }
 }
 
-internal sealed class OrClause(Clause[] parts) : Clause
+internal sealed class OrClause(Scope scope, Clause[] parts) : Clause(scope)
 {
+    // For each part, the first id that it may match.
+    private readonly int[] _next = new int[parts.Length];
+
     public override long Estimate { get; } = parts.Sum(part => part.Estimate);
 
-    public override void Collect(List<int> ids, Budget budget)
-    {
-        foreach (var part in parts)
-            part.Collect(ids, budget);
-    }
+    public override IReadOnlyList<Clause> Parts => parts;
 
-    public override double? Score(Row row, Budget budget)
-    {
-        budget.Spend(parts.Length);
-        double? sum = null;
-        foreach (var part in parts)
-        {
-            if (part.Score(row, budget) is { } score)
-                sum = (sum ?? 0) + score;
-        }
+    public override double? Score(int id) => AddScore(null, id);
 
+    public override double? AddScore(double? sum, int id)
+    {
+        Budget.Spend(parts.Length);
+        foreach (var part in parts)
+            sum = part.AddScore(sum, id);
         return sum;
     }
+
+    public override int Fill(Window window)
+    {
+        Budget.Spend(parts.Length / 8);
+        var next = NoMore;
+        for (var i = 0; i < parts.Length; i++)
+        {
+            if (_next[i] < window.End)
+                _next[i] = parts[i].Fill(window);
+            next = Math.Min(next, _next[i]);
+        }
+
+        return next;
+    }
 }
 
-internal sealed class NotClause(Clause part) : Clause
+internal sealed class NotClause(Scope scope, Clause part) : Clause(scope)
 {
-    public override double? Score(Row row, Budget budget) => part.Score(row, budget) is null ? 0 : null;
+    public override double? Score(int id) => part.Score(id) is null ? 0 : null;
 }
 
-internal sealed class OptionalClause(Clause part) : Clause
+internal sealed class OptionalClause(Scope scope, Clause part) : Clause(scope)
 {
-    public override double? Score(Row row, Budget budget) => part.Score(row, budget) ?? 0;
+    public override IReadOnlyList<Clause> Parts { get; } = [part];
+
+    public override double? Score(int id) => Parts[0].Score(id) ?? 0;
 }
 
-internal sealed class WeightedClause(Clause part, double weight) : Clause
+internal sealed class WeightedClause(Scope scope, Clause part, double weight) : DerivedClause(scope, part)
 {
-    public override long Estimate => part.Estimate;
-
-    public override void Collect(List<int> ids, Budget budget) => part.Collect(ids, budget);
-
     // Nested weights must not reach infinity, which a factor of 0 would turn into NaN.
-    public override double? Score(Row row, Budget budget) =>
-        part.Score(row, budget) is { } score ? Math.Min(score * weight, float.MaxValue) : null;
+    protected override double? Derive(int id, double score) => Math.Min(score * weight, float.MaxValue);
 }

@@ -4,57 +4,46 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Indexing.Clauses;
 
 /// <summary>Words near each other in one value.</summary>
-/// <param name="phrase">The order and the distance.</param>
-/// <param name="words">The forms of each word.</param>
-internal sealed class PhraseClause(Query.Phrase phrase, WordClause[][] words) : Clause
+internal sealed class PhraseClause(Scope scope, Query.Phrase phrase, Clause[] words)
+    : DerivedClause(scope, new AndClause(scope, words))
 {
     private const int None = -1;
 
-    private readonly AndClause _all = new([.. words.Select(forms => new OrClause([.. forms]))]);
+    private readonly Clause[] _words = words;
+    private readonly TermIndex[] _fields = [.. phrase.Words[0].Fields.Select(scope.Corpus.TermsOf)];
 
     // For each word its latest position or, if the order matters, the latest start of a match that ends with it.
     private readonly int[] _starts = new int[words.Length];
 
-    public override long Estimate => _all.Estimate;
-
-    public override void Collect(List<int> ids, Budget budget) => _all.Collect(ids, budget);
-
-    public override double? Score(Row row, Budget budget)
+    protected override double? Derive(int id, double score)
     {
-        if (_all.Score(row, budget) is not { } score)
-            return null;
-        foreach (var field in phrase.Words[0].Fields)
+        foreach (var field in _fields)
         {
-            var text = row.Terms(field.Ordinal);
-            foreach (var value in text.Split(TermIndex.Gap))
-            {
-                if (IsIn(field, text[value], budget))
-                    return score;
-            }
+            if (IsIn(field, id))
+                return score;
         }
 
         return null;
     }
 
-    private bool IsIn(Field field, ReadOnlySpan<int> text, Budget budget)
+    private bool IsIn(TermIndex field, int id)
     {
-        budget.Spend(words.Length);
-        Array.Fill(_starts, None);
-        for (var position = 0; position < text.Length; position++)
+        Budget.Spend();
+        var terms = field.TermsOf(id);
+        for (var position = 0; terms.MoveNext(); position++)
         {
-            budget.Spend(words.Length);
+            Budget.Spend(_words.Length);
+            if (position == 0 || terms.Current == TermIndex.Gap)
+                Array.Fill(_starts, None);
             // Backwards, so that one position does not count for two words in order.
-            for (var i = words.Length - 1; i >= 0; i--)
+            for (var i = _words.Length - 1; i >= 0; i--)
             {
-                foreach (var form in words[i])
-                {
-                    if (form.Accepts(field, text[position]))
-                        _starts[i] = phrase.IsOrdered && i > 0 ? _starts[i - 1] : position;
-                }
+                if (_words[i].Accepts(field, terms.Current))
+                    _starts[i] = phrase.IsOrdered && i > 0 ? _starts[i - 1] : position;
             }
 
             var start = phrase.IsOrdered ? _starts[^1] : _starts.Min();
-            if (start != None && position - start + 1 - words.Length <= phrase.Slop)
+            if (start != None && position - start + 1 - _words.Length <= phrase.Slop)
                 return true;
         }
 

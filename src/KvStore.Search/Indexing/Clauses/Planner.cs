@@ -1,22 +1,21 @@
 using KvStore.Commands.Families.Geo;
 using KvStore.Search.Indexing.Storage;
+using KvStore.Search.Indexing.Tables;
 using KvStore.Search.Model;
 using KvStore.Search.Text;
 
 namespace KvStore.Search.Indexing.Clauses;
 
 /// <summary>Binds a query to an index. Its recursion is bounded by the parser's limit on depth.</summary>
-/// <param name="corpus">The documents that are searched.</param>
-/// <param name="statistics">The documents whose lengths and frequencies BM25 uses.</param>
-/// <param name="budget">Bounds the expansions.</param>
-internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
+/// <param name="scope">The run.</param>
+/// <param name="statistics">The documents in which the frequencies of words are counted.</param>
+internal sealed class Planner(Scope scope, Corpus statistics)
 {
-    /// <summary>About 100 MB. Each of thousands of clauses could otherwise keep a list of all terms.</summary>
+    /// <summary>About 250 MB. Each of thousands of clauses could otherwise keep a cursor for every term.</summary>
     private const int MaxKeptItems = 4_000_000;
 
-    private static readonly OrClause Nothing = new([]);
-
-    private readonly Bm25 _bm25 = new(statistics.Rows.Count, statistics.TotalLength);
+    private readonly Corpus _corpus = scope.Corpus;
+    private readonly Budget _budget = scope.Budget;
     private long _keptItems;
 
     /// <summary>By id, from the vector range that yields them.</summary>
@@ -24,98 +23,124 @@ internal sealed class Planner(Corpus corpus, Corpus statistics, Budget budget)
 
     public Clause Plan(Query query)
     {
-        budget.Spend(Costs.SeekSteps);
+        _budget.Spend(Costs.SeekSteps);
         return query switch
         {
-            Query.All => new AllClause(),
-            Query.And all => new AndClause([.. all.Parts.Select(Plan)]),
+            Query.All => new AllClause(scope),
+            Query.And all => new AndClause(scope, [.. all.Parts.Select(Plan)]),
             Query.Or any => PlanOr(any.Parts),
-            Query.Not negated => new NotClause(Plan(negated.Part)),
-            Query.Optional optional => new OptionalClause(Plan(optional.Part)),
-            Query.Weighted weighted => new WeightedClause(Plan(weighted.Part), weighted.Weight),
-            Query.Word word => new OrClause([.. Forms(word)]),
-            Query.Phrase { Words: [] } => Nothing,
-            Query.Phrase phrase => new PhraseClause(phrase, [.. phrase.Words.Select(Forms)]),
+            Query.Not negated => new NotClause(scope, Plan(negated.Part)),
+            Query.Optional optional => new OptionalClause(scope, Plan(optional.Part)),
+            Query.Weighted weighted => new WeightedClause(scope, Plan(weighted.Part), weighted.Weight),
+            Query.Word word => PlanWord(word),
+            Query.Phrase { Words: [] } => Unite([]),
+            Query.Phrase phrase => new PhraseClause(scope, phrase, [.. phrase.Words.Select(PlanWord)]),
             Query.Tag tag => PlanTags(tag.Field, [tag]),
-            Query.Range { Field.IsIndexed: false } or Query.Circle { Field.IsIndexed: false } => Nothing,
-            Query.Range range => new RangeClause(corpus.NumbersOf(range.Field), range),
+            Query.Range { Field.IsIndexed: false } or Query.Circle { Field.IsIndexed: false } => Unite([]),
+            Query.Range range => new RangeClause(scope, _corpus.NumbersOf(range.Field), range),
             Query.Circle(var field, var (longitude, latitude), var meters) => new CircleClause(
-                corpus.NumbersOf(field), field, new GeoArea(new(longitude, latitude), meters, meters, IsBox: false)),
+                scope, _corpus.NumbersOf(field), new GeoArea(new(longitude, latitude), meters, meters, IsBox: false)),
             Query.VectorRange range => PlanVectorRange(range),
-            Query.Missing missing => new MissingClause(corpus.Missing, missing.Field.Ordinal),
+            Query.Missing missing => new MissingClause(scope, missing.Field),
             Query.Keys keys => PlanKeys(keys.Names),
             _ => throw new ArgumentOutOfRangeException(nameof(query)),
         };
     }
 
+    private Clause Unite(Clause[] parts) => parts is [var only] ? only : new OrClause(scope, parts);
+
     // The tags of a field share a clause, so that a long list costs one lookup for each document.
-    private OrClause PlanOr(IReadOnlyList<Query> parts) => new([
+    private Clause PlanOr(IReadOnlyList<Query> parts) => Unite([
         .. parts.OfType<Query.Tag>().GroupBy(tag => tag.Field, PlanTags),
         .. parts.Where(part => part is not Query.Tag).Select(Plan),
     ]);
 
     private TagClause PlanTags(Field field, IEnumerable<Query.Tag> tags)
     {
-        var index = corpus.TermsOf(field);
-        List<Term> terms = [];
+        var index = _corpus.TermsOf(field);
+        HashSet<int> terms = [];
         foreach (var (_, pattern) in tags)
         {
-            var matches = index.Vocabulary.Expand(pattern with { Text = Tags.Fold(field, pattern.Text) }, budget);
+            var matches = index.Vocabulary.Expand(pattern with { Text = Tags.Fold(field, pattern.Text) }, _budget);
             Keep(matches.Count);
-            terms.AddRange(matches);
+            terms.UnionWith(matches);
         }
 
-        return new(terms, field);
+        return new(scope, index, [.. terms]);
     }
 
     // As in RediSearch, a word, its stem and the stem's inflections each add to the score.
-    private WordClause[] Forms(Query.Word word)
+    private Clause PlanWord(Query.Word word)
     {
         var pattern = word.Pattern with { Text = Words.Fold(word.Pattern.Text) };
         Keep(word.Fields.Count);
-        List<WordClause> forms = [];
-        Add(vocabulary => vocabulary.Expand(pattern, budget), [.. word.Fields]);
+        List<Clause?> forms = [PlanPattern(pattern, word.Fields)];
         Field[] stemmed = [.. word.Fields.Where(field => field.IsStemmed)];
         if (word.IsStemmed && pattern.Kind == PatternKind.Exact && stemmed.Length > 0)
         {
-            budget.Spend(Costs.StemSteps);
-            var stem = Stemmer.Stem(corpus.Language, pattern.Text);
-            Add(vocabulary => vocabulary.Inflections(stem, budget), stemmed);
+            _budget.Spend(Costs.StemSteps);
+            var stem = Stemmer.Stem(_corpus.Language, pattern.Text);
+            forms.Add(PlanInflections(stem, stemmed));
             if (stem != pattern.Text)
-                Add(vocabulary => vocabulary.Expand(new(stem), budget), stemmed);
+                forms.Add(PlanPattern(new(stem), stemmed));
         }
 
-        return [.. forms];
+        return Unite([.. forms.OfType<Clause>()]);
+    }
 
-        void Add(Func<Vocabulary, List<Term>> find, Field[] fields)
-        {
-            if (find(corpus.Text.Vocabulary) is not [_, ..] terms)
-                return;
-            Keep(terms.Count);
-            var counted = statistics == corpus ? terms : find(statistics.Text.Vocabulary);
-            forms.Add(new(terms, fields, _bm25, counted.Sum(term => (long)term.Documents)));
-        }
+    // Each word that the pattern matches has its own IDF.
+    private WordClause? PlanPattern(Pattern pattern, IReadOnlyList<Field> fields)
+    {
+        var words = _corpus.Words.Expand(pattern, _budget);
+        Keep(words.Count);
+        return words is [] ? null : new(scope, words, WeightsOf(fields), [.. words.Select(IdfOf)]);
+    }
+
+    private double IdfOf(int word)
+    {
+        _budget.Spend(4);
+        var counted = statistics == _corpus ? word : statistics.Words.Terms.Find(_corpus.Words.Terms[word]);
+        return scope.Scorer.Idf(counted == NameTable.None ? 0 : statistics.Words.Postings.CountDocuments(counted));
+    }
+
+    private StemClause? PlanInflections(string stem, Field[] fields)
+    {
+        if (_corpus.Words.Inflections(stem, _budget) is not [_, ..] words)
+            return null;
+        Keep(words.Count);
+        var counted = statistics == _corpus ? words : statistics.Words.Inflections(stem, _budget);
+        var idf = scope.Scorer.Idf(counted.Sum(word => (long)statistics.Words.Postings.CountDocuments(word)));
+        return new(scope, new(scope, words, WeightsOf(fields), idfs: null), idf);
+    }
+
+    private double?[] WeightsOf(IReadOnlyList<Field> fields)
+    {
+        _budget.Spend(_corpus.Texts.Count / 8);
+        var weights = new double?[_corpus.Texts.Count];
+        foreach (var field in fields)
+            weights[_corpus.TermsOf(field).Position] = field.Weight;
+        return weights;
     }
 
     private IdClause PlanVectorRange(Query.VectorRange range)
     {
-        var matches = corpus.VectorsOf(range.Field).Within(range.Vector, range.Radius, range.Epsilon, budget);
+        var matches = _corpus.VectorsOf(range.Field).Within(range.Vector, range.Radius, range.Epsilon, _budget);
         Keep(matches.Count);
         var distances = matches.ToDictionary();
         if (range.YieldsDistance)
             Distances = distances;
-        return new(distances.Keys);
+        return new(scope, distances.Keys);
     }
 
     private IdClause PlanKeys(IReadOnlyList<string> keys)
     {
-        budget.Spend((long)keys.Count * Costs.SeekSteps);
-        return new(keys.Select(corpus.Rows.Find).OfType<Row>().Select(row => row.Id).ToHashSet());
+        _budget.Spend((long)keys.Count * Costs.SeekSteps);
+        return new(scope, keys.Select(_corpus.Keys.Find).Where(id => id != NameTable.None).ToHashSet());
     }
 
     private void Keep(int items)
     {
-        budget.Spend(items);
+        _budget.Spend(items);
         if ((_keptItems += items) > MaxKeptItems)
             throw new SearchException($"ERR the query expands to more than {MaxKeptItems} terms or vectors; narrow it");
     }

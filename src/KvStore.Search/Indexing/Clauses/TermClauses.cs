@@ -1,88 +1,115 @@
+using KvStore.Search.Indexing.Postings;
 using KvStore.Search.Indexing.Storage;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Indexing.Clauses;
 
-/// <summary>Matches any of some terms.</summary>
-internal abstract class TermClause(List<Term> terms) : Clause
-{
-    public override long Estimate { get; } = terms.Sum(term => (long)term.Documents);
-
-    public override void Collect(List<int> ids, Budget budget)
-    {
-        foreach (var term in terms)
-            term.Collect(ids, budget);
-    }
-}
-
 /// <summary>
-/// Tags of one field. Each scores 1, so the pages of a query without words do not depend on other documents.
+/// Tags of one field. All score alike, so the pages of a query without words do not depend on other documents.
 /// </summary>
-internal sealed class TagClause(List<Term> wanted, Field field) : TermClause(wanted)
+internal sealed class TagClause(Scope scope, TermIndex index, List<int> tags)
+    : TermClause(scope, index.Vocabulary.Postings, tags)
 {
-    private readonly HashSet<int> _wanted = [.. wanted.Select(tag => tag.Id)];
-
-    public override double? Score(Row row, Budget budget)
+    public override double? AddScore(double? sum, int id)
     {
-        var tags = row.Terms(field.Ordinal);
-        budget.Spend(tags.Length / 2);
-        var count = 0;
-        foreach (var tag in tags)
-            count += _wanted.Contains(tag) ? 1 : 0;
-        return count > 0 ? count : null;
+        var own = index.TermsOf(id);
+        Budget.Spend(own.Steps);
+        foreach (var tag in own)
+        {
+            if (NumberOf(tag) >= 0)
+                sum = Window.Unite(sum ?? 0, Scorer.OfMatch, TakesMax);
+        }
+
+        return sum;
+    }
+
+    protected override double Read(int number, ref PostingCursor cursor)
+    {
+        cursor.Advance();
+        return Scorer.OfMatch;
     }
 }
 
-/// <summary>Words in some text fields. They score as one word, so a rare expansion does not outrank the rest.</summary>
-internal sealed class WordClause : TermClause
+internal sealed class MissingClause(Scope scope, Field field) : TermClause(scope, scope.Corpus.Missing, [field.Ordinal])
 {
-    private readonly HashSet<int> _words;
-    private readonly int? _onlyWord;
-    private readonly Field[] _fields;
-    private readonly Bm25 _bm25;
-    private readonly double _idf;
-
-    public WordClause(List<Term> words, Field[] fields, Bm25 bm25, long matches) : base(words)
+    protected override double Read(int number, ref PostingCursor cursor)
     {
-        _words = [.. words.Select(word => word.Id)];
-        _onlyWord = words is [var only] ? only.Id : null;
-        (_fields, _bm25, _idf) = (fields, bm25, bm25.Idf(matches));
+        cursor.Advance();
+        return 0;
     }
+}
 
-    public bool Accepts(Field field, int word)
+/// <summary>Words in some text fields.</summary>
+/// <param name="scope">The run.</param>
+/// <param name="words">In the order of their text, which is the same in every replica.</param>
+/// <param name="weights">By the position of a field; null for one that is not searched.</param>
+/// <param name="idfs">Of each word. Without them, the score is the sum of the weighted frequencies.</param>
+internal sealed class WordClause(Scope scope, List<int> words, double?[] weights, double[]? idfs)
+    : TermClause(scope, scope.Corpus.Words.Postings, words)
+{
+    /// <summary>With more words than this, it is cheaper to test a document by its forward index.</summary>
+    private const int MaxSoughtWords = 8;
+
+    protected override bool TakesMax => idfs is not null && Scorer.TakesMax;
+
+    public override bool Accepts(TermIndex field, int term) =>
+        NumberOf(term) >= 0 && weights[field.Position] is not null;
+
+    public override double? AddScore(double? sum, int id)
     {
-        if (!_words.Contains(word))
-            return false;
-        foreach (var own in _fields)
+        if (TermCount <= MaxSoughtWords)
+            return base.AddScore(sum, id);
+        var found = FindOccurrences(id);
+        for (var (start, end, frequency) = (0, 1, 0d); end <= found.Count; end++)
         {
-            if (own.Ordinal == field.Ordinal)
-                return true;
+            var (number, field) = found[start];
+            if (end < found.Count && found[end] == found[start])
+                continue;
+            (frequency, start) = (frequency + ((end - start) * weights[field]!.Value), end);
+            if (end == found.Count || found[end].Number != number)
+                (sum, frequency) = (Window.Unite(sum ?? 0, ScoreOf(number, frequency, id), TakesMax), 0);
         }
 
-        return false;
+        return sum;
     }
 
-    public override double? Score(Row row, Budget budget)
+    protected override double Read(int number, ref PostingCursor cursor)
     {
-        double? frequency = null;
-        foreach (var field in _fields)
+        var (id, frequency, isMatch) = (cursor.Document, 0d, false);
+        for (; cursor.Document == id; cursor.Advance())
         {
-            if (Count(row.Terms(field.Ordinal), budget) is > 0 and var count)
-                frequency = (frequency ?? 0) + (count * field.Weight);
+            if (weights[cursor.Current.Field] is { } weight)
+                (frequency, isMatch) = (frequency + (cursor.Current.Count * weight), true);
         }
 
-        return frequency is null ? null : _idf * _bm25.Saturate(frequency.Value, row);
+        return isMatch ? ScoreOf(number, frequency, id) : -1;
     }
 
-    private int Count(ReadOnlySpan<int> text, Budget budget)
+    private double ScoreOf(int number, double frequency, int id) =>
+        idfs is null ? frequency : Scorer.OfWord(idfs[number], frequency, id);
+
+    // Sorted by word and then field.
+    private List<(int Number, int Field)> FindOccurrences(int id)
     {
-        // A single word is counted with vector instructions.
-        budget.Spend(1 + (text.Length / (_onlyWord is null ? 4 : 64)));
-        if (_onlyWord is { } only)
-            return text.Count(only);
-        var count = 0;
-        foreach (var word in text)
-            count += _words.Contains(word) ? 1 : 0;
-        return count;
+        List<(int Number, int Field)> found = [];
+        for (var field = 0; field < weights.Length; field++)
+        {
+            var terms = weights[field] is null ? default : Corpus.Texts[field].TermsOf(id);
+            Budget.Spend(terms.Steps);
+            foreach (var term in terms)
+            {
+                if (NumberOf(term) is var number and >= 0)
+                    found.Add((number, field));
+            }
+        }
+
+        found.Sort();
+        return found;
     }
+}
+
+/// <summary>The inflections of a stem. They score as one word, so that a rare one does not outrank the rest.</summary>
+internal sealed class StemClause(Scope scope, WordClause frequencies, double idf) : DerivedClause(scope, frequencies)
+{
+    protected override double? Derive(int id, double score) => Scorer.OfWord(idf, score, id);
 }

@@ -4,70 +4,91 @@ using KvStore.Search.Model;
 
 namespace KvStore.Search.Indexing.Clauses;
 
-internal sealed class RangeClause(Postings postings, Query.Range range) : Clause
+/// <summary>A clause whose candidates are not in the order of their ids. It sorts them if they are few.</summary>
+internal abstract class UnsortedClause(Scope scope) : Clause(scope)
 {
-    public override long Estimate { get; } = postings.Estimate(range.Min, range.Max);
+    /// <summary>Listing and sorting a candidate costs as much as testing this many documents.</summary>
+    public const int TestsPerCandidate = 4;
 
-    public override void Collect(List<int> ids, Budget budget) => postings.Collect(range.Min, range.Max, ids, budget);
+    private List<int>? _ids;
+    private int _at;
 
-    public override double? Score(Row row, Budget budget)
+    public sealed override int Fill(Window window)
     {
-        var numbers = row.Numbers(range.Field.Ordinal);
-        budget.Spend(numbers.Length / 8);
-        foreach (var number in numbers)
+        if (_ids is null)
         {
+            // A scan ends once it has found the wanted matches.
+            var scanned = Corpus.Keys.Count * Math.Min(1, window.Wanted / (Estimate + 1d));
+            if (Estimate * TestsPerCandidate > scanned)
+                return base.Fill(window);
+            Budget.Spend(Estimate * TestsPerCandidate);
+            Collect(_ids = new((int)Estimate));
+            _ids.Sort();
+        }
+
+        for (; _at < _ids.Count && _ids[_at] < window.End; _at++)
+        {
+            if (_ids[_at] >= window.Start && (_at == 0 || _ids[_at] != _ids[_at - 1]))
+                Test(_ids[_at], window);
+        }
+
+        return _at < _ids.Count ? _ids[_at] : NoMore;
+    }
+
+    /// <summary>Adds the ids of all matches, and maybe others, in any order and maybe repeatedly.</summary>
+    protected abstract void Collect(List<int> ids);
+}
+
+internal sealed class RangeClause(Scope scope, NumberIndex index, Query.Range range) : UnsortedClause(scope)
+{
+    public override long Estimate { get; } = index.Estimate(range.Min, range.Max);
+
+    public override double? Score(int id)
+    {
+        foreach (var number in index.NumbersOf(id))
+        {
+            Budget.Spend();
             if (number >= range.Min && number <= range.Max)
                 return 0;
         }
 
         return null;
     }
+
+    protected override void Collect(List<int> ids) => index.Collect(range.Min, range.Max, ids, Budget);
 }
 
-internal sealed class CircleClause(Postings postings, Field field, GeoArea area) : Clause
+internal sealed class CircleClause(Scope scope, NumberIndex index, GeoArea area) : UnsortedClause(scope)
 {
     private const int DistanceSteps = 4;
 
-    public override long Estimate { get; } = area.ScoreRanges().Sum(range => postings.Estimate(range.Start, range.End));
+    public override long Estimate { get; } = area.ScoreRanges().Sum(range => index.Estimate(range.Start, range.End));
 
-    public override void Collect(List<int> ids, Budget budget)
+    public override double? Score(int id)
     {
-        foreach (var (start, end) in area.ScoreRanges())
-            postings.Collect(start, end, ids, budget);
-    }
-
-    public override double? Score(Row row, Budget budget)
-    {
-        foreach (var geohash in row.Numbers(field.Ordinal))
+        foreach (var geohash in index.NumbersOf(id))
         {
-            budget.Spend(DistanceSteps);
+            Budget.Spend(DistanceSteps);
             if (area.Contains(GeoPoint.OfScore(geohash), out _))
                 return 0;
         }
 
         return null;
     }
-}
 
-internal sealed class MissingClause(Postings missing, int ordinal) : Clause
-{
-    public override long Estimate { get; } = missing.Estimate(ordinal, ordinal);
-
-    public override void Collect(List<int> ids, Budget budget) => missing.Collect(ordinal, ordinal, ids, budget);
-
-    public override double? Score(Row row, Budget budget)
+    protected override void Collect(List<int> ids)
     {
-        budget.Spend(Costs.SeekSteps);
-        return missing.Contains(ordinal, row.Id) ? 0 : null;
+        foreach (var (start, end) in area.ScoreRanges())
+            index.Collect(start, end, ids, Budget);
     }
 }
 
 /// <summary>Documents that are already known, by key or from a vector index.</summary>
-internal sealed class IdClause(ICollection<int> matches) : Clause
+internal sealed class IdClause(Scope scope, ICollection<int> matches) : UnsortedClause(scope)
 {
     public override long Estimate => matches.Count;
 
-    public override void Collect(List<int> ids, Budget budget) => ids.AddRange(matches);
+    public override double? Score(int id) => matches.Contains(id) ? 0 : null;
 
-    public override double? Score(Row row, Budget budget) => matches.Contains(row.Id) ? 0 : null;
+    protected override void Collect(List<int> ids) => ids.AddRange(matches);
 }

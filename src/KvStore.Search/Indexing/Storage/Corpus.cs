@@ -1,84 +1,106 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using KvStore.Commands.Families.Geo;
+using KvStore.Search.Indexing.Postings;
+using KvStore.Search.Indexing.Tables;
 using KvStore.Search.Model;
 using KvStore.Search.Vectors;
 
 namespace KvStore.Search.Indexing.Storage;
 
-/// <summary>The rows of all documents, and the index of each field. Everything is updated in place.</summary>
+/// <summary>The keys of all documents, and the index of each field. Everything is updated in place.</summary>
 internal sealed class Corpus
 {
     /// <summary>A processor has about this many loads in flight.</summary>
     public const int MaxAhead = 16;
 
-    /// <summary>A smaller vocabulary stays in the processor's cache.</summary>
-    private const int MaxCachedTerms = 1_000;
+    /// <summary>A smaller table stays in the processor's cache.</summary>
+    private const int MaxCachedNames = 1_000;
 
-    private Field[] _fields = [];
-    private FieldValues[] _noValues = [];
+    private readonly double _usualScore;
 
-    // By ordinal, and null for fields of other types.
-    private TermIndex?[] _tags = [];
-    private Postings?[] _numbers = [];
-    private VectorIndex?[] _vectors = [];
+    // Only the scores that differ from the schema's, and the lengths above 0.
+    private readonly Column _scores = new();
+    private readonly Column _lengths = new();
 
-    private long _rowBytes;
+    // By ordinal. Each has the index for its type.
+    private (Field Field, TermIndex? Terms, NumberIndex? Numbers, VectorIndex? Vectors)[] _fields = [];
 
     public Corpus(IndexSchema schema)
     {
-        Language = schema.Language;
-        Text = new(schema, []);
+        (Language, _usualScore) = (schema.Language, schema.Score);
         Extend(schema);
     }
 
-    public IEnumerable<VectorIndex> Vectors => _vectors.OfType<VectorIndex>();
-
     public string Language { get; }
 
-    public IdTable<Row> Rows { get; } = new();
+    public NameTable Keys { get; } = new();
 
-    public TermIndex Text { get; }
+    /// <summary>All ids are below this.</summary>
+    public int End => Keys.Names.End;
+
+    /// <summary>The terms of all text fields.</summary>
+    public Vocabulary Words { get; } = new();
+
+    /// <summary>The text fields, by <see cref="TermIndex.Position"/>.</summary>
+    public List<TermIndex> Texts { get; } = [];
 
     /// <summary>The documents that lack an INDEXMISSING field, by its ordinal.</summary>
-    public Postings Missing { get; } = new();
+    public PostingTable Missing { get; } = new();
 
-    /// <summary>The sum of <see cref="Row.Length"/>.</summary>
+    /// <summary>The sum of <see cref="LengthOf"/>.</summary>
     public long TotalLength { get; private set; }
 
-    public TermIndex TermsOf(Field field) => _tags[field.Ordinal] ?? Text;
+    public IEnumerable<VectorIndex> Vectors => _fields.Select(static own => own.Vectors).OfType<VectorIndex>();
 
-    public Postings NumbersOf(Field field) => _numbers[field.Ordinal]!;
+    public TermIndex TermsOf(Field field) => _fields[field.Ordinal].Terms!;
 
-    public VectorIndex VectorsOf(Field field) => _vectors[field.Ordinal]!;
+    public NumberIndex NumbersOf(Field field) => _fields[field.Ordinal].Numbers!;
+
+    public VectorIndex VectorsOf(Field field) => _fields[field.Ordinal].Vectors!;
+
+    public double ScoreOf(int id) => _scores.Has(id) ? MemoryMarshal.Read<double>(_scores[id]) : _usualScore;
+
+    /// <summary>The weighted number of a document's words.</summary>
+    public long LengthOf(int id)
+    {
+        var at = 0;
+        return _lengths[id] is { IsEmpty: false } bytes ? Packed.Read(bytes, ref at) : 0;
+    }
 
     public void Extend(IndexSchema schema)
     {
-        Field[] added = [.. schema.Fields.Skip(_fields.Length)];
-        _fields = [.. schema.Fields];
-        _noValues = new FieldValues[_fields.Length];
-        Text.Fields = Array.FindAll(_fields, f => f.Type == FieldType.Text);
-        _tags = [.. _tags, .. added.Select(f => f.Type == FieldType.Tag ? new TermIndex(schema, [f]) : null)];
-        _numbers =
-            [.. _numbers, .. added.Select(f => f.Type is FieldType.Numeric or FieldType.Geo ? new Postings() : null)];
-        _vectors = [.. _vectors, .. added.Select(f => f.Vector is null ? null : VectorIndex.Create(f.Vector))];
-        _rowBytes = 0;
-        for (var id = 0; id < Rows.End; id++)
+        var known = _fields.Length;
+        Array.Resize(ref _fields, schema.Fields.Count);
+        foreach (var field in schema.Fields.Skip(known))
         {
-            Rows[id]?.Extend(_fields.Length);
-            _rowBytes += Rows[id]?.Bytes ?? 0;
+            ref var own = ref _fields[field.Ordinal];
+            own.Field = field;
+            if (field.Type == FieldType.Text)
+                Texts.Add(own.Terms = new(schema, field, Words, Texts.Count));
+            else if (field.Type == FieldType.Tag)
+                own.Terms = new(schema, field, new(), 0);
+            else if (field.Vector is null)
+                own.Numbers = new(Keys.Names);
+            else
+                own.Vectors = VectorIndex.Create(field.Vector);
+            if (field is { Type: FieldType.Text, IsStemmed: true })
+                Words.StartStemming(Language);
         }
     }
 
     public (long All, long Vectors) CountBytes()
     {
-        var (bytes, vectors) = (_rowBytes + Rows.Bytes + Missing.Bytes + Text.Bytes, 0L);
-        for (var i = 0; i < _fields.Length; i++)
+        var bytes = (4 * Costs.ObjectBytes) + Costs.BytesOf(_fields)
+            + Keys.Bytes + Words.Bytes + Missing.Bytes + _scores.Bytes + _lengths.Bytes;
+        var vectorBytes = 0L;
+        foreach (var (_, terms, numbers, vectors) in _fields)
         {
-            bytes += _tags[i]?.Bytes ?? _numbers[i]?.Bytes ?? 0;
-            vectors += _vectors[i]?.Bytes ?? 0;
+            bytes += terms?.Bytes ?? numbers?.Bytes ?? 0;
+            vectorBytes += vectors?.Bytes ?? 0;
         }
 
-        return (bytes + vectors, vectors);
+        return (bytes + vectorBytes, vectorBytes);
     }
 
     /// <summary>
@@ -87,94 +109,87 @@ internal sealed class Corpus
     /// </summary>
     public void Prefetch(ReadOnlySpan<Document> documents)
     {
-        var (names, rows, terms) = (default(Ahead<string>), default(Ahead<Row?>), default(Ahead<Term?>));
-        for (var i = 0; i < documents.Length; i++)
+        if (Keys.Count <= MaxCachedNames)
+            return;
+        var buffer = default(Names);
+        var names = buffer[..documents.Length];
+        Span<int> ids = stackalloc int[names.Length], tags = stackalloc int[names.Length];
+        for (var i = 0; i < names.Length; i++)
             names[i] = documents[i].Key;
-        Rows.Prefetch(names[..documents.Length], rows);
-        foreach (var row in rows)
-            row?.PrefetchCells();
-        for (var field = 0; field < _tags.Length; field++)
+        Keys.Prefetch(names, ids);
+        foreach (var (field, terms, numbers, _) in _fields)
         {
-            if (_tags[field]?.Vocabulary is not { Count: > MaxCachedTerms } vocabulary)
+            foreach (var id in ids)
+            {
+                terms?.Prefetch(id);
+                numbers?.Prefetch(id);
+            }
+
+            if (field.Type != FieldType.Tag)
                 continue;
+            var vocabulary = terms!.Vocabulary;
             // Most values are one tag, which folding does not change.
-            for (var i = 0; i < documents.Length; i++)
-                names[i] = documents[i].Fields?[field].Texts is [var text, ..] ? text : "";
-            vocabulary.Prefetch(names[..documents.Length], terms);
-            foreach (var row in rows)
-                CpuCache.Load(row is not null && row.Terms(field) is [var id, ..] ? vocabulary[id] : null);
+            for (var i = 0; i < names.Length; i++)
+                names[i] = documents[i].Fields?[field.Ordinal].Texts is [var text, ..] ? text : "";
+            vocabulary.Terms.Prefetch(names, tags);
+            for (var i = 0; i < names.Length; i++)
+            {
+                vocabulary.Postings.Prefetch(tags[i], ids[i] == NameTable.None ? int.MaxValue : ids[i]);
+                vocabulary.Postings.Prefetch(terms.FirstTermOf(ids[i]), ids[i]);
+            }
         }
     }
 
-    public void Set(string key, FieldValues[] values, double score)
-    {
-        var row = Rows.Find(key);
-        _rowBytes -= row?.Bytes ?? 0;
-        if (row is null)
-        {
-            row = new(Rows.Reserve(), key, _fields.Length);
-            Rows.Add(row);
-        }
-
-        row.Score = score;
-        Update(row, values, exists: true);
-        _rowBytes += row.Bytes;
-    }
+    public void Set(string key, FieldValues[] values, double score) =>
+        Update(Keys.Find(key) is var id and not NameTable.None ? id : Keys.Add(key), values, score);
 
     public void Remove(string key)
     {
-        if (Rows.Find(key) is not { } row)
+        var id = Keys.Find(key);
+        if (id == NameTable.None)
             return;
-        _rowBytes -= row.Bytes;
-        Update(row, _noValues, exists: false);
-        Rows.Remove(row);
+        Update(id, null, _usualScore);
+        Keys.Remove(id);
     }
 
     private static double Geohash(Location at) => new GeoPoint(at.Longitude, at.Latitude).Score;
 
-    private void Update(Row row, FieldValues[] values, bool exists)
+    private void Update(int id, FieldValues[]? values, double score)
     {
-        TotalLength -= row.Length;
-        row.Length = Text.Update(row, values);
-        TotalLength += row.Length;
-        foreach (var field in _fields)
+        var growth = 0L;
+        foreach (var (field, terms, numbers, vectors) in _fields)
         {
-            var value = values[field.Ordinal];
-            if (field.Type == FieldType.Tag)
-                TermsOf(field).Update(row, values);
+            var value = values?[field.Ordinal] ?? default;
+            if (terms is not null)
+                growth += terms.Update(id, value.Texts);
             else if (field.Type == FieldType.Numeric)
-                UpdateNumbers(row, field, value.Numbers);
+                numbers!.Update(id, value.Numbers);
             else if (field.Type == FieldType.Geo)
-                UpdateNumbers(row, field, Array.ConvertAll(value.Locations, Geohash));
-            else if (field is { Type: FieldType.Vector, IsIndexed: true })
-                VectorsOf(field).Set(row.Id, value.Vectors);
-
-            if (field.IndexesMissing && exists && value.IsMissing)
-                Missing.Add(field.Ordinal, row.Id);
-            else if (field.IndexesMissing)
-                Missing.Remove(field.Ordinal, row.Id);
+                numbers!.Update(id, Array.ConvertAll(value.Locations, Geohash));
+            else if (field.IsIndexed)
+                vectors!.Set(id, value.Vectors);
+            if (field.IndexesMissing)
+                Missing.Apply(field.Ordinal, new(id, 0, values is not null && value.IsMissing ? 1 : 0));
         }
+
+        _scores.SetOrRemove(id, score.Equals(_usualScore) ? [] : MemoryMarshal.AsBytes([score]));
+        if (growth != 0)
+            SetLength(id, LengthOf(id) + growth);
+        TotalLength += growth;
     }
 
-    private void UpdateNumbers(Row row, Field field, ReadOnlySpan<double> numbers)
+    private void SetLength(int id, long length)
     {
-        var before = row.Numbers(field.Ordinal);
-        if (before.SequenceEqual(numbers))
-            return;
-        if (field.IsIndexed)
-        {
-            foreach (var number in before)
-                NumbersOf(field).Remove(number, row.Id);
-            foreach (var number in numbers)
-                NumbersOf(field).Add(number, row.Id);
-        }
-
-        row.Set(field.Ordinal, numbers);
+        Span<byte> bytes = stackalloc byte[Packed.MaxNumberBytes];
+        var end = 0;
+        if (length > 0)
+            Packed.Write(bytes, ref end, length);
+        _lengths.SetOrRemove(id, bytes[..end]);
     }
 
     [InlineArray(MaxAhead)]
-    private struct Ahead<T>
+    private struct Names
     {
-        private T _first;
+        private string _first;
     }
 }

@@ -1,13 +1,21 @@
 using System.Runtime.InteropServices;
+using KvStore.Search.Indexing.Tables;
 using KvStore.Search.Model;
 using KvStore.Search.Text;
 
 namespace KvStore.Search.Indexing.Storage;
 
-/// <summary>The index of one tag field, or of all text fields, because BM25 counts a word across them.</summary>
-internal sealed class TermIndex(IndexSchema schema, Field[] fields)
+/// <summary>
+/// The index of a text or tag field. Beside the postings it has a forward index: each document's terms in order. That
+/// tests phrases, and tells an update which postings to change.
+/// </summary>
+/// <param name="schema">Gives the stop words.</param>
+/// <param name="definition">The field.</param>
+/// <param name="vocabulary">Has the terms and postings.</param>
+/// <param name="position">The field's position among those that share the vocabulary.</param>
+internal sealed class TermIndex(IndexSchema schema, Field definition, Vocabulary vocabulary, int position)
 {
-    /// <summary>Separates the words of two values in a row, so that no phrase spans them.</summary>
+    /// <summary>Separates the words of two values, so that no phrase spans them.</summary>
     public const int Gap = -1;
 
     /// <summary>Sorting by text that is not SORTABLE must not cost a second copy of it.</summary>
@@ -17,122 +25,195 @@ internal sealed class TermIndex(IndexSchema schema, Field[] fields)
     private const int MaxLengthWeight = 1 << 20;
 
     /// <summary>Buffers are not counted as memory, so those that a large document has grown are released.</summary>
-    private const int MaxBufferItems = 1024;
+    private const int MaxBufferItems = 4096;
+
+    /// <summary>While one term changes, the postings of this many others are loaded.</summary>
+    private const int Ahead = 3;
+
+    [ThreadStatic]
+    private static Buffers? s_spare;
 
     private readonly IReadOnlySet<string> _stopWords = Words.StopWords(schema);
-    private readonly List<int> _before = [];
-    private readonly List<int> _after = [];
-    private readonly List<string> _tags = [];
 
-    public Vocabulary Vocabulary { get; } =
-        new(fields is [{ Type: FieldType.Tag }] ? null : schema.Language);
+    // For text, the fingerprint of the values. Then each term's id plus one, as a varint.
+    private readonly Column _terms = new();
+    private readonly int _headerBytes = definition.Type == FieldType.Text ? sizeof(long) : 0;
 
-    public Field[] Fields { get; set; } = fields;
+    // Only those that differ from the first term.
+    private readonly Column _sortTexts = new();
 
-    public long Bytes => Vocabulary.Bytes;
+    public Vocabulary Vocabulary => vocabulary;
 
-    public string? SortText(Row row, Field field) => row.SortText(field.Ordinal) ?? FirstTerm(row, field);
+    public int Position => position;
 
-    /// <summary>Replaces the row's terms, and returns the weighted number of its words.</summary>
-    public long Update(Row row, FieldValues[] values)
+    /// <summary>What a word adds to a document's length. It is an integer, so that sums are exact.</summary>
+    public long LengthWeight { get; } =
+        definition.Type == FieldType.Text ? (long)Math.Clamp(definition.Weight, 1, MaxLengthWeight) : 0;
+
+    /// <summary>Without a vocabulary that is shared.</summary>
+    public long Bytes => (2 * Costs.ObjectBytes) + _terms.Bytes + _sortTexts.Bytes
+        + (definition.Type == FieldType.Tag ? vocabulary.Bytes : 0);
+
+    public TermReader TermsOf(int id) => new(_terms[id], _headerBytes);
+
+    /// <summary><see cref="NameTable.None"/> if it has none.</summary>
+    public int FirstTermOf(int id) => TermsOf(id) is var terms && terms.MoveNext() ? terms.Current : NameTable.None;
+
+    public string? SortText(int id) =>
+        _sortTexts.TextOf(id) ?? (FirstTermOf(id) is var term and >= 0 ? vocabulary.Terms[term] : null);
+
+    /// <summary>Compares <see cref="SortText"/> with another text; null if the document has none.</summary>
+    public int? CompareSortText(int id, string text) => _sortTexts.Has(id) ? _sortTexts.Compare(id, text)
+        : FirstTermOf(id) is var term and >= 0 ? vocabulary.Terms.Names.Compare(term, text)
+        : null;
+
+    public void Prefetch(int id) => _terms.Prefetch(id);
+
+    /// <summary>Replaces a document's values, and returns by how much its length has changed.</summary>
+    public long Update(int id, string[] texts)
     {
-        long length = 0;
-        foreach (var field in Fields)
-        {
-            var (texts, start) = (values[field.Ordinal].Texts, _after.Count);
-            if (field is { IsIndexed: true, Type: FieldType.Tag })
-                ReadTags(field, texts);
-            else if (field.IsIndexed)
-                length += ReadWords(field, texts) * (long)Math.Clamp(field.Weight, 1, MaxLengthWeight);
-            ReadOnlySpan<int> terms = CollectionsMarshal.AsSpan(_after)[start..];
-            _before.AddRange(row.Terms(field.Ordinal));
-            if (!terms.SequenceEqual(row.Terms(field.Ordinal)))
-                row.Set(field.Ordinal, terms);
+        var header = MemoryMarshal.AsBytes([_headerBytes > 0 ? Fingerprint.Of(texts) : 0])[.._headerBytes];
+        if (_headerBytes > 0 && (texts is [] ? !_terms.Has(id) : _terms[id].StartsWith(header)))
+            return 0;
+        var buffers = Buffers.Take();
+        foreach (var term in TermsOf(id))
+            buffers.Before.Add(term);
+        if (definition is { IsIndexed: true, Type: FieldType.Tag })
+            ReadTags(texts, buffers.Tags, buffers.After);
+        else if (definition.IsIndexed)
+            ReadWords(texts, buffers.After);
 
-            var sortText = texts is [var first, ..] ? ToSortText(field, first) : null;
-            if (sortText == FirstTerm(row, field))
-                row.SortText(field.Ordinal) = null;
-            else if (sortText != row.SortText(field.Ordinal))
-                row.SortText(field.Ordinal) = sortText;
-        }
-
-        Repost(row.Id, CollectionsMarshal.AsSpan(_before), CollectionsMarshal.AsSpan(_after));
-        Reset(_before);
-        Reset(_after);
-        return length;
+        var after = CollectionsMarshal.AsSpan(buffers.After);
+        Store(id, texts is [] ? [] : header, after);
+        var sortText = texts is [var first, ..] ? ToSortText(first) : null;
+        if (sortText is null || (after is [var start, ..] && vocabulary.Terms.Names.Compare(start, sortText) == 0))
+            _sortTexts.Remove(id);
+        else
+            _sortTexts.SetText(id, sortText);
+        var growth = Repost(id, CollectionsMarshal.AsSpan(buffers.Before), after, buffers.Changes);
+        Buffers.Return(buffers);
+        return growth * LengthWeight;
     }
 
-    private static string ToSortText(Field field, string text) => field switch
+    // Removes the leading occurrences of a term, and returns their number.
+    private static int TakeRun(ref Span<int> terms, int term)
     {
-        { IsSortable: true, IsUnnormalized: false } => Tags.Fold(field, text),
+        var count = 0;
+        while (count < terms.Length && terms[count] == term)
+            count++;
+        terms = terms[count..];
+        return count;
+    }
+
+    private string ToSortText(string text) => definition switch
+    {
+        { IsSortable: true, IsUnnormalized: false } => Tags.Fold(definition, text),
         { IsSortable: false, Type: FieldType.Text } => text[..Math.Min(text.Length, MaxUnsortableBytes)],
         _ => text,
     };
 
-    private static void Reset<T>(List<T> buffer)
-    {
-        buffer.Clear();
-        if (buffer.Capacity > MaxBufferItems)
-            buffer.Capacity = 0;
-    }
-
-    private string? FirstTerm(Row row, Field field) =>
-        row.Terms(field.Ordinal) is [var id, ..] ? Vocabulary[id].Text : null;
-
-    private void ReadTags(Field field, string[] texts)
+    private void ReadTags(string[] texts, List<string> tags, List<int> terms)
     {
         foreach (var text in texts)
-            Tags.Split(field, text, _tags);
-        _tags.Sort(StringComparer.Ordinal);
-        for (var i = 0; i < _tags.Count; i++)
+            Tags.Split(definition, text, tags);
+        tags.Sort(StringComparer.Ordinal);
+        for (var i = 0; i < tags.Count; i++)
         {
-            if (i == 0 || _tags[i] != _tags[i - 1])
-                _after.Add(Vocabulary.FindOrAdd(_tags[i]).Id);
+            if (i == 0 || tags[i] != tags[i - 1])
+                terms.Add(vocabulary.FindOrAdd(tags[i]));
         }
-
-        Reset(_tags);
     }
 
-    private int ReadWords(Field field, string[] texts)
+    private void ReadWords(string[] texts, List<int> terms)
     {
-        var count = 0;
         foreach (var text in texts)
         {
-            if (count > 0)
-                _after.Add(Gap);
-            foreach (var word in text.Length == 0 && field.IndexesEmpty ? [""] : Words.Enumerate(text))
+            if (terms.Count > 0)
+                terms.Add(Gap);
+            foreach (var word in text.Length == 0 && definition.IndexesEmpty ? [""] : Words.Enumerate(text))
             {
-                if (_stopWords.Contains(word))
-                    continue;
-                _after.Add(Vocabulary.FindOrAdd(word).Id);
-                count++;
+                if (!_stopWords.Contains(word))
+                    terms.Add(vocabulary.FindOrAdd(word));
             }
         }
-
-        return count;
     }
 
-    // Only the terms that came or went cost a change.
-    private void Repost(int document, Span<int> before, Span<int> after)
+    private void Store(int id, ReadOnlySpan<byte> header, ReadOnlySpan<int> terms)
     {
-        if (before.SequenceEqual(after))
-            return;
+        var (length, maxBytes) = (header.Length, header.Length + (terms.Length * (sizeof(int) + 1)));
+        var bytes = maxBytes <= Packed.StackBytes ? stackalloc byte[maxBytes] : new byte[maxBytes];
+        header.CopyTo(bytes);
+        foreach (var term in terms)
+            Packed.Write(bytes, ref length, term + 1);
+        _terms.SetOrRemove(id, bytes[..length]);
+    }
+
+    // Only the terms whose count differs cost a change. Returns the sum of the differences.
+    private int Repost(int id, Span<int> before, Span<int> after, List<(int Term, int Count)> changes)
+    {
         before.Sort();
         after.Sort();
-        for (var i = 0; i < after.Length; i++)
+        var growth = 0;
+        while (!before.IsEmpty || !after.IsEmpty)
         {
-            if (IsOnlyIn(after, i, before))
-                Vocabulary.Post(after[i], document);
+            var term = Math.Min(before.IsEmpty ? int.MaxValue : before[0], after.IsEmpty ? int.MaxValue : after[0]);
+            var (old, count) = (TakeRun(ref before, term), TakeRun(ref after, term));
+            if (term == Gap || old == count)
+                continue;
+            changes.Add((term, count));
+            growth += count - old;
         }
 
-        for (var i = 0; i < before.Length; i++)
+        for (var i = changes.Count > Ahead ? -Ahead : 0; i < changes.Count; i++)
         {
-            if (IsOnlyIn(before, i, after))
-                Vocabulary.Unpost(before[i], document);
+            if (i + Ahead < changes.Count)
+                vocabulary.Postings.Prefetch(changes[i + Ahead].Term, id);
+            if (i >= 0)
+                vocabulary.Post(changes[i].Term, new(id, position, changes[i].Count));
+        }
+
+        return growth;
+    }
+
+    /// <summary>A document's terms and gaps.</summary>
+    public ref struct TermReader(ReadOnlySpan<byte> bytes, int at)
+    {
+        private readonly ReadOnlySpan<byte> _bytes = bytes;
+        private int _at = at;
+
+        public int Current { get; private set; }
+
+        /// <summary>The cost of reading and looking up all of them.</summary>
+        public readonly int Steps => 1 + (_bytes.Length / 4);
+
+        public readonly TermReader GetEnumerator() => this;
+
+        public bool MoveNext()
+        {
+            if (_at >= _bytes.Length)
+                return false;
+            Current = (int)Packed.Read(_bytes, ref _at) - 1;
+            return true;
         }
     }
 
-    // True for the first occurrence of a term that the other sorted list lacks.
-    private static bool IsOnlyIn(ReadOnlySpan<int> terms, int at, ReadOnlySpan<int> others) =>
-        terms[at] != (at == 0 ? Gap : terms[at - 1]) && others.BinarySearch(terms[at]) < 0;
+    /// <summary>They belong to a thread, because there may be thousands of small indexes.</summary>
+    private sealed record Buffers(List<int> Before, List<int> After, List<string> Tags, List<(int, int)> Changes)
+    {
+        public static Buffers Take()
+        {
+            (var buffers, s_spare) = (s_spare, null);
+            return buffers ?? new([], [], [], []);
+        }
+
+        public static void Return(Buffers buffers)
+        {
+            var (before, after, tags, changes) = buffers;
+            s_spare = before.Count + after.Count + tags.Count <= MaxBufferItems ? buffers : null;
+            before.Clear();
+            after.Clear();
+            tags.Clear();
+            changes.Clear();
+        }
+    }
 }

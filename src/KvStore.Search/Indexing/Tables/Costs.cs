@@ -1,4 +1,6 @@
-namespace KvStore.Search.Indexing.Storage;
+using System.Runtime.CompilerServices;
+
+namespace KvStore.Search.Indexing.Tables;
 
 /// <summary>The sizes of objects on a 64-bit runtime, and the steps of a budget that operations take.</summary>
 internal static class Costs
@@ -11,7 +13,10 @@ internal static class Costs
     /// <summary>A call of the function that says whether a key is visible.</summary>
     public const int VisibilitySteps = 2;
 
-    public static long ArrayBytes(long contentBytes) => (contentBytes + 31) & ~7;
+    /// <summary>An object with a few fields.</summary>
+    public const int ObjectBytes = 48;
 
-    public static long StringBytes(string? text) => text is null ? 0 : ((2L * text.Length) + 29) & ~7;
+    /// <summary>Without the objects that it refers to. Empty arrays are shared.</summary>
+    public static long BytesOf<T>(T[]? array) =>
+        array is null or [] ? 0 : (((long)array.Length * Unsafe.SizeOf<T>()) + 31) & ~7;
 }
