@@ -58,6 +58,7 @@ var root = new RootCommand(
     Valkey runs the JSON rows only if KV_JSON_MODULE is the path of valkey-json's libjson.so.
     The rows of job queues need sidekiq, and Node.js with npm for BullMQ.
     `search` runs all search parts. Vectors need Debian's dataset-fashion-mnist, and Redis 8 as redis8-server.
+    The text rows of search-lucene need Debian's dict-gcide.
     """)
 {
     names, rounds, scale, rows, commands, sizes, levels, output, other, Budget.CreateCommand(),

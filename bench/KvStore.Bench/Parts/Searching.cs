@@ -17,6 +17,7 @@ internal static class Searching
     public static Part[] Parts { get; } =
     [
         VectorSearch.Part,
+        BesideLucene.Part,
         new(Queries, "Queries with ten matches as the index grows, from one client", QueryAsync) { Alias = "search" },
         new(Writes, "HSET of a tag and a number, until the index has caught up", WriteAsync) { Alias = "search" },
     ];
