@@ -28,16 +28,16 @@ internal static class Functions
             StringFunctions.Slice(args[0].RequireText(), (int)args[1].RequireNumber(), (int)args[2].RequireNumber())),
         ["format"] = new(1, int.MaxValue, StringFunctions.Format, AcceptsAbsent: true),
         ["split"] = new(1, 3, StringFunctions.Split),
-        ["timefmt"] = new(1, 2, TimeFunctions.Format),
-        ["parsetime"] = new(2, 2, TimeFunctions.Parse),
-        ["minute"] = OfTime(time => TimeFunctions.SecondsOf(time.AddSeconds(-time.Second))),
-        ["hour"] = OfTime(time => TimeFunctions.SecondsOf(time.Date.AddHours(time.Hour))),
-        ["day"] = OfTime(time => TimeFunctions.SecondsOf(time.Date)),
-        ["month"] = OfTime(time => TimeFunctions.SecondsOf(time.Date.AddDays(1 - time.Day))),
-        ["dayofweek"] = OfTime(time => (int)time.DayOfWeek),
-        ["dayofmonth"] = OfTime(time => time.Day),
-        ["dayofyear"] = OfTime(time => time.DayOfYear - 1),
-        ["monthofyear"] = OfTime(time => time.Month - 1),
+        ["timefmt"] = new(1, 2, TimePrinter.Print),
+        ["parsetime"] = new(2, 2, TimeParser.Parse),
+        ["minute"] = OfTime(time => time.RoundDown(TimeSpan.SecondsPerMinute)),
+        ["hour"] = OfTime(time => time.RoundDown(TimeSpan.SecondsPerHour)),
+        ["day"] = OfTime(time => time.RoundDown(TimeSpan.SecondsPerDay)),
+        ["month"] = OfTime(time => CalendarTime.Of(time.Year, time.InCycle.Month, 1).Seconds),
+        ["dayofweek"] = OfTime(time => (int)time.InCycle.DayOfWeek),
+        ["dayofmonth"] = OfTime(time => time.InCycle.Day),
+        ["dayofyear"] = OfTime(time => time.InCycle.DayOfYear - 1),
+        ["monthofyear"] = OfTime(time => time.InCycle.Month - 1),
         ["year"] = OfTime(time => time.Year),
         ["geodistance"] = new(2, 4, (args, _) => Meters(args)),
     };
@@ -75,8 +75,9 @@ internal static class Functions
     private static Function OfNumber(Func<double, double> body) =>
         new(1, 1, (args, _) => body(args[0].AsNumber() ?? double.NaN));
 
-    private static Function OfTime(Func<DateTime, double> body) =>
-        new(1, 1, (args, _) => TimeFunctions.TimeOf(args[0]) is { } time ? body(time) : Value.Null);
+    private static Function OfTime(Func<CalendarTime, double> body) =>
+        new(1, 1, (args, _) =>
+            CalendarTime.Of(Math.Floor(args[0].AsNumber() ?? double.NaN)) is { } time ? body(time) : Value.Null);
 
     // Each of the two places is either "longitude,latitude" or two numbers.
     private static double Meters(Value[] args)

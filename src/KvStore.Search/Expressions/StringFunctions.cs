@@ -65,15 +65,15 @@ internal static class StringFunctions
         return parts.ToArray();
     }
 
-    /// <summary>Replaces each % and the character after it, and puts an escape before all other characters.</summary>
-    public static string Expand(string template, Allowance allowance, Func<char, string> replace, string escape = "")
+    /// <summary>Replaces each % and the character after it.</summary>
+    private static string Expand(string template, Allowance allowance, Func<char, string> replace)
     {
         var text = new StringBuilder();
         for (var i = 0; i < template.Length; i++)
         {
             if (template[i] != '%')
             {
-                text.Append(escape).Append(template[i]);
+                text.Append(template[i]);
                 continue;
             }
             if (++i == template.Length)

@@ -26,7 +26,11 @@ public sealed class ExpressionTests
     [InlineData("@t - minute(@t); @t - hour(@t); @t - day(@t); (day(@t) - month(@t)) / 86400", "9; 309; 47109; 28")]
     [InlineData("dayofweek(@t); dayofmonth(@t); dayofyear(@t); monthofyear(@t); year(@t)", "4; 29; 59; 1; 2024")]
     [InlineData("parsetime(timefmt(@t), '%FT%TZ') - @t; parsetime('19700102', '%Y%m%d')", "0; 86400")]
-    [InlineData("parsetime('x', '%F'); timefmt(parsetime('3:04', '%R'))", "null; 1900-01-01T03:04:00Z")]
+    [InlineData("parsetime('x', '%F'); timefmt(parsetime('3:04', '%R'))", "null; 1899-12-31T03:04:00Z")]
+    [InlineData("parsetime('2024-03-05T10:20:30Z', '%Y-%m-%d'); year(parsetime('01/01/55', '%D'))", "1709596800; 2055")]
+    [InlineData("parsetime('1970-1-1 +02:00', '%F%z'); parsetime('1969 366', '%Y %j')", "0; 0")]
+    [InlineData("timefmt(@t, '%U %-m %^a %Q'); timefmt(0, ''); timefmt(0, '%9999999999d')", "08 2 THU %Q; null; null")]
+    [InlineData("timefmt(-0.5, '%Y'); year(-0.5); hour(-1); year(@t * 1000)", "1970; 1969; -3600; 56132")]
     [InlineData("geodistance('0,0', '0, 1'); geodistance(0, 0, '1,0'); geodistance(@s, 1)", "111226.3; 111226.3; nan")]
     public void An_expression_has_its_value(string texts, string values) =>
         string.Join("; ", texts.Split(';').Select(text => Show(Evaluate(text)))).ShouldBe(values);
@@ -40,7 +44,6 @@ public sealed class ExpressionTests
     [InlineData("sin(1)", "Unknown function name 'sin'")]
     [InlineData("abs()", "arguments for function 'abs'")]
     [InlineData("matched_terms()", "matched_terms is not supported")]
-    [InlineData("timefmt(1, '%U')", "%U in a time format is not supported")]
     [InlineData("format('%s')", "Not enough arguments")]
     [InlineData("@s * 2", "Could not convert")]
     public void A_bad_expression_is_refused(string text, string error) =>
