@@ -1,6 +1,4 @@
 using System.IO.Enumeration;
-using System.Text;
-using System.Text.Unicode;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Text;
@@ -41,15 +39,8 @@ internal sealed class TermMatcher(Pattern pattern, Budget budget)
     }
 
     // The high bytes of invalid UTF-8 become lone surrogates, which no valid text has.
-    private static string Decode(string text)
-    {
-        if (Ascii.IsValid(text))
-            return text;
-        var bytes = Encoding.Latin1.GetBytes(text);
-        return Utf8.IsValid(bytes)
-            ? Encoding.UTF8.GetString(bytes)
-            : string.Concat(text.Select(c => char.IsAscii(c) ? c : (char)(0xDC00 + c)));
-    }
+    private static string Decode(string text) =>
+        Utf8Text.Decode(text) ?? string.Concat(text.Select(c => char.IsAscii(c) ? c : (char)(0xDC00 + c)));
 
     // Wagner-Fischer with one row. Lucene's automata allow two edits, and the query language three.
     private bool IsWithinEdits(string term)

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Search.Model;
@@ -22,24 +21,14 @@ internal static class Words
         char.IsAscii(c) && !char.IsAsciiLetterOrDigit(c) && c is not ('_' or '\\');
 
     /// <summary>Converts to lower case. Bytes that are not UTF-8 are kept.</summary>
-    public static string Fold(string text)
-    {
-        if (Ascii.IsValid(text))
-            return text.ToLowerInvariant();
-        var folded = new ArrayBufferWriter<byte>(text.Length);
-        for (ReadOnlySpan<byte> rest = Encoding.Latin1.GetBytes(text); !rest.IsEmpty;)
-        {
-            if (Rune.DecodeFromUtf8(rest, out var rune, out var length) == OperationStatus.Done)
-                folded.Advance(Rune.ToLowerInvariant(rune).EncodeToUtf8(folded.GetSpan(4)));
-            else
-                folded.Write(rest[..length]);
-            rest = rest[length..];
-        }
+    public static string Fold(string text) => Casing.Lower(text);
 
-        return Encoding.Latin1.GetString(folded.WrittenSpan);
-    }
+    /// <summary>The folded words of a text in a language, including stop words.</summary>
+    public static IEnumerable<string> Enumerate(string language, string text) => Chinese.Splits(language, text)
+        ? Enumerate(text).SelectMany(static word => Ascii.IsValid(word) ? [word] : Chinese.Split(word))
+        : Enumerate(text);
 
-    /// <summary>The folded words, including stop words. A backslash makes the next byte part of a word.</summary>
+    /// <summary>The folded words between separators. A backslash makes the next byte part of a word.</summary>
     public static IEnumerable<string> Enumerate(string text)
     {
         var word = new StringBuilder();

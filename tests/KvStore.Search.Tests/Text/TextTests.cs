@@ -35,6 +35,12 @@ public sealed class TextTests
     [InlineData("german", "häuser", "haus")]
     [InlineData("french", "chevaux", "cheval")]
     [InlineData("russian", "книгами", "книг")]
+    [InlineData("russian", "актёры", "актер")]
+    [InlineData("hungarian", "képviselőből", "képviselő")]
+    [InlineData("arabic", "والكتاب", "كتاب")]
+    [InlineData("greek", "άνθρωπος", "ανθρωπ")]
+    [InlineData("hindi", "किताबें", "किताब")]
+    [InlineData("indonesian", "bukunya", "buku")]
     public void Words_are_stemmed_in_their_language(string language, string word, string stem)
     {
         Words.HasLanguage(language.ToUpperInvariant()).ShouldBeTrue();
@@ -76,12 +82,16 @@ public sealed class TextTests
     [InlineData("finnish hungarian turkish", "aeiouyäöüıáéşcdjklmnrstz")]
     [InlineData("russian", "аеиоуыяьйвлмнстш")]
     [InlineData("armenian", "աեիոըւնրցվմք")]
+    [InlineData("arabic", "الوبكفهنتيةأـ\u064E")]
+    [InlineData("greek", "αεηιουωάέγδθκμνστς")]
+    [InlineData("hindi", "कतनयएओ\u093E\u093F\u0940\u0947\u0902")]
+    [InlineData("indonesian", "aeiubdghklmnprsty")]
     public void Any_word_has_a_stem(string languages, string letters)
     {
         var (random, names) = (new Random(63), languages.Split(' '));
         for (var i = FuzzRuns.Of(20_000) * names.Length; i > 0; i--)
         {
-            var (language, word) = (names[i % names.Length], random.GetItems<char>(letters, random.Next(1, 9)));
+            var (language, word) = (names[i % names.Length], random.GetItems<char>(letters, random.Next(9)));
             if (Record.Exception(() => Stemmer.Stem(language, Bytes(new(word)))) is { } error)
                 Assert.Fail($"{language} {new string(word)}: {error}");
         }
