@@ -87,7 +87,7 @@ internal sealed class HitColumns : Columns
             if (source.NumericField is not null && value.AsNumber() is { } number)
                 value = number;
             else if (source.IsFolded && !LoadsAll && text is not null)
-                value = allowance.Keep(Words.Fold(text));
+                value = allowance.Keep(Casing.Fold(text));
             row.Values[column] = value;
         }
         foreach (var (column, read) in _parts)

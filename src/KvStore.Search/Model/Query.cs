@@ -40,7 +40,11 @@ internal abstract record Query
     public sealed record Weighted(Query Part, double Weight) : Query;
 
     /// <summary>A word in any of some text fields. If stemmed, it also matches words with the same stem.</summary>
-    public sealed record Word(IReadOnlyList<Field> Fields, Pattern Pattern, bool IsStemmed) : Query;
+    public sealed record Word(IReadOnlyList<Field> Fields, Pattern Pattern, bool IsStemmed) : Query
+    {
+        /// <summary>The language in which this word is stemmed; null for that of the index.</summary>
+        public string? Language { get; init; }
+    }
 
     /// <summary>Words in one field, with at most <paramref name="Slop"/> others between them in all.</summary>
     public sealed record Phrase(IReadOnlyList<Word> Words, int Slop, bool IsOrdered) : Query;

@@ -79,7 +79,7 @@ internal sealed class Planner(Scope scope, Corpus statistics)
         if (word.IsStemmed && pattern.Kind == PatternKind.Exact && stemmed.Length > 0)
         {
             _budget.Spend(Costs.StemSteps);
-            var stem = Stemmer.Stem(_corpus.Language, pattern.Text);
+            var stem = Stemmer.Stem(word.Language ?? _corpus.Language, pattern.Text);
             forms.Add(PlanInflections(stem, stemmed));
             if (stem != pattern.Text)
                 forms.Add(PlanPattern(new(stem), stemmed));

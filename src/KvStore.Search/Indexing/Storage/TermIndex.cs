@@ -34,6 +34,7 @@ internal sealed class TermIndex(IndexSchema schema, Field definition, Vocabulary
     private static Buffers? s_spare;
 
     private readonly IReadOnlySet<string> _stopWords = Words.StopWords(schema);
+    private readonly string _language = schema.Language;
 
     // For text, the fingerprint of the values. Then each term's id plus one, as a varint.
     private readonly Column _terms = new();
@@ -107,7 +108,7 @@ internal sealed class TermIndex(IndexSchema schema, Field definition, Vocabulary
 
     private string ToSortText(string text) => definition switch
     {
-        { IsSortable: true, IsUnnormalized: false } => Tags.Fold(definition, text),
+        { IsSortable: true, IsUnnormalized: false, IsCaseSensitive: false } => Casing.Fold(text),
         { IsSortable: false, Type: FieldType.Text } => text[..Math.Min(text.Length, MaxUnsortableBytes)],
         _ => text,
     };
@@ -130,7 +131,7 @@ internal sealed class TermIndex(IndexSchema schema, Field definition, Vocabulary
         {
             if (terms.Count > 0)
                 terms.Add(Gap);
-            foreach (var word in text.Length == 0 && definition.IndexesEmpty ? [""] : Words.Enumerate(text))
+            foreach (var word in text is "" && definition.IndexesEmpty ? [""] : Words.Enumerate(_language, text))
             {
                 if (!_stopWords.Contains(word))
                     terms.Add(vocabulary.FindOrAdd(word));
