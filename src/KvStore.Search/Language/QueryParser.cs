@@ -57,8 +57,8 @@ internal sealed partial class QueryParser
     // query = [expression] ["=>" "[" knn "]" [attributes]]
     public static ParsedQuery Parse(IndexSchema schema, string text, QueryOptions options)
     {
-        if (options.Language is { } language && language != schema.Language)
-            throw SearchException.Unsupported($"LANGUAGE {Literal.Excerpt(language)} on an index in {schema.Language}");
+        if (options.Language is { } language && !Words.HasLanguage(language))
+            throw SearchException.Unsupported($"LANGUAGE {Literal.Excerpt(language)}");
         var parser = new QueryParser(schema, text, options);
         var scanner = parser._scanner;
         var query = scanner.Peek() == QueryScanner.End ? null : parser.Expression(Rank.None, null);
@@ -155,22 +155,40 @@ internal sealed partial class QueryParser
     {
         var pattern = Count(_scanner.Pattern(isTag: false, out var quotation));
         var fields = TextFields(scope);
+        if ((quotation is null || pattern.Kind != PatternKind.Exact) && Chinese.Splits(_schema.Language, pattern.Text))
+            return ChineseWord(fields, pattern);
         if (pattern.Kind != PatternKind.Exact)
             return new Query.Word(fields, pattern, IsStemmed: false);
         if (pattern.Text == "")
             return new Query.Word(IndexingEmpty(fields), pattern, IsStemmed: false);
         if (quotation is null)
-            return IsStopWord(pattern.Text) ? null : new Query.Word(fields, pattern, !_options.IsVerbatim);
+        {
+            return IsStopWord(pattern.Text)
+                ? null
+                : new Query.Word(fields, pattern, !_options.IsVerbatim) { Language = _options.Language };
+        }
         var words = new List<Query.Word>();
-        foreach (var word in Words.Enumerate(quotation))
+        foreach (var word in Words.Enumerate(_schema.Language, quotation))
         {
             if (!IsStopWord(Count(word)))
                 words.Add(new(fields, new(word), IsStemmed: false));
         }
-        return words.Count < 2 ? words.FirstOrDefault() : new Query.Phrase(words, 0, IsOrdered: true);
+        return Phrase(words);
     }
 
-    private Query.Word Fuzzy(Field[]? scope)
+    private static Query? Phrase(List<Query.Word> words) =>
+        words.Count < 2 ? words.FirstOrDefault() : new Query.Phrase(words, 0, IsOrdered: true);
+
+    private Query? ChineseWord(Field[] fields, Pattern pattern)
+    {
+        if (pattern.Kind == PatternKind.Exact && IsStopWord(pattern.Text))
+            return null;
+        var parts = Chinese.Spread(pattern, [.. Chinese.Split(pattern.Text).Select(Count)])
+            .Where(part => part.Kind != PatternKind.Exact || !IsStopWord(part.Text));
+        return Phrase([.. parts.Select(part => new Query.Word(fields, part, IsStemmed: false))]);
+    }
+
+    private Query? Fuzzy(Field[]? scope)
     {
         var edits = 0;
         while (edits < MaxEdits && _scanner.Take("%"))
@@ -178,7 +196,10 @@ internal sealed partial class QueryParser
         var word = Count(_scanner.Value());
         for (var i = 0; i < edits; i++)
             _scanner.Expect("%");
-        return new(TextFields(scope), new(word, PatternKind.Fuzzy, edits), IsStemmed: false);
+        var (fields, pattern) = (TextFields(scope), new Pattern(word, PatternKind.Fuzzy, edits));
+        return Chinese.Splits(_schema.Language, word)
+            ? ChineseWord(fields, pattern)
+            : new Query.Word(fields, pattern, IsStemmed: false);
     }
 
     private bool IsStopWord(string word) => !_options.KeepsStopWords && Words.IsStopWord(_schema, word);
