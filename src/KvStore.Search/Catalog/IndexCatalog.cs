@@ -5,6 +5,7 @@ using KvStore.Core.Backup;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Search.Model;
+using KvStore.Search.Text;
 
 namespace KvStore.Search.Catalog;
 
@@ -105,6 +106,8 @@ internal sealed class IndexCatalog(Replica replica)
             throw new SearchException($"ERR an index's definition must not exceed {DefinitionSet.MaxIndexBytes} bytes");
         var entry = CatalogEntry.Parse(text);
         IndexAccess.Require(in context, entry.Schema ?? throw new SearchException(entry.Error!));
+        if (context.Replica.Upgrades.Active < Stemmer.SinceProtocol(entry.Schema.Language))
+            throw new SearchException("ERR this LANGUAGE is too new; upgrade all nodes, and lift protocol-limit");
     }
 
     // Some libraries send an empty argument in place of the option.
