@@ -56,7 +56,7 @@ internal static class Literal
         var center = new Location(
             reader.Number("longitude", -GeoPoint.MaxLongitude, GeoPoint.MaxLongitude),
             reader.Number("latitude", -GeoPoint.MaxLatitude, GeoPoint.MaxLatitude));
-        var radius = reader.Number("radius", 0, float.MaxValue);
+        var radius = reader.Number("radius", 0, double.PositiveInfinity);
         return (center, radius * reader.Next("unit").ToUpperInvariant() switch
         {
             "M" => 1,

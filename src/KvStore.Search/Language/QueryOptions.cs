@@ -29,6 +29,8 @@ internal sealed class QueryOptions
     /// <summary>The text fields that are searched; null for all.</summary>
     public HashSet<string>? InFields { get; private set; }
 
+    public bool Has(string parameter) => _parameters?.ContainsKey(parameter) == true;
+
     public string Parameter(string name) => _parameters?.GetValueOrDefault(name)
         ?? throw new SearchException($"No such parameter `{Literal.Excerpt(name)}`");
 

@@ -10,6 +10,7 @@ internal sealed partial class QueryParser
 {
     private static readonly string[] Comparisons = ["==", "!=", ">=", "<=", ">", "<"];
 
+    // Only for a written "". An empty parameter is often an empty field of a form, and just matches nothing.
     private static Field[] IndexingEmpty(Field[] fields) => fields.Any(field => field.IndexesEmpty)
         ? fields
         : throw new SearchException("Use `INDEXEMPTY` in field creation to search for an empty string");
@@ -73,9 +74,13 @@ internal sealed partial class QueryParser
         _scanner.Expect("{");
         do
         {
-            var pattern = Count(_scanner.Pattern(isTag: true, out _));
-            if (field is not null)
-                tags.Add(new Query.Tag(pattern == new Pattern("") ? IndexingEmpty(scope)[0] : field, pattern));
+            var pattern = Count(_scanner.Pattern(isTag: true, out var quotation, out var verbatim));
+            if (field is null)
+                continue;
+            tags.Add(new Query.Tag(quotation == "" ? IndexingEmpty(scope)[0] : field, pattern));
+            // Some applications escape their parameters, and others pass a tag with backslashes as it is.
+            if (verbatim != pattern.Text)
+                tags.Add(new Query.Tag(field, pattern with { Text = verbatim }));
         }
         while (_scanner.Take("|"));
         _scanner.Expect("}");

@@ -153,14 +153,14 @@ internal sealed partial class QueryParser
 
     private Query? Term(Field[]? scope)
     {
-        var pattern = Count(_scanner.Pattern(isTag: false, out var quotation));
+        var pattern = Count(_scanner.Pattern(isTag: false, out var quotation, out _));
         var fields = TextFields(scope);
         if ((quotation is null || pattern.Kind != PatternKind.Exact) && Chinese.Splits(_schema.Language, pattern.Text))
             return ChineseWord(fields, pattern);
         if (pattern.Kind != PatternKind.Exact)
             return new Query.Word(fields, pattern, IsStemmed: false);
         if (pattern.Text == "")
-            return new Query.Word(IndexingEmpty(fields), pattern, IsStemmed: false);
+            return new Query.Word(quotation is null || scope is null ? fields : IndexingEmpty(fields), pattern, false);
         if (quotation is null)
         {
             return IsStopWord(pattern.Text)
@@ -193,7 +193,7 @@ internal sealed partial class QueryParser
         var edits = 0;
         while (edits < MaxEdits && _scanner.Take("%"))
             edits++;
-        var word = Count(_scanner.Value());
+        var word = Count(_scanner.FuzzyWord());
         for (var i = 0; i < edits; i++)
             _scanner.Expect("%");
         var (fields, pattern) = (TextFields(scope), new Pattern(word, PatternKind.Fuzzy, edits));

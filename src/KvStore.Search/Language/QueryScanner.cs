@@ -99,6 +99,7 @@ internal sealed class QueryScanner(string text, QueryOptions options)
     {
         var sign = Take("-") ? "-" : "";
         Take("+");
+        SkipSpaces();
         if (At(Position) == '$')
         {
             var value = Parameter();
@@ -107,9 +108,15 @@ internal sealed class QueryScanner(string text, QueryOptions options)
         return sign + Unescape(Cut(NameEnd(punctuation: ".+-"), "a value"));
     }
 
+    /// <summary>The word between percent signs.</summary>
+    public string FuzzyWord() => IsAt('$') ? Unescape(Parameter()) : Value();
+
     // pattern = "w" quoted | ["*"] (quoted | "$" name | word | tag) ["*"]
-    /// <summary>Reads a word or tag. If it is just a quotation, that is also given with its escapes.</summary>
-    public Pattern Pattern(bool isTag, out string? quotation)
+    /// <summary>Reads a word or tag.</summary>
+    /// <param name="isTag">A tag may contain spaces and most punctuation.</param>
+    /// <param name="quotation">Its text with the escapes, if it is just a quotation.</param>
+    /// <param name="verbatim">Its text with the backslashes of its parameters.</param>
+    public Pattern Pattern(bool isTag, out string? quotation, out string verbatim)
     {
         quotation = null;
         SkipSpaces();
@@ -117,13 +124,15 @@ internal sealed class QueryScanner(string text, QueryOptions options)
         {
             Position++;
             var wildcard = Quoted();
-            return new(wildcard is ['$', .. var name] ? Substitute(name) : wildcard, PatternKind.Wildcard);
+            verbatim = wildcard is ['$', .. var name] ? Substitute(name) : wildcard;
+            return new(verbatim, verbatim == "" ? PatternKind.Exact : PatternKind.Wildcard);
         }
         var isSuffix = Take("*");
         var quoted = IsQuote(Position) ? Quoted() : null;
-        var value = quoted is null && At(Position) == '$'
-            ? Parameter()
-            : Unescape(quoted ?? (isTag ? Cut(TagEnd(), "a tag") : Cut(WordEnd(), "a word")));
+        var value = quoted is not null ? verbatim = Unescape(quoted)
+            : isTag ? Tag(out verbatim)
+            : At(Position) == '$' ? Unescape(verbatim = Parameter())
+            : verbatim = Unescape(Cut(WordEnd(), "a word"));
         if (At(Position) == '*' && Take("*"))
             return new(value, isSuffix ? PatternKind.Infix : PatternKind.Prefix);
         quotation = isSuffix ? null : quoted;
@@ -201,6 +210,41 @@ internal sealed class QueryScanner(string text, QueryOptions options)
         while (char.IsAsciiDigit(At(end)) || (end > start && At(end) == '.' && char.IsAsciiDigit(At(end + 1))))
             end++;
         return end > start ? Math.Max(end, NameEnd()) : NameEnd();
+    }
+
+    // tag = (text | "$" name) {" " (text | "$" name)}
+    private string Tag(out string verbatim)
+    {
+        var (start, end) = (Position, TagEnd());
+        if (!text.AsSpan(start..end).Contains('$'))
+            return verbatim = Unescape(Cut(end, "a tag"));
+        var (unescaped, kept) = (new StringBuilder(), new StringBuilder());
+        for (var isWordStart = true; Position < end;)
+        {
+            if (isWordStart && At(Position) == '$' && (Position == start || IsAtParameterInTag(end)))
+            {
+                var value = Parameter();
+                unescaped.Append(Unescape(value));
+                kept.Append(value);
+                if (At(Position) != ' ')
+                    break;
+                continue;
+            }
+            (isWordStart, Position) = (At(Position) == ' ', After(Position));
+            unescaped.Append(text[Position - 1]);
+            kept.Append(text[Position - 1]);
+        }
+        verbatim = kept.ToString();
+        return unescaped.ToString();
+    }
+
+    // "under $5" is a plain tag, unless a parameter has that name.
+    private bool IsAtParameterInTag(int tagEnd)
+    {
+        var end = Position + 1;
+        while (IsInWord(end))
+            end = After(end);
+        return options.Dialect > 1 && (end == tagEnd || At(end) == ' ') && options.Has(text[(Position + 1)..end]);
     }
 
     private int TagEnd()
