@@ -13,6 +13,7 @@ internal sealed class SearchRequest : IRequest
     private readonly QueryOptions _options = new();
     private readonly List<Query> _filters = [];
     private readonly SearchReply _reply = new();
+    private readonly ReturnedValues _values;
     private string[]? _returned;
     private (string Name, bool IsDescending)? _sort;
     private (int Offset, int Count) _page = (0, 10);
@@ -30,6 +31,8 @@ internal sealed class SearchRequest : IRequest
         var order = OrderOf(query);
         _reply.HasContent &= _returned is not [];
         _reply.IsSortedByDistance = order.Kind == OrderKind.Distance;
+        _values = new(schema, _reply.HasContent ? _returned : [], query, order.Field);
+        _reply.DistanceName = _values.DistanceName;
         Selection = new(_filters.Count == 0 ? query.Query : new Query.And([query.Query, .. _filters]))
         {
             Nearest = query.Nearest,
@@ -39,7 +42,7 @@ internal sealed class SearchRequest : IRequest
             Offset = _page.Offset,
             Limit = _page.Offset + _page.Count,
             NeedsScores = _page.Count > 0 && (_reply.HasScores || order.Kind == OrderKind.Score),
-            Load = _reply.HasContent ? ChooseValues(query.DistanceName) : Load.Nothing,
+            Load = _values.Load with { AllMatches = _options.Dialect >= 3 },
         };
     }
 
@@ -49,7 +52,11 @@ internal sealed class SearchRequest : IRequest
 
     public static IRequest Parse(IndexSchema schema, string[] args) => new SearchRequest(schema, new(args, 2));
 
-    public Action<ReplyWriter> Answer(Hits hits, Budget budget) => writer => _reply.Write(writer, hits);
+    public Action<ReplyWriter> Answer(Hits hits, Budget budget)
+    {
+        var items = _values.Present(hits.Items, budget);
+        return writer => _reply.Write(writer, hits with { Items = items });
+    }
 
     private void ReadOption(ArgumentReader reader)
     {
@@ -111,28 +118,5 @@ internal sealed class SearchRequest : IRequest
             { Type: FieldType.Vector } => throw SearchException.Unsupported("SORTBY a VECTOR field"),
             var field => new(OrderKind.Field, isDescending, field),
         };
-    }
-
-    // RETURN count {(field | path | distance) [AS name]}
-    private Load ChooseValues(string? distanceName)
-    {
-        _reply.DistanceName = _returned is null ? distanceName : null;
-        var values = new List<(string Path, string Name)>();
-        var names = new HashSet<string>(StringComparer.Ordinal);
-        var reader = new ArgumentReader(_returned ?? []);
-        while (!reader.IsAtEnd)
-        {
-            var source = reader.Next("RETURN");
-            var name = reader.Take("AS") ? reader.Next("RETURN") : source;
-            if (!names.Add(name))
-                continue;
-            if (source == distanceName)
-                _reply.DistanceName = name;
-            else if (_schema.Find(source) is { } field)
-                values.Add((field.Path, name));
-            else if (!_schema.IsJson || source.StartsWith('$'))
-                values.Add((source, name));
-        }
-        return new(IsWhole: _returned is null, values, AllMatches: _options.Dialect >= 3);
     }
 }
