@@ -15,7 +15,8 @@ internal sealed class ValueLoader
 
     private readonly StoredKey _stored;
     private readonly List<(ValuePath Path, string Name)> _wanted = [];
-    private readonly List<(string, string?)> _values = [];
+    private readonly (DistanceReader Reader, string Name)[] _distances;
+    private readonly List<(string Name, string? Value)> _values = [];
     private readonly bool _isWholeHash;
     private readonly bool _allMatches;
 
@@ -24,6 +25,7 @@ internal sealed class ValueLoader
         if (load.Values.Sum(static value => (long)value.Path.Length) > MaxPathBytes)
             throw new SearchException($"ERR the paths of RETURN or LOAD may have at most {MaxPathBytes} bytes in all");
         _stored = new(schema.IsJson, maxBytes);
+        _distances = [.. load.Distances.Select(d => (new DistanceReader(schema, d.Range, _stored), d.Name))];
         (_isWholeHash, _allMatches) = (load.IsWhole && !schema.IsJson, load.AllMatches);
         if (load.IsWhole && schema.IsJson)
             _wanted.Add((new(schema, "$"), "$"));
@@ -53,6 +55,8 @@ internal sealed class ValueLoader
                 if (_stored.TryRender(path, _allMatches, out var value))
                     _values.Add((name, value));
             }
+            for (var i = _distances.Length - 1; i >= 0; i--)
+                Prepend(_distances[i].Name, _distances[i].Reader.Read());
             return [.. _values];
         }
         catch (JsonRefusedException refusal)
@@ -65,5 +69,13 @@ internal sealed class ValueLoader
             _values.Clear();
             _stored.Close();
         }
+    }
+
+    // A distance hides a hash field of its name.
+    private void Prepend(string name, string? distance)
+    {
+        _values.RemoveAll(value => value.Name == name);
+        if (distance is not null)
+            _values.Insert(0, (name, distance));
     }
 }

@@ -6,6 +6,9 @@ namespace KvStore.Search.Language;
 /// <content>KNN and VECTOR_RANGE.</content>
 internal sealed partial class QueryParser
 {
+    /// <summary>Each named distance may read a vector of every hit.</summary>
+    private const int MaxDistances = 16;
+
     // knn = "KNN" count "@" name parameter {name value}
     private Nearest Knn()
     {
@@ -67,10 +70,20 @@ internal sealed partial class QueryParser
             : throw new SearchException("ERR the query vector has a NaN or infinity");
     }
 
+    private Query.VectorRange NameDistance(Query.VectorRange range, string name)
+    {
+        if (name == _distanceName)
+            return range with { YieldsDistance = true };
+        _loadedDistances.Add((range, CheckDistanceName(name)));
+        return range;
+    }
+
     private string CheckDistanceName(string name)
     {
-        if (_distanceName is not null)
-            throw SearchException.Unsupported("YIELD_DISTANCE_AS for a second distance in one query");
+        if (_loadedDistances.Count == MaxDistances)
+            throw new SearchException($"ERR the query names more than {MaxDistances} distances");
+        if (_loadedDistances.Exists(distance => distance.Name == name))
+            throw new SearchException($"Property `{Literal.Excerpt(name)}` specified more than once");
         return _schema.Find(name) is null
             ? name
             : throw new SearchException($"Property `{Literal.Excerpt(name)}` already exists in schema");

@@ -4,7 +4,11 @@ using KvStore.Search.Text;
 namespace KvStore.Search.Language;
 
 /// <summary>A query, its KNN clause, and the name under which it yields <see cref="Hit.Distance"/>.</summary>
-internal sealed record ParsedQuery(Query Query, Nearest? Nearest, string? DistanceName);
+internal sealed record ParsedQuery(Query Query, Nearest? Nearest, string? DistanceName)
+{
+    /// <summary>The other named distances, for <see cref="Load.Distances"/>.</summary>
+    public List<(Query.VectorRange Range, string Name)> LoadedDistances { get; init; } = [];
+}
 
 /// <summary>
 /// Parses RediSearch's query language by precedence climbing. A clause that has only stop words is null, and is left
@@ -26,6 +30,7 @@ internal sealed partial class QueryParser
     private readonly IndexSchema _schema;
     private readonly QueryOptions _options;
     private readonly QueryScanner _scanner;
+    private readonly List<(Query.VectorRange Range, string Name)> _loadedDistances = [];
     private (Field[]? Scope, Field[]? Fields) _lastText;
     private string? _distanceName;
     private int _depth;
@@ -54,18 +59,17 @@ internal sealed partial class QueryParser
 
     private bool IsDialect1 => _options.Dialect == 1;
 
-    // query = [expression] ["=>" "[" knn "]" [attributes]]
-    public static ParsedQuery Parse(IndexSchema schema, string text, QueryOptions options)
+    /// <summary>The index yields one distance: that of KNN, or else the one sorted by, or else the first.</summary>
+    public static ParsedQuery Parse(IndexSchema schema, string text, QueryOptions options, string? sortedBy = null)
     {
         if (options.Language is { } language && !Words.HasLanguage(language))
             throw SearchException.Unsupported($"LANGUAGE {Literal.Excerpt(language)}");
-        var parser = new QueryParser(schema, text, options);
-        var scanner = parser._scanner;
-        var query = scanner.Peek() == QueryScanner.End ? null : parser.Expression(Rank.None, null);
-        var nearest = scanner.Take("=>", "[") ? parser.Knn() : null;
-        if (scanner.Peek() != QueryScanner.End)
-            throw scanner.Error("expected the end of the query");
-        return new(Proximity.Apply(query ?? Nothing, options.Slop, options.IsOrdered), nearest, parser._distanceName);
+        var query = new QueryParser(schema, text, options).Whole();
+        if (query is not { Nearest: null, LoadedDistances: [var first, ..] distances })
+            return query;
+        // Only the end of a query shows that it has no KNN, so a second pass marks the range.
+        var yielded = distances.Exists(distance => distance.Name == sortedBy) ? sortedBy : first.Name;
+        return new QueryParser(schema, text, options) { _distanceName = yielded }.Whole();
     }
 
     private static void Add(List<Query> parts, Query? part, bool isUnion)
@@ -78,6 +82,17 @@ internal sealed partial class QueryParser
 
     private static Query? Combine(List<Query> parts, bool isUnion) =>
         parts.Count < 2 ? parts.FirstOrDefault() : isUnion ? new Query.Or(parts) : new Query.And(parts);
+
+    // query = [expression] ["=>" "[" knn "]" [attributes]]
+    private ParsedQuery Whole()
+    {
+        var query = _scanner.Peek() == QueryScanner.End ? null : Expression(Rank.None, null);
+        var nearest = _scanner.Take("=>", "[") ? Knn() : null;
+        if (_scanner.Peek() != QueryScanner.End)
+            throw _scanner.Error("expected the end of the query");
+        query = Proximity.Apply(query ?? Nothing, _options.Slop, _options.IsOrdered);
+        return new(query, nearest, _distanceName) { LoadedDistances = _loadedDistances };
+    }
 
     private Rank NextRank() => _scanner.Peek() switch
     {
@@ -233,7 +248,7 @@ internal sealed partial class QueryParser
             else if (name == "EPSILON" && query is Query.VectorRange range)
                 query = range with { Epsilon = Literal.Number(value, name, 0, float.MaxValue) };
             else if (name == "YIELD_DISTANCE_AS" && query is Query.VectorRange yielding)
-                (query, _distanceName) = (yielding with { YieldsDistance = true }, CheckDistanceName(value));
+                query = NameDistance(yielding, value);
             else if (name != "PHONETIC" || IsTrue(name, value))
                 throw SearchException.Unsupported($"attribute {Literal.Excerpt(name)} on this clause");
         }

@@ -19,7 +19,8 @@ internal sealed class ReturnedValues
     public ReturnedValues(IndexSchema schema, string[]? returned, ParsedQuery query, Field? sortedBy)
     {
         _schema = schema;
-        Load = new(IsWhole: returned is null, _paths);
+        var distances = returned is null ? query.LoadedDistances : [];
+        Load = new(IsWhole: returned is null, _paths) { Distances = distances };
         if (returned is null)
         {
             (DistanceName, _leading) = (query.DistanceName, sortedBy);
@@ -36,6 +37,8 @@ internal sealed class ReturnedValues
             _hasHashNumbers |= !schema.IsJson && field?.Type == FieldType.Numeric;
             if (source == query.DistanceName)
                 DistanceName = name;
+            else if (query.LoadedDistances.Find(distance => distance.Name == source).Range is { } range)
+                distances.Add((range, name));
             else if (field is not null || !schema.IsJson || source.StartsWith('$'))
                 _paths.Add((field?.Path ?? source, name));
         }

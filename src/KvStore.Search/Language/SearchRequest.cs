@@ -14,6 +14,7 @@ internal sealed class SearchRequest : IRequest
     private readonly List<Query> _filters = [];
     private readonly SearchReply _reply = new();
     private readonly ReturnedValues _values;
+    private readonly DistanceSort? _distanceSort;
     private string[]? _returned;
     private (string Name, bool IsDescending)? _sort;
     private (int Offset, int Count) _page = (0, 10);
@@ -27,8 +28,11 @@ internal sealed class SearchRequest : IRequest
         if ((long)_page.Offset + _page.Count > MaxResults)
             throw new SearchException($"ERR LIMIT exceeds maximum of {MaxResults}");
 
-        var query = QueryParser.Parse(schema, text, _options);
-        var order = OrderOf(query);
+        var sortedBy = _sort?.Name.TrimStart('@');
+        var query = QueryParser.Parse(schema, text, _options, sortedBy);
+        if (query.LoadedDistances.Find(distance => distance.Name == sortedBy).Range is { } range)
+            _distanceSort = new(range, _sort!.Value.IsDescending, _page.Offset, _page.Count);
+        var order = _distanceSort is null ? OrderOf(query) : Order.ByKey;
         _reply.HasContent &= _returned is not [];
         _reply.IsSortedByDistance = order.Kind == OrderKind.Distance;
         _values = new(schema, _reply.HasContent ? _returned : [], query, order.Field);
@@ -44,6 +48,7 @@ internal sealed class SearchRequest : IRequest
             NeedsScores = _page.Count > 0 && (_reply.HasScores || order.Kind == OrderKind.Score),
             Load = _values.Load with { AllMatches = _options.Dialect >= 3 },
         };
+        Selection = _distanceSort?.Widen(Selection) ?? Selection;
     }
 
     public Selection Selection { get; }
@@ -54,7 +59,7 @@ internal sealed class SearchRequest : IRequest
 
     public Action<ReplyWriter> Answer(Hits hits, Budget budget)
     {
-        var items = _values.Present(hits.Items, budget);
+        var items = _values.Present(_distanceSort?.Page(hits.Items, budget) ?? hits.Items, budget);
         return writer => _reply.Write(writer, hits with { Items = items });
     }
 

@@ -40,5 +40,8 @@ internal sealed record Load(bool IsWhole, IReadOnlyList<(string Path, string Nam
 {
     public static Load Nothing { get; } = new(false, []);
 
-    public bool IsEmpty => !IsWhole && Values.Count == 0;
+    /// <summary>The distances other than <see cref="Hit.Distance"/>. One beyond its radius is left out.</summary>
+    public IReadOnlyList<(Query.VectorRange Range, string Name)> Distances { get; init; } = [];
+
+    public bool IsEmpty => !IsWhole && Values.Count == 0 && Distances.Count == 0;
 }

@@ -107,7 +107,7 @@ public sealed class QueryParserTests
     [InlineData("*=>[KNN 1000001 @v $blob]", "from 0 to 1000000")]
     [InlineData("*=>[KNN 1 @v $blob AS n]", "already exists")]
     [InlineData("*=>[KNN 1 @v $blob SEARCH_WINDOW_SIZE 1]", "SEARCH_WINDOW_SIZE")]
-    [InlineData("(@v:[VECTOR_RANGE 1 $blob]=>{$yield_distance_as: d})=>[KNN 1 @v $blob]", "second distance")]
+    [InlineData("(@v:[VECTOR_RANGE 1 $blob]=>{$yield_distance_as: d})=>[KNN 1 @v $blob AS d]", "more than once")]
     public void A_bad_query_is_refused_with_its_reason(string query, string reason) =>
         Refusal(() => Parse(query)).ShouldContain(reason);
 
