@@ -49,9 +49,14 @@ internal sealed class ReturnedValues
     /// <summary>The name of <see cref="Hit.Distance"/>; null if it is not returned.</summary>
     public string? DistanceName { get; }
 
-    /// <summary>The field of the schema that is returned under a name, if any.</summary>
-    public Field? FieldOf(string name) =>
-        _fields.GetValueOrDefault(name) ?? _schema.Fields.FirstOrDefault(field => field.Path == name);
+    /// <summary>The text field that is returned under a name, if any.</summary>
+    public Field? TextFieldOf(string name)
+    {
+        var path = Load.IsWhole ? name : _paths.Find(value => value.Name == name).Path;
+        return _fields.GetValueOrDefault(name) is { } named
+            ? named.Type == FieldType.Text ? named : null
+            : _schema.Fields.FirstOrDefault(field => field.Type == FieldType.Text && field.Path == path);
+    }
 
     /// <summary>The hits with their values as the reply has them.</summary>
     public List<Hit> Present(List<Hit> hits, Budget budget) => _leading is null && !_hasHashNumbers

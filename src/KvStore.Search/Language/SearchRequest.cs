@@ -1,4 +1,5 @@
 using KvStore.Protocol.Resp;
+using KvStore.Search.Language.Excerpts;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Language;
@@ -15,6 +16,8 @@ internal sealed class SearchRequest : IRequest
     private readonly SearchReply _reply = new();
     private readonly ReturnedValues _values;
     private readonly DistanceSort? _distanceSort;
+    private readonly Highlighter? _highlighter;
+    private ExcerptOptions? _excerpts;
     private string[]? _returned;
     private (string Name, bool IsDescending)? _sort;
     private (int Offset, int Count) _page = (0, 10);
@@ -49,6 +52,7 @@ internal sealed class SearchRequest : IRequest
             Load = _values.Load with { AllMatches = _options.Dialect >= 3 },
         };
         Selection = _distanceSort?.Widen(Selection) ?? Selection;
+        _highlighter = _excerpts is null ? null : new(schema, _excerpts, _values, Selection);
     }
 
     public Selection Selection { get; }
@@ -60,6 +64,7 @@ internal sealed class SearchRequest : IRequest
     public Action<ReplyWriter> Answer(Hits hits, Budget budget)
     {
         var items = _values.Present(_distanceSort?.Page(hits.Items, budget) ?? hits.Items, budget);
+        items = _highlighter?.Apply(items, budget) ?? items;
         return writer => _reply.Write(writer, hits with { Items = items });
     }
 
@@ -71,6 +76,10 @@ internal sealed class SearchRequest : IRequest
             _returned = reader.List("RETURN");
         else if (reader.Take("SORTBY"))
             ReadSort(reader);
+        else if (reader.Take("HIGHLIGHT"))
+            (_excerpts ??= new()).ReadHighlight(reader);
+        else if (reader.Take("SUMMARIZE"))
+            (_excerpts ??= new()).ReadSummary(reader);
         else if (reader.Take("NOCONTENT"))
             _reply.HasContent = false;
         else if (reader.Take("WITHSCORES"))
@@ -99,7 +108,7 @@ internal sealed class SearchRequest : IRequest
                 : throw Literal.Bad("FILTER", "expected two numbers");
         }
         if (!reader.Take("GEOFILTER"))
-            throw reader.Unexpected("HIGHLIGHT", "SUMMARIZE", "WITHPAYLOADS", "PAYLOAD", "EXPANDER", "EXPLAINSCORE");
+            throw reader.Unexpected("WITHPAYLOADS", "PAYLOAD", "EXPANDER", "EXPLAINSCORE");
         var place = FieldOf("GEOFILTER", FieldType.Geo);
         var (center, radius) = Literal.Circle(reader);
         return new Query.Circle(place, center, radius);

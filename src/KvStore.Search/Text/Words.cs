@@ -17,7 +17,7 @@ internal static class Words
     private static readonly ConditionalWeakTable<IReadOnlyList<string>, HashSet<string>> StopWordSets = [];
 
     /// <summary>True for all of ASCII except letters, digits, the underscore and the backslash.</summary>
-    private static bool IsSeparator(char c) =>
+    public static bool IsSeparator(char c) =>
         char.IsAscii(c) && !char.IsAsciiLetterOrDigit(c) && c is not ('_' or '\\');
 
     /// <summary>Converts to lower case. Bytes that are not UTF-8 are kept.</summary>

@@ -59,8 +59,8 @@ public sealed class SearchRequestTests
     }
 
     [Theory]
-    [InlineData("highlight", "ERR HIGHLIGHT is not supported")]
     [InlineData("SCORER HAMMING", "ERR SCORER HAMMING is not supported")]
+    [InlineData("withpayloads", "ERR WITHPAYLOADS is not supported")]
     [InlineData("LANGUAGE klingon", "ERR LANGUAGE klingon")]
     [InlineData("WHAT", "Unknown argument `WHAT`")]
     [InlineData("LIMIT 2147483647 1", "ERR LIMIT exceeds maximum of 1000000")]
