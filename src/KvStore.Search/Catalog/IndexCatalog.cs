@@ -4,8 +4,8 @@ using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Search.Language;
 using KvStore.Search.Model;
-using KvStore.Search.Text;
 
 namespace KvStore.Search.Catalog;
 
@@ -106,8 +106,8 @@ internal sealed class IndexCatalog(Replica replica)
             throw new SearchException($"ERR an index's definition must not exceed {DefinitionSet.MaxIndexBytes} bytes");
         var entry = CatalogEntry.Parse(text);
         IndexAccess.Require(in context, entry.Schema ?? throw new SearchException(entry.Error!));
-        if (context.Replica.Upgrades.Active < Stemmer.SinceProtocol(entry.Schema.Language))
-            throw new SearchException("ERR this LANGUAGE is too new; upgrade all nodes, and lift protocol-limit");
+        if (context.Replica.Upgrades.Active < SchemaParser.SinceProtocol(entry.Schema))
+            throw new SearchException("ERR an option is too new; upgrade all nodes, and lift protocol-limit");
     }
 
     // Some libraries send an empty argument in place of the option.

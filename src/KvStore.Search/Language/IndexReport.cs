@@ -22,7 +22,7 @@ internal static class IndexReport
     public static void Write(ReplyWriter reply, IndexSchema schema, IndexFigures figures) => WriteValue(reply, new Pairs
     {
         ("index_name", schema.Name),
-        ("index_options", Array.Empty<string>()),
+        ("index_options", Options(schema.Hints)),
         ("index_definition", Definition(schema)),
         ("attributes", schema.Fields.Select(field => Attribute(field, reply.Format)).ToArray()),
         ("num_docs", figures.Documents),
@@ -57,6 +57,9 @@ internal static class IndexReport
         ("unlinked_vectors", figures.Unlinked),
     });
 
+    private static string[] Options(IndexHints hints) =>
+        [.. Enum.GetValues<IndexHints>().Where(hint => (hints & hint) != IndexHints.None).Select(Keywords.Of)];
+
     // Redis.OM takes an index for outdated if it reports a language that the model does not name.
     private static Pairs Definition(IndexSchema schema) =>
     [
@@ -85,8 +88,8 @@ internal static class IndexReport
         (string Name, bool IsSet)[] all =
         [
             ("CASESENSITIVE", field.IsCaseSensitive), ("SORTABLE", field.IsSortable), ("UNF", field.IsUnnormalized),
-            ("NOSTEM", !field.IsStemmed), ("NOINDEX", !field.IsIndexed), ("INDEXEMPTY", field.IndexesEmpty),
-            ("INDEXMISSING", field.IndexesMissing),
+            ("NOSTEM", !field.IsStemmed), ("NOINDEX", !field.IsIndexed), ("WITHSUFFIXTRIE", field.HasSuffixHint),
+            ("INDEXEMPTY", field.IndexesEmpty), ("INDEXMISSING", field.IndexesMissing),
         ];
         string[] flags = [.. all.Where(flag => flag.IsSet).Select(flag => flag.Name)];
         if (format != ReplyFormat.Resp3)

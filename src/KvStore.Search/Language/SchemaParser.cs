@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Search.Model;
 using KvStore.Search.Text;
 
@@ -20,6 +21,12 @@ internal static class SchemaParser
     private const int MaxDimensions = 32_768;
     private const int MaxM = 512;
     private const int MaxEfConstruction = 4096;
+
+    /// <summary>The first protocol version whose nodes can all read a definition.</summary>
+    public static byte SinceProtocol(IndexSchema schema) =>
+        (schema.Hints & (IndexHints.NoFreqs | IndexHints.NoFields | IndexHints.NoOffsets)) != IndexHints.None
+            ? ProtocolVersion.PeerHealth
+            : Stemmer.SinceProtocol(schema.Language);
 
     // FT.CREATE name {option} SCHEMA field {field}
     public static IndexSchema Create(string[] args)
@@ -66,12 +73,9 @@ internal static class SchemaParser
                 : throw SearchException.Unsupported($"LANGUAGE {Literal.Excerpt(language)}");
         }
 
-        // Both are true of every index: any field may be text, and nothing is stored for highlighting.
-        if (reader.Take("MAXTEXTFIELDS") || reader.Take("NOHL"))
-            return schema;
-        throw reader.Unexpected(
-            "SKIPINITIALSCAN", "TEMPORARY", "NOOFFSETS", "NOFIELDS", "NOFREQS", "LANGUAGE_FIELD", "PAYLOAD_FIELD",
-            "INDEXALL", "ASYNC");
+        if (Keywords.Find<IndexHints>(reader.Peek()) is not (null or IndexHints.None))
+            return schema with { Hints = schema.Hints | Keywords.Read<IndexHints>(reader, "FT.CREATE") };
+        throw reader.Unexpected("SKIPINITIALSCAN", "TEMPORARY", "LANGUAGE_FIELD", "PAYLOAD_FIELD", "INDEXALL", "ASYNC");
     }
 
     // field = path [AS name] type {option}
@@ -111,7 +115,7 @@ internal static class SchemaParser
         FieldType.Text when reader.Take("NOSTEM") => field with { IsStemmed = false },
         FieldType.Tag when reader.Take("CASESENSITIVE") => field with { IsCaseSensitive = true },
         FieldType.Text or FieldType.Tag when reader.Take("INDEXEMPTY") => field with { IndexesEmpty = true },
-        FieldType.Text or FieldType.Tag when reader.Take("WITHSUFFIXTRIE") => field, // Only a hint for speed.
+        FieldType.Text or FieldType.Tag when reader.Take("WITHSUFFIXTRIE") => field with { HasSuffixHint = true },
         _ => null,
     };
 

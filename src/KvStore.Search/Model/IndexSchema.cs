@@ -14,6 +14,8 @@ internal sealed record IndexSchema(string Name, IReadOnlyList<Field> Fields)
     /// <summary>An expression that a document must satisfy to be indexed.</summary>
     public string? Filter { get; init; }
 
+    public IndexHints Hints { get; init; }
+
     /// <summary>The stemmer's language, in lower case.</summary>
     public string Language { get; init; } = "english";
 
@@ -37,6 +39,18 @@ internal sealed record IndexSchema(string Name, IReadOnlyList<Field> Fields)
 
     private static bool AreEqual(IReadOnlyList<string>? a, IReadOnlyList<string>? b) =>
         a is null ? b is null : b is not null && a.SequenceEqual(b, StringComparer.Ordinal);
+}
+
+/// <summary>The options for the layout of RediSearch's postings. They are only reported, in this order.</summary>
+[Flags]
+internal enum IndexHints
+{
+    None = 0,
+    NoFreqs = 1,
+    NoFields = 2,
+    NoOffsets = 4,
+    MaxTextFields = 8,
+    NoHl = 16,
 }
 
 internal enum FieldType
@@ -66,6 +80,9 @@ internal sealed record Field(int Ordinal, string Path, string Name, FieldType Ty
     public bool IndexesEmpty { get; init; }
 
     public bool IndexesMissing { get; init; }
+
+    /// <summary>WITHSUFFIXTRIE, which is only reported.</summary>
+    public bool HasSuffixHint { get; init; }
 
     public bool IsStemmed { get; init; } = true;
 

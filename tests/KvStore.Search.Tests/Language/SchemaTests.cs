@@ -11,6 +11,8 @@ public sealed class SchemaTests
     [InlineData(
         "on json PREFIX 2 a b FILTER @n>1 SCORE .5 SCHEMA $.t TAG",
         "JSON +prefixes *2 a b +filter @n>1 +default_score 0.5")]
+    [InlineData("NOOFFSETS nofreqs NOFIELDS NOFREQS SCHEMA t TEXT", "+index_options *3 NOFREQS NOFIELDS NOOFFSETS")]
+    [InlineData("SCHEMA t TAG WITHSUFFIXTRIE SORTABLE", "SORTABLE WITHSUFFIXTRIE")]
     [InlineData("STOPWORDS 0 SCHEMA t TAG", "+cursor_stats *0 +stopwords_list *0")]
     [InlineData(
         "SCHEMA t TEXT NOSTEM WEIGHT 0.1 SORTABLE",

@@ -65,13 +65,14 @@ public sealed class LanguageTests : SingleNodeSpec
     }
 
     [Fact]
-    public void A_language_that_an_older_node_cannot_read_is_refused()
+    public void A_language_or_option_that_an_older_node_cannot_read_is_refused()
     {
         using var old = new SearchCluster(
             TestGroups.OfDefaultGroup(settings: new() { ProtocolLimit = ProtocolVersion.LastingFaults }, "n1"));
         var client = old.Connect("n1");
         old.Ask(client, "FT.CREATE j LANGUAGE greek SCHEMA w TEXT").ShouldContain("upgrade all nodes");
-        old.Ask(client, "FT.CREATE j LANGUAGE german SCHEMA w TEXT").ShouldBe("OK");
+        old.Ask(client, "FT.CREATE j NOOFFSETS SCHEMA w TEXT").ShouldContain("upgrade all nodes");
+        old.Ask(client, "FT.CREATE j NOHL LANGUAGE german SCHEMA w TEXT").ShouldBe("OK");
     }
 
     private void Index(string definition, params string[] texts)
