@@ -109,7 +109,7 @@ internal sealed class QueryScanner(string text, QueryOptions options)
     }
 
     /// <summary>The word between percent signs.</summary>
-    public string FuzzyWord() => IsAt('$') ? Unescape(Parameter()) : Value();
+    public string FuzzyWord() => IsAt('$') ? Unescape(Parameter()) : IsQuote(Position) ? Unescape(Quoted()) : Value();
 
     // pattern = "w" quoted | ["*"] (quoted | "$" name | word | tag) ["*"]
     /// <summary>Reads a word or tag.</summary>

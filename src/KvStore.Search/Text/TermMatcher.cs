@@ -29,7 +29,8 @@ internal sealed class TermMatcher(Pattern pattern, Budget budget)
         return pattern.Kind switch
         {
             PatternKind.Exact => term == pattern.Text,
-            _ when term.Length == 0 => false,
+            PatternKind.Wildcard when term.Length == 0 => !pattern.Text.AsSpan().ContainsAnyExcept('*'),
+            not PatternKind.Fuzzy when term.Length == 0 => false,
             PatternKind.Prefix => term.StartsWith(pattern.Text, StringComparison.Ordinal),
             PatternKind.Suffix => term.EndsWith(pattern.Text, StringComparison.Ordinal),
             PatternKind.Infix => term.Contains(pattern.Text, StringComparison.Ordinal),

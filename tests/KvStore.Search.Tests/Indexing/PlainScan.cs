@@ -83,7 +83,7 @@ internal static class PlainScan
         return pattern.Kind switch
         {
             PatternKind.Exact => term == text,
-            _ when term.Length == 0 => false,
+            PatternKind.Prefix or PatternKind.Suffix or PatternKind.Infix when term.Length == 0 => false,
             PatternKind.Prefix => Globs($"{text}*", term),
             PatternKind.Suffix => Globs($"*{text}", term),
             PatternKind.Infix => Globs($"*{text}*", term),

@@ -35,6 +35,9 @@ public sealed class ExcerptTests : SingleNodeSpec
             .ShouldBe(expected);
 
     [Fact]
+    public void An_indexed_empty_text_is_a_match() => Excerpt("", "@t:''", "HIGHLIGHT").ShouldBe("<b></b>");
+
+    [Fact]
     public void A_word_is_highlighted_exactly_if_the_index_finds_it()
     {
         var words = Split("run Runs running runner ran use used using us its it dies die dying the theory");

@@ -31,6 +31,7 @@ public sealed class ParameterTests : SingleNodeSpec
     [InlineData("@w:$p")]
     [InlineData("@w:w'$p'")]
     [InlineData("$p")]
+    [InlineData("%''%")]
     [InlineData("''")]
     public void An_empty_parameter_matches_only_an_indexed_empty_value(string clause)
     {

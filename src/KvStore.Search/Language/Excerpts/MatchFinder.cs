@@ -46,6 +46,8 @@ internal sealed class MatchFinder
     public IEnumerable<Match> In(Field field, string text)
     {
         _budget.Spend(text.Length / 4);
+        if (text == "" && field.IndexesEmpty && Find(field, text) is { } empty)
+            yield return new(0, 0, 0, empty);
         var (stopWords, position) = (Words.StopWords(_schema), 0);
         for (int start = 0, end; start < text.Length; start = end + 1)
         {
