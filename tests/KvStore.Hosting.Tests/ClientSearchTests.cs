@@ -107,6 +107,8 @@ public sealed class ClientSearchTests(ClientSearchTests.Shop shop) : IClassFixtu
         (await FindAsync("people", "the -run @role:{B} -@role:{b} @home:[10 50 1 km] -ismissing(@bio)"))
             .ShouldBe("ann");
         (await _kv.SearchNearestAsync("people", "v", [3]))[0].Distance.ShouldBe(distance, 1e-6);
+        var sorted = (await _kv.SearchAsync("people", new("*") { SortBy = "role" })).Hits[0];
+        $"{sorted["role"]} {sorted["$"]}".ShouldStartWith("A;B {\"bio\"");
         (await _kv.IndexInfoAsync("people")).Fields.ShouldBe(["bio", "role", "v", "home"]);
         await _kv.IndexDeleteAliasAsync("people");
         await Should.ThrowAsync<KvErrorException>(() => _kv.IndexInfoAsync("people"));

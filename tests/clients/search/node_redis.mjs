@@ -22,6 +22,9 @@ async function searches(ft) {
   assert.equal((await ft.search("trips", "delayed traffic", { SLOP: 1, INORDER: true })).total, 3);
   assert.deepEqual((await ft.searchNoContent("trips", '"heavy traffic" @city:{oslo}')).documents, ["trip:10"]);
 
+  const marked = await ft.search("trips", "delays", { RETURN: ["note"], HIGHLIGHT: true, SUMMARIZE: { LEN: 4 } });
+  assert.equal(marked.documents[0].value.note, "<b>Delayed</b> by heavy... ");
+
   const page = await ft.search("trips", "@city:{$city} @km:[$least +inf]", {
     PARAMS: { city: "new york", least: 10 },
     RETURN: ["km"],

@@ -9,6 +9,7 @@ from redisvl.extensions.message_history import SemanticMessageHistory
 from redisvl.extensions.router import Route, SemanticRouter
 from redisvl.index import SearchIndex
 from redisvl.query import AggregateHybridQuery, CountQuery, FilterQuery, TextQuery, VectorQuery, VectorRangeQuery
+from redisvl.query.aggregate import MultiVectorQuery, Vector
 from redisvl.query.filter import Geo, GeoRadius, Num, Tag, Text
 from redisvl.redis.utils import array_to_buffer
 from redisvl.utils.vectorize import CustomVectorizer
@@ -81,6 +82,9 @@ def check_rankings(index, near):
     same([numbers(page) for page in pages], [[0, 1], [2, 3], [4]])
     batch = index.batch_query([VectorQuery(**near, num_results=count) for count in (1, 2)])
     same([numbers(rows) for rows in batch], [[0], [0, 1]])
+
+    tastes = [Vector(vector=FILMS[n]["embedding"], field_name="embedding", dtype=near["dtype"]) for n in (2, 8)]
+    same(numbers(index.query(MultiVectorQuery(tastes, ["number"], num_results=1))), [5])
 
     # The default stop words would be downloaded.
     text = {"text_field_name": "plot", "stopwords": None, "filter_expression": Tag("genre") == "drama"}
