@@ -44,10 +44,13 @@ internal sealed class AggregateRequest : IRequest
         }
 
         var query = QueryParser.Parse(schema, text, _options);
-        _pipeline = new(new HitColumns(schema, query.DistanceName, hasScores), cursors.NextSeed());
+        var columns = new HitColumns(schema, query.DistanceName, hasScores);
+        query.LoadedDistances.ForEach(distance => columns.AddDistance(distance.Name));
+        _pipeline = new(columns, cursors.NextSeed());
         clauses.ForEach(bind => bind(_pipeline));
         Plan = _pipeline.Build(new(query.Query)
         {
+            Load = Load.Nothing with { Distances = query.LoadedDistances },
             Nearest = query.Nearest,
             Order = query.Nearest is null ? Order.ByKey : Order.ByDistance,
             NeedsScores = hasScores,

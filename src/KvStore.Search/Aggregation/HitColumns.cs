@@ -32,6 +32,10 @@ internal sealed class HitColumns : Columns
     /// <summary>The properties that the steps so far read.</summary>
     public HashSet<string> Used { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Adds the column for one of <see cref="Model.Load.Distances"/>.</summary>
+    public void AddDistance(string name) => _parts.Add((Add(name), hit =>
+        ((Value)Array.Find(hit.Values, value => value.Name == name).Value).AsNumber() ?? default(Value)));
+
     /// <summary>A field of the schema needs no LOAD.</summary>
     public override int Resolve(string name)
     {

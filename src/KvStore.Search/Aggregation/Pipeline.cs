@@ -93,13 +93,15 @@ internal sealed class Pipeline(HitColumns input, int seed)
         List<Step> steps = [.. _steps.Where((step, i) => i <= last || step is PageStep)];
         if (steps is [.., PageStep page])
             steps[^1] = page with { DropsValues = true };
-        return new(plan.Selection with { Load = input.LoadOf(last < 0 ? [] : _deciding) }, input, steps);
+        var load = input.LoadOf(last < 0 ? [] : _deciding) with { Distances = plan.Selection.Load.Distances };
+        return new(plan.Selection with { Load = load }, input, steps);
     }
 
     // Moves a leading count, sort or limit into the selection.
     private Selection PushDown(Selection selection)
     {
-        selection = selection with { Load = new(input.LoadsAll && !IsGrouped, input.Paths) };
+        var load = selection.Load with { IsWhole = input.LoadsAll && !IsGrouped, Values = input.Paths };
+        selection = selection with { Load = load };
         var at = _steps.FindIndex(step => step is not ApplyStep);
         switch (_steps.ElementAtOrDefault(at))
         {

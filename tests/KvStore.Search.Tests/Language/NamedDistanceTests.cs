@@ -23,6 +23,13 @@ public sealed class NamedDistanceTests : SingleNodeSpec
     public void A_search_returns_and_sorts_by_any_of_its_distances(string query, string options, string expected) =>
         Run("FT.SEARCH h", query, options).ShouldBe(expected);
 
+    [Theory]
+    [InlineData("APPLY @dx+@dy AS sum SORTBY 1 @sum", "2 dx 4 dy 9 sum 13 dx 1 dy 16 sum 17")]
+    [InlineData("SORTBY 1 @dy WITHCURSOR", "2 dx 4 dy 9 dx 1 dy 16 0")]
+    [InlineData("GROUPBY 0 REDUCE SUM 1 @dy AS sum", "1 sum 25")]
+    public void An_aggregation_computes_with_all_distances(string steps, string expected) =>
+        Run("FT.AGGREGATE h", $"{NearX} {NearY}", steps).ShouldBe(expected);
+
     [Fact]
     public void A_document_has_the_distance_of_its_nearest_vector() =>
         Run("FT.SEARCH j", Knn, "RETURN 2 dx dy").ShouldBe("1 k4 dx 1 dy 4");
