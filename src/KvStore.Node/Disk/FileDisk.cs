@@ -1,6 +1,5 @@
 using KvStore.Core;
 using KvStore.Core.Log;
-using KvStore.Core.Log.Scrubbing;
 using KvStore.Core.Replication.Messages;
 using KvStore.Loop;
 using Microsoft.Win32.SafeHandles;
@@ -14,8 +13,6 @@ namespace KvStore.Node.Disk;
 /// </summary>
 public sealed partial class FileDisk : IRepairableDisk
 {
-    private const string LockName = "LOCK";
-
     /// <summary>Up to this duration, syncing on the caller's thread costs less than switching threads.</summary>
     private static readonly TimeSpan QuickSync = TimeSpan.FromMicroseconds(300);
 
@@ -43,8 +40,7 @@ public sealed partial class FileDisk : IRepairableDisk
         ArgumentException.ThrowIfNullOrEmpty(folder);
         _time = time ?? TimeProvider.System;
         Folder = Path.GetFullPath(folder);
-        Try("created", () => FileSync.CreateFolder(Folder));
-        _lock = OpenLock();
+        _lock = FolderLock.Take(Folder);
         WasUsed = File.Exists(PathOf(FolderIdentity.Name));
         try
         {
@@ -204,43 +200,6 @@ public sealed partial class FileDisk : IRepairableDisk
             FileOptions.None,
             preallocatedBytes);
 
-    private SafeFileHandle OpenLock()
-    {
-        var path = PathOf(LockName);
-        SafeFileHandle? file = null;
-        Try("written", () => file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
-        try
-        {
-            Try("locked", () => SystemCalls.Lock(file!, path));
-        }
-        catch
-        {
-            file!.Dispose();
-            throw;
-        }
-        return file!;
-    }
-
-    private void Try(string what, Action action)
-    {
-        try
-        {
-            action();
-        }
-        catch (IOException error) when (IsSharingViolation(error))
-        {
-            throw new DataFolderException($"The data folder {Folder} is in use by another process.", error);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new DataFolderException($"The data folder {Folder} can't be {what}: {error.Message}", error);
-        }
-    }
-
-    // EWOULDBLOCK of flock on Linux and macOS; ERROR_SHARING_VIOLATION.
-    private static bool IsSharingViolation(IOException error) =>
-        error.HResult is 11 or 35 or unchecked((int)0x80070020);
-
     private void Run()
     {
         while (Take() is { } request)
@@ -278,74 +237,5 @@ public sealed partial class FileDisk : IRepairableDisk
             }
             _doorbell.Wait();
         }
-    }
-
-    private OpenFile? CarryOut(DiskRequest request)
-    {
-        switch (request)
-        {
-            case Hint hint:
-                WriteAtomically(hint.Name, hint.Bytes);
-                return null;
-            case FileCheck check:
-                check.Step(name => OpenFile.ForCheck(check, OpenHandle(name, FileMode.Open)));
-                return null;
-            case CreateFile create:
-                return Create(create);
-            case KeepDamagedFiles keep:
-                DamagedFiles.Keep(this, keep.LastSegment);
-                return null;
-            case SyncFile { File: OpenFile file }:
-                var began = _time.GetTimestamp();
-                FileSync.SyncData(file.Handle, file.Name);
-                Volatile.Write(ref _lastSyncTicks, _time.GetElapsedTime(began).Ticks);
-                file.OnSynced();
-                return null;
-            case TrimFile { File: OpenFile file, Length: var length }:
-                RandomAccess.SetLength(file.Handle, length);
-                FileSync.SyncFile(file.Handle, file.Name);
-                return null;
-            case PublishFile { File: OpenFile file, Name: var name }:
-                FileSync.SyncFile(file.Handle, file.Name);
-                File.Move(PathOf(file.Name), PathOf(name), overwrite: true);
-                file.Name = name;
-                break;
-            case DeleteFile { Name: var name }:
-                File.Delete(PathOf(name));
-                break;
-            default:
-                throw new NotSupportedException($"{request.GetType().Name} is no request of a disk.");
-        }
-        FileSync.SyncFolder(_folderHandle, Folder);
-        return null;
-    }
-
-    private OpenFile Create(CreateFile create)
-    {
-        // Not truncated but removed: a file whose sync failed is never used again.
-        File.Delete(PathOf(create.Name));
-        // Setting the length reserves nothing on macOS. .NET preallocates there (F_PREALLOCATE), but only on creation.
-        var handle = OpenHandle(create.Name, FileMode.CreateNew, OperatingSystem.IsLinux() ? 0 : create.ReserveBytes);
-        try
-        {
-            if (create.ReserveBytes > 0)
-                SystemCalls.Reserve(handle, create.Name, create.ReserveBytes);
-            RandomAccess.Write(handle, create.Head.Span, 0);
-            FileSync.SyncFile(handle, create.Name);
-            FileSync.SyncFolder(_folderHandle, Folder);
-            return new OpenFile(create.Name, handle, (create.Head.Length, create.ReserveBytes));
-        }
-        catch
-        {
-            handle.Dispose();
-            File.Delete(PathOf(create.Name));
-            throw;
-        }
-    }
-
-    private sealed record Hint(string Name) : DiskRequest
-    {
-        // Replaced only while the request is queued, so that a hung disk has one for each name.
-        public required byte[] Bytes { get; set; }
     }
 }
