@@ -55,6 +55,19 @@ test("The search page sorts and pages hits, links to their keys, and shows error
   assert.equal((await hitKeys(page))[0], "item:29");
 });
 
+test("The search page shows the first of many indexes, and finds the others by name", async t => {
+  const node = await openNode();
+  await Promise.all(Array.from({ length: 102 }, (_, i) => node.createIndex(t, `t${100 + i}`, "SCHEMA a TAG")));
+  const page = await openConsole(t, node, "search");
+  await see(page, "100 of 102 indexes");
+
+  const filter = page.getByRole("searchbox", { name: "Name contains" });
+  await filter.fill("201");
+  await filter.press("Enter");
+  await link(page, "t201").click();
+  await see(page, "101 of 102 indexes");
+});
+
 test("The search page follows the progress of indexing", async t => {
   const node = await openNode();
   await node.createIndex(t, "slow", "SCHEMA a TAG");

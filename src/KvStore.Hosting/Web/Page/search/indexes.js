@@ -5,21 +5,23 @@ import { empty, h, panel, state, table } from "../lib/dom.js";
 import { size, whole } from "../lib/format.js";
 import { keyLink } from "../keys/view.js";
 
-/** The API's limit for one request. */
-const maxCommands = 1000;
+/** Each shown index costs an FT.INFO, which asks every group. */
+export const maxShown = 100;
 
 const example = `FT.CREATE products PREFIX 1 product: SCHEMA name TEXT price NUMERIC
 HSET product:1 name "Red running shoes" price 80`;
 
-/** Returns each index's `id` and shown `title`, with its FT.INFO as `info`, or else the `error` of that. */
-export async function readIndexes(signal) {
+/** Returns each index's `id` and shown `title`. */
+export async function listIndexes(signal) {
   const ids = await ask(["FT._LIST"], { signal });
-  const commands = ids.map(id => ["FT.INFO", id]);
-  const replies = [];
-  while (commands.length > 0) replies.push(...(await pipeline(commands.splice(0, maxCommands), { signal })));
-  return replies
-    .map((reply, i) => ({ id: ids[i], title: name(ids[i]), ...(reply.error ? reply : { info: plain(reply) }) }))
-    .sort((a, b) => a.title.localeCompare(b.title));
+  return ids.map(id => ({ id, title: name(id) })).sort((a, b) => a.title.localeCompare(b.title));
+}
+
+/** Adds each index's FT.INFO as `info`, or else the `error` of that. */
+export async function readIndexes(indexes, signal) {
+  const commands = indexes.map(({ id }) => ["FT.INFO", id]);
+  const replies = commands.length > 0 ? await pipeline(commands, { signal }) : [];
+  return replies.map((reply, i) => ({ ...indexes[i], ...(reply.error ? reply : { info: plain(reply) }) }));
 }
 
 export const isIndexing = ({ info }) => Number(info?.indexing) === 1;
