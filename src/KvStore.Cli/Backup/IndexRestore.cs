@@ -21,11 +21,13 @@ internal sealed class IndexRestore(CommandLine line, Terminal terminal, NodeConn
         if (saved.Count == 0)
             return true;
         var present = (await connection.SendAsync("KVDATA", "EXPORT", "0", "SOURCE")).Find("indexes")?.Items;
+        var known = present?.Select(static other => Encoding.Latin1.GetString(other.Bytes.Span))
+            .ToHashSet(StringComparer.Ordinal);
         var isComplete = true;
         foreach (var bytes in saved.OrderBy(static bytes => IsAlias(bytes)))
         {
             // An equal index need not be built again. Nor is one replaced whose aliases this user cannot see.
-            var differs = present?.All(other => !other.Bytes.Span.SequenceEqual(bytes));
+            var differs = !known?.Contains(Encoding.Latin1.GetString(bytes));
             isComplete &= await PutAsync(bytes, replaces && differs == true, mayExist: !replaces || differs == false);
         }
 
