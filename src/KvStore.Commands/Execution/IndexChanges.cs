@@ -12,12 +12,12 @@ internal static class IndexChanges
     public static string? Put(ref readonly CommandContext context, IReadOnlyList<(string Name, string Text)> changes)
     {
         var definitions = context.Replica.Definitions;
-        var before = definitions.Current.Indexes.ToDictionary(StringComparer.Ordinal);
+        var before = definitions.Current;
         if (definitions.PutIndexes(changes) is { } error)
             return error;
         var undo = new List<(string, string)>();
         foreach (var (name, _) in changes)
-            undo.Add((name, before.GetValueOrDefault(name, "")));
+            undo.Add((name, before.FindIndex(name)));
         context.Running.OnRollback(() => definitions.PutIndexes(undo));
         SharedChanges.AwaitDefinitions(in context);
         return null;

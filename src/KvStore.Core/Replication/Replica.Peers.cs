@@ -74,8 +74,8 @@ public sealed partial class Replica
             case GenerationClaim or TermHistory or ForkNotice:
                 _life.CompareHistories(message);
                 break;
-            case UsersUpdate update:
-                Definitions.OnUpdate(update);
+            case UsersUpdate or IndexUpdate or IndexRequest or IndexAnswer:
+                Definitions.Receive(message);
                 break;
             case DiskReport or ReachReport or StillBusy:
                 Health.Receive(message);

@@ -20,7 +20,7 @@ public static class PeerCodec
             .. MutationFormats.All, .. StatusFormats.All, .. SyncSessionFormats.All, .. QuorumFormats.All,
             .. LeaderFormats.All, .. ServiceFormats.All, .. GroupFormats.All, .. LinkFormats.All,
             .. RenewalFormats.All, .. PartFormats.All,
-            .. DefinitionFormats.All,
+            .. DefinitionFormats.All, .. IndexFormats.All,
         ]);
 
     private static readonly string[] Manifests =

@@ -17,12 +17,7 @@ internal sealed class IndexCatalog(Replica replica)
 {
     private const int MaxNameBytes = DefinitionSet.MaxNameBytes - (int)DefinitionKind.Index;
 
-    private DefinitionSet _parsed = DefinitionSet.Empty;
-    private OrderedDictionary<string, CatalogEntry> _entries = new(StringComparer.Ordinal);
-    private List<IndexSchema> _schemas = [];
-
-    // The last entries outside a draft. One that a draft drops in vain must stay the same instance, for its cursors.
-    private OrderedDictionary<string, CatalogEntry>? _committed;
+    private readonly CatalogEntries _entries = new();
 
     /// <summary>The indexes by name. The list and each schema stay the same instance while unchanged.</summary>
     public IReadOnlyList<IndexSchema> Schemas
@@ -30,7 +25,7 @@ internal sealed class IndexCatalog(Replica replica)
         get
         {
             Follow();
-            return _schemas;
+            return _entries.Schemas;
         }
     }
 
@@ -75,11 +70,15 @@ internal sealed class IndexCatalog(Replica replica)
     }
 
     /// <summary>Whether an index has been neither changed nor dropped.</summary>
-    public bool Has(IndexSchema schema) => Schemas.Contains(schema, ReferenceEqualityComparer.Instance);
+    public bool Has(IndexSchema schema)
+    {
+        Follow();
+        return ReferenceEquals(_entries.Find(schema.Name)?.Schema, schema);
+    }
 
     /// <summary>Removes an index and its aliases, and replies.</summary>
     public void Remove(ref readonly CommandContext context, string name) =>
-        Put(in context, [.. _entries.Keys.Where(key => TargetOf(key) == name).Select(static key => (key, ""))]);
+        Put(in context, [.. _entries.AliasesOf(name).Append(name).Select(static key => (key, ""))]);
 
     private static void Put(ref readonly CommandContext context, List<(string Name, string Text)> changes)
     {
@@ -119,39 +118,17 @@ internal sealed class IndexCatalog(Replica replica)
         _ => throw new SearchException($"Unknown argument `{Shown(args[^1])}`"),
     };
 
-    private void Follow()
-    {
-        if (_parsed != replica.Definitions.Current)
-            Parse();
-        if (!replica.Scope.IsDrafting)
-            _committed = _entries;
-    }
+    private void Follow() => _entries.Follow(replica.Definitions.Current, replica.Scope.IsDrafting);
 
-    private void Parse()
-    {
-        var known = _entries;
-        (_parsed, _entries) = (replica.Definitions.Current, new(StringComparer.Ordinal));
-        foreach (var (name, text) in _parsed.Indexes)
-        {
-            _entries[name] = _committed?.GetValueOrDefault(name) is { } kept && kept.Text == text ? kept
-                : known.TryGetValue(name, out var old) && old.Text == text ? old
-                : CatalogEntry.Parse(text);
-        }
-        var schemas = _entries.Values.Select(static entry => entry.Schema).OfType<IndexSchema>().ToList();
-        if (!schemas.SequenceEqual(_schemas, ReferenceEqualityComparer.Instance))
-            _schemas = schemas;
-    }
-
-    private string TargetOf(string name) => _entries.GetValueOrDefault(name)?.Target ?? name;
+    private string TargetOf(string name) => _entries.Find(name)?.Target ?? name;
 
     private CatalogEntry? FindIndex(string name) =>
-        _entries.GetValueOrDefault(name) is { Target: null } entry ? entry : null;
+        _entries.Find(name) is { Target: null } entry ? entry : null;
 
     private void List(ref readonly CommandContext context)
     {
-        var indexes = _entries.Where(static pair => pair.Value.Target is null).ToList();
-        context.Reply.Set(indexes.Count);
-        foreach (var (name, _) in indexes)
+        context.Reply.Set(_entries.IndexNames.Count);
+        foreach (var name in _entries.IndexNames)
             context.Reply.Bulk(Encoding.Latin1.GetBytes(name));
     }
 
@@ -184,7 +161,7 @@ internal sealed class IndexCatalog(Replica replica)
         CheckDefinition(in context, text);
 
         // Last, so that a client which drops the index on this error can then create its own.
-        if (_entries.TryGetValue(args[1], out var taken))
+        if (_entries.Find(args[1]) is { } taken)
             throw new SearchException(taken.Target is null ? "Index already exists" : "ERR an alias has this name");
         return (args[1], text);
     }
@@ -193,7 +170,7 @@ internal sealed class IndexCatalog(Replica replica)
     {
         IndexAccess.Require(in context, Resolve(args[1]));
         args[1] = TargetOf(args[1]);
-        var text = _entries[args[1]].Text + StoredCommands.Encode(args);
+        var text = _entries.Find(args[1])!.Text + StoredCommands.Encode(args);
         CheckDefinition(in context, text);
         return (args[1], text);
     }
@@ -233,7 +210,7 @@ internal sealed class IndexCatalog(Replica replica)
 
     private (string, string) DeleteAlias(ref readonly CommandContext context, string alias)
     {
-        var target = _entries.GetValueOrDefault(alias)?.Target ?? throw new SearchException("Alias does not exist");
+        var target = _entries.Find(alias)?.Target ?? throw new SearchException("Alias does not exist");
         if (FindIndex(target) is { } index)
             IndexAccess.Require(in context, index.Schema);
         return (alias, "");

@@ -38,14 +38,16 @@ public sealed class StoredIndexTests
     }
 
     [Theory]
-    [InlineData(DefinitionSet.MaxIndexes + 1, 1)]
-    [InlineData(1, DefinitionSet.MaxIndexBytes)]
-    public void Their_number_and_size_are_bounded(int count, int bytes)
+    [InlineData(16, DefinitionSet.MaxUnsplitIndexes + 1, 1)]
+    [InlineData(16, 1, DefinitionSet.MaxIndexBytes)]
+    [InlineData(17, DefinitionSet.MaxIndexes + 1, 1)]
+    [InlineData(17, DefinitionSet.MaxTotalIndexBytes / DefinitionSet.MaxIndexBytes, DefinitionSet.MaxIndexBytes)]
+    public void Their_number_and_size_are_bounded(int protocol, int count, int bytes)
     {
-        using var nodes = TestGroups.OfDefaultGroup("n1");
-        var definitions = nodes["n1"].Replica.Definitions;
+        using var nodes = TestGroups.OfDefaultGroup(settings: new() { ProtocolLimit = protocol }, "n1");
+        var (definitions, text) = (nodes["n1"].Replica.Definitions, new string('x', bytes));
 
-        definitions.PutIndexes([.. Enumerable.Range(0, count).Select(i => ($"i{i}", new string('x', bytes)))])
+        definitions.PutIndexes([.. Enumerable.Range(0, count).Select(i => ($"i{i}", text))])
             .ShouldStartWith("ERR too many indexes");
         definitions.Current.HasIndexes.ShouldBeFalse();
     }

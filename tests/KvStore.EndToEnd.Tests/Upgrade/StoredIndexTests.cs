@@ -6,10 +6,12 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 [Trait("Category", "Slow")]
 public sealed class StoredIndexTests
 {
-    [Fact]
-    public async Task The_indexes_of_a_folder_open_and_are_backed_up_and_restored_in_each_mode()
+    [Theory]
+    [InlineData("protocol16-indexes")]
+    [InlineData("protocol17-indexes")]
+    public async Task The_indexes_of_a_folder_open_and_are_backed_up_and_restored_in_each_mode(string fixture)
     {
-        var folder = await FixtureSpec.ExtractAsync("protocol16-indexes");
+        var folder = await FixtureSpec.ExtractAsync(fixture);
         var data = Path.Combine(folder, "data");
         await using var node = await NodeUnderTest.StartAsync("n1", seeds: [], dataFolder: data);
         await node.WaitUntilWritableAsync();

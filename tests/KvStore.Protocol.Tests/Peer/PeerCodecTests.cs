@@ -206,8 +206,20 @@ public sealed class PeerCodecTests
         new LinkReset(new(new(1), new(2), 3, IsFromCaller: false)),
     ];
 
+    private static readonly IndexUpdate OneIndex =
+        new(new(1), Lineage: 2, DefinitionSet.Empty.With(DefinitionKind.Index, 3, ("i", "x\xff")).IndexTree);
+
+    private static readonly PeerMessage[] OfIndexes =
+    [
+        OneIndex,
+        new IndexRequest(new(1), [new(2, 3)]),
+        new IndexAnswer(OneIndex, [new(4, 5)], IsServing: true),
+        new UsersUpdate(new(1), DefinitionSet.Empty.Split().With(DefinitionKind.User, 2, ("ann", "on"))),
+    ];
+
     /// <summary>At least one of each kind. Their bytes are golden, so add new samples and change none.</summary>
-    internal static PeerMessage[] Samples => [.. Originals, .. Newer, .. OfVersion7, .. OfServices, .. OfGroups];
+    internal static PeerMessage[] Samples =>
+        [.. Originals, .. Newer, .. OfVersion7, .. OfServices, .. OfGroups, .. OfIndexes];
 
     public static TheoryData<PeerMessage> Messages() => new(Samples);
 

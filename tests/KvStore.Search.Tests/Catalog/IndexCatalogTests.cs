@@ -44,6 +44,28 @@ public sealed class IndexCatalogTests : IDisposable
     public void Commands_have_the_replies_that_libraries_expect(string commands, string last) =>
         Ask(commands).ShouldBe(last);
 
+    [Fact]
+    public void A_change_allocates_about_the_same_among_thousands_of_indexes()
+    {
+        Churn();
+        var (few, schema) = (Churn(), _catalog.Resolve("i"));
+        _store.Replica.Definitions.PutIndexes([.. Enumerable.Range(0, 5_000).Select(
+            static i => ($"t{i}", StoredCommands.Encode("FT.CREATE", $"t{i}", "SCHEMA", "t", "TAG")))]);
+        var schemas = _catalog.Schemas;
+
+        Churn().ShouldBeLessThan(few * 3 / 2);
+
+        _catalog.Schemas.ShouldBeSameAs(schemas);
+        (schemas.Count, _catalog.Has(schema)).ShouldBe((5_001, true));
+
+        long Churn()
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            Ask("FT.CREATE x SCHEMA t TAG;FT.ALIASADD y x;FT.ALTER y SCHEMA ADD u TAG;FT.DROPINDEX y").ShouldBe("+OK");
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     [Theory]
     [InlineData("FT.CREATE j SCHEMA t WRONG")]
     [InlineData("FT.CREATE j ON JSON SCHEMA $[ AS t TAG")]

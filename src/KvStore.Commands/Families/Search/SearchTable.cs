@@ -8,7 +8,7 @@ namespace KvStore.Commands.Families.Search;
 internal static class SearchTable
 {
     private const string Group = "search";
-    private const string AllDefinitions = "O(N) where N is the size of all definitions";
+    private const string OneDefinition = "O(N) where N is the size of the definition";
     private const string Matches = "O(N) where N is the number of matching documents";
 
     // Definitions replicate as users do, so no level sends a change to the leader.
@@ -25,7 +25,7 @@ internal static class SearchTable
         Of("aliasadd", 3, Changes, "alias index", "Give an index another name"),
         Of("aliasupdate", 3, Changes, "alias index", "Point an alias at an index"),
         Of("aliasdel", 2, Changes, "alias", "Delete an alias"),
-        Of("_list", 1, ReadOnly | OwnReplica, "", "List the indexes"),
+        Of("_list", 1, ReadOnly | OwnReplica, "", "List the indexes", "O(N) where N is the number of indexes"),
         Of("info", 2, ReadOnly | Query, "index", "Get the schema, size and progress of an index", Matches),
         Of("tagvals", 3, ReadOnly | Query, "index field", "List the values of a tag field", Matches),
         Of("search", -3, ReadOnly | Query, "index query [option [option ...]]", "Find documents", Matches),
@@ -45,7 +45,7 @@ internal static class SearchTable
     ];
 
     private static CommandSpec Of(
-        string name, int arity, CommandFlags flags, string syntax, string summary, string cost = AllDefinitions) =>
+        string name, int arity, CommandFlags flags, string syntax, string summary, string cost = OneDefinition) =>
         new(Group, "ft." + name, arity, flags | Extension, KeyPositions.NoKey, Execute)
         {
             Syntax = syntax,

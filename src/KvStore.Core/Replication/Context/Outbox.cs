@@ -84,13 +84,14 @@ public sealed class Outbox
         _queued.Clear();
     }
 
-    /// <summary>Replaces the last registry that waits to be written. False if there is none.</summary>
-    internal bool TryReplaceDefinitions(UsersItem item)
+    /// <summary>Replaces the last item of a type that waits to be written. False if there is none.</summary>
+    internal bool TryReplaceLast<TItem>(Func<TItem, TItem> replace)
+        where TItem : LogItem
     {
         // In its place, because a slot map must be stored after the users that came with it.
-        var index = _items.FindLastIndex(static waiting => waiting is UsersItem);
+        var index = _items.FindLastIndex(static waiting => waiting is TItem);
         if (index >= 0)
-            _items[index] = item;
+            _items[index] = replace((TItem)_items[index]);
         return index >= 0;
     }
 

@@ -99,8 +99,20 @@ public sealed record TailItem(Proposal Proposal) : LogItem;
 /// <summary>The state of the replica registry, whose own codec knows what the bytes mean.</summary>
 public sealed record RegistryItem(ReadOnlyMemory<byte> State) : LogItem;
 
-/// <summary>A whole <see cref="DefinitionSet"/>. A later item replaces an earlier one.</summary>
-public sealed record UsersItem(ReadOnlyMemory<byte> State) : LogItem;
+/// <summary>The head of a <see cref="DefinitionSet"/>. A later item replaces an earlier one.</summary>
+public sealed record UsersItem(ReadOnlyMemory<byte> State) : LogItem
+{
+    internal DefinitionSet ApplyTo(DefinitionSet set) => set.WithHead(DefinitionSet.Decode(State));
+}
+
+/// <summary>Indexes and aliases of a split <see cref="DefinitionSet"/>. Since protocol 17.</summary>
+/// <param name="Indexes">Their last changes.</param>
+/// <param name="IsWhole">True if they replace the earlier ones; false if they are merged.</param>
+public sealed record IndexesItem(IndexTree Indexes, bool IsWhole) : LogItem
+{
+    internal DefinitionSet ApplyTo(DefinitionSet set) =>
+        IsWhole ? set.Split().WithIndexes(Indexes) : set.Split().Merge(Indexes);
+}
 
 /// <summary>The slot map, and this replica's vote on the next one. A later item replaces an earlier one.</summary>
 public sealed record SlotMapItem(SlotMap Map, MapVote Vote) : LogItem;

@@ -52,6 +52,8 @@ public static class LogItemCodec
         new ByteFormat<LogItem, HeldWritesItem>(24, Write, static (ref from) => new(from.Int32(), from.Block())),
         new ByteFormat<LogItem, ReturnItem>(25, ReturnItem.WriteFields, ReturnItem.ReadFields),
         new ByteFormat<LogItem, RenewalsItem>(31, RenewalsItem.WriteFields, RenewalsItem.ReadFields),
+        new ByteFormat<LogItem, IndexesItem>(
+            32, Write, static (ref from) => new(IndexTree.Read(ref from), from.Flag())),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));
@@ -105,6 +107,12 @@ public static class LogItemCodec
     {
         to.Int32(item.Index);
         to.Block(item.Writes.Span);
+    }
+
+    private static void Write(ByteWriter to, IndexesItem item)
+    {
+        item.Indexes.Write(to);
+        to.Flag(item.IsWhole);
     }
 
     private static void Write(ByteWriter to, ClockStepItem item)

@@ -4,7 +4,8 @@ namespace KvStore.Core.Replication.Metadata;
 
 /// <summary>
 /// Replicates users, settings, function libraries and search indexes. Every status carries their hash, and a replica
-/// with a complete keyspace sends them all to a peer whose hash differs. They are not keys, so no flush covers them.
+/// with a complete keyspace sends their head to a peer whose hash differs. That peer then pulls the indexes that it
+/// lacks. They are not keys, so no flush covers them.
 /// </summary>
 /// <remarks>
 /// Invariants: the last change of a name wins, and is logged in the turn that applies it. A replica that joins a
@@ -14,11 +15,17 @@ public sealed class Definitions
 {
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
+    private readonly DefinitionOutbox _outbox;
+    private readonly IndexPulls _pulls;
+
+    // The database for which this replica has discarded its own indexes. Those that it has now are from there.
+    private (ReplicaId Replica, ulong Generation) _joined;
 
     // Null outside a draft.
     private DefinitionSet? _drafted;
 
-    internal Definitions(ReplicaContext context, Peers peers) => (_context, _peers) = (context, peers);
+    internal Definitions(ReplicaContext context, Peers peers) =>
+        (_context, _peers, _outbox, _pulls) = (context, peers, new(context, peers), new(context));
 
     /// <summary>The definitions; another instance after each change.</summary>
     public DefinitionSet Current
@@ -27,7 +34,7 @@ public sealed class Definitions
         private set => (field, _context.StoredDefinitions.Written) = (value, value.Hash);
     } = DefinitionSet.Empty;
 
-    /// <summary>Called after a change by this node or another. Listeners add themselves with +=.</summary>
+    /// <summary>Called after any node has changed the head. Listeners add themselves with +=.</summary>
     public Action? Changed { get; set; }
 
     /// <summary>
@@ -46,7 +53,13 @@ public sealed class Definitions
     internal bool IsDamaged { get; set; }
 
     /// <summary>The message that carries the definitions between groups.</summary>
-    internal MapUpdate WithMap => new(_context.Identity.Incarnation, _context.Map) { Definitions = Current };
+    internal MapUpdate WithMap => _outbox.WithMap(Current);
+
+    /// <summary>True while this replica must not begin to serve, because it is still fetching indexes.</summary>
+    internal bool AwaitsIndexes => _pulls.IsCatchingUp;
+
+    /// <summary>The items that store all definitions.</summary>
+    internal LogItem[] Items => Current == DefinitionSet.Empty ? [] : DefinitionOutbox.ItemsOf(Current);
 
     // With a slot map, changes go to all groups, and heartbeats repair losses in place of statuses.
     private bool HasMap => _context.Map.Lineage != 0;
@@ -73,8 +86,19 @@ public sealed class Definitions
         // A peer's index may arrive before the news that the protocol is active.
         if (_context.ActiveProtocol < ProtocolVersion.LastingFaults && !Current.HasIndexes)
             return $"ERR indexes need protocol {ProtocolVersion.LastingFaults}; upgrade all nodes first";
-        return PutWithin(
-            DefinitionKind.Index, "indexes", DefinitionSet.MaxIndexes, DefinitionSet.MaxIndexBytes, changes);
+        if (_context.ActiveProtocol < ProtocolVersion.PeerHealth && !Current.IsSplit)
+        {
+            var error = PutWithin(
+                DefinitionKind.Index, "indexes", DefinitionSet.MaxUnsplitIndexes, DefinitionSet.MaxIndexBytes, changes);
+            return error is null ? null
+                : $"{error}; for more, upgrade all nodes to protocol {ProtocolVersion.PeerHealth}";
+        }
+        var next = Current.Split().With(DefinitionKind.Index, _context.NowMs, changes);
+        if (changes.Any(static change => change.Text.Length > 0) && next.IndexTree
+                is { LiveCount: > DefinitionSet.MaxIndexes } or { LiveBytes: > DefinitionSet.MaxTotalIndexBytes })
+            return TooMany("indexes", DefinitionSet.MaxIndexes, DefinitionSet.MaxTotalIndexBytes);
+        Publish(next);
+        return null;
     }
 
     /// <summary>Sends the definitions to a peer whose hash differs.</summary>
@@ -83,22 +107,27 @@ public sealed class Definitions
         IsConfirmed |= IsDamaged && theirs.Ready && theirs.Users == Current.Hash
             && theirs.Generation == _peers.Registry.Generation;
         if (theirs.Users != Current.Hash && _context.Stage.IsComplete && !HasMap)
-            _context.Outbox.SendAtOnce(theirs.Replica, new UsersUpdate(_context.Identity.Incarnation, Current));
+            _context.Outbox.SendAtOnce(theirs.Replica, new UsersUpdate(_context.Identity.Incarnation, Current.Head));
     }
 
-    /// <summary>Merges a peer's definitions, or takes them if this replica is joining.</summary>
-    internal void OnUpdate(UsersUpdate update)
+    /// <summary>Takes in a peer's definitions, or its request for them.</summary>
+    internal void Receive(PeerMessage message)
     {
-        // The sender has no slot map, so its definitions may be from another cluster.
-        if (HasMap && _context.Stage.IsComplete)
-            return;
-        // The set-aside backup needs this replica's own libraries.
-        if (_context.Stage.IsSettingAside)
-            return;
-        // A returning replica makes no such backup, also if its writes are not merged.
-        var keepsOwn = _context.Stage is { IsComplete: true } or { HasUnmergedWrites: true } or { IsRestOnPeers: true };
-        if (_peers.Find(update.Replica) is { } peer && !_peers.HasDivergentHistory(peer))
-            Set(keepsOwn ? Current.Merge(Accepted(update)) : update.Definitions);
+        if (message is UsersUpdate head)
+            OnUpdate(head);
+        else if (message is IndexUpdate update)
+            TryMerge(update);
+        else if (message is IndexAnswer answer && TryMerge(answer.Update))
+            _pulls.Continue(answer, Current.IndexTree);
+        else if (message is IndexRequest request && Current.IsSplit && (HasMap || _context.Stage.IsComplete))
+            _pulls.Answer(request, Current.IndexTree);
+    }
+
+    /// <summary>Fetches the indexes that belong to a head, unless it contains them.</summary>
+    internal void PullIndexes(IncarnationId from, DefinitionSet head)
+    {
+        if (head.IsSplit)
+            _pulls.Start(from, Current.IndexTree);
     }
 
     /// <summary>Merges the definitions of another node of this cluster.</summary>
@@ -124,26 +153,84 @@ public sealed class Definitions
     }
 
     /// <summary>Lets the peers' indexes return, because the flush that dropped them will not be merged.</summary>
-    internal void RevokeIndexDrops() => Set(Current.WithoutIndexDrops());
+    internal void RevokeIndexDrops()
+    {
+        _pulls.Reset();
+        Set(Current.WithoutIndexDrops());
+    }
 
     /// <summary>Discards this node's definitions for those of the cluster that it joins.</summary>
     internal void Replace(DefinitionSet theirs)
     {
+        _pulls.Reset();
         IsReplacing = true;
         Set(theirs);
         IsReplacing = false;
     }
 
-    /// <summary>Restores the definitions from the log.</summary>
+    /// <summary>Takes definitions that the log has.</summary>
     internal void Restore(DefinitionSet definitions)
     {
-        Current = definitions;
-        Changed?.Invoke();
+        (var before, Current) = (Current, definitions);
+        if (!definitions.HasSameHead(before))
+            Changed?.Invoke();
+    }
+
+    private static string TooMany(string noun, int maxCount, int maxBytes) =>
+        $"ERR too many {noun}: the limit is {maxCount}, with {maxBytes} bytes in all";
+
+    // Merges a peer's head, or takes it if this replica is joining.
+    private void OnUpdate(UsersUpdate update)
+    {
+        if (FindSource(update.Replica) is not { } peer)
+            return;
+        var (theirs, database) = (update.Definitions, (_context.Identity.ReplicaId, peer.Generation));
+        // A returning replica makes no set-aside backup of its libraries, also if its writes are not merged.
+        if (_context.Stage is { IsComplete: true } or { HasUnmergedWrites: true } or { IsRestOnPeers: true })
+        {
+            Merge(MayDrop(update.Replica) ? theirs : theirs.WithoutIndexDrops());
+        }
+        else if (_joined == database)
+        {
+            Set(Current.WithHead(theirs));
+        }
+        else
+        {
+            _joined = database;
+            _pulls.Reset();
+            Set(theirs);
+        }
+        PullIndexes(update.Replica, theirs);
+    }
+
+    private bool TryMerge(IndexUpdate update)
+    {
+        var hasMap = update.Lineage != 0;
+        if (_context.Stage.IsRecovering
+            || (hasMap ? update.Lineage != _context.Map.Lineage : FindSource(update.Replica) is null))
+            return false;
+        // A replica that has not joined any database yet hears them all.
+        if (!hasMap && _peers.Find(update.Replica)!.Generation != _joined.Generation)
+            _joined = default;
+        var changes = hasMap || MayDrop(update.Replica) ? update.Changes : update.Changes.WithoutDeletions();
+        Set(Current.Split().Merge(changes));
+        return true;
+    }
+
+    // The sender, if it has no slot map and its definitions may be taken now.
+    private Peer? FindSource(IncarnationId sender)
+    {
+        // Its definitions may be from another cluster.
+        if (HasMap && _context.Stage.IsComplete)
+            return null;
+        // The set-aside backup needs this replica's own libraries.
+        if (_context.Stage.IsSettingAside)
+            return null;
+        return _peers.Find(sender) is { } peer && !_peers.HasDivergentHistory(peer) ? peer : null;
     }
 
     // A forgotten replica's drops may belong to a flush. It sends those that it keeps once it has registered again.
-    private DefinitionSet Accepted(UsersUpdate update) =>
-        _peers.Registry.IsCurrent(update.Replica) ? update.Definitions : update.Definitions.WithoutIndexDrops();
+    private bool MayDrop(IncarnationId sender) => _peers.Registry.IsCurrent(sender);
 
     private string? PutWithin(
         DefinitionKind kind, string noun, int maxCount, int maxBytes, IReadOnlyList<(string Name, string Text)> changes)
@@ -155,8 +242,8 @@ public sealed class Definitions
         var roomBytes = _context.Settings.LongestMessageBytes - (next.Bytes.Length - bytes);
         maxBytes = Math.Min(maxBytes, roomBytes / 4);
         if (changes.Any(static change => change.Text.Length > 0)
-            && (bytes > maxBytes || next.Live(kind).Skip(maxCount).Any()))
-            return $"ERR too many {noun}: the limit is {maxCount}, with {maxBytes} bytes in all";
+            && (bytes > maxBytes || next.CountOf(kind) > maxCount))
+            return TooMany(noun, maxCount, maxBytes);
         Publish(next);
         return null;
     }
@@ -180,34 +267,19 @@ public sealed class Definitions
         return null;
     }
 
-    // One transaction may make thousands of changes, so the outbox keeps only the newest set.
     private void Publish(DefinitionSet next)
     {
-        if (next.Hash == Current.Hash)
-            return;
-        if (_drafted is not null)
-        {
+        if (_drafted is null)
+            Set(next, isOwnChange: true);
+        else if (next.Hash != Current.Hash)
             _drafted = next;
-            return;
-        }
-        Set(next, isOwnChange: true);
-        var update = new UsersUpdate(_context.Identity.Incarnation, Current);
-        if (HasMap)
-            _context.Outbox.Supersede(
-                EffectKind.Announce, WithMap, old => old is MapUpdate sent && ReferenceEquals(sent.Map, _context.Map));
-        else if (_peers.HasMembers)
-            _context.Outbox.Supersede(EffectKind.Broadcast, update, static old => old is UsersUpdate);
     }
 
     private void Set(DefinitionSet definitions, bool isOwnChange = false)
     {
         if (definitions.Hash == Current.Hash)
             return;
-        Current = definitions;
-        // Logged in this turn, so that the client's reply waits for the disk as a write's does.
-        var item = new UsersItem(definitions.Bytes);
-        if (!isOwnChange || !_context.Outbox.TryReplaceDefinitions(item))
-            _context.Outbox.PersistNow(item);
-        Changed?.Invoke();
+        _outbox.Add(Current, definitions, isOwnChange);
+        Restore(definitions);
     }
 }

@@ -132,7 +132,10 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
                 RequiredProtocol = Math.Max(RequiredProtocol, protocol.Required);
                 break;
             case UsersItem users:
-                Definitions = DefinitionSet.Decode(users.State);
+                Definitions = users.ApplyTo(Definitions);
+                break;
+            case IndexesItem indexes:
+                Definitions = indexes.ApplyTo(Definitions);
                 break;
             case HeldWritesItem page:
                 if (page.Index == 0)

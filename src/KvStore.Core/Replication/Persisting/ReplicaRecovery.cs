@@ -55,7 +55,10 @@ internal sealed class ReplicaRecovery(
                 maps.Restore(map);
                 break;
             case UsersItem known:
-                definitions.Restore(DefinitionSet.Decode(known.State));
+                definitions.Restore(known.ApplyTo(definitions.Current));
+                break;
+            case IndexesItem indexes:
+                definitions.Restore(indexes.ApplyTo(definitions.Current));
                 break;
             case CollectedItem collected when contents.IsPossible(collected.Clock):
                 context.Watermark.Adopt(collected.Vector, collected.Clock);

@@ -55,8 +55,7 @@ internal sealed class ReplicaSnapshot(
             claims.Insert(0, protocol);
         claims.AddRange(quorum.Electorate.UnfinishedChange);
         claims.Add(new RegistryItem(registrations.Registry.Bytes));
-        if (definitions.Current != DefinitionSet.Empty)
-            claims.Add(new UsersItem(definitions.Current.Bytes));
+        claims.AddRange(definitions.Items);
         if (maps.Item is { } map)
             claims.Add(map);
         // A folder whose contents were never given up is the store that its identity says.

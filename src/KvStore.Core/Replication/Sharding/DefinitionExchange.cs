@@ -14,9 +14,10 @@ internal sealed class DefinitionExchange(
     private bool _hasHeardServingNode;
 
     /// <summary>False while this replica must not begin to serve, because it may have missed a change.</summary>
-    public bool IsCurrent => store.Map.Lineage == 0
-        || _hasHeardServingNode
-        || (!directory.AwaitsOtherGroups && !directory.Heard.Any(Differs));
+    public bool IsCurrent => !definitions.AwaitsIndexes
+        && (store.Map.Lineage == 0
+            || _hasHeardServingNode
+            || (!directory.AwaitsOtherGroups && !directory.Heard.Any(Differs)));
 
     /// <summary>True if users or libraries were created here, which must not be lost to another cluster.</summary>
     public bool HasContents => definitions.Current.HasContents;
@@ -44,6 +45,7 @@ internal sealed class DefinitionExchange(
         if (update.Definitions is not { } theirs || !IsExchanging(update.Map.Lineage))
             return;
         definitions.Merge(theirs);
+        definitions.PullIndexes(update.Replica, theirs);
         _hasHeardServingNode |= directory.Find(update.Replica)?.Is(NodeTraits.Serving) == true;
     }
 

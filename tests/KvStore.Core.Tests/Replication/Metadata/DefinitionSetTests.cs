@@ -70,6 +70,28 @@ public sealed class DefinitionSetTests
         registry.Find(DefinitionKind.User, "alice").ShouldNotBeNull();
     }
 
+    [Theory]
+    [InlineData(false, DefinitionSet.MaxUnsplitIndexes)]
+    [InlineData(true, DefinitionSet.MaxIndexes)]
+    public void As_many_drops_are_remembered_as_there_may_be_indexes(bool isSplit, int count)
+    {
+        var set = (isSplit ? DefinitionSet.Empty.Split() : DefinitionSet.Empty)
+            .With(DefinitionKind.Index, 1, ("live", "text"), ("a", ""), ("b", ""))
+            .With(DefinitionKind.Index, 2, Enumerable.Range(1, count - 1).Select(static i => ($"i{i}", "")));
+
+        set.IndexTree.Count.ShouldBe(count + 1);
+        set.Find(DefinitionKind.Index, "b").ShouldBeNull();
+    }
+
+    [Fact]
+    public void The_hashes_that_nodes_compare_are_what_they_were()
+    {
+        var set = DefinitionSet.Empty.Split().With(DefinitionKind.Index, 1, ("i", "text"));
+
+        var leaf = Enumerable.Range(0x1000, 0x1000).Single(node => set.IndexTree.At(node).Count > 0);
+        $"{set.Hash:x} {leaf:x}".ShouldBe("e09a875af791d943 135a");
+    }
+
     [Fact]
     public void A_clock_that_nothing_could_follow_is_refused()
     {

@@ -8,14 +8,18 @@ namespace KvStore.Core.Replication.Messages;
 /// <summary>
 /// The users, settings, libraries and indexes that were defined at run time: an immutable last-writer-wins map.
 /// <code>
-///   version     1   1
+///   version     1   1, or 2 if the set is split (from protocol 17 on)
 ///   count       2   little-endian like all below
 ///   definition  clock 8, stored name 1 + UTF-8, text 2 + UTF-8; ordered by stored name
 ///   library     a definition whose text is 4 + bytes
-///   index       likewise, from protocol 16 on
+///   index       likewise, from protocol 16 on; only in version 1
 /// </code>
 /// A stored name is the name after the spaces of its <see cref="DefinitionKind"/>.
 /// </summary>
+/// <remarks>
+/// These bytes are the set's head, which is logged and sent whole. A split set has its indexes outside the head, so
+/// that they are logged and sent one by one. A set that is merged with a split one is split.
+/// </remarks>
 public sealed class DefinitionSet
 {
     /// <summary>The size of all users and settings, which must fit in one message: over a thousand users.</summary>
@@ -27,7 +31,7 @@ public sealed class DefinitionSet
     /// <summary>The size of a user's rules or a setting's value; enough for a hundred patterns.</summary>
     public const int MaxTextBytes = 16 * 1024;
 
-    /// <summary>The size of all libraries. Every change sends and logs the whole set.</summary>
+    /// <summary>The size of all libraries. Every change sends and logs them all.</summary>
     public const int MaxLibraryBytes = 2 << 20;
 
     /// <summary>No more libraries than deletions are remembered, so that a flush is remembered whole.</summary>
@@ -36,40 +40,56 @@ public sealed class DefinitionSet
     /// <summary>The size of a library's name.</summary>
     public const int MaxLibraryNameBytes = MaxNameBytes - (int)DefinitionKind.Library;
 
-    /// <summary>The size of all indexes and aliases: a kilobyte for each.</summary>
+    /// <summary>The size of one index, and of all indexes and aliases in a set that is not split.</summary>
     public const int MaxIndexBytes = 1 << 20;
 
-    /// <summary>The number of indexes and aliases, for the same reason as <see cref="MaxLibraries"/>.</summary>
-    public const int MaxIndexes = MaxDeleted;
+    /// <summary>The size of all indexes and aliases, which a backup reads in one reply.</summary>
+    public const int MaxTotalIndexBytes = 128 << 20;
+
+    /// <summary>The number of indexes and aliases. As many deletions are remembered, and so a whole flush.</summary>
+    public const int MaxIndexes = 200_000;
+
+    /// <summary><see cref="MaxIndexes"/> for a set that is not split.</summary>
+    public const int MaxUnsplitIndexes = MaxDeleted;
 
     // Only the latest deletions are remembered. A node that has missed more may bring a definition back.
     private const int MaxDeleted = 1024;
 
     private const byte FormatVersion = 1;
+    private const byte SplitVersion = 2;
     private const int SmallestDefinitionBytes = 11;
     private const int InitialBytes = 1024;
     private const ulong HashSeed = 0x2545f4914f6cdd1d;
     private const ulong MaxClock = HybridClock.Limit - 1;
 
     /// <summary>The set without definitions.</summary>
-    public static readonly DefinitionSet Empty = new(new(StringComparer.Ordinal));
+    public static readonly DefinitionSet Empty = new(new(StringComparer.Ordinal), IndexTree.Empty, isSplit: false);
 
+    // All but the indexes.
     private readonly SortedDictionary<string, Definition> _byStoredName;
+    private readonly ulong _headHash;
 
-    private DefinitionSet(SortedDictionary<string, Definition> byStoredName)
+    private DefinitionSet(SortedDictionary<string, Definition> byStoredName, IndexTree indexes, bool isSplit)
     {
-        _byStoredName = byStoredName;
+        (_byStoredName, IndexTree, IsSplit) = (byStoredName, indexes, isSplit);
         Bytes = Encode();
-        Hash = ByteHash.Of(Bytes.Span, HashSeed);
-        HasIndexes = Indexes.Any();
-        SinceProtocol = BytesOf(DefinitionKind.Index) > 0 ? ProtocolVersion.LastingFaults : null;
+        _headHash = ByteHash.Of(Bytes.Span, HashSeed);
     }
 
-    /// <summary>The hash of <see cref="Bytes"/>, by which nodes compare their sets.</summary>
-    public ulong Hash { get; }
+    private DefinitionSet(DefinitionSet split, IndexTree indexes)
+    {
+        (_byStoredName, Bytes, _headHash) = (split._byStoredName, split.Bytes, split._headHash);
+        (IndexTree, IsSplit) = (indexes, true);
+    }
 
-    /// <summary>The encoded set.</summary>
+    /// <summary>The hash by which nodes compare their sets.</summary>
+    public ulong Hash => IsSplit ? unchecked(_headHash + IndexTree.Hash) : _headHash;
+
+    /// <summary>The encoded head.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
+
+    /// <summary>The indexes and aliases, with their deletions.</summary>
+    public IndexTree IndexTree { get; }
 
     /// <summary>The users, ordered by name.</summary>
     public IEnumerable<(string Name, string Rules)> Users => Live(DefinitionKind.User);
@@ -82,10 +102,15 @@ public sealed class DefinitionSet
     public IEnumerable<(string Name, string Code)> Libraries => Live(DefinitionKind.Library);
 
     /// <summary>The search indexes and their aliases, ordered by name.</summary>
-    public IEnumerable<(string Name, string Text)> Indexes => Live(DefinitionKind.Index);
+    public IEnumerable<(string Name, string Text)> Indexes => IndexTree.Live;
 
     /// <summary>Whether there are any <see cref="Indexes"/>, in constant time.</summary>
-    public bool HasIndexes { get; }
+    public bool HasIndexes => IndexTree.LiveCount > 0;
+
+    internal bool IsSplit { get; }
+
+    /// <summary>The definitions that <see cref="Bytes"/> contains.</summary>
+    internal DefinitionSet Head => IsSplit ? WithIndexes(IndexTree.Empty) : this;
 
     /// <summary>Whether it has a user, library or index, which joining another cluster would discard.</summary>
     internal bool HasContents => Users.Any() || HasBackupContents;
@@ -94,7 +119,23 @@ public sealed class DefinitionSet
     internal bool HasBackupContents => Libraries.Any() || HasIndexes;
 
     /// <summary>The protocol that a node needs to read it; null if any will do.</summary>
-    internal byte? SinceProtocol { get; }
+    internal byte? SinceProtocol =>
+        IsSplit ? ProtocolVersion.PeerHealth : IndexTree.Count > 0 ? ProtocolVersion.LastingFaults : null;
+
+    /// <summary>The text of an index or alias; empty if there is none.</summary>
+    public string FindIndex(string name) => IndexTree.Find(name)?.Text ?? "";
+
+    /// <summary>The indexes and aliases that may differ in another set, at a cost in proportion to them.</summary>
+    public IEnumerable<string> IndexesChangedSince(DefinitionSet other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        return IndexTree.Except(other.IndexTree).Concat(other.IndexTree.Except(IndexTree))
+            .Where(static entry => !entry.IsDeleted).Select(static entry => entry.Name)
+            .Distinct(StringComparer.Ordinal);
+    }
+
+    /// <summary>The split form of this set.</summary>
+    public DefinitionSet Split() => IsSplit ? this : new(_byStoredName, IndexTree, isSplit: true);
 
     /// <summary>The value of a setting; null if it has none.</summary>
     public string? FindSetting(string name) =>
@@ -104,23 +145,30 @@ public sealed class DefinitionSet
     public DefinitionSet Merge(DefinitionSet other)
     {
         ArgumentNullException.ThrowIfNull(other);
-        return other.Hash == Hash ? this : Merge(other._byStoredName.Values);
+        return other.Hash == Hash ? this
+            : (other.IsSplit ? Split() : this).Merge(other._byStoredName.Values).Merge(other.IndexTree);
     }
 
     /// <summary>Applies changes with distinct names. They win even if the clock was set back.</summary>
     public DefinitionSet With(
-        DefinitionKind kind, long nowMs, params IEnumerable<(string Name, string Text)> changes) =>
-        Merge(changes.Select(change => Change(kind, change.Name, change.Text, nowMs)));
+        DefinitionKind kind, long nowMs, params IEnumerable<(string Name, string Text)> changes)
+    {
+        var definitions = changes.Select(change => Change(kind, change.Name, change.Text, nowMs));
+        return kind == DefinitionKind.Index
+            ? Merge(IndexTree.Of(definitions.Select(static definition => new IndexEntry(definition))))
+            : Merge(definitions);
+    }
 
-    /// <summary>Reads an encoded set.</summary>
+    /// <summary>Reads an encoded head.</summary>
     /// <exception cref="FormatException">The bytes are malformed.</exception>
     public static DefinitionSet Decode(ReadOnlyMemory<byte> bytes)
     {
         var from = new ByteReader(bytes, "registry of users");
         var version = from.Byte();
-        if (version != FormatVersion)
+        if (version is not (FormatVersion or SplitVersion))
             throw from.Malformed($"version {version}");
         var definitions = new SortedDictionary<string, Definition>(StringComparer.Ordinal);
+        var indexes = new List<IndexEntry>();
         string? previous = null;
         for (var left = from.ShortCount(SmallestDefinitionBytes); left > 0; left--)
         {
@@ -131,30 +179,56 @@ public sealed class DefinitionSet
             var text = IsBinary(kind) ? Encoding.Latin1.GetString(from.Block().Span) : from.Text();
             if (string.CompareOrdinal(storedName, previous) <= 0)
                 throw from.Malformed("users out of order");
-            definitions.Add(storedName, new(kind, storedName[(int)kind..], clock, text));
+            var definition = new Definition(kind, storedName[(int)kind..], clock, text);
+            if (kind != DefinitionKind.Index)
+                definitions.Add(storedName, definition);
+            else
+                indexes.Add(version == FormatVersion ? new(definition) : throw from.Malformed("an index in the head"));
             previous = storedName;
         }
         from.End();
-        return new DefinitionSet(definitions);
+        return new(definitions, IndexTree.Of(indexes), isSplit: version == SplitVersion);
     }
 
     /// <summary>The definitions and deletions whose text differs from that in an earlier set.</summary>
-    internal DefinitionSet ChangesSince(DefinitionSet earlier) =>
-        Empty.Merge(_byStoredName.Values.Where(d => d.Text != (earlier.Find(d.Kind, d.Name)?.Text ?? "")));
+    internal DefinitionSet ChangesSince(DefinitionSet earlier)
+    {
+        var indexes = IndexTree.Of(IndexTree.Except(earlier.IndexTree).Where(entry => Differs(entry.Definition)));
+        return (IsSplit ? Empty.Split() : Empty).Merge(_byStoredName.Values.Where(Differs)).Merge(indexes);
+
+        bool Differs(Definition d) => d.Text != (earlier.Find(d.Kind, d.Name)?.Text ?? "");
+    }
+
+    internal bool HasSameHead(DefinitionSet other) => _headHash == other._headHash;
+
+    /// <summary>Takes another head. A split one leaves the indexes as they are.</summary>
+    internal DefinitionSet WithHead(DefinitionSet head) => head.IsSplit ? head.WithIndexes(IndexTree) : head;
+
+    internal DefinitionSet WithIndexes(IndexTree indexes)
+    {
+        indexes = indexes.Trim(IsSplit ? MaxIndexes : MaxUnsplitIndexes);
+        return indexes.Hash == IndexTree.Hash ? this
+            : IsSplit ? new(this, indexes)
+            : new(_byStoredName, indexes, isSplit: false);
+    }
+
+    internal DefinitionSet Merge(IndexTree indexes) => WithIndexes(IndexTree.Merge(indexes));
 
     /// <summary>The set without its deletions of indexes and aliases.</summary>
-    internal DefinitionSet WithoutIndexDrops() =>
-        Empty.Merge(_byStoredName.Values.Where(static d => d is not { Kind: DefinitionKind.Index, IsDeleted: true }));
+    internal DefinitionSet WithoutIndexDrops() => WithIndexes(IndexTree.WithoutDeletions());
 
     /// <summary>The last change of a name, which may be its deletion; null if none is remembered.</summary>
     internal Definition? Find(DefinitionKind kind, string name) =>
-        _byStoredName.GetValueOrDefault(StoredName(kind, name));
+        kind == DefinitionKind.Index ? IndexTree.Find(name) : _byStoredName.GetValueOrDefault(StoredName(kind, name));
 
     /// <summary>The part of <see cref="Bytes"/> that libraries or indexes take, deleted ones included.</summary>
-    internal int BytesOf(DefinitionKind kind) => _byStoredName.Where(pair => pair.Value.Kind == kind).Sum(static pair =>
+    internal int BytesOf(DefinitionKind kind) => InHead().Where(pair => pair.Value.Kind == kind).Sum(static pair =>
         SmallestDefinitionBytes + sizeof(ushort) + Encoding.UTF8.GetByteCount(pair.Key) + pair.Value.Text.Length);
 
-    internal IEnumerable<(string Name, string Text)> Live(DefinitionKind kind) =>
+    internal int CountOf(DefinitionKind kind) =>
+        kind == DefinitionKind.Index ? IndexTree.LiveCount : Live(kind).Count();
+
+    private IEnumerable<(string Name, string Text)> Live(DefinitionKind kind) =>
         _byStoredName.Values.Where(d => d.Kind == kind && !d.IsDeleted).Select(static d => (d.Name, d.Text));
 
     private static bool IsBinary(DefinitionKind kind) => kind is DefinitionKind.Library or DefinitionKind.Index;
@@ -177,29 +251,36 @@ public sealed class DefinitionSet
 
     private DefinitionSet Merge(IEnumerable<Definition> changes)
     {
-        var definitions = new SortedDictionary<string, Definition>(_byStoredName, StringComparer.Ordinal);
+        SortedDictionary<string, Definition>? definitions = null;
         foreach (var change in changes)
         {
             var storedName = StoredName(change.Kind, change.Name);
-            if (!definitions.TryGetValue(storedName, out var known) || change.IsLaterThan(known))
-                definitions[storedName] = change;
+            if (!(definitions ?? _byStoredName).TryGetValue(storedName, out var known) || change.IsLaterThan(known))
+                (definitions ??= new(_byStoredName, StringComparer.Ordinal))[storedName] = change;
         }
+        if (definitions is null)
+            return this;
         // The sort is stable, so equal clocks stay in the order of their stored names.
         var deleted = definitions.Values.Where(static d => d.IsDeleted).OrderByDescending(static d => d.Clock);
-        // Counted apart, or deleting libraries or indexes could bring a deleted user back.
+        // Counted apart, or deleting libraries could bring a deleted user back.
         var groups = deleted.GroupBy(static d => IsBinary(d.Kind) ? d.Kind : DefinitionKind.User);
         foreach (var forgotten in groups.SelectMany(static group => group.Skip(MaxDeleted)).ToList())
             definitions.Remove(StoredName(forgotten.Kind, forgotten.Name));
-        var merged = new DefinitionSet(definitions);
+        var merged = new DefinitionSet(definitions, IndexTree, IsSplit);
         return merged.Hash == Hash ? this : merged;
     }
 
+    private IEnumerable<KeyValuePair<string, Definition>> InHead() => IsSplit ? _byStoredName : IndexTree.Entries
+        .Select(static entry => KeyValuePair.Create(StoredName(DefinitionKind.Index, entry.Name), entry.Definition))
+        .Concat(_byStoredName);
+
     private byte[] Encode()
     {
+        var definitions = InHead().OrderBy(static pair => pair.Key, StringComparer.Ordinal).ToList();
         var to = new ByteWriter(InitialBytes);
-        to.Byte(FormatVersion);
-        to.UInt16(_byStoredName.Count);
-        foreach (var (storedName, definition) in _byStoredName)
+        to.Byte(IsSplit ? SplitVersion : FormatVersion);
+        to.UInt16(definitions.Count);
+        foreach (var (storedName, definition) in definitions)
         {
             to.UInt64(definition.Clock);
             to.ShortText(storedName);
@@ -213,8 +294,8 @@ public sealed class DefinitionSet
 }
 
 /// <summary>
-/// The sender's definitions. It is broadcast after a change, and sent to a peer whose status has another hash. If it is
-/// lost, the next status causes another.
+/// The head of the sender's definitions. It is broadcast after a change, and sent to a peer whose status has another
+/// hash. If it is lost, the next status causes another.
 /// </summary>
 public sealed record UsersUpdate(IncarnationId Replica, DefinitionSet Definitions) : PeerMessage
 {
