@@ -112,6 +112,24 @@ public sealed partial class DamagedFolderTests
     }
 
     [Fact]
+    public void Indexes_come_back_from_a_peer_and_from_the_records_after_the_damage()
+    {
+        using var stage = new FaultyDiskStage(2);
+        var (node, peer) = (stage.Cluster.Machines[0], stage.Cluster.Machines[1]);
+        ReplicaOf(node).Definitions.PutIndexes(("shared", "unreadable")).ShouldBeNull();
+        stage.Run(seconds: 3);
+        stage.Cluster.Kill(peer);
+        ReplicaOf(node).Definitions.PutIndexes(("own", "text")).ShouldBeNull();
+        stage.Run(seconds: 3);
+        Damage(stage, node, "unreadable");
+
+        Start(stage, 30, peer, node);
+
+        foreach (var machine in stage.Cluster.Machines)
+            ReplicaOf(machine).Definitions.Current.Indexes.ShouldBe([("own", "text"), ("shared", "unreadable")]);
+    }
+
+    [Fact]
     public void A_sharded_node_that_asks_learns_who_may_answer()
     {
         using var stage = new FaultyDiskStage(3);
