@@ -73,6 +73,7 @@ public sealed class DefinitionSetTests
     [Theory]
     [InlineData(false, DefinitionSet.MaxUnsplitIndexes)]
     [InlineData(true, DefinitionSet.MaxIndexes)]
+    [Trait("Category", "Slow")]
     public void As_many_drops_are_remembered_as_there_may_be_indexes(bool isSplit, int count)
     {
         var set = (isSplit ? DefinitionSet.Empty.Split() : DefinitionSet.Empty)

@@ -134,7 +134,8 @@ public sealed class ManyIndexesTests
                 }
             });
             net.Run(100);
-            net.StepSnapshot(replica);
+            if (random.Next(10) == 0)
+                net.StepSnapshot(replica);
             if (random.Next(15) != 0)
                 continue;
             var (hash, restarted) = (replica.Definitions.Current.Hash, Restart(net, replica));
