@@ -22,6 +22,8 @@ internal sealed class Cursors(TimeProvider time, int seed, Func<IndexSchema, boo
 
     public long Bytes { get; private set; }
 
+    public long FreeBytes => maxBytes - Bytes;
+
     /// <summary>A seed for the random choices of one request.</summary>
     public int NextSeed() => _random.Next();
 
@@ -38,7 +40,7 @@ internal sealed class Cursors(TimeProvider time, int seed, Func<IndexSchema, boo
     /// </summary>
     public void Write(ReplyWriter reply, Results results, Range rows, Cursor rest)
     {
-        if (rest is { Id: 0, IsAtEnd: false } && (Count == MaxCount || Bytes + rest.Bytes > maxBytes))
+        if (rest is { Id: 0, IsAtEnd: false } && (Count == MaxCount || rest.Bytes > FreeBytes))
         {
             reply.Error($"ERR a node keeps at most {MaxCount} cursors with {maxBytes >> 20} MiB of rows; "
                 + "delete unused cursors, or narrow the query");

@@ -7,7 +7,7 @@ namespace KvStore.Search.Aggregation;
 /// Runs a plan on hits that arrive in pages, in any order. Each row streams up to the first GROUPBY, SORTBY or LIMIT,
 /// which alone keeps anything. Used by one thread at a time, and not after an exception.
 /// </summary>
-internal sealed class Fold
+internal sealed class Fold : IPageSink<Table>
 {
     private readonly Plan _plan;
     private readonly RowStep[] _streaming;
@@ -21,7 +21,6 @@ internal sealed class Fold
         _collector = ((BlockingStep?)plan.Steps.ElementAtOrDefault(_streaming.Length) ?? PageStep.All).Begin();
     }
 
-    /// <summary>The memory that it keeps between pages.</summary>
     public long Bytes { get; private set; }
 
     public void Add(List<Hit> hits, Budget budget)

@@ -23,6 +23,10 @@ internal sealed class KeyList
             : [];
     }
 
+    /// <summary>All keys of a cursor. The last of the starts is the end of the keys.</summary>
+    public KeyList(byte[] keys, int[] starts, (double Score, double Distance)[] measures) =>
+        (_keys, _starts, _measures, IsLast) = (keys, starts, measures, true);
+
     /// <summary>False if more documents follow its last one in key order.</summary>
     public bool IsLast { get; }
 

@@ -1,4 +1,5 @@
 using KvStore.Search.Expressions;
+using KvStore.Search.Model;
 
 namespace KvStore.Search.Aggregation;
 
@@ -59,14 +60,7 @@ internal sealed record PageStep(List<SortKey> Keys, int Offset, int Count) : Blo
 
         private void Trim(Allowance allowance)
         {
-            try
-            {
-                _entries.Sort((x, y) => Compare(x, y, allowance));
-            }
-            catch (InvalidOperationException wrapped) when (wrapped.InnerException is TimeoutException)
-            {
-                throw new TimeoutException(null, wrapped);
-            }
+            _entries.SortWithinBudget((x, y) => Compare(x, y, allowance));
             if (_entries.Count <= step.End)
                 return;
             _bestDiscarded = _entries[step.End];

@@ -28,33 +28,47 @@ internal sealed class AggregateQuery(AggregateRequest request, Cursors cursors, 
     private static IEnumerable<Until> Evaluate(QueryRun run, IHitSource source, Plan plan, Action<Table, Budget> finish)
     {
         if (plan.IsScan)
-            return Scan(run, source, plan, finish);
+            return Scan(run, source, () => new Fold(plan), finish);
         return source.Get(new(FetchKind.Select, plan.Selection.Limit))
             .Concat(run.Await(budget => finish(plan.Run(source.Read(budget), new(budget, Plan.MaxBytes)), budget)));
     }
 
-    private static IEnumerable<Until> Scan(QueryRun run, IHitSource source, Plan plan, Action<Table, Budget> finish)
+    private static IEnumerable<Until> Scan<T>(
+        QueryRun run, IHitSource source, Func<IPageSink<T>> begin, Action<T, Budget> finish)
     {
-        Fold? fold = null;
+        IPageSink<T>? sink = null;
         do
         {
-            run.KeepOnly(fold?.Bytes ?? 0);
+            run.KeepOnly(sink?.Bytes ?? 0);
             foreach (var wait in source.Get(new(FetchKind.Scan, int.MaxValue)))
                 yield return wait;
-            // Only the first page can be repeated, by beginning with a new fold.
-            var earlier = fold;
-            foreach (var wait in run.Await(budget => Add(earlier ?? new(plan), budget), mayRepeat: earlier is null))
+            // Only the first page can be repeated, by beginning with a new sink.
+            var earlier = sink;
+            foreach (var wait in run.Await(budget => Add(earlier ?? begin(), budget), mayRepeat: earlier is null))
                 yield return wait;
         }
         while (source.HasMore);
 
-        void Add(Fold to, Budget budget)
+        void Add(IPageSink<T> to, Budget budget)
         {
-            fold = to;
+            sink = to;
             to.Add(source.Read(budget).Items, budget);
             if (!source.HasMore)
                 finish(to.Finish(budget), budget);
         }
+    }
+
+    // A sorted cursor selects all of its keys now. Windows would repeat or skip a document whose value changes.
+    private static IEnumerable<Until> SelectKeys(QueryRun run, IHitSource source, Plan plan, Action<KeyList, long> keep)
+    {
+        var (selection, window) = (plan.Selection, CursorRead.WindowOf(run));
+        if (plan is { IsInKeyOrder: false, Steps: [] } && selection.Limit > window && !selection.UsesVectors())
+            return Scan(run, source, () => new KeySorter(selection), (sorted, _) => keep(sorted.Keys, sorted.Total));
+        return Evaluate(run, source, plan.IsInKeyOrder ? plan.FirstKeys(window) : plan, (table, budget) =>
+        {
+            var isLast = !plan.IsInKeyOrder || table.Total <= table.Rows.Count;
+            keep(new(table.Rows, isLast, new Allowance(budget)), table.Total);
+        });
     }
 
     private IEnumerable<Until> Answer(QueryRun run, IHitSource source) =>
@@ -67,23 +81,18 @@ internal sealed class AggregateQuery(AggregateRequest request, Cursors cursors, 
     private IEnumerable<Until> Open(QueryRun run, IHitSource source, Plan plan)
     {
         KeyCursor? cursor = null;
-        var limited = plan.IsInKeyOrder ? plan.FirstKeys(CursorRead.WindowOf(run)) : plan;
-        foreach (var wait in Evaluate(run, source, limited, KeepKeys))
+        foreach (var wait in SelectKeys(run, source, plan, Keep))
             yield return wait;
-        foreach (var wait in new CursorRead(run, source, cursor!).Run(cursors))
+        foreach (var wait in new CursorRead(run, source, cursors, cursor!).Run())
             yield return wait;
 
-        void KeepKeys(Table table, Budget budget)
-        {
-            var isLast = !plan.IsInKeyOrder || table.Total <= table.Rows.Count;
-            cursor = new(request.Cursor!, request, new(table.Rows, isLast, new Allowance(budget)), table.Total);
-        }
+        void Keep(KeyList keys, long total) => cursor = new(request.Cursor!, request, keys, total);
     }
 
     private IEnumerable<Until> Continue(QueryRun run, IHitSource source, KeyCursor cursor)
     {
         _claimed = cursors.Claim(cursor.Id, isReading: () => !run.IsOver);
-        foreach (var wait in new CursorRead(run, source, _claimed with { Options = cursor.Options }).Run(cursors))
+        foreach (var wait in new CursorRead(run, source, cursors, _claimed with { Options = cursor.Options }).Run())
             yield return wait;
     }
 }

@@ -5,21 +5,30 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Queries;
 
 /// <summary>Loads a cursor's next documents. Those that are gone or no longer match are left out.</summary>
-internal sealed class CursorRead(QueryRun run, IHitSource source, KeyCursor start)
+internal sealed class CursorRead(QueryRun run, IHitSource source, Cursors cursors, KeyCursor start)
 {
     /// <summary>Each window of keys costs a pass over the matches, and keeps a few megabytes.</summary>
     private const int PagesPerWindow = 32;
+
+    /// <summary>Later windows are larger, if the cursor would otherwise need more passes than this.</summary>
+    private const int WantedPasses = 16;
+
+    /// <summary>Bounds the time and memory of the read that selects such a window.</summary>
+    private const int MaxWindowGrowth = 4;
 
     private readonly List<Row> _rows = [];
     private KeyCursor _cursor = start;
     private long _rowBytes;
 
+    // The keys whose documents take a few megabytes, judging by the last ones.
+    private int _keysPerLoad = Math.Min(start.Options.Count, run.HitsPerPage);
+
     private int Missing => _cursor.Options.Count - _rows.Count;
 
-    /// <summary>The number of keys that a cursor in key order selects at a time.</summary>
+    /// <summary>The number of keys that a cursor in key order selects first.</summary>
     public static int WindowOf(QueryRun run) => PagesPerWindow * run.HitsPerPage;
 
-    public IEnumerable<Until> Run(Cursors cursors)
+    public IEnumerable<Until> Run()
     {
         // Spare keys get it past many dropped documents in few fetches.
         for (var spare = 0; Missing > 0 && !_cursor.IsAtEnd; spare = Math.Min((4 * spare) + 4, run.HitsPerPage))
@@ -27,7 +36,7 @@ internal sealed class CursorRead(QueryRun run, IHitSource source, KeyCursor star
             if (spare > 0)
                 yield return run.NextTurn();
             run.KeepOnly(_rowBytes);
-            var left = Math.Min(_cursor.Keys.Count - _cursor.Position, run.HitsPerPage);
+            var left = Math.Min(_cursor.Keys.Count - _cursor.Position, _keysPerLoad);
             foreach (var wait in left == 0 ? SelectWindow() : Load((int)Math.Min((long)Missing + spare, left)))
                 yield return wait;
         }
@@ -46,8 +55,16 @@ internal sealed class CursorRead(QueryRun run, IHitSource source, KeyCursor star
     private IEnumerable<Until> Work(Fetch fetch, Action<Hits, Allowance> take) =>
         source.Get(fetch).Concat(run.Await(budget => take(source.Read(budget), new(budget))));
 
+    private int NextWindow()
+    {
+        var (keys, first) = (_cursor.Keys, WindowOf(run));
+        var wanted = Math.Min(_cursor.Total / WantedPasses, MaxWindowGrowth * first) / source.Groups;
+        var fitting = keys.Count + (cursors.FreeBytes * keys.Count / keys.Bytes);
+        return (int)Math.Max(first, Math.Min(wanted, fitting));
+    }
+
     private IEnumerable<Until> SelectWindow() =>
-        Work(new(FetchKind.KeysAfter, WindowOf(run), _cursor.Keys[^1]), (hits, allowance) =>
+        Work(new(FetchKind.KeysAfter, NextWindow(), _cursor.Keys[^1]), (hits, allowance) =>
         {
             var rows = hits.Items.ConvertAll(static hit => new Row([], []).Of(hit));
             _cursor = _cursor with { Keys = new(rows, hits.Total <= rows.Count, allowance), Position = 0 };
@@ -74,6 +91,9 @@ internal sealed class CursorRead(QueryRun run, IHitSource source, KeyCursor star
                 rows.Add(row);
         }
 
+        var bytesPerHit = hits.Items.Sum(HitFinder.SizeOf) / Math.Max(1, hits.Items.Count);
+        var fitting = (long)run.HitsPerPage * HitFinder.ScannedBytesPerHit / Math.Max(1, bytesPerHit);
+        _keysPerLoad = (int)Math.Clamp(fitting, 1, run.HitsPerPage);
         _rows.AddRange(rows);
         _rowBytes += rows.Sum(static row => row.Bytes);
         _cursor = _cursor with { Position = _cursor.Position + used };

@@ -65,8 +65,9 @@ internal sealed record Fetch(FetchKind Kind, int Limit, params string[] Keys)
     {
         if (Kind == FetchKind.KeysAfter)
             return request.Selection with { Limit = Limit, Load = Load.Nothing };
+        var planned = (request.KeyPlan ?? request.Plan).Selection;
         if (Kind != FetchKind.Load)
-            return (request.KeyPlan ?? request.Plan).Selection with { Limit = Limit };
+            return planned with { Offset = Kind == FetchKind.Scan ? 0 : planned.Offset, Limit = Limit };
         var query = new Query.And([new Query.Keys(Keys), request.Selection.WithoutVectors().Query]);
         return new(query) { Order = Order.ByKey, NeedsScores = false, Load = request.Selection.Load };
     }

@@ -13,7 +13,7 @@ internal sealed class HitFinder(IndexView view, Selection selection, string? aft
     private const int MaxHits = 2_000_000;
 
     /// <summary>A scan returns about this much for each of <see cref="QueryRuns.HitsPerPage"/>: 4 MiB in all.</summary>
-    private const int ScannedBytesPerHit = 1024;
+    public const int ScannedBytesPerHit = 1024;
 
     /// <summary>A scan's first page is this much smaller, since the size of the values is not known yet.</summary>
     private const int FirstPageDivisor = 16;

@@ -17,6 +17,8 @@ internal sealed class LocalHits(IndexView view, AggregateRequest request) : IHit
 
     public bool HasMore => _next is not null;
 
+    public int Groups => 1;
+
     public IEnumerable<Until> Get(Fetch fetch) => Find(fetch with { From = _next ?? 0 }, isPart: false);
 
     public Hits Read(Budget budget) => _ordered is null ? _found[0] : HitFinder.Cut(_found, _ordered, _skipped, budget);

@@ -22,6 +22,8 @@ internal sealed class RemoteHits(QueryRun run, AggregateRequest request, SlotMap
 
     public bool HasMore => _scans.Count > 0;
 
+    public int Groups => OwnersOf(map).Count();
+
     public bool AwaitsReplies => _awaited.Count > 0;
 
     /// <summary>False if going on could skip or repeat documents: slots have moved, or another index replied.</summary>

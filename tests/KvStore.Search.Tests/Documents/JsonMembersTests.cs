@@ -24,6 +24,18 @@ public sealed class JsonMembersTests : DocumentTests
         }
     }
 
+    [Theory]
+    [InlineData("""{"t":"y","t":"x"}""", "$.t")]
+    [InlineData("""{"t":"y","\u0074":"x"}""", "$.t")]
+    [InlineData("""{"a\/b":"x"}""", "$['a/b']")]
+    [InlineData("""{"tt":"t","t":{"":"x"}}""", "$.t['']")]
+    public void A_name_is_found_however_the_client_wrote_it(string document, string path)
+    {
+        Run("JSON.SET k $ " + document);
+        new ValueLoader(Schema(path: "$.t"), new(IsWhole: false, [(path, "t")])).Read(Keyspace, "k", new())
+            .ShouldBe([("t", "x")]);
+    }
+
     [Fact]
     public void Each_member_of_a_random_object_is_found_and_no_other()
     {

@@ -25,6 +25,8 @@ public sealed class AlterTests : SingleNodeSpec
     [InlineData(CountNew, "3000")]
     [InlineData("FT.SEARCH i \"-@m:[0 +inf]\" LIMIT 0 0", "0")]
     [InlineData("FT.SEARCH i * NOCONTENT SORTBY m DESC LIMIT 0 3", "3000 d2999 d2998 d2997")]
+    [InlineData("FT.AGGREGATE i * SORTBY 2 @m DESC MAX 2", "3000 m 2999 m 2998")]
+    [InlineData("FT.AGGREGATE i * SORTBY 1 @m LIMIT 2998 999999 WITHCURSOR", "3000 m 2998 m 2999 0")]
     [InlineData("FT.SEARCH i x LIMIT 0 0", "3000")]
     public void A_query_of_a_new_field_has_no_partial_result(string query, string reply)
     {

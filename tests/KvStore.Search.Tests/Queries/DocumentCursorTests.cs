@@ -7,6 +7,7 @@ public sealed class DocumentCursorTests : SingleNodeSpec
     [InlineData("", "HSET d1 t y", "3 n 2 0")]
     [InlineData("FILTER @n<5", "HSET d1 n 7", "3 n 2 0")]
     [InlineData("SORTBY 1 @n", "HSET d0 n 7", "3 n 1 n 2 0")]
+    [InlineData("SORTBY 1 @n MAX 999999", "HSET d0 n 7", "3 n 1 n 2 0")]
     [InlineData("SORTBY 2 @n @n", "HSET d2 n -1", "3 n 1 n -1 0")]
     public void A_read_returns_documents_as_they_are_then(string steps, string write, string rest)
     {
@@ -27,6 +28,20 @@ public sealed class DocumentCursorTests : SingleNodeSpec
         }
 
         Host.Service.CursorBytes.ShouldBe(0);
+    }
+
+    [Theory]
+    [InlineData(1_024, 64)]
+    [InlineData(3_000, 128)]
+    public void Later_windows_grow_with_the_matches_up_to_a_bound(int documents, int window)
+    {
+        Host.Service.Runs.HitsPerPage = 1;
+        var read = Open(documents, "");
+        var first = Host.Service.CursorBytes;
+        Ask(read + " COUNT 32");
+
+        // A key and its position take eight or nine bytes.
+        (Host.Service.CursorBytes - first).ShouldBeInRange(7 * (window - 32), 10 * (window - 32));
     }
 
     [Fact]

@@ -15,6 +15,8 @@ public sealed class PagedAggregationTests
         "@t:{t1|t2} LOAD 1 __key FILTER @n%7<3 APPLY @n*2 AS m",
         "* FILTER @n>150 LIMIT 3 40 FILTER @n%2",
         "* SORTBY 2 @n DESC LIMIT 5 50 LOAD *",
+        "* LOAD 1 n LIMIT 7 33",
+        "* SORTBY 1 @n LIMIT 500 50",
         "* LOAD 1 __key APPLY @n%5 AS n SORTBY 3 @t DESC @n MAX 70",
         "\"~@t:{t1}\" ADDSCORES LOAD 1 n SORTBY 2 @__score DESC MAX 50 DIALECT 2",
         "\"*=>[KNN 40 @v $p AS d]\" LOAD 1 n FILTER @d>1 PARAMS 2 p k DIALECT 2",
@@ -108,6 +110,8 @@ public sealed class PagedAggregationTests
     {
         using var cluster = Filled(new(replicas: 1));
         cluster.Ask(cluster.Connect("g1-1"), "FT.AGGREGATE i * _FETCH x").ShouldContain("_FETCH is not supported");
+        cluster.Ask(cluster.Connect("g1-1"), $"FT.AGGREGATE i * _FETCH \u0001aaaa{new string('\0', 8)} LOAD *")
+            .ShouldMatch("^[^0-9]*Unknown argument.*_FETCH");
     }
 
     private static SearchCluster Filled(TestGroups groups)
