@@ -27,7 +27,7 @@ public sealed partial class SearchService
     {
         if (context.Spec.Name != "ft.aggregate" || !MayFetch(in context))
             return null;
-        var (args, user) = (TextsOf(context.Arguments), context.Session.User);
+        var (args, user, needsCopy) = (TextsOf(context.Arguments), context.Session.User, !HasAllKeys(in context));
         return TryParse(earlier: null) is { } query
             ? new AggregateGather(_runs, query, TimeoutOf(query.Request.TimeoutMs)) { Reparse = TryParse }
             : null;
@@ -39,7 +39,7 @@ public sealed partial class SearchService
                 var schema = _catalog.Resolve(args[1]);
                 return ReferenceEquals(schema, earlier?.Schema)
                     ? null
-                    : new(AggregateRequest.Parse(schema, args, _cursors, user), _cursors);
+                    : new(AggregateRequest.Parse(schema, args, _cursors, user), _cursors) { NeedsCopy = needsCopy };
             }
             catch (SearchException)
             {
@@ -53,6 +53,10 @@ public sealed partial class SearchService
         context.Replica.Upgrades.Active >= ProtocolVersion.PeerHealth;
 
     private static bool MayWait(ref readonly CommandContext context) => !context.IsNested && context.MayRunInSlices;
+
+    private static bool HasAllKeys(ref readonly CommandContext context) =>
+        context.Replica.Groups is not { IsRouting: true } groups
+        || groups.Map.Pins.RegionOf(0).Without(groups.Served).IsEmpty;
 
     private static string[] TextsOf(RequestArguments arguments)
     {
@@ -104,14 +108,18 @@ public sealed partial class SearchService
         if (_cursors.Read(ref context) is not { Request: var request } cursor)
             return null;
         var (query, spec) = (new AggregateQuery(request, _cursors, cursor), context.Table.Find("ft.aggregate"u8)!);
-        var (groups, level) = (context.Replica.Groups, context.Session.Levels.Read);
-        var hasAllKeys = !groups.IsRouting || groups.Map.Pins.RegionOf(0).Without(groups.Served).IsEmpty;
+        var level = context.Session.Levels.Read;
         var hasLevel = level <= (context.Replica.Leadership.IsLeading ? ConsistencyLevel.Leader : ConsistencyLevel.One);
         var maySend = MayWait(in context) && context.Session.Remote is null;
-        if (hasAllKeys && (!maySend || (hasLevel && !IsBuilding)))
+        if (HasAllKeys(in context) && (!maySend || (hasLevel && !IsBuilding)))
             return Start(_indexes.Find(request.Schema.Name), Work.Of(spec, query), began, in context);
         if (!maySend)
-            throw SearchException.Unsupported("reading other groups' documents in a transaction or script");
+        {
+            _cursors.WriteNext(context.Reply, cursor, cursor.Copy ?? throw new SearchException(
+                "ERR this cursor must load its rows from other groups; read it outside a transaction or script"));
+            return null;
+        }
+
         var gather = new AggregateGather(_runs, query, TimeoutOf(request.TimeoutMs)) { PartSpec = spec };
         context.Suspend(new GatherStart(gather));
         return null;

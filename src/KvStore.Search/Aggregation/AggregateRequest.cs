@@ -89,7 +89,7 @@ internal sealed class AggregateRequest : IRequest
         var results = new Results(table, _pipeline.Output, new Allowance(budget));
         return Cursor is null
             ? reply => results.Write(reply, 0, results.Count)
-            : reply => _cursors.WriteNext(reply, new(Cursor, results));
+            : reply => _cursors.WriteNext(reply, new RowCursor(Cursor, results), results);
     }
 
     private Action<Pipeline> ReadClause(ArgumentReader reader)

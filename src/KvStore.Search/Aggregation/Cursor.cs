@@ -33,8 +33,11 @@ internal sealed record KeyCursor(CursorOptions Options, AggregateRequest Request
     /// <summary>An estimate for the parsed request, by the length of its text.</summary>
     private const int BytesPerCharacter = 16;
 
+    /// <summary>A row for each key, as of the first reply, for reads that cannot wait for other groups.</summary>
+    public Results? Copy { get; init; }
+
     public override bool IsAtEnd => Position == Keys.Count && Keys.IsLast;
 
     public override long Bytes =>
-        Keys.Bytes + (BytesPerCharacter * Request.Arguments.Sum(static text => text.Length + 1L));
+        Keys.Bytes + (Copy?.Bytes ?? 0) + (BytesPerCharacter * Request.Arguments.Sum(static text => text.Length + 1L));
 }

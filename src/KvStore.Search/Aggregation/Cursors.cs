@@ -28,10 +28,10 @@ internal sealed class Cursors(TimeProvider time, int seed, Func<IndexSchema, boo
     public int NextSeed() => _random.Next();
 
     /// <summary>Replies with the next of some finished rows.</summary>
-    public void WriteNext(ReplyWriter reply, RowCursor cursor)
+    public void WriteNext(ReplyWriter reply, Cursor cursor, Results results)
     {
-        var end = cursor.Position + Math.Min(cursor.Options.Count, cursor.Results.Count - cursor.Position);
-        Write(reply, cursor.Results, cursor.Position..end, cursor with { Position = end });
+        var end = cursor.Position + Math.Min(cursor.Options.Count, results.Count - cursor.Position);
+        Write(reply, results, cursor.Position..end, cursor with { Position = end });
     }
 
     /// <summary>
@@ -78,7 +78,7 @@ internal sealed class Cursors(TimeProvider time, int seed, Func<IndexSchema, boo
         else if (count > 0)
             cursor = cursor with { Options = cursor.Options with { Count = (int)count } };
         if (cursor is RowCursor finished)
-            WriteNext(context.Reply, finished);
+            WriteNext(context.Reply, finished, finished.Results);
         return cursor as KeyCursor;
     }
 

@@ -14,6 +14,9 @@ internal sealed class AggregateQuery(AggregateRequest request, Cursors cursors, 
 
     public AggregateRequest Request => request;
 
+    /// <summary>True if other groups own documents, so that a cursor needs a <see cref="KeyCursor.Copy"/>.</summary>
+    public bool NeedsCopy { get; init; }
+
     /// <summary>True if another connection has read or deleted the cursor since this run began.</summary>
     public bool IsOutdated => _claimed is not null && !cursors.IsCurrent(_claimed);
 
@@ -83,7 +86,9 @@ internal sealed class AggregateQuery(AggregateRequest request, Cursors cursors, 
         KeyCursor? cursor = null;
         foreach (var wait in SelectKeys(run, source, plan, Keep))
             yield return wait;
-        foreach (var wait in new CursorRead(run, source, cursors, cursor!).Run())
+        foreach (var wait in NeedsCopy ? new CursorRead(run, source, cursors, cursor!).TryCopy() : [])
+            yield return wait;
+        foreach (var wait in run.Reply is null ? new CursorRead(run, source, cursors, cursor!).Run() : [])
             yield return wait;
 
         void Keep(KeyList keys, long total) => cursor = new(request.Cursor!, request, keys, total);

@@ -1,3 +1,4 @@
+using KvStore.Protocol.Resp;
 using KvStore.Search.Aggregation;
 using KvStore.Search.Expressions;
 using KvStore.Search.Model;
@@ -16,38 +17,71 @@ internal sealed class CursorRead(QueryRun run, IHitSource source, Cursors cursor
     /// <summary>Bounds the time and memory of the read that selects such a window.</summary>
     private const int MaxWindowGrowth = 4;
 
+    /// <summary>From this size on, the rows so far predict the size of a copy.</summary>
+    private const long SampleBytes = 16 << 20;
+
     private readonly List<Row> _rows = [];
     private KeyCursor _cursor = start;
+    private int _wanted = start.Options.Count;
     private long _rowBytes;
 
     // The keys whose documents take a few megabytes, judging by the last ones.
     private int _keysPerLoad = Math.Min(start.Options.Count, run.HitsPerPage);
 
-    private int Missing => _cursor.Options.Count - _rows.Count;
+    private int Missing => _wanted - _rows.Count;
 
     /// <summary>The number of keys that a cursor in key order selects first.</summary>
     public static int WindowOf(QueryRun run) => PagesPerWindow * run.HitsPerPage;
 
-    public IEnumerable<Until> Run()
+    public IEnumerable<Until> Run() => LoadRows(static () => true).Concat(run.Finish(budget =>
+    {
+        var page = Print(budget);
+        return reply => cursors.Write(reply, page, .., _cursor);
+    }));
+
+    /// <summary>Opens the cursor with a copy of all rows. It sets no reply if they need too much.</summary>
+    public IEnumerable<Until> TryCopy()
+    {
+        _wanted = int.MaxValue;
+        var expected = _cursor.Keys.IsLast ? _cursor.Keys.Count : _cursor.Total;
+        foreach (var wait in LoadRows(() => MayCopy(expected)))
+            yield return wait;
+        foreach (var wait in _cursor.IsAtEnd ? run.Finish(Open) : [])
+            yield return wait;
+
+        Action<ReplyWriter> Open(Budget budget)
+        {
+            var (copy, keys) = (Print(budget), new KeyList(_rows, isLast: true, new Allowance(budget)));
+            var opened = _cursor with { Keys = keys, Position = 0, Copy = copy };
+            return reply =>
+                cursors.WriteNext(reply, opened.Bytes > cursors.FreeBytes ? opened with { Copy = null } : opened, copy);
+        }
+    }
+
+    // The copy must leave the time and memory to open the cursor without it.
+    private bool MayCopy(long expectedRows)
+    {
+        var room = Math.Min(cursors.FreeBytes, run.MaxBytes / 2);
+        var willNotFit = _rowBytes > SampleBytes && _rowBytes / _rows.Count * expectedRows > room;
+        return _rowBytes <= room && !willNotFit && run.ElapsedMs < run.TimeoutMs / 2d;
+    }
+
+    private Results Print(Budget budget) =>
+        new(new(_cursor.Total, _rows), _cursor.Request.Plan.Input, new Allowance(budget, Plan.MaxBytes));
+
+    private IEnumerable<Until> LoadRows(Func<bool> mayContinue)
     {
         // Spare keys get it past many dropped documents in few fetches.
         for (var spare = 0; Missing > 0 && !_cursor.IsAtEnd; spare = Math.Min((4 * spare) + 4, run.HitsPerPage))
         {
+            if (!mayContinue())
+                yield break;
             if (spare > 0)
                 yield return run.NextTurn();
             run.KeepOnly(_rowBytes);
             var left = Math.Min(_cursor.Keys.Count - _cursor.Position, _keysPerLoad);
             foreach (var wait in left == 0 ? SelectWindow() : Load((int)Math.Min((long)Missing + spare, left)))
                 yield return wait;
-        }
-
-        foreach (var wait in run.Await(Print))
-            yield return wait;
-
-        void Print(Budget budget)
-        {
-            var page = new Results(new(_cursor.Total, _rows), _cursor.Request.Plan.Input, new Allowance(budget));
-            run.Reply = reply => cursors.Write(reply, page, .., _cursor);
         }
     }
 

@@ -59,6 +59,9 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     /// <summary>The memory that its results take.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The memory that other queries leave for its results.</summary>
+    public long MaxBytes => all.BytesLeftFor(this);
+
     public long TimeoutMs => timeoutMs;
 
     public double ElapsedMs => all.Time.GetElapsedTime(began).TotalMilliseconds;

@@ -29,9 +29,10 @@ internal sealed class QueryRuns(ISearchHost host, TimeProvider time)
 
     public void Add(QueryRun run) => _waiting.Enqueue(run);
 
-    public long MaxBytesOf(QueryRun running) => running.Bytes <= FreeBytes
-        ? FreeBytes
-        : MaxBytes - _waiting.Sum(run => run == running || run.IsOver ? 0 : run.Bytes);
+    public long MaxBytesOf(QueryRun running) => running.Bytes <= FreeBytes ? FreeBytes : BytesLeftFor(running);
+
+    public long BytesLeftFor(QueryRun running) =>
+        MaxBytes - _waiting.Sum(run => run == running || run.IsOver ? 0 : run.Bytes);
 
     public Until NextTurn()
     {

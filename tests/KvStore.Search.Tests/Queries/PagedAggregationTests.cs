@@ -105,6 +105,37 @@ public sealed class PagedAggregationTests
         cluster.Await(client).ShouldBe("2 t 9");
     }
 
+    [Theory]
+    [InlineData(ProtocolVersion.LastingFaults, 102)]
+    [InlineData(ProtocolVersion.PeerHealth, 103)]
+    public void Transactions_and_scripts_read_a_cursor_over_other_groups(int protocol, int third)
+    {
+        using var cluster = Filled(new(replicas: 1, settings: new() { ProtocolLimit = protocol }));
+        var client = cluster.Connect("g1-1");
+        var id = cluster.Ask(client, "FT.AGGREGATE i * LOAD 1 n WITHCURSOR COUNT 1").Split(' ')[^1];
+
+        cluster.Ask(client, "MULTI", $"FT.CURSOR READ i {id}", "EXEC").ShouldEndWith($"120 n 101 {id}");
+        cluster.Ask(client, "DEL d102", $"FT.CURSOR READ i {id}").ShouldBe($"1 120 n {third} {id}");
+        cluster.Ask(client, $"EVAL \"FT.CURSOR READ i {id} COUNT 500\" 0")
+            .ShouldContain($":120{string.Concat(Numbers.Where(n => n > third).Select(n => $" *2 $1 n $3 {n}"))} :0");
+    }
+
+    [Fact]
+    public void A_cursor_with_no_time_for_a_copy_reads_windows_across_a_move()
+    {
+        using var cluster = Filled(new(replicas: 1));
+        (cluster["g1-1"].Service.Runs.StepsPerSlice, cluster["g1-1"].HoldsQueries) = (1, true);
+        var client = cluster.Connect("g1-1").Begin("FT.AGGREGATE i * LOAD 1 n TIMEOUT 4000 WITHCURSOR COUNT 1");
+        cluster.Run(2_100);
+        (cluster["g1-1"].Service.Runs.StepsPerSlice, cluster["g1-1"].HoldsQueries) = (50_000, false);
+        var read = $"FT.CURSOR READ i {cluster.Await(client).Split(' ')[^1]} COUNT 60";
+
+        cluster.Ask(client, "MULTI", read, "EXEC").ShouldContain("outside a transaction");
+        cluster.Ask(client, read).ShouldStartWith($"120{RowsOf(Numbers[1..61])} ");
+        Disturb(cluster, "move");
+        cluster.Ask(client, read).ShouldBe($"120{RowsOf(Numbers[61..])} 0");
+    }
+
     [Fact]
     public void A_client_cannot_send_a_fetch()
     {
@@ -113,6 +144,8 @@ public sealed class PagedAggregationTests
         cluster.Ask(cluster.Connect("g1-1"), $"FT.AGGREGATE i * _FETCH \u0001aaaa{new string('\0', 8)} LOAD *")
             .ShouldMatch("^[^0-9]*Unknown argument.*_FETCH");
     }
+
+    private static string RowsOf(IEnumerable<int> numbers) => string.Concat(numbers.Select(n => $" n {n}"));
 
     private static SearchCluster Filled(TestGroups groups)
     {
