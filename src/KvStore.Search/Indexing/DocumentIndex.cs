@@ -27,6 +27,9 @@ internal sealed class DocumentIndex(IndexSchema schema)
 
     public long VectorBytes { get; private set; }
 
+    /// <summary>The most that <see cref="Extend"/> costs: the first stemmed field stems all words.</summary>
+    public long StepsToExtend => Count + (Terms * Costs.StemSteps);
+
     /// <summary>The index of each vector field, in the schema's order.</summary>
     public IEnumerable<VectorIndex> Vectors => _corpus.Vectors;
 
@@ -69,8 +72,8 @@ internal sealed class DocumentIndex(IndexSchema schema)
 
     /// <summary>
     /// Up to <paramref name="count"/> matches in the order of their ids, from the id <paramref name="from"/> on.
-    /// <c>Next</c> is where the next page begins, which may be empty, or null at the end. The selection's offset and
-    /// limit are ignored, and it must have no KNN clause.
+    /// <c>Next</c> is where the next page begins, or null at the end. Work and bytes are bounded, so any page may be
+    /// short or empty. The selection's offset and limit are ignored, and it must have no KNN clause.
     /// </summary>
     public (List<Hit> Hits, int? Next) Page(
         Selection selection, int from, int count, Func<string, bool>? isVisible, Budget budget) =>
@@ -80,14 +83,15 @@ internal sealed class DocumentIndex(IndexSchema schema)
     public List<string> TagValues(Field field, Func<string, bool>? isVisible, Budget budget)
     {
         var tags = _corpus.TermsOf(field).Vocabulary;
-        return [.. tags.All(budget).Where(tag => isVisible is null || IsShown(tag)).Select(tag => tags.Terms[tag])];
+        var shown = tags.All(budget).Where(tag => isVisible is null || IsShown(tag));
+        return [.. shown.Select(tag => tags.Terms.Decode(tag, budget))];
 
         bool IsShown(int tag)
         {
             for (var cursor = tags.Postings.Open(tag); cursor.Document != PostingCursor.End; cursor.Advance())
             {
                 budget.Spend(1 + Costs.VisibilitySteps);
-                if (isVisible!(_corpus.Keys[cursor.Document]))
+                if (isVisible!(_corpus.Keys.Decode(cursor.Document, budget)))
                     return true;
             }
 

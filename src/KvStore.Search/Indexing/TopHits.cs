@@ -54,7 +54,7 @@ internal sealed class TopHits(Order order, int limit, Budget budget) : IComparer
     /// <summary>The reverse of the order.</summary>
     public int Compare(Hit x, Hit y)
     {
-        budget.Spend(1 + ((x.Key.Length + (x.SortText?.Length ?? 0)) / ComparedBytesPerStep));
+        budget.Spend(1 + (x.TextBytes / ComparedBytesPerStep));
         return order.Compare(y, x);
     }
 }

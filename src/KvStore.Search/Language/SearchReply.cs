@@ -50,8 +50,8 @@ internal sealed class SearchReply
 
     private string? SortKey(Hit hit)
     {
-        if (hit.SortText is not null)
-            return "$" + hit.SortText;
+        if (hit.SortText is { } text)
+            return "$" + text;
         var number = IsSortedByDistance ? hit.Distance : hit.SortNumber;
         return double.IsNaN(number) ? null : "#" + number.ToString("g17", CultureInfo.InvariantCulture);
     }

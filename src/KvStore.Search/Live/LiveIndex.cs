@@ -274,7 +274,7 @@ internal sealed class LiveIndex
         foreach (var watch in _watches)
             watch.Add(keys ??= documents.ConvertAll(static document => document.Key));
         (var extended, KnownFields) = (KnownFields < Schema.Fields.Count ? Schema : null, Schema.Fields.Count);
-        var steps = (documents.Count == 0 ? 0 : budget.Steps) + (extended is null ? 0 : Documents.Count);
+        var steps = (documents.Count == 0 ? 0 : budget.Steps) + (extended is null ? 0 : Documents.StepsToExtend);
         _writer = new(() =>
         {
             if (extended is not null)

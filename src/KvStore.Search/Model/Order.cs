@@ -27,13 +27,15 @@ internal sealed record Order(OrderKind Kind, bool IsDescending = false, Field? F
             OrderKind.Score => Compare(x.Score, y.Score),
             OrderKind.Distance => Compare(x.Distance, y.Distance),
             _ when Field!.Type == FieldType.Numeric => Compare(x.SortNumber, y.SortNumber),
-            _ => Direct(string.CompareOrdinal(x.SortText, y.SortText), x.SortText is null || y.SortText is null),
+            _ => Compare(x.SharedSortText, y.SharedSortText),
         };
-        return order != 0 ? order : string.CompareOrdinal(x.Key, y.Key);
+        return order != 0 ? order : SharedText.Compare(x.SharedKey, y.SharedKey);
     }
 
     /// <summary>Compares two scores, distances or numbers.</summary>
     public int Compare(double x, double y) => Direct(x.CompareTo(y), double.IsNaN(x) || double.IsNaN(y));
+
+    private int Compare(SharedText x, SharedText y) => Direct(SharedText.Compare(x, y), x.IsAbsent || y.IsAbsent);
 
     // .NET puts null and NaN first.
     private int Direct(int order, bool isAnyAbsent) => IsDescending || isAnyAbsent ? -order : order;

@@ -63,7 +63,7 @@ internal sealed class HitFinder(IndexView view, Selection selection, string? aft
 
     public static long SizeOf(Hit hit)
     {
-        long bytes = BytesPerHit + hit.Key.Length + (hit.SortText?.Length ?? 0);
+        long bytes = BytesPerHit + hit.TextBytes;
         foreach (var (name, value) in hit.Values)
             bytes += BytesPerValue + name.Length + (2L * (value?.Length ?? 0));
         return bytes;

@@ -52,7 +52,7 @@ internal sealed class HitSelector(IndexView view, Selection selection, string? a
     private void Trim(Budget budget)
     {
         var sorted = HitFinder.Merge([new(0, _best)], selection, budget).Items;
-        _best = [.. sorted.DistinctBy(static hit => hit.Key, StringComparer.Ordinal).Take(selection.Limit + 1)];
+        _best = [.. sorted.DistinctBy(static hit => hit.SharedKey).Take(selection.Limit + 1)];
         if (_best.Count <= selection.Limit)
             return;
         _bestDiscarded = _best[^1];

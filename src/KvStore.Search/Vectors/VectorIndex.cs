@@ -24,7 +24,7 @@ internal sealed class VectorIndex
     private readonly VectorOptions _options;
     private readonly VectorSpace _space;
     private readonly HashSet<Point> _points = new(Point.ByContent);
-    private readonly List<Point[]> _documents = [];
+    private SparseArray<DocumentPoints> _documents = new();
     private int _documentCount;
     private long _uses;
 
@@ -39,7 +39,7 @@ internal sealed class VectorIndex
 
     /// <summary>Its memory once the linker has caught up, so only <see cref="Set"/> changes it.</summary>
     public long Bytes => ((long)_points.Count * (_options.BlobBytes + PointBytes + NodeBytes)) + (_uses * UseBytes)
-        + ((long)_points.Capacity * EntryBytes) + ((long)_documents.Capacity * IntPtr.Size);
+        + ((long)_points.Capacity * EntryBytes) + _documents.Bytes;
 
     private int NodeBytes => Linker is { NeedsGraph: true } ? Graph.BytesPerNode(_options) : 0;
 
@@ -58,9 +58,8 @@ internal sealed class VectorIndex
             point.Add(id);
         foreach (var point in before.Where(static point => !point.IsUsed))
             Forget(point);
-        while (_documents.Count <= id)
-            _documents.Add([]);
-        _documents[id] = after;
+        _documents.Edit(id) = new(after);
+        _documents.Trim(id);
         _uses += after.Length - before.Length;
         _documentCount += Math.Sign(after.Length) - Math.Sign(before.Length);
     }
@@ -102,7 +101,7 @@ internal sealed class VectorIndex
         return Scan(walk.Target, ids, null, int.MaxValue, radius, budget);
     }
 
-    private Point[] PointsOf(int id) => id < _documents.Count ? _documents[id] : [];
+    private Point[] PointsOf(int id) => _documents[id].Points ?? [];
 
     private static bool AreEqual(Point[] points, byte[][] vectors) => points.Length == vectors.Length
         && points.Zip(vectors).All(static pair => pair.First.Blob.AsSpan().SequenceEqual(pair.Second));
@@ -137,8 +136,8 @@ internal sealed class VectorIndex
         if (among is not null)
         {
             budget.Spend(among.Count / 4);
-            isAmong = new BitArray(_documents.Count);
-            foreach (var id in among.Where(id => id < _documents.Count))
+            isAmong = new BitArray(_documents.End);
+            foreach (var id in among.Where(id => id < _documents.End))
                 isAmong[id] = true;
         }
         return id =>
@@ -169,7 +168,7 @@ internal sealed class VectorIndex
     {
         List<(int Id, double Distance)> hits = [];
         var trimAt = 2L * count;
-        foreach (var id in ids ?? Enumerable.Range(0, _documents.Count))
+        foreach (var id in ids ?? Enumerable.Range(0, _documents.End))
         {
             budget.Spend();
             var points = PointsOf(id);
@@ -196,5 +195,10 @@ internal sealed class VectorIndex
         hits.Sort(static (x, y) => (x.Distance, x.Id).CompareTo((y.Distance, y.Id)));
         while (hits.Count > count && hits[^1].Distance > hits[count - 1].Distance)
             hits.RemoveAt(hits.Count - 1);
+    }
+
+    private readonly record struct DocumentPoints(Point[]? Points) : ISparseItem
+    {
+        public bool IsEmpty => Points is null or [];
     }
 }

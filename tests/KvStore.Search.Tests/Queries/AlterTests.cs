@@ -43,6 +43,21 @@ public sealed class AlterTests : SingleNodeSpec
     }
 
     [Fact]
+    public void The_words_of_one_large_document_are_stemmed_on_another_thread()
+    {
+        var words = string.Join(',', Enumerable.Range(0, 2_000));
+        Ask("FT.CREATE j PREFIX 1 e SCHEMA w TEXT NOSTEM", $"HSET e1 w {words}", "FT.SEARCH j * LIMIT 0 0");
+        // The deletion is in the batch that adds the field, so that batch is cheap to read.
+        Host.HoldsIndexing = true;
+        Client.Begin("MULTI", "DEL e1", "FT.ALTER j SCHEMA ADD u TEXT", "EXEC", "FT.SEARCH j @u:x");
+        for (var (random, steps) = (new Random(1), 0); steps < 100; steps++)
+            Host.TryStep(random);
+        Client.IsWaiting.ShouldBeTrue();
+        Host.HoldsIndexing = false;
+        Cluster.Await(Client).ShouldEndWith("OK 0");
+    }
+
+    [Fact]
     public void A_transaction_can_use_the_field_that_it_adds()
     {
         Ask("HSET d1 n 1", CountAll);

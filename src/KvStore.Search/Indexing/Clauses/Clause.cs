@@ -6,7 +6,11 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Indexing.Clauses;
 
 /// <summary>What the clauses of one run share.</summary>
-internal sealed record Scope(Corpus Corpus, Scorer Scorer, Budget Budget);
+internal sealed record Scope(Corpus Corpus, Scorer Scorer, Budget Budget)
+{
+    /// <summary>How many more candidates its clauses may list: 64 MB, or more in a large index. Others scan.</summary>
+    public long SpareIds { get; set; } = Math.Max(16_000_000, 2L * Corpus.Keys.Count);
+}
 
 /// <summary>
 /// A part of a query, bound to an index for one run. It can list its matches, or test one document. The choice depends

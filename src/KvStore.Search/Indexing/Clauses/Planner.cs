@@ -16,6 +16,7 @@ internal sealed class Planner(Scope scope, Corpus statistics)
 
     private readonly Corpus _corpus = scope.Corpus;
     private readonly Budget _budget = scope.Budget;
+    private double[]? _weights;
     private long _keptItems;
 
     /// <summary>By id, from the vector range that yields them.</summary>
@@ -113,12 +114,11 @@ internal sealed class Planner(Scope scope, Corpus statistics)
         return new(scope, new(scope, words, WeightsOf(fields), idfs: null), idf);
     }
 
-    private double?[] WeightsOf(IReadOnlyList<Field> fields)
+    private FieldWeights WeightsOf(IReadOnlyList<Field> fields)
     {
-        _budget.Spend(_corpus.Texts.Count / 8);
-        var weights = new double?[_corpus.Texts.Count];
+        var weights = new FieldWeights(_weights ??= new double[_corpus.Texts.Count]);
         foreach (var field in fields)
-            weights[_corpus.TermsOf(field).Position] = field.Weight;
+            weights.Add(_corpus.TermsOf(field).Position, field.Weight);
         return weights;
     }
 

@@ -27,6 +27,9 @@ internal sealed class Scorer(Scoring kind, Corpus corpus, Corpus statistics, Bud
     /// <summary>The score of a tag, or of <c>*</c>.</summary>
     public double OfMatch => kind == Scoring.LegacyBm25 ? OfWord(1, 1, 0) : 1;
 
+    /// <summary>True if <c>*</c> gives all documents the same score.</summary>
+    public bool ScoresAllAlike => corpus.HasEqualScores && kind is not (Scoring.TfIdf or Scoring.TfIdfByLength);
+
     /// <summary>The inverse document frequency, which is always positive.</summary>
     public double Idf(long matches) => kind is Scoring.Bm25 or Scoring.Bm25Tanh
         ? Math.Log((_documents + 1) / (Math.Min(matches, _documents) + 0.5))

@@ -42,9 +42,9 @@ internal sealed class MissingClause(Scope scope, Field field) : TermClause(scope
 /// <summary>Words in some text fields.</summary>
 /// <param name="scope">The run.</param>
 /// <param name="words">In the order of their text, which is the same in every replica.</param>
-/// <param name="weights">By the position of a field; null for one that is not searched.</param>
+/// <param name="weights">The fields.</param>
 /// <param name="idfs">Of each word. Without them, the score is the sum of the weighted frequencies.</param>
-internal sealed class WordClause(Scope scope, List<int> words, double?[] weights, double[]? idfs)
+internal sealed class WordClause(Scope scope, List<int> words, FieldWeights weights, double[]? idfs)
     : TermClause(scope, scope.Corpus.Words.Postings, words)
 {
     /// <summary>With more words than this, it is cheaper to test a document by its forward index.</summary>
@@ -65,7 +65,8 @@ internal sealed class WordClause(Scope scope, List<int> words, double?[] weights
             var (number, field) = found[start];
             if (end < found.Count && found[end] == found[start])
                 continue;
-            (frequency, start) = (frequency + ((end - start) * weights[field]!.Value), end);
+            var count = Math.Min(end - start, BlockFormat.MaxCount);
+            (frequency, start) = (frequency + (count * weights[field]!.Value), end);
             if (end == found.Count || found[end].Number != number)
                 (sum, frequency) = (Window.Unite(sum ?? 0, ScoreOf(number, frequency, id), TakesMax), 0);
         }
@@ -75,13 +76,16 @@ internal sealed class WordClause(Scope scope, List<int> words, double?[] weights
 
     protected override double Read(int number, ref PostingCursor cursor)
     {
-        var (id, frequency, isMatch) = (cursor.Document, 0d, false);
-        for (; cursor.Document == id; cursor.Advance())
+        var (id, frequency, isMatch, postings) = (cursor.Document, 0d, false, 0);
+        for (; cursor.Document == id; cursor.Advance(), postings++)
         {
             if (weights[cursor.Current.Field] is { } weight)
                 (frequency, isMatch) = (frequency + (cursor.Current.Count * weight), true);
         }
 
+        // The caller charges for the first.
+        if (postings > 1)
+            Budget.Spend(postings - 1);
         return isMatch ? ScoreOf(number, frequency, id) : -1;
     }
 

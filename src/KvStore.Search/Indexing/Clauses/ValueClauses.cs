@@ -10,6 +10,7 @@ internal abstract class UnsortedClause(Scope scope) : Clause(scope)
     /// <summary>Listing and sorting a candidate costs as much as testing this many documents.</summary>
     public const int TestsPerCandidate = 4;
 
+    private readonly Scope _scope = scope;
     private List<int>? _ids;
     private int _at;
 
@@ -19,10 +20,11 @@ internal abstract class UnsortedClause(Scope scope) : Clause(scope)
         {
             // A scan ends once it has found the wanted matches.
             var scanned = Corpus.Keys.Count * Math.Min(1, window.Wanted / (Estimate + 1d));
-            if (Estimate * TestsPerCandidate > scanned)
+            if (Estimate * TestsPerCandidate > scanned || Estimate > _scope.SpareIds)
                 return base.Fill(window);
             Budget.Spend(Estimate * TestsPerCandidate);
             Collect(_ids = new((int)Estimate));
+            _scope.SpareIds = Math.Max(0, _scope.SpareIds - _ids.Capacity);
             _ids.Sort();
         }
 

@@ -15,7 +15,7 @@ internal readonly record struct BlockFormat(byte Width, byte FieldBits, byte Cou
     public const int HeaderBytes = 2;
 
     /// <summary>Keeps a posting within 63 bits, with 31 for the document and 10 for the field.</summary>
-    private const int MaxCount = 1 << 22;
+    public const int MaxCount = 1 << 22;
 
     /// <summary>An empty block has no header.</summary>
     public static BlockFormat Of(ReadOnlySpan<byte> block) =>

@@ -53,6 +53,9 @@ internal sealed class Corpus
 
     public IEnumerable<VectorIndex> Vectors => _fields.Select(static own => own.Vectors).OfType<VectorIndex>();
 
+    /// <summary>True if every document has the schema's score.</summary>
+    public bool HasEqualScores => _scores.End == 0;
+
     public TermIndex TermsOf(Field field) => _fields[field.Ordinal].Terms!;
 
     public NumberIndex NumbersOf(Field field) => _fields[field.Ordinal].Numbers!;
@@ -81,7 +84,7 @@ internal sealed class Corpus
             else if (field.Type == FieldType.Tag)
                 own.Terms = new(schema, field, new(), 0);
             else if (field.Vector is null)
-                own.Numbers = new(Keys.Names);
+                own.Numbers = new(Keys.Names, isOrdered: field.IsIndexed || field.Type == FieldType.Numeric);
             else
                 own.Vectors = VectorIndex.Create(field.Vector);
             if (field is { Type: FieldType.Text, IsStemmed: true })

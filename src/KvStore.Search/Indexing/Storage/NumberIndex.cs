@@ -5,7 +5,9 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Indexing.Storage;
 
 /// <summary>The numbers or geohashes of a field: by document, and in the order of number and then key.</summary>
-internal sealed class NumberIndex(Column keys)
+/// <param name="keys">Of the documents.</param>
+/// <param name="isOrdered">False if it is only read by document.</param>
+internal sealed class NumberIndex(Column keys, bool isOrdered)
 {
     // A natural number is a varint of one more than itself. Any other is a 0 and its eight bytes.
     private readonly Column _values = new();
@@ -30,12 +32,8 @@ internal sealed class NumberIndex(Column keys)
         var bytes = Encode(numbers, maxBytes <= Packed.StackBytes ? stackalloc byte[maxBytes] : new byte[maxBytes]);
         if (bytes.SequenceEqual(_values[id]))
             return;
-        var before = 0;
-        for (var old = NumbersOf(id); old.MoveNext(); before++)
-            _tree.Remove(Ordered(old.Current), id);
-        foreach (var number in numbers)
-            _tree.Add(Ordered(number), id);
-        _multiValued += (numbers.Length > 1 ? 1 : 0) - (before > 1 ? 1 : 0);
+        if (isOrdered)
+            Reorder(id, numbers);
         _values.SetOrRemove(id, bytes);
     }
 
@@ -86,6 +84,16 @@ internal sealed class NumberIndex(Column keys)
         }
 
         return bytes[..length];
+    }
+
+    private void Reorder(int id, ReadOnlySpan<double> numbers)
+    {
+        var before = 0;
+        for (var old = NumbersOf(id); old.MoveNext(); before++)
+            _tree.Remove(Ordered(old.Current), id);
+        foreach (var number in numbers)
+            _tree.Add(Ordered(number), id);
+        _multiValued += (numbers.Length > 1 ? 1 : 0) - (before > 1 ? 1 : 0);
     }
 
     private void Visit(long from, long to, Budget budget, Func<long, int, bool> visitor)

@@ -60,12 +60,14 @@ internal sealed class TermIndex(IndexSchema schema, Field definition, Vocabulary
     /// <summary><see cref="NameTable.None"/> if it has none.</summary>
     public int FirstTermOf(int id) => TermsOf(id) is var terms && terms.MoveNext() ? terms.Current : NameTable.None;
 
-    public string? SortText(int id) =>
-        _sortTexts.TextOf(id) ?? (FirstTermOf(id) is var term and >= 0 ? vocabulary.Terms[term] : null);
+    public SharedText SortText(int id) => _sortTexts.Has(id) ? _sortTexts.Share(id)
+        : FirstTermOf(id) is var term and >= 0 ? vocabulary.Terms.Names.Share(term)
+        : default;
 
     /// <summary>Compares <see cref="SortText"/> with another text; null if the document has none.</summary>
-    public int? CompareSortText(int id, string text) => _sortTexts.Has(id) ? _sortTexts.Compare(id, text)
-        : FirstTermOf(id) is var term and >= 0 ? vocabulary.Terms.Names.Compare(term, text)
+    public int? CompareSortText(int id, SharedText text) =>
+        _sortTexts.Has(id) ? SharedText.Compare(_sortTexts[id], text)
+        : FirstTermOf(id) is var term and >= 0 ? SharedText.Compare(vocabulary.Terms.Names[term], text)
         : null;
 
     public void Prefetch(int id) => _terms.Prefetch(id);

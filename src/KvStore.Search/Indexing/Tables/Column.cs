@@ -14,17 +14,16 @@ internal sealed class Column
 {
     public const int PageIds = 32;
 
-    /// <summary>A longer value has an array of its own, so that a change moves few bytes.</summary>
+    /// <summary>A longer value has an array of its own, which never changes, so that edits move few bytes.</summary>
     private const int MaxPackedBytes = 256;
 
-    private Page[] _pages = [];
-    private int _pageCount;
+    private SparseArray<Page> _pages = new();
     private long _valueBytes;
 
-    public long Bytes => Costs.ObjectBytes + Costs.BytesOf(_pages) + _valueBytes;
+    public long Bytes => Costs.ObjectBytes + _pages.Bytes + _valueBytes;
 
     /// <summary>All ids are below this.</summary>
-    public int End => _pageCount == 0 ? 0 : (_pageCount * PageIds) - (int)uint.LeadingZeroCount(IdsOf(_pageCount - 1));
+    public int End => _pages.End == 0 ? 0 : (_pages.End * PageIds) - (int)uint.LeadingZeroCount(IdsOf(_pages.End - 1));
 
     /// <summary>Empty if the id has no value. It is valid until the column changes.</summary>
     public ReadOnlySpan<byte> this[int id]
@@ -34,8 +33,10 @@ internal sealed class Column
     }
 
     /// <summary>A bit for each id of a page that has a value.</summary>
-    public uint IdsOf(int page) => page < _pageCount ? _pages[page].PackedIds | _pages[page].LargeIds : 0;
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public uint IdsOf(int page) => _pages[page].Ids;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Has(int id) => (IdsOf(id / PageIds) & (1u << id)) != 0;
 
     /// <summary>The array that contains a value.</summary>
@@ -43,9 +44,7 @@ internal sealed class Column
     public byte[]? Locate(int id, out int start, out int end)
     {
         start = end = 0;
-        if ((uint)id / PageIds >= (uint)_pageCount)
-            return null;
-        ref var page = ref _pages[(uint)id / PageIds];
+        ref readonly var page = ref _pages[(int)((uint)id / PageIds)];
         if ((page.PackedIds & (1u << id)) != 0)
         {
             var rank = Rank(page.PackedIds, id);
@@ -61,22 +60,18 @@ internal sealed class Column
     public string? TextOf(int id) => Has(id) ? Encoding.Latin1.GetString(this[id]) : null;
 
     /// <summary>Compares a value with a text that has one character for each byte.</summary>
-    public int Compare(int id, string text)
-    {
-        var value = this[id];
-        for (var i = 0; i < value.Length && i < text.Length; i++)
-        {
-            if (value[i] != text[i])
-                return value[i] - text[i];
-        }
+    public int Compare(int id, string text) => SharedText.Compare(this[id], text);
 
-        return value.Length - text.Length;
-    }
+    /// <summary>A value that stays valid when the column changes. Only a short one is copied.</summary>
+    public SharedText Share(int id) =>
+        Locate(id, out var start, out var end) is not { } bytes ? default
+        : end - start > MaxPackedBytes ? new(bytes)
+        : new(Encoding.Latin1.GetString(bytes, start, end - start));
 
     public void Prefetch(int id)
     {
-        if ((uint)id / PageIds < (uint)_pageCount)
-            CpuCache.Load(_pages[id / PageIds].Data, lines: 5);
+        if (_pages[id / PageIds].Data is { } data)
+            CpuCache.Load(data, lines: 5);
     }
 
     public void SetText(int id, ReadOnlySpan<char> text)
@@ -97,40 +92,29 @@ internal sealed class Column
 
     public void Set(int id, ReadOnlySpan<byte> value)
     {
-        if (id / PageIds >= _pageCount)
-            Grow((id / PageIds) + 1);
+        if (_pages.End - 1 is var last and >= 0 && id / PageIds > last)
+            Resize(ref _pages.Edit(last), _pages[last].Used);
+        ref var page = ref _pages.Edit(id / PageIds);
         var isPacked = value.Length <= MaxPackedBytes;
-        SetPacked(id, isPacked ? value : [], isPacked);
-        SetLarge(id, isPacked ? null : value.ToArray());
+        SetPacked(ref page, id, isPacked ? value : [], isPacked);
+        SetLarge(ref page, id, isPacked ? null : value.ToArray());
     }
 
     public void Remove(int id)
     {
         if (!Has(id))
             return;
-        SetPacked(id, [], exists: false);
-        SetLarge(id, null);
-        while (_pageCount > 0 && IdsOf(_pageCount - 1) == 0)
-            _pageCount--;
-        if (_pageCount < _pages.Length / 2)
-            _pages = _pages[.._pageCount];
+        ref var page = ref _pages.Edit(id / PageIds);
+        SetPacked(ref page, id, [], exists: false);
+        SetLarge(ref page, id, null);
+        _pages.Trim(id / PageIds);
     }
 
     // A shift uses only the low five bits of its count, which are the id's place in its page.
     private static int Rank(uint ids, int id) => BitOperations.PopCount(ids & ((1u << id) - 1));
 
-    private void Grow(int pageCount)
+    private void SetPacked(ref Page page, int id, ReadOnlySpan<byte> value, bool exists)
     {
-        if (_pageCount > 0)
-            Resize(ref _pages[_pageCount - 1], _pages[_pageCount - 1].Used);
-        if (pageCount > _pages.Length)
-            Array.Resize(ref _pages, pageCount + (pageCount / 4));
-        _pageCount = pageCount;
-    }
-
-    private void SetPacked(int id, ReadOnlySpan<byte> value, bool exists)
-    {
-        ref var page = ref _pages[id / PageIds];
         var (before, after) = ((int)(page.PackedIds >> id) & 1, exists ? 1 : 0);
         if (before + after == 0)
             return;
@@ -139,7 +123,7 @@ internal sealed class Column
         var growth = value.Length - (end - start);
         var needed = used + growth + ((after - before) * sizeof(ushort));
         // The last page is probably being filled.
-        var spare = 8 + (id / PageIds == _pageCount - 1 ? needed : needed / 10);
+        var spare = 8 + (id / PageIds == _pages.End - 1 ? needed : needed / 10);
         if (needed > (page.Data?.Length ?? 0))
             Resize(ref page, needed + spare);
         used = Packed.Splice(page.Data, used, start, end, value);
@@ -166,9 +150,8 @@ internal sealed class Column
         _valueBytes += Costs.BytesOf(page.Data);
     }
 
-    private void SetLarge(int id, byte[]? value)
+    private void SetLarge(ref Page page, int id, byte[]? value)
     {
-        ref var page = ref _pages[id / PageIds];
         var (rank, existed) = (Rank(page.LargeIds, id), (page.LargeIds & (1u << id)) != 0);
         if (!existed && value is null)
             return;
@@ -182,13 +165,17 @@ internal sealed class Column
         _valueBytes += Costs.BytesOf(page.Large) + Costs.BytesOf(value);
     }
 
-    private struct Page
+    private struct Page : ISparseItem
     {
         /// <summary>The end of each packed value, counted from the start of the first, and then the values.</summary>
         public byte[]? Data;
         public byte[][]? Large;
         public uint PackedIds;
         public uint LargeIds;
+
+        public readonly uint Ids => PackedIds | LargeIds;
+
+        public readonly bool IsEmpty => Ids == 0;
 
         public readonly int Count => BitOperations.PopCount(PackedIds);
 

@@ -13,6 +13,8 @@ internal static class Costs
     /// <summary>A call of the function that says whether a key is visible.</summary>
     public const int VisibilitySteps = 2;
 
+    public const int DecodedBytesPerStep = 32;
+
     /// <summary>An object with a few fields.</summary>
     public const int ObjectBytes = 48;
 

@@ -26,6 +26,14 @@ internal sealed class NameTable
 
     public string this[int id] => Names.TextOf(id)!;
 
+    /// <summary>A name, whose length is charged before it is copied.</summary>
+    public string Decode(int id, Budget budget)
+    {
+        var name = Names.Share(id);
+        budget.Spend(name.Length / Costs.DecodedBytesPerStep);
+        return name.Decode()!;
+    }
+
     public int Find(string name)
     {
         var hash = HashOf(name);
