@@ -30,6 +30,7 @@ public sealed class CasingTests
     {
         using var python = Process.Start(new ProcessStartInfo("python3", ["-c", Script])
         {
+            UseShellExecute = false,
             RedirectStandardOutput = true,
             StandardOutputEncoding = Encoding.Latin1,
         })!;

@@ -1,6 +1,5 @@
 using System.IO.Hashing;
 using KvStore.Search.Vectors;
-using KvStore.Tests;
 
 namespace KvStore.Search.Tests.Vectors;
 

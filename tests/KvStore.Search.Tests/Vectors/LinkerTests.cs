@@ -1,5 +1,3 @@
-using KvStore.Tests;
-
 namespace KvStore.Search.Tests.Vectors;
 
 public sealed class LinkerTests

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication.Entries;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Writes;
