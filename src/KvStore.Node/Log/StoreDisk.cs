@@ -146,8 +146,10 @@ internal sealed class StoreDisk : IStoreLog
         return null;
     }
 
+    // A status may be answered with the head of the definitions, and a starting peer then waits for their indexes.
     public bool MayReceive(PeerMessage message) =>
         message is ReplicaStatus or LeaderMove or StillBusy or NodeHeartbeat or DiskReport or ReachReport or Marker
+            or IndexRequest
         || Log.Writer is { IsFull: false };
 
     public void Hear(PeerMessage message) => _repair.Hear(message);

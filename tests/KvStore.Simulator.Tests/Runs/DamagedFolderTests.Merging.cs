@@ -130,6 +130,27 @@ public sealed partial class DamagedFolderTests
     }
 
     [Fact]
+    public void A_damaged_node_with_other_indexes_does_not_keep_its_donors_from_serving()
+    {
+        using var stage = new FaultyDiskStage(3);
+        var (node, peers) = (stage.Cluster.Machines[0], stage.Cluster.Machines.Skip(1).ToArray());
+        ReplicaOf(node).Definitions.PutIndexes(("first", "text")).ShouldBeNull();
+        stage.Run(seconds: 1);
+        ReplicaOf(node).Definitions.PutIndexes(("second", "unreadable")).ShouldBeNull();
+        stage.Run(seconds: 1);
+        stage.Ask(node, "SET later 1");
+        Damage(stage, node, "unreadable");
+        foreach (var peer in peers)
+            stage.Cluster.Kill(peer);
+
+        Start(stage, 2, node);
+        Start(stage, 30, peers);
+
+        stage.Cluster.Machines.Select(static machine => ReplicaOf(machine).Ready).ShouldAllBe(static ready => ready);
+        ReplicaOf(node).Definitions.Current.Indexes.Count().ShouldBe(2);
+    }
+
+    [Fact]
     public void A_sharded_node_that_asks_learns_who_may_answer()
     {
         using var stage = new FaultyDiskStage(3);

@@ -34,6 +34,30 @@ public sealed class FaultyDiskTests
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public void A_node_starts_beside_a_full_disk_that_has_missed_an_index()
+    {
+        using var stage = new FaultyDiskStage(3);
+        var (leader, full, restarted) = (stage.Leader, stage.Followers[0], stage.Followers[1]);
+        ReplicaOf(leader).Definitions.PutIndexes(("first", "text")).ShouldBeNull();
+        stage.Run(seconds: 1);
+        full.Disk!.Capacity = full.Disk.UsedBytes;
+        // Its log takes no more messages once its buffer is full.
+        for (var i = 0; i < 200 && ReplicaOf(full).Data.Count == i; i++, stage.Run(seconds: 0.1))
+            stage.Ask(leader, $"SET k{i} {new string('x', 200_000)}");
+        ReplicaOf(leader).Definitions.PutIndexes(("second", "text")).ShouldBeNull();
+        stage.Run(seconds: 3);
+        ReplicaOf(full).Definitions.Current.FindIndex("second").ShouldBeEmpty();
+
+        stage.Cluster.Kill(restarted);
+        stage.Ask(leader, "SET missed 1");
+        stage.Cluster.Start(restarted);
+        stage.Run(seconds: 30);
+
+        ReplicaOf(restarted).Ready.ShouldBeTrue();
+    }
+
+    [Fact]
     public void A_forwarded_write_that_has_not_run_moves_with_the_role()
     {
         using var stage = new FaultyDiskStage(3);
