@@ -7,8 +7,8 @@ namespace KvStore.Protocol.Peer;
 /// The messages that replicate the definitions of indexes.
 /// <code>
 /// update   replica 8, lineage 8, tree
-/// request  replica 8, digests
-/// answer   update, digests, serving 1
+/// request  replica 8, digests, number 8
+/// answer   update, digests, serving 1, number 8
 /// digests  count 2, each: node 2, hash 8
 /// </code>
 /// </summary>
@@ -17,7 +17,7 @@ internal static class IndexFormats
     private const int DigestBytes = sizeof(ushort) + sizeof(ulong);
 
     // Enough for the fixed fields of any of them.
-    private const int FixedBytes = 24;
+    private const int FixedBytes = 32;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
@@ -29,8 +29,9 @@ internal static class IndexFormats
             {
                 to.Incarnation(request.Replica);
                 Write(to, request.Subtrees);
+                to.Int64(request.Number);
             },
-            static (ref from) => new(from.Incarnation(), ReadDigests(ref from)),
+            static (ref from) => new(from.Incarnation(), ReadDigests(ref from)) { Number = from.Int64() },
             static m => FixedBytes + (m.Subtrees.Count * DigestBytes)),
         new ByteFormat<PeerMessage, IndexAnswer>(
             (byte)'3',
@@ -39,8 +40,10 @@ internal static class IndexFormats
                 Write(to, answer.Update);
                 Write(to, answer.Rest);
                 to.Flag(answer.IsServing);
+                to.Int64(answer.Number);
             },
-            static (ref from) => new(ReadUpdate(ref from), ReadDigests(ref from), from.Flag()),
+            static (ref from) =>
+                new(ReadUpdate(ref from), ReadDigests(ref from), from.Flag()) { Number = from.Int64() },
             static m => FixedBytes + m.Update.Changes.SizeBytes + (m.Rest.Count * DigestBytes)),
     ];
 

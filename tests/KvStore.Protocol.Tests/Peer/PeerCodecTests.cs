@@ -212,8 +212,8 @@ public sealed class PeerCodecTests
     private static readonly PeerMessage[] OfIndexes =
     [
         OneIndex,
-        new IndexRequest(new(1), [new(2, 3)]),
-        new IndexAnswer(OneIndex, [new(4, 5)], IsServing: true),
+        new IndexRequest(new(1), [new(2, 3)]) { Number = 4 },
+        new IndexAnswer(OneIndex, [new(4, 5)], IsServing: true) { Number = 6 },
         new UsersUpdate(new(1), DefinitionSet.Empty.Split().With(DefinitionKind.User, 2, ("ann", "on"))),
     ];
 

@@ -2,7 +2,8 @@ namespace KvStore.Core.Replication.Metadata;
 
 /// <summary>
 /// Anti-entropy for indexes: descends another node's <see cref="IndexTree"/> where the hashes differ, and fetches the
-/// entries in pages. One request to each node is in flight, so a slow link is not flooded.
+/// entries in pages. Of the answers to a request and its retries only the first leads to another request, so a slow
+/// link is not flooded.
 /// </summary>
 internal sealed class IndexPulls(ReplicaContext context)
 {
@@ -18,29 +19,32 @@ internal sealed class IndexPulls(ReplicaContext context)
     /// <summary>A node that has caused no new request for this time has gone.</summary>
     private const long GiveUpMs = 3 * RetryMs;
 
-    // When each open request was sent. At most one for each member.
-    private readonly Dictionary<IncarnationId, long> _askedMs = [];
+    // The unanswered requests. At most one for each member.
+    private readonly Dictionary<IncarnationId, (long Number, long SentMs)> _open = [];
+    private long _lastNumber;
     private bool _hasCaughtUp;
 
     /// <summary>True while it pulls, until it has once had all indexes of a serving node.</summary>
-    public bool IsCatchingUp => !_hasCaughtUp && _askedMs.Values.Any(ms => context.ElapsedMs - ms < GiveUpMs);
+    public bool IsCatchingUp => !_hasCaughtUp && _open.Values.Any(open => context.ElapsedMs - open.SentMs < GiveUpMs);
 
     /// <summary>Forgets all progress, because the indexes were discarded.</summary>
     public void Reset()
     {
         _hasCaughtUp = false;
-        _askedMs.Clear();
+        _open.Clear();
     }
 
     public void Start(IncarnationId from, IndexTree own)
     {
-        foreach (var (node, ms) in _askedMs)
+        if (!_open.TryGetValue(from, out var open))
+            Ask(from, ++_lastNumber, [IndexTree.Root], own);
+        else if (context.ElapsedMs - open.SentMs >= RetryMs)
+            Ask(from, open.Number, [IndexTree.Root], own);
+        foreach (var (node, (_, sentMs)) in _open)
         {
-            if (context.ElapsedMs - ms >= (node == from ? RetryMs : GiveUpMs))
-                _askedMs.Remove(node);
+            if (context.ElapsedMs - sentMs >= GiveUpMs)
+                _open.Remove(node);
         }
-        if (!_askedMs.ContainsKey(from))
-            Ask(from, [IndexTree.Root], own);
     }
 
     public void Answer(IndexRequest request, IndexTree own)
@@ -68,28 +72,33 @@ internal sealed class IndexPulls(ReplicaContext context)
         }
         var update = new IndexUpdate(context.Identity.Incarnation, context.Map.Lineage, IndexTree.Of(entries));
         var digests = DigestsOf(rest.Where(node => own.At(node).Count > 0), own);
-        context.Outbox.SendAtOnce(request.Replica, new IndexAnswer(update, digests, context.Stage.IsServing));
+        context.Outbox.SendAtOnce(
+            request.Replica, new IndexAnswer(update, digests, context.Stage.IsServing) { Number = request.Number });
     }
 
     /// <summary>Goes on after an answer whose entries were merged.</summary>
     public void Continue(IndexAnswer answer, IndexTree own)
     {
         var from = answer.Update.Replica;
+        if (!_open.TryGetValue(from, out var open) || open.Number != answer.Number)
+            return;
+        _open.Remove(from);
         // Each node is asked in another order, so that concurrent pulls share the work.
         var differing = answer.Rest.Where(digest => own.At(digest.Node).Hash != digest.Hash)
             .Select(static digest => digest.Node).OrderBy(node => (ulong)node ^ from.Value).ToList();
         if (differing.Count > 0)
-            Ask(from, differing, own);
-        else if (_askedMs.Remove(from))
+            Ask(from, ++_lastNumber, differing, own);
+        else
             _hasCaughtUp |= answer.IsServing;
     }
 
     private static IndexDigest[] DigestsOf(IEnumerable<int> nodes, IndexTree own) =>
         [.. nodes.Select(node => new IndexDigest(node, own.At(node).Hash))];
 
-    private void Ask(IncarnationId from, IEnumerable<int> nodes, IndexTree own)
+    private void Ask(IncarnationId from, long number, IEnumerable<int> nodes, IndexTree own)
     {
-        _askedMs[from] = context.ElapsedMs;
-        context.Outbox.SendWithoutData(from, new IndexRequest(context.Identity.Incarnation, DigestsOf(nodes, own)));
+        _open[from] = (number, context.ElapsedMs);
+        context.Outbox.SendWithoutData(
+            from, new IndexRequest(context.Identity.Incarnation, DigestsOf(nodes, own)) { Number = number });
     }
 }

@@ -79,6 +79,35 @@ public sealed class ManyIndexesTests
     }
 
     [Fact]
+    public void A_link_that_takes_seconds_for_a_page_carries_each_page_once()
+    {
+        const int BytesPerTick = 10_000;
+        using var net = Start(groups: 1, replicas: 2);
+        var (source, asker, link) = (net.Replicas[0], net.Replicas[1], new Queue<PeerMessage>());
+        net.Loses = (_, to, message) =>
+        {
+            if (message is not IndexAnswer || to != asker.Incarnation)
+                return message is IndexUpdate;
+            link.Enqueue(message);
+            return true;
+        };
+        Fill(net, 5_000);
+
+        var maxBytes = source.Definitions.Current.IndexTree.SizeBytes * 1.1;
+        for (var (sentBytes, arrivedBytes) = (0, 0); sentBytes < maxBytes; sentBytes += BytesPerTick)
+        {
+            net.Run(100);
+            while (link.TryPeek(out var next) && arrivedBytes + PeerCodec.SizeOf(next) <= sentBytes)
+            {
+                arrivedBytes += PeerCodec.SizeOf(next);
+                net.Turn(asker, r => r.Receive(link.Dequeue()));
+            }
+        }
+
+        asker.Definitions.Current.Indexes.Count().ShouldBe(5_000);
+    }
+
+    [Fact]
     public void A_node_that_missed_many_drops_brings_no_index_or_user_back()
     {
         using var net = Start(groups: 1, replicas: 2);

@@ -21,6 +21,9 @@ public sealed record IndexUpdate(IncarnationId Replica, ulong Lineage, IndexTree
 /// <summary>Asks for those of some subtrees that differ. If it or its answer is lost, the pull starts again.</summary>
 public sealed record IndexRequest(IncarnationId Replica, IReadOnlyList<IndexDigest> Subtrees) : PeerMessage
 {
+    /// <summary>Identifies a step of a pull. A retry has the same number.</summary>
+    public long Number { get; init; }
+
     /// <inheritdoc/>
     public override byte SinceProtocol => ProtocolVersion.PeerHealth;
 }
@@ -31,6 +34,9 @@ public sealed record IndexRequest(IncarnationId Replica, IReadOnlyList<IndexDige
 /// <param name="IsServing">Whether the sender serves, and so has caught up itself.</param>
 public sealed record IndexAnswer(IndexUpdate Update, IReadOnlyList<IndexDigest> Rest, bool IsServing) : PeerMessage
 {
+    /// <summary>That of the request.</summary>
+    public long Number { get; init; }
+
     /// <inheritdoc/>
     public override byte SinceProtocol => ProtocolVersion.PeerHealth;
 }
