@@ -6,6 +6,7 @@ using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 using KvStore.Search.Expressions;
 using KvStore.Search.Model;
+using KvStore.Search.Text;
 
 namespace KvStore.Search.Documents;
 
@@ -20,6 +21,7 @@ internal sealed class DocumentReader
     private readonly byte[][] _prefixes;
     private readonly FieldReader[] _fields;
     private readonly ValuePath? _score;
+    private readonly ValuePath? _language;
     private readonly Func<bool>? _passesFilter;
     private readonly HashSet<byte[]>.AlternateLookup<ReadOnlySpan<byte>> _paths =
         new HashSet<byte[]>(BytesComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
@@ -32,6 +34,7 @@ internal sealed class DocumentReader
         _prefixes = [.. schema.Prefixes.Select(Encoding.Latin1.GetBytes)];
         _fields = [.. schema.Fields.Select(field => new FieldReader(field, PathOf(field.Path, field.Name), _stored))];
         _score = schema.ScoreField is { } score ? PathOf(score, "SCORE_FIELD") : null;
+        _language = schema.LanguageField is { } language ? PathOf(language, "LANGUAGE_FIELD") : null;
         _passesFilter = schema.Filter is { } filter ? Prepare(Expression.Parse(filter)) : null;
     }
 
@@ -39,7 +42,7 @@ internal sealed class DocumentReader
 
     public KeyType Type => _schema.IsJson ? KeyType.Json : KeyType.Hash;
 
-    /// <summary>Whether an attribute, the filter or the score depends on a field of a hash.</summary>
+    /// <summary>Whether an attribute, the filter, the score or the language depends on a field of a hash.</summary>
     public bool ReadsField(ReadOnlySpan<byte> field) => _schema.IsJson || _paths.Contains(field);
 
     /// <summary>Whether a key of the index's type exists, and until when at least, without reading a value.</summary>
@@ -83,7 +86,8 @@ internal sealed class DocumentReader
                 if (failure is not null)
                     return Omitted(key, $"{failure} in attribute '{_schema.Fields[i].Name}'");
             }
-            return new(key, fields) { Score = ReadScore(), ChangesAtMs = _stored.ChangesAtMs };
+            var language = _language is null ? null : Stemmer.Find(ReadFirst(_language, unquotes: true));
+            return new(key, fields) { Score = ReadScore(), Language = language, ChangesAtMs = _stored.ChangesAtMs };
         }
         catch (JsonRefusedException refusal)
         {
@@ -115,12 +119,17 @@ internal sealed class DocumentReader
         return () => filter.IsTrue(valueOf, _stored.Budget, _schema);
     }
 
+    private ReadOnlySpan<byte> ReadFirst(ValuePath path, bool unquotes = false)
+    {
+        if (!_schema.IsJson)
+            return _stored.TryGet(path.Bytes, out var entry) ? entry.Value : default;
+        var text = _stored.Find(path) is [var first, ..] ? first.Text.Span : default;
+        return unquotes && text is [(byte)'"', .. var content, _] ? content : text;
+    }
+
     private double ReadScore()
     {
-        var text = _score is null ? default
-            : _schema.IsJson ? (_stored.Find(_score) is [var first, ..] ? first.Text.Span : default)
-            : _stored.TryGet(_score.Bytes, out var entry) ? entry.Value
-            : default;
+        var text = _score is null ? default : ReadFirst(_score);
         return !text.IsEmpty && DoubleText.TryParse(text, out var score) && double.IsFinite(score)
             ? score
             : _schema.Score;

@@ -56,7 +56,7 @@ internal sealed class DocumentIndex(IndexSchema schema)
             if (document.Fields is null)
                 _corpus.Remove(document.Key);
             else
-                _corpus.Set(document.Key, document.Fields, document.Score);
+                _corpus.Set(document.Key, document.Fields, document.Score, document.Language);
         }
 
         (Count, Terms) = (_corpus.Keys.Count, _corpus.Words.Terms.Count);

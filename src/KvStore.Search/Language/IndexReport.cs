@@ -67,6 +67,7 @@ internal static class IndexReport
         ("prefixes", schema.Prefixes),
         ("filter", schema.Filter),
         ("default_language", schema.Language == "english" ? null : schema.Language),
+        ("language_field", schema.LanguageField),
         ("default_score", schema.Score),
         ("score_field", schema.ScoreField),
     ];

@@ -24,7 +24,8 @@ internal static class SchemaParser
 
     /// <summary>The first protocol version whose nodes can all read a definition.</summary>
     public static byte SinceProtocol(IndexSchema schema) =>
-        (schema.Hints & (IndexHints.NoFreqs | IndexHints.NoFields | IndexHints.NoOffsets)) != IndexHints.None
+        schema.LanguageField is not null
+        || (schema.Hints & (IndexHints.NoFreqs | IndexHints.NoFields | IndexHints.NoOffsets)) != IndexHints.None
             ? ProtocolVersion.PeerHealth
             : Stemmer.SinceProtocol(schema.Language);
 
@@ -65,6 +66,8 @@ internal static class SchemaParser
             return schema with { ScoreField = reader.Next("SCORE_FIELD") };
         if (reader.Take("STOPWORDS"))
             return schema with { StopWords = [.. reader.List("STOPWORDS", MaxStopWords).Select(Words.Fold)] };
+        if (reader.Take("LANGUAGE_FIELD"))
+            return schema with { LanguageField = reader.Next("LANGUAGE_FIELD") };
         if (reader.Take("LANGUAGE"))
         {
             var language = reader.Next("LANGUAGE").ToLowerInvariant();
@@ -75,7 +78,7 @@ internal static class SchemaParser
 
         if (Keywords.Find<IndexHints>(reader.Peek()) is not (null or IndexHints.None))
             return schema with { Hints = schema.Hints | Keywords.Read<IndexHints>(reader, "FT.CREATE") };
-        throw reader.Unexpected("SKIPINITIALSCAN", "TEMPORARY", "LANGUAGE_FIELD", "PAYLOAD_FIELD", "INDEXALL", "ASYNC");
+        throw reader.Unexpected("SKIPINITIALSCAN", "TEMPORARY", "PAYLOAD_FIELD", "INDEXALL", "ASYNC");
     }
 
     // field = path [AS name] type {option}

@@ -9,6 +9,9 @@ internal readonly record struct Document(string Key, FieldValues[]? Fields)
 {
     public double Score { get; init; } = 1;
 
+    /// <summary>Null for the schema's language.</summary>
+    public string? Language { get; init; }
+
     /// <summary>Why a key that belongs in the index has no <see cref="Fields"/>.</summary>
     public string? Failure { get; init; }
 

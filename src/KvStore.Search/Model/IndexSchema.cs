@@ -19,6 +19,9 @@ internal sealed record IndexSchema(string Name, IReadOnlyList<Field> Fields)
     /// <summary>The stemmer's language, in lower case.</summary>
     public string Language { get; init; } = "english";
 
+    /// <summary>The hash field or JSON path in which a document may name another language.</summary>
+    public string? LanguageField { get; init; }
+
     /// <summary>Null for the default list.</summary>
     public IReadOnlyList<string>? StopWords { get; init; }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Core.Replication.Messages;
 using Lucene.Net.Tartarus.Snowball;
 using Lucene.Net.Tartarus.Snowball.Ext;
@@ -9,6 +10,9 @@ internal static class Stemmer
 {
     /// <summary>Longer than any inflected word. It bounds the time of a call.</summary>
     private const int MaxWordBytes = 128;
+
+    /// <summary>RediSearch's default for MINSTEMLEN.</summary>
+    private const int MinStemmedBytes = 4;
 
     // Lambdas, so that Lucene.Net is not loaded until a word is stemmed.
     private static readonly Dictionary<string, Func<string, string>> Languages = new(StringComparer.Ordinal)
@@ -45,6 +49,17 @@ internal static class Stemmer
 
     public static bool Has(string language) => Languages.ContainsKey(language);
 
+    /// <summary>The language with a name in any case; null if there is none.</summary>
+    public static string? Find(ReadOnlySpan<byte> name)
+    {
+        foreach (var language in Languages.Keys)
+        {
+            if (Ascii.EqualsIgnoreCase(name, language))
+                return language;
+        }
+        return null;
+    }
+
     /// <summary>The protocol of the first release that can read an index in a language.</summary>
     public static byte SinceProtocol(string language) =>
         language is "arabic" or Chinese.Name or "greek" or "hindi" or "indonesian"
@@ -57,6 +72,10 @@ internal static class Stemmer
         && Languages[language](characters) is { Length: > 0 } stem
             ? Utf8Text.Encode(stem)
             : word;
+
+    /// <summary>In a document, unlike in a query, a short word is also its own stem.</summary>
+    public static string StemIndexed(string language, string word) =>
+        word.Length < MinStemmedBytes ? word : Stem(language, word);
 
     private static string Snowball(SnowballProgram stemmer, string word)
     {

@@ -72,7 +72,51 @@ public sealed class LanguageTests : SingleNodeSpec
         var client = old.Connect("n1");
         old.Ask(client, "FT.CREATE j LANGUAGE greek SCHEMA w TEXT").ShouldContain("upgrade all nodes");
         old.Ask(client, "FT.CREATE j NOOFFSETS SCHEMA w TEXT").ShouldContain("upgrade all nodes");
+        old.Ask(client, "FT.CREATE j LANGUAGE_FIELD l SCHEMA w TEXT").ShouldContain("upgrade all nodes");
         old.Ask(client, "FT.CREATE j NOHL LANGUAGE german SCHEMA w TEXT").ShouldBe("OK");
+    }
+
+    [Fact]
+    public void A_document_is_stemmed_in_the_language_of_its_field()
+    {
+        Index("LANGUAGE_FIELD l SCHEMA w TEXT", "arance", "arancio", "arancio");
+        Ask("FT.INFO j").ShouldContain("language_field l");
+        Ask("HSET k1 l Italian", "HSET k2 l unknown", "DEL k0");
+        Find("arancia", "LANGUAGE italian").ShouldBe("1 k1");
+        Ask("FT.SEARCH j arancia LANGUAGE italian HIGHLIGHT").ShouldContain("<b>arancio</b>");
+        Ask("HDEL k1 l");
+        Find("arancia", "LANGUAGE italian").ShouldBe("0");
+    }
+
+    [Fact]
+    public void A_JSON_document_names_its_language_in_a_string()
+    {
+        Ask("FT.CREATE j ON JSON LANGUAGE_FIELD $.l SCHEMA $.w AS w TEXT").ShouldBe("OK");
+        Ask("""JSON.SET k0 $ '{"l":"italian","w":["x","arancio"]}'""").ShouldBe("OK");
+        Ask("""JSON.SET k1 $ '{"l":["italian"],"w":"arancio"}'""").ShouldBe("OK");
+        Find("arancia", "LANGUAGE italian").ShouldBe("1 k0");
+    }
+
+    [Fact]
+    public void An_index_of_several_languages_finds_what_an_index_for_each_does()
+    {
+        string[] languages = ["english", "italian", "german"];
+        string[] words = ["arance", "arancio", "kinder", "kinds", "kind", "kindo"];
+        Ask("FT.CREATE j PREFIX 1 k LANGUAGE_FIELD l SCHEMA w TEXT v TEXT").ShouldBe("OK");
+        foreach (var name in languages)
+            Ask($"FT.CREATE {name} PREFIX 1 k LANGUAGE {name} FILTER \"@l=='{name}'\" SCHEMA w TEXT v TEXT");
+        var random = new Random(1);
+        for (var step = 0; step < 200; step++)
+        {
+            var (key, text) = ($"k{random.Next(6)}", $"{Pick(["w", "v", "other"])} \"{Pick(words, 4)}\"");
+            Ask(random.Next(5) == 0 ? $"DEL {key}" : $"HSET {key} l {Pick(languages)} {text}");
+            var query = $"\"{Pick(words, 1 + (step % 2))}\" SLOP 0 INORDER LANGUAGE {Pick(languages)} NOCONTENT";
+            Keys("j").ShouldBe(languages.SelectMany(Keys), ignoreOrder: true, query);
+
+            string[] Keys(string index) => Ask($"FT.SEARCH {index} {query}").Split(' ')[1..];
+        }
+
+        string Pick(string[] choices, int count = 1) => string.Join(' ', random.GetItems(choices, count));
     }
 
     private void Index(string definition, params string[] texts)

@@ -60,13 +60,13 @@ internal abstract class Clause(Scope scope)
     }
 
     /// <summary>Whether a term in a text field is one of its words.</summary>
-    public virtual bool Accepts(TermIndex field, int term)
+    public virtual bool Accepts(int id, TermIndex field, int term)
     {
         var parts = Parts;
         Budget.Spend(parts.Count);
         for (var i = 0; i < parts.Count; i++)
         {
-            if (parts[i].Accepts(field, term))
+            if (parts[i].Accepts(id, field, term))
                 return true;
         }
 

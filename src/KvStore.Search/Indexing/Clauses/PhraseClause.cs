@@ -38,7 +38,7 @@ internal sealed class PhraseClause(Scope scope, Query.Phrase phrase, Clause[] wo
             // Backwards, so that one position does not count for two words in order.
             for (var i = _words.Length - 1; i >= 0; i--)
             {
-                if (_words[i].Accepts(field, terms.Current))
+                if (_words[i].Accepts(id, field, terms.Current))
                     _starts[i] = phrase.IsOrdered && i > 0 ? _starts[i - 1] : position;
             }
 

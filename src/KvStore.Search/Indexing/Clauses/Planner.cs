@@ -81,7 +81,7 @@ internal sealed class Planner(Scope scope, Corpus statistics)
         {
             _budget.Spend(Costs.StemSteps);
             var stem = Stemmer.Stem(word.Language ?? _corpus.Language, pattern.Text);
-            forms.Add(PlanInflections(stem, stemmed));
+            forms.Add(_corpus.Languages is null ? PlanInflections(stem, stemmed) : PlanByLanguage(stem, stemmed));
             if (stem != pattern.Text)
                 forms.Add(PlanPattern(new(stem), stemmed));
         }
@@ -110,9 +110,22 @@ internal sealed class Planner(Scope scope, Corpus statistics)
             return null;
         Keep(words.Count);
         var counted = statistics == _corpus ? words : statistics.Words.Inflections(stem, _budget);
-        var idf = scope.Scorer.Idf(counted.Sum(word => (long)statistics.Words.Postings.CountDocuments(word)));
-        return new(scope, new(scope, words, WeightsOf(fields), idfs: null), idf);
+        return new(scope, new WordClause(scope, words, WeightsOf(fields), idfs: null), IdfOfStem(counted));
     }
+
+    private Clause? PlanByLanguage(string stem, Field[] fields)
+    {
+        if (_corpus.Languages!.Inflections(stem, _budget) is not [_, ..] found)
+            return null;
+        Keep(found.Sum(static own => own.Words.Count));
+        var counted = statistics == _corpus ? found : statistics.Languages!.Inflections(stem, _budget);
+        var (idf, weights) = (IdfOfStem(counted.SelectMany(static own => own.Words).Distinct()), WeightsOf(fields));
+        var parts = found.Select(own => new LanguageClause(scope, new(scope, own.Words, weights, null), own.Language));
+        return Unite([.. parts.Select(part => new StemClause(scope, part, idf))]);
+    }
+
+    private double IdfOfStem(IEnumerable<int> words) =>
+        scope.Scorer.Idf(words.Sum(word => (long)statistics.Words.Postings.CountDocuments(word)));
 
     private FieldWeights WeightsOf(IReadOnlyList<Field> fields)
     {

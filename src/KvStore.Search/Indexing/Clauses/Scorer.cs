@@ -73,18 +73,18 @@ internal sealed class Scorer(Scoring kind, Corpus corpus, Corpus statistics, Bud
             return 1;
         var words = WordsOf(id);
         budget.Spend((long)parts.Count * words.Count);
-        var worded = parts.FindAll(part => words.Exists(word => part.Accepts(word.Field, word.Term)));
-        var squares = worded.Zip(worded.Skip(1), (x, y) => Math.Pow(Distance(x, y, words), 2)).Sum();
+        var worded = parts.FindAll(part => words.Exists(word => part.Accepts(id, word.Field, word.Term)));
+        var squares = worded.Zip(worded.Skip(1), (x, y) => Math.Pow(Distance(id, x, y, words), 2)).Sum();
         return squares > 0 ? Math.Floor(Math.Sqrt(squares)) : parts.Count - 1;
     }
 
-    private static int Distance(Clause x, Clause y, List<(TermIndex Field, int Term)> words)
+    private static int Distance(int id, Clause x, Clause y, List<(TermIndex Field, int Term)> words)
     {
         var (atX, atY, least) = (-1, -1, int.MaxValue);
         for (var at = 0; at < words.Count && least > 1; at++)
         {
             var (field, term) = words[at];
-            (atX, atY) = (x.Accepts(field, term) ? at : atX, y.Accepts(field, term) ? at : atY);
+            (atX, atY) = (x.Accepts(id, field, term) ? at : atX, y.Accepts(id, field, term) ? at : atY);
             if (atX >= 0 && atY >= 0)
                 least = Math.Min(least, Math.Abs(atX - atY));
         }

@@ -52,7 +52,7 @@ internal sealed class WordClause(Scope scope, List<int> words, FieldWeights weig
 
     protected override bool TakesMax => idfs is not null && Scorer.TakesMax;
 
-    public override bool Accepts(TermIndex field, int term) =>
+    public override bool Accepts(int id, TermIndex field, int term) =>
         NumberOf(term) >= 0 && weights[field.Position] is not null;
 
     public override double? AddScore(double? sum, int id)
@@ -113,7 +113,7 @@ internal sealed class WordClause(Scope scope, List<int> words, FieldWeights weig
 }
 
 /// <summary>The inflections of a stem. They score as one word, so that a rare one does not outrank the rest.</summary>
-internal sealed class StemClause(Scope scope, WordClause frequencies, double idf) : DerivedClause(scope, frequencies)
+internal sealed class StemClause(Scope scope, Clause frequencies, double idf) : DerivedClause(scope, frequencies)
 {
     protected override double? Derive(int id, double score) => Scorer.OfWord(idf, score, id);
 }

@@ -29,10 +29,14 @@ internal sealed class Corpus
     public Corpus(IndexSchema schema)
     {
         (Language, _usualScore) = (schema.Language, schema.Score);
+        Languages = schema.LanguageField is null ? null : new(Words.Terms, Language);
         Extend(schema);
     }
 
     public string Language { get; }
+
+    /// <summary>Null without LANGUAGE_FIELD.</summary>
+    public DocumentLanguages? Languages { get; }
 
     public NameTable Keys { get; } = new();
 
@@ -87,7 +91,7 @@ internal sealed class Corpus
                 own.Numbers = new(Keys.Names, isOrdered: field.IsIndexed || field.Type == FieldType.Numeric);
             else
                 own.Vectors = VectorIndex.Create(field.Vector);
-            if (field is { Type: FieldType.Text, IsStemmed: true })
+            if (Languages is null && field is { Type: FieldType.Text, IsStemmed: true })
                 Words.StartStemming(Language);
         }
     }
@@ -95,7 +99,7 @@ internal sealed class Corpus
     public (long All, long Vectors) CountBytes()
     {
         var bytes = (4 * Costs.ObjectBytes) + Costs.BytesOf(_fields)
-            + Keys.Bytes + Words.Bytes + Missing.Bytes + _scores.Bytes + _lengths.Bytes;
+            + Keys.Bytes + Words.Bytes + Missing.Bytes + _scores.Bytes + _lengths.Bytes + (Languages?.Bytes ?? 0);
         var vectorBytes = 0L;
         foreach (var (_, terms, numbers, vectors) in _fields)
         {
@@ -143,27 +147,29 @@ internal sealed class Corpus
         }
     }
 
-    public void Set(string key, FieldValues[] values, double score) =>
-        Update(Keys.Find(key) is var id and not NameTable.None ? id : Keys.Add(key), values, score);
+    public void Set(string key, FieldValues[] values, double score, string? language = null) => Update(
+        Keys.Find(key) is var id and not NameTable.None ? id : Keys.Add(key), values, score, language ?? Language);
 
     public void Remove(string key)
     {
         var id = Keys.Find(key);
         if (id == NameTable.None)
             return;
-        Update(id, null, _usualScore);
+        Update(id, null, _usualScore, Language);
         Keys.Remove(id);
     }
 
     private static double Geohash(Location at) => new GeoPoint(at.Longitude, at.Latitude).Score;
 
-    private void Update(int id, FieldValues[]? values, double score)
+    private void Update(int id, FieldValues[]? values, double score, string language)
     {
         var growth = 0L;
         foreach (var (field, terms, numbers, vectors) in _fields)
         {
             var value = values?[field.Ordinal] ?? default;
-            if (terms is not null)
+            if (Languages is not null && field is { Type: FieldType.Text, IsStemmed: true })
+                growth += Languages.Update(terms!, id, value.Texts, language);
+            else if (terms is not null)
                 growth += terms.Update(id, value.Texts);
             else if (field.Type == FieldType.Numeric)
                 numbers!.Update(id, value.Numbers);
@@ -175,6 +181,7 @@ internal sealed class Corpus
                 Missing.Apply(field.Ordinal, new(id, 0, values is not null && value.IsMissing ? 1 : 0));
         }
 
+        Languages?.Set(id, language);
         _scores.SetOrRemove(id, score.Equals(_usualScore) ? [] : MemoryMarshal.AsBytes([score]));
         if (growth != 0)
             SetLength(id, LengthOf(id) + growth);

@@ -72,11 +72,15 @@ internal sealed class TermIndex(IndexSchema schema, Field definition, Vocabulary
 
     public void Prefetch(int id) => _terms.Prefetch(id);
 
+    /// <summary>Whether a text field already has these values.</summary>
+    public bool IsUnchanged(int id, string[] texts) =>
+        HasHeader(id, texts, MemoryMarshal.AsBytes([Fingerprint.Of(texts)]));
+
     /// <summary>Replaces a document's values, and returns by how much its length has changed.</summary>
     public long Update(int id, string[] texts)
     {
         var header = MemoryMarshal.AsBytes([_headerBytes > 0 ? Fingerprint.Of(texts) : 0])[.._headerBytes];
-        if (_headerBytes > 0 && (texts is [] ? !_terms.Has(id) : _terms[id].StartsWith(header)))
+        if (_headerBytes > 0 && HasHeader(id, texts, header))
             return 0;
         var buffers = Buffers.Take();
         foreach (var term in TermsOf(id))
@@ -107,6 +111,9 @@ internal sealed class TermIndex(IndexSchema schema, Field definition, Vocabulary
         terms = terms[count..];
         return count;
     }
+
+    private bool HasHeader(int id, string[] texts, ReadOnlySpan<byte> header) =>
+        texts is [] ? !_terms.Has(id) : _terms[id].StartsWith(header);
 
     private string ToSortText(string text) => definition switch
     {

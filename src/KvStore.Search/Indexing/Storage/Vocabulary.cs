@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Runtime.InteropServices;
 using System.Text;
 using KvStore.Search.Indexing.Postings;
 using KvStore.Search.Indexing.Tables;
@@ -14,35 +13,27 @@ namespace KvStore.Search.Indexing.Storage;
 /// </summary>
 internal sealed class Vocabulary
 {
-    /// <summary>RediSearch's default for MINSTEMLEN.</summary>
-    private const int MinStemmedBytes = 4;
-
     private readonly BTree _byText;
 
-    // The fingerprint of each stem that differs from its term.
-    private readonly Column _stems = new();
-    private readonly BTree _byStem;
+    // Null unless all terms are stemmed in one language.
+    private StemTable? _stems;
 
-    // Null if terms are not stemmed.
-    private string? _language;
-
-    public Vocabulary() => (_byText, _byStem) = (new(Terms.Names), new(Terms.Names));
+    public Vocabulary() => _byText = new(Terms.Names);
 
     public NameTable Terms { get; } = new();
 
     public PostingTable Postings { get; } = new();
 
-    public long Bytes =>
-        Costs.ObjectBytes + Terms.Bytes + Postings.Bytes + _byText.Bytes + _byStem.Bytes + _stems.Bytes;
+    public long Bytes => Costs.ObjectBytes + Terms.Bytes + Postings.Bytes + _byText.Bytes + (_stems?.Bytes ?? 0);
 
     /// <summary>Stems all terms, now and from now on.</summary>
     public void StartStemming(string language)
     {
-        if (_language is not null)
+        if (_stems is not null)
             return;
-        _language = language;
+        _stems = new(Terms, language);
         foreach (var term in All(new()))
-            AddStem(term, Terms[term]);
+            _stems.Add(term, Terms[term]);
     }
 
     /// <summary>A term that is added must then be posted.</summary>
@@ -53,7 +44,7 @@ internal sealed class Vocabulary
             return term;
         term = Terms.Add(text);
         _byText.Add(HeadOf(Terms.Names[term]), term);
-        AddStem(term, text);
+        _stems?.Add(term, text);
         return term;
     }
 
@@ -62,9 +53,7 @@ internal sealed class Vocabulary
         if (Postings.Apply(term, change))
             return;
         _byText.Remove(HeadOf(Terms.Names[term]), term);
-        if (_stems.Has(term))
-            _byStem.Remove(MemoryMarshal.Read<long>(_stems[term]), term);
-        _stems.Remove(term);
+        _stems?.Remove(term);
         Terms.Remove(term);
     }
 
@@ -79,18 +68,7 @@ internal sealed class Vocabulary
     }
 
     /// <summary>The words with a stem, except the stem itself, in order.</summary>
-    public List<int> Inflections(string stem, Budget budget)
-    {
-        var (wanted, terms) = (Fingerprint.Of([stem]), new List<int>());
-        _byStem.Visit(wanted, [], (fingerprint, term) =>
-        {
-            if (fingerprint == wanted)
-                terms.Add(term);
-            return fingerprint == wanted;
-        });
-        budget.Spend(Costs.SeekSteps + terms.Count);
-        return terms;
-    }
+    public List<int> Inflections(string stem, Budget budget) => _stems?.Inflections(stem, budget) ?? [];
 
     public List<int> All(Budget budget) => Scan([], _ => true, budget);
 
@@ -101,16 +79,6 @@ internal sealed class Vocabulary
         head.Clear();
         text[..Math.Min(text.Length, head.Length)].CopyTo(head);
         return BinaryPrimitives.ReadInt64BigEndian(head) ^ long.MinValue;
-    }
-
-    private void AddStem(int term, string text)
-    {
-        var stem = _language is null || text.Length < MinStemmedBytes ? text : Stemmer.Stem(_language, text);
-        if (stem == text)
-            return;
-        var fingerprint = Fingerprint.Of([stem]);
-        _stems.Set(term, MemoryMarshal.AsBytes([fingerprint]));
-        _byStem.Add(fingerprint, term);
     }
 
     private List<int> Scan(byte[] prefix, Func<int, bool> isMatch, Budget budget)

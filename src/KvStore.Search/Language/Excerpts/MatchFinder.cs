@@ -18,14 +18,14 @@ internal sealed class MatchFinder
     private const int StepsPerWord = 10;
     private const int StepsPerStem = 100;
 
-    /// <summary>As in the index, a shorter word is its own stem.</summary>
-    private const int MinStemmedBytes = 4;
-
     private readonly IndexSchema _schema;
     private readonly Budget _budget;
     private readonly Dictionary<string, int> _words = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _stems = new(StringComparer.Ordinal);
     private readonly List<(TermMatcher Matcher, int? Word)> _patterns = [];
+
+    // With LANGUAGE_FIELD, the query's. A hit does not carry its document's language.
+    private readonly string? _language;
 
     public MatchFinder(IndexSchema schema, Query query, Budget budget)
     {
@@ -38,6 +38,8 @@ internal sealed class MatchFinder
                 _words.TryAdd(text, number);
             else
                 _patterns.Add((new(word.Pattern with { Text = text }, budget), number));
+            if (schema.LanguageField is not null)
+                _language ??= word.Language;
             if (word.IsStemmed)
                 _stems.TryAdd(Stemmer.Stem(word.Language ?? schema.Language, text), number);
         }
@@ -80,7 +82,7 @@ internal sealed class MatchFinder
         if (field.IsStemmed && _stems.Count > 0)
         {
             _budget.Spend(StepsPerStem);
-            var stem = word.Length < MinStemmedBytes ? word : Stemmer.Stem(_schema.Language, word);
+            var stem = Stemmer.StemIndexed(_language ?? _schema.Language, word);
             if (_stems.TryGetValue(word, out number) || _stems.TryGetValue(stem, out number))
                 return number;
         }
