@@ -22,6 +22,9 @@ internal sealed partial class QueryParser
     /// <summary>Bounds the words, tags and field names, each of which costs a lookup.</summary>
     public const int MaxClauses = 10_000;
 
+    /// <summary>Splitting runs on the store's thread, and is slow even where it yields no clause.</summary>
+    private const int MaxChineseBytes = 16 << 10;
+
     private const int MaxEdits = 3;
 
     private static readonly Query Everything = new Query.All();
@@ -35,6 +38,7 @@ internal sealed partial class QueryParser
     private string? _distanceName;
     private int _depth;
     private int _clauses;
+    private int _chineseBytes;
 
     private QueryParser(IndexSchema schema, string text, QueryOptions options)
     {
@@ -183,7 +187,7 @@ internal sealed partial class QueryParser
                 : new Query.Word(fields, pattern, !_options.IsVerbatim) { Language = _options.Language };
         }
         var words = new List<Query.Word>();
-        foreach (var word in Words.Enumerate(_schema.Language, quotation))
+        foreach (var word in Words.Enumerate(_schema.Language, CountChinese(quotation)))
         {
             if (!IsStopWord(Count(word)))
                 words.Add(new(fields, new(word), IsStemmed: false));
@@ -198,7 +202,7 @@ internal sealed partial class QueryParser
     {
         if (pattern.Kind == PatternKind.Exact && IsStopWord(pattern.Text))
             return null;
-        var parts = Chinese.Spread(pattern, [.. Chinese.Split(pattern.Text).Select(Count)])
+        var parts = Chinese.Spread(pattern, [.. Chinese.Split(CountChinese(pattern.Text)).Select(Count)])
             .Where(part => part.Kind != PatternKind.Exact || !IsStopWord(part.Text));
         return Phrase([.. parts.Select(part => new Query.Word(fields, part, IsStemmed: false))]);
     }
@@ -261,6 +265,11 @@ internal sealed partial class QueryParser
 
     private static bool IsTrue(string name, string value) =>
         bool.TryParse(value, out var isTrue) ? isTrue : Literal.Integer(value, name, 0, 1) == 1;
+
+    private string CountChinese(string text) =>
+        !Chinese.Splits(_schema.Language, text) || (_chineseBytes += text.Length) <= MaxChineseBytes
+            ? text
+            : throw new SearchException($"ERR the query has more than {MaxChineseBytes} bytes of Chinese text");
 
     private T Count<T>(T clause) =>
         ++_clauses <= MaxClauses

@@ -119,6 +119,17 @@ public sealed class LanguageTests : SingleNodeSpec
         string Pick(string[] choices, int count = 1) => string.Join(' ', random.GetItems(choices, count));
     }
 
+    [Theory]
+    [InlineData("{0} {0}")]
+    [InlineData("'{0} {0}'")]
+    public void The_Chinese_text_of_a_query_is_limited_even_if_it_has_few_words(string format)
+    {
+        Index("LANGUAGE chinese SCHEMA w TEXT", "中");
+        var word = "中" + new string('。', 3000);
+        Find(word).ShouldBe("1 k0");
+        Find(format.Replace("{0}", word, StringComparison.Ordinal)).ShouldContain("bytes of Chinese text");
+    }
+
     private void Index(string definition, params string[] texts)
     {
         Ask($"FT.CREATE j PREFIX 1 k {definition}").ShouldBe("OK");

@@ -32,7 +32,7 @@ internal sealed class MatchFinder
         (_schema, _budget) = (schema, budget);
         foreach (var (number, word) in WordsOf(query).Index())
         {
-            budget.Spend(StepsPerStem);
+            budget.Spend(StepsPerStem + (word.Pattern.Text.Length / 4));
             var text = Words.Fold(word.Pattern.Text);
             if (word.Pattern.Kind == PatternKind.Exact)
                 _words.TryAdd(text, number);
