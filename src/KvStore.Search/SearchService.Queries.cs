@@ -15,7 +15,7 @@ using KvStore.Search.Queries;
 namespace KvStore.Search;
 
 /// <content>Parses queries, and starts their runs.</content>
-public sealed partial class SearchService
+public sealed partial class SearchService : IPagedQueries
 {
     // Each index that is built gives its documents other ids.
     private readonly ConditionalWeakTable<DocumentIndex, string> _builds = [];
@@ -23,7 +23,7 @@ public sealed partial class SearchService
 
     internal long CursorBytes => _cursors.Bytes;
 
-    Gather? ISearch.GatherOf(ref readonly CommandContext context)
+    Gather? IPagedQueries.GatherOf(ref readonly CommandContext context)
     {
         if (context.Spec.Name != "ft.aggregate" || !MayFetch(in context))
             return null;

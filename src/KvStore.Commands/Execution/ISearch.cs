@@ -1,4 +1,3 @@
-using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 
@@ -21,7 +20,4 @@ public interface ISearch
 
     /// <summary>Answers a query from the groups' replies to its part. Call it again if it suspends.</summary>
     void Join(RequestArguments part, IReadOnlyList<ReadOnlyMemory<byte>> replies, ref CommandContext context);
-
-    /// <summary>The gather of a query that reads the groups' hits in pages; null if each runs one part.</summary>
-    internal Gather? GatherOf(ref readonly CommandContext context) => null;
 }

@@ -137,7 +137,8 @@ internal sealed class Router(
         client.Gather = reach switch
         {
             Reach.Database when spec.Has(CommandFlags.Query) && context.Search is { } search =>
-                search.Value.GatherOf(in context) ?? new QueryGather(spec, search.Value, context.Arguments),
+                (search.Value as IPagedQueries)?.GatherOf(in context)
+                    ?? new QueryGather(spec, search.Value, context.Arguments),
             Reach.Database when scope.Slot != SlotScope.Pinned => new DatabaseGather(spec),
             Reach.Wait => new WaitGather(client),
             Reach.Session => new SessionGather(client),
