@@ -201,8 +201,8 @@ step_lasting() {
 step losses "repairs, returns and changes of size lose no data and no majority; needs network namespaces"
 step_losses() { tests/chaos/losses; }
 
-step search "search stays up and cheap under imports, new fields, restarts and memory limits"
-step_search() { tests/chaos/search && tests/chaos/search --nodes 3 eviction cache embeddings alter; }
+step indexes "search stays up and cheap under imports, new fields, restarts and memory limits"
+step_indexes() { tests/chaos/search && tests/chaos/search --nodes 3 eviction cache embeddings alter; }
 
 step moves "a rebalance ends while a large key is renewed or rewritten"
 step_moves() { tests/chaos/moves; }
