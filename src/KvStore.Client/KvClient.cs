@@ -14,8 +14,8 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     public const string ActivitySourceName = Spans.SourceName;
 
     /// <summary>Commands that change their connection, or keep it waiting, for all who share it.</summary>
-    private static readonly FrozenSet<string> OfConnections = FrozenSet.Create(
-        StringComparer.OrdinalIgnoreCase,
+    private static readonly FrozenSet<string> OfConnections = new[]
+    {
         "AUTH",
         "CLIENT REPLY",
         "CONSISTENCY",
@@ -32,7 +32,8 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
         "SUBSCRIBE",
         "UNWATCH",
         "WAIT",
-        "WATCH");
+        "WATCH",
+    }.ToFrozenSet(StringComparer.OrdinalIgnoreCase);
 
     private readonly KvClientOptions _options;
     private readonly Endpoints _endpoints;

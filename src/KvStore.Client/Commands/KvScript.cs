@@ -13,7 +13,7 @@ public sealed class KvScript(string text)
     public string Text { get; } = text;
 
     /// <summary>The name that nodes know it by: its SHA-1, in hexadecimal digits.</summary>
-    public string Digest { get; } = Convert.ToHexStringLower(SHA1.HashData(Encoding.UTF8.GetBytes(text)));
+    public string Digest { get; } = Convert.ToHexString(SHA1.HashData(Encoding.UTF8.GetBytes(text))).ToLowerInvariant();
 
     internal KvValue[] Call(string verb, string script, KvValue[] keys, KvValue[] arguments) =>
         [verb, script, keys.Length, .. keys, .. arguments];

@@ -25,12 +25,13 @@ internal static class Spans
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz._-");
 
     // A list, because a script's error can begin with any text.
-    private static readonly FrozenSet<string> ErrorCodes = FrozenSet.Create(
-        StringComparer.Ordinal,
+    private static readonly FrozenSet<string> ErrorCodes = new[]
+    {
         "ASK", "BUSY", "BUSYGROUP", "BUSYKEY", "CLUSTERDOWN", "CROSSSLOT", "ERR", "EXECABORT", "IDONTKNOW", "INDEXING",
         "INVALIDOBJ", "LOADING", "MISCONF", "MOVED", "NOAUTH", "NOGROUP", "NOLEADER", "NOPERM", "NOPROTO", "NOQUORUM",
         "NOSCRIPT", "NOTBUSY", "OOM", "READONLY", "SESSIONLOST", "TIMEOUT", "TRYAGAIN", "UNBLOCKED", "WRONGPASS",
-        "WRONGTYPE");
+        "WRONGTYPE",
+    }.ToFrozenSet(StringComparer.Ordinal);
 
     public static bool HaveListeners => Source.HasListeners();
 
