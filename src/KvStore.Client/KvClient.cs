@@ -47,8 +47,8 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     // The client that has created this one for a group.
     private readonly KvClient? _parent;
 
-    /// <summary>Creates a client of nodes that are separated by commas: <c>10.0.0.1:6100, 10.0.0.2:6100</c>.</summary>
-    /// <exception cref="FormatException">That is no list of nodes.</exception>
+    /// <summary>Creates a client from a connection string: see <see cref="KvClientOptions.Parse"/>.</summary>
+    /// <exception cref="FormatException">The string is malformed.</exception>
     public KvClient(string endpoints)
         : this(KvClientOptions.Parse(endpoints))
     {

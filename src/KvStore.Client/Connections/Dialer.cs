@@ -86,7 +86,7 @@ internal static class Dialer
         var secure = new SslStream(stream);
         var tls = new SslClientAuthenticationOptions
         {
-            TargetHost = endpoint.Host,
+            TargetHost = options.TlsHost ?? endpoint.Host,
             ClientCertificates = options.Certificate is null ? null : [options.Certificate],
             RemoteCertificateValidationCallback = options.CertificateCheck,
         };

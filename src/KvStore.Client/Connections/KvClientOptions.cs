@@ -32,6 +32,9 @@ public sealed class KvClientOptions
     /// <summary>Whether TLS is spoken with the nodes, whose certificates name their hosts.</summary>
     public bool UseTls { get; set; }
 
+    /// <summary>The name that the nodes' certificates must have; null for each endpoint's host.</summary>
+    public string? TlsHost { get; set; }
+
     /// <summary>Judges the certificate of a node; the machine's own rules do unless it is given.</summary>
     public RemoteCertificateValidationCallback? CertificateCheck { get; set; }
 
@@ -100,12 +103,15 @@ public sealed class KvClientOptions
     /// <summary>The discovered nodes behind <see cref="Endpoints"/>; empty if those are configured.</summary>
     internal IReadOnlyList<AdvertisedNode> Advertised { get; private set; } = [];
 
-    /// <summary>Reads endpoints that are separated by commas.</summary>
-    /// <exception cref="FormatException">One of them is none.</exception>
+    /// <summary>
+    /// Reads a connection string: endpoints and options as in <c>n1:6100,n2:6100,password=secret,ssl=true</c>, or a URL
+    /// such as <c>rediss://user:secret@n1:6100/0</c>.
+    /// </summary>
+    /// <exception cref="FormatException">It is malformed. The message never quotes it.</exception>
     public static KvClientOptions Parse(string endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        return new KvClientOptions { Endpoints = [.. endpoints.Split(',').Select(KvEndpoint.Parse)] };
+        return ConnectionString.Parse(endpoints);
     }
 
     /// <summary>A copy for exactly these nodes.</summary>

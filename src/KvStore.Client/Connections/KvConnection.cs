@@ -111,7 +111,7 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
         // Where the greeting was refused, as for a wrong password, that says more than what PING answers then. And a
         // node that does not know a level would answer at a lower one.
         if (_greeting.Find(static errand => errand.Answer is { IsError: true }) is { Answer: { } refusal })
-            throw new KvErrorException(refusal);
+            throw new KvErrorException(WithoutArguments(refusal));
         await ping.ConfigureAwait(false);
     }
 
@@ -200,6 +200,12 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
             request.Fail(_end ?? new KvConnectionException($"the connection to {Endpoint} is being closed"));
         return request.Task;
     }
+
+    // A server without HELLO repeats the command's arguments, and so the password.
+    private static Reply WithoutArguments(Reply error) =>
+        error.Bytes.Span.IndexOf(", with args"u8) is >= 0 and var end
+            ? new Reply(ReplyKind.Error, error.Bytes[..end].ToArray())
+            : error;
 
     private static List<Errand> Greeting(KvClientOptions options)
     {

@@ -1,0 +1,103 @@
+namespace KvStore.Client;
+
+/// <summary>
+/// Splits a connection string into endpoints and options. Any part of a malformed string may belong to a password, so
+/// no error quotes it, and text that could be either a host or a part of a password is refused.
+/// <code>
+/// list = ( endpoint | option ) { "," ( endpoint | option ) }
+/// url  = scheme "://" [ user [ ":" password ] "@" ] endpoint { "," endpoint } [ "/" database ]
+///        [ "?" option { "&amp;" option } ]
+/// </code>
+/// </summary>
+internal static class ConnectionString
+{
+    /// <summary>The port that other clients assume for the same URL.</summary>
+    private const int UrlPort = 6379;
+
+    public static KvClientOptions Parse(string text)
+    {
+        var (scheme, rest) = Cut(text.Trim(), "://");
+        var options = rest is not null && scheme.All(char.IsAsciiLetter) ? ParseUrl(scheme, rest) : ParseList(text);
+        return options.Endpoints.Count > 0 ? options : throw Malformed($"it has no endpoint: {KvEndpoint.Advice}");
+    }
+
+    public static FormatException Malformed(string reason) => new($"invalid connection string: {reason}");
+
+    private static KvClientOptions ParseList(string text)
+    {
+        var options = new KvClientOptions();
+        var named = new NamedOptions();
+        foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (Cut(part, "=") is (var name, { } value))
+            {
+                named.Add(name.Trim(), value.Trim());
+            }
+            else if (named.HasSecret && (options.Endpoints.Count > 0 || !part.Contains(':', StringComparison.Ordinal)))
+            {
+                // Unless this is the only host:port, it may be the rest of the password.
+                throw Malformed("endpoints must come before the password. "
+                    + "If the password has a comma, use a redis:// URL or KvClientOptions.Password");
+            }
+            else
+            {
+                AddEndpoint(options, part, KvEndpoint.UsualPort);
+            }
+        }
+        named.ApplyTo(options);
+        return options;
+    }
+
+    private static KvClientOptions ParseUrl(string scheme, string rest)
+    {
+        var options = new KvClientOptions();
+        var named = new NamedOptions();
+        var isTls = scheme.ToLowerInvariant() switch
+        {
+            "redis" or "valkey" => false,
+            "rediss" or "valkeys" => true,
+            _ => throw Malformed("a URL must begin with redis:// or rediss://"),
+        };
+        // The last @ ends the login, so that an unescaped @ or / in a password does not begin the host.
+        var at = rest.LastIndexOf('@');
+        if (at >= 0)
+            AddLogin(named, rest[..at]);
+        var (location, query) = Cut(rest[(at + 1)..], "?");
+        var (hosts, database) = Cut(location, "/");
+        foreach (var host in hosts.Split(','))
+            AddEndpoint(options, Uri.UnescapeDataString(host), UrlPort);
+        if (!string.IsNullOrEmpty(database))
+            named.Add("defaultDatabase", database);
+        foreach (var part in (query ?? "").Split('&', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var (name, value) = Cut(part, "=");
+            named.Add(name, Uri.UnescapeDataString(value ?? throw Malformed("write a URL's options as name=value")));
+        }
+        named.ApplyTo(options);
+        options.UseTls |= isTls;
+        return options;
+    }
+
+    private static void AddLogin(NamedOptions named, string login)
+    {
+        if (HasOptionOrUrl(login))
+            throw Malformed("the URL's host is ambiguous: write one URL, and percent-escape its password and options");
+        var (user, password) = Cut(login, ":");
+        named.Add("user", Uri.UnescapeDataString(user));
+        if (password is not null)
+            named.Add("password", Uri.UnescapeDataString(password));
+    }
+
+    private static void AddEndpoint(KvClientOptions options, string text, int defaultPort) =>
+        options.Endpoints.Add(KvEndpoint.TryParse(text, defaultPort)
+            ?? throw Malformed($"endpoint {options.Endpoints.Count + 1} is malformed: {KvEndpoint.Advice}"));
+
+    private static (string Before, string? After) Cut(string text, string separator) =>
+        text.Split(separator, 2) is [var before, var after] ? (before, after) : (text, null);
+
+    // Before an @, these suggest that it is in an option's value or in a second URL.
+    private static bool HasOptionOrUrl(string login) =>
+        login.AsSpan(0, login.LastIndexOf('=') + 1).ContainsAny("?,;& ")
+        || login.Contains("password=", StringComparison.OrdinalIgnoreCase)
+        || login.Contains("://", StringComparison.Ordinal);
+}
