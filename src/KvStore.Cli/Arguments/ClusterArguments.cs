@@ -49,7 +49,7 @@ internal sealed record ClusterArguments(string Verb, string? Address)
         if (words.Count == 0)
             throw new UsageException($"cluster takes a verb: {all}");
         if (!Verbs.TryGetValue(words[0], out var takesAddress))
-            throw new UsageException($"unknown cluster verb '{words[0]}'; use one of {all}");
+            throw new UsageException($"unknown cluster verb '{PasswordMask.Apply(words[0])}'; use one of {all}");
         if (words is ["remove"])
             throw new UsageException("cluster remove takes the name of a node, such as n3");
         if (takesAddress && words.Count == 1)
@@ -59,7 +59,7 @@ internal sealed record ClusterArguments(string Verb, string? Address)
         }
         var maxWords = takesAddress || words[0] == "leader" ? 2 : 1;
         if (words.Count > maxWords)
-            throw new UsageException($"cluster {words[0]} does not take '{words[maxWords]}'");
+            throw new UsageException($"cluster {words[0]} does not take '{PasswordMask.Apply(words[maxWords])}'");
         return new ClusterArguments(words[0], words.ElementAtOrDefault(1));
     }
 }

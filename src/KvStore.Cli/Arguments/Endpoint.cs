@@ -23,6 +23,10 @@ internal sealed record Endpoint(string Host, int Port)
     public static Endpoint Take(ReadOnlySpan<string> words, out int taken)
     {
         var first = words[0];
+        // Neither the resolver nor the errors below may see a password.
+        if (first.AsSpan().ContainsAny('@', '=') || first.Contains(":/", StringComparison.Ordinal))
+            throw new UsageException(
+                "an endpoint is host:port, not a URL or a connection string; use --user, --password-file and --tls");
         taken = 1;
         if (first.Length > 0 && !first.AsSpan().ContainsAnyExceptInRange('0', '9'))
             return new Endpoint("localhost", PortOf(first));

@@ -50,6 +50,11 @@ public sealed class SourceUrlTests
     [InlineData("import", "dump.rdb", "ann:secret@127.0.0.1")]
     [InlineData("import", "redis://127.0.0.1", "secret")]
     [InlineData("import", "--from=redis://:secret@127.0.0.1")]
+    [InlineData("cluster", "show", "--at", "redis://:secret@127.0.0.1")]
+    [InlineData("cluster", "show", "--at=127.0.0.1:6100,password=secret")]
+    [InlineData("cluster", "show", "127.0.0.1:6100,password=secret")]
+    [InlineData("127.0.0.1,password=secret", "PING")]
+    [InlineData("--password=secret", "PING")]
     public async Task A_mistyped_command_does_not_print_the_password(params string[] words)
     {
         var kv = new KvRun();
