@@ -99,5 +99,19 @@ public static class KvListCommands
         this KvCommands kv, KvValue key, long start, long stop, CancellationToken cancellation = default) =>
         kv.Write(["LTRIM", key, start, stop], Whole, cancellation);
 
+    /// <summary>Returns the index of the first equal element; null if there is none.</summary>
+    public static Task<long?> ListPositionAsync(
+        this KvCommands kv, KvValue key, KvValue element, CancellationToken cancellation = default) =>
+        kv.Read(["LPOS", key, element], NaturalOrNull, cancellation);
+
+    /// <summary>Inserts an element on one side of the first <paramref name="pivot"/>; false if there is none.</summary>
+    public static Task<bool> ListInsertAsync(
+        this KvCommands kv, KvValue key, KvValue pivot, KvValue element, ListEnd side = ListEnd.Left,
+        CancellationToken cancellation = default) =>
+        kv.Write(
+            ["LINSERT", key, side == ListEnd.Left ? "BEFORE" : "AFTER", pivot, element],
+            static reply => Integer(reply) > 0,
+            cancellation);
+
     private static KvValue Word(ListEnd end) => end == ListEnd.Left ? "LEFT" : "RIGHT";
 }

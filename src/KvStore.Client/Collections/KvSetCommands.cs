@@ -30,6 +30,22 @@ public static class KvSetCommands
         this KvCommands kv, KvValue key, KvValue member, CancellationToken cancellation = default) =>
         kv.Read(["SISMEMBER", key, member], IsOne, cancellation);
 
+    /// <summary>Whether a set has each of the members.</summary>
+    public static Task<bool[]> SetContainsManyAsync(
+        this KvCommands kv, KvValue key, KvValue[] members, CancellationToken cancellation = default) =>
+        kv.Read(["SMISMEMBER", key, .. members], static reply => Each(reply, IsOne), cancellation);
+
+    /// <summary>Returns up to <paramref name="count"/> random members. A negative count allows repeats.</summary>
+    public static Task<KvValue[]> SetRandomMembersAsync(
+        this KvCommands kv, KvValue key, long count = 1, CancellationToken cancellation = default) =>
+        kv.Read(["SRANDMEMBER", key, count], Values, cancellation);
+
+    /// <summary>Moves a member to another set; false if the source lacks it.</summary>
+    public static Task<bool> SetMoveAsync(
+        this KvCommands kv, KvValue source, KvValue destination, KvValue member,
+        CancellationToken cancellation = default) =>
+        kv.Write(["SMOVE", source, destination, member], IsOne, cancellation);
+
     /// <summary>Returns the number of members.</summary>
     public static Task<long> SetLengthAsync(
         this KvCommands kv, KvValue key, CancellationToken cancellation = default) =>
@@ -54,4 +70,19 @@ public static class KvSetCommands
     public static Task<KvValue[]> SetDifferenceAsync(
         this KvCommands kv, KvValue[] keys, CancellationToken cancellation = default) =>
         kv.Read(["SDIFF", .. keys], Values, cancellation);
+
+    /// <summary>Stores the result of <see cref="SetIntersectAsync"/>, and returns its size.</summary>
+    public static Task<long> SetStoreIntersectionAsync(
+        this KvCommands kv, KvValue destination, KvValue[] keys, CancellationToken cancellation = default) =>
+        kv.Write(["SINTERSTORE", destination, .. keys], Integer, cancellation);
+
+    /// <summary>Stores the result of <see cref="SetUnionAsync"/>, and returns its size.</summary>
+    public static Task<long> SetStoreUnionAsync(
+        this KvCommands kv, KvValue destination, KvValue[] keys, CancellationToken cancellation = default) =>
+        kv.Write(["SUNIONSTORE", destination, .. keys], Integer, cancellation);
+
+    /// <summary>Stores the result of <see cref="SetDifferenceAsync"/>, and returns its size.</summary>
+    public static Task<long> SetStoreDifferenceAsync(
+        this KvCommands kv, KvValue destination, KvValue[] keys, CancellationToken cancellation = default) =>
+        kv.Write(["SDIFFSTORE", destination, .. keys], Integer, cancellation);
 }

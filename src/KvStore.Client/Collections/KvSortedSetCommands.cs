@@ -1,4 +1,3 @@
-using System.Globalization;
 using static KvStore.Client.KvCommands;
 
 namespace KvStore.Client;
@@ -27,7 +26,7 @@ public static class KvSortedSetCommands
     /// <summary>Adds to a member's score, which starts at 0, and returns the sum.</summary>
     public static Task<double> SortedSetIncrementAsync(
         this KvCommands kv, KvValue key, KvValue member, double by = 1, CancellationToken cancellation = default) =>
-        kv.Write(["ZINCRBY", key, Text(by), member], Score, cancellation);
+        kv.Write(["ZINCRBY", key, Text(by), member], Number, cancellation);
 
     /// <summary>Removes members, and returns how many of them existed.</summary>
     public static Task<long> SortedSetRemoveAsync(
@@ -56,14 +55,13 @@ public static class KvSortedSetCommands
             [descending ? "BZPOPMAX" : "BZPOPMIN", .. keys, BlockingTime.ToSeconds(timeout)],
             static reply => reply.Kind == ReplyKind.Null
                 ? null
-                : (Item(reply, 0).Value, Item(reply, 1).Value, Score(Item(reply, 2))),
+                : (Item(reply, 0).Value, Item(reply, 1).Value, Number(Item(reply, 2))),
             cancellation);
 
     /// <summary>Returns a member's score; null if it is not a member.</summary>
     public static Task<double?> SortedSetScoreAsync(
         this KvCommands kv, KvValue key, KvValue member, CancellationToken cancellation = default) =>
-        kv.Read<double?>(
-            ["ZSCORE", key, member], static reply => reply.Kind == ReplyKind.Null ? null : Score(reply), cancellation);
+        kv.Read(["ZSCORE", key, member], NumberOrNull, cancellation);
 
     /// <summary>Returns a member's rank; null if it is not a member.</summary>
     public static Task<long?> SortedSetRankAsync(
@@ -101,6 +99,26 @@ public static class KvSortedSetCommands
         return kv.Read([.. range, "WITHSCORES", "LIMIT", skip, take], Members, cancellation);
     }
 
+    /// <summary>Returns the scores of members, with null for one that does not exist.</summary>
+    public static Task<double?[]> SortedSetScoresAsync(
+        this KvCommands kv, KvValue key, KvValue[] members, CancellationToken cancellation = default) =>
+        kv.Read(["ZMSCORE", key, .. members], static reply => Each(reply, NumberOrNull), cancellation);
+
+    /// <summary>Removes the members between two ranks, and returns how many there were.</summary>
+    public static Task<long> SortedSetRemoveByRankAsync(
+        this KvCommands kv, KvValue key, long start, long stop, CancellationToken cancellation = default) =>
+        kv.Write(["ZREMRANGEBYRANK", key, start, stop], Integer, cancellation);
+
+    /// <summary>Stores the intersection of sorted sets, with the sums of the scores, and returns its size.</summary>
+    public static Task<long> SortedSetStoreIntersectionAsync(
+        this KvCommands kv, KvValue destination, KvValue[] keys, CancellationToken cancellation = default) =>
+        kv.Write(["ZINTERSTORE", destination, keys.Length, .. keys], Integer, cancellation);
+
+    /// <summary>Stores the union of sorted sets, with the sums of the scores, and returns its size.</summary>
+    public static Task<long> SortedSetStoreUnionAsync(
+        this KvCommands kv, KvValue destination, KvValue[] keys, CancellationToken cancellation = default) =>
+        kv.Write(["ZUNIONSTORE", destination, keys.Length, .. keys], Integer, cancellation);
+
     private static KvValue Text(double score) => score switch
     {
         double.PositiveInfinity => "+inf",
@@ -108,13 +126,6 @@ public static class KvSortedSetCommands
         _ => (KvValue)score,
     };
 
-    private static double Score(Reply reply) => reply.ToString() switch
-    {
-        "inf" => double.PositiveInfinity,
-        "-inf" => double.NegativeInfinity,
-        var text => double.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture),
-    };
-
     private static KvScoredMember[] Members(Reply reply) =>
-        [.. reply.Items.Select(static pair => new KvScoredMember(Item(pair, 0).Value, Score(Item(pair, 1))))];
+        [.. reply.Items.Select(static pair => new KvScoredMember(Item(pair, 0).Value, Number(Item(pair, 1))))];
 }

@@ -61,6 +61,19 @@ public abstract partial class KvCommands
 
     internal static KvValue[] Values(Reply reply) => [.. reply.Items.Select(Value)];
 
+    internal static double Number(Reply reply) => (double)reply.Value;
+
+    internal static double? NumberOrNull(Reply reply) => reply.Kind == ReplyKind.Null ? null : Number(reply);
+
+    /// <summary>Null for a null reply, and for the negative numbers that stand for "none".</summary>
+    internal static long? NaturalOrNull(Reply reply) =>
+        reply.Kind != ReplyKind.Null && Integer(reply) is >= 0 and var number ? number : null;
+
+    internal static T[] Each<T>(Reply reply, Func<Reply, T> convert) => [.. reply.Items.Select(convert)];
+
+    /// <summary>An optional word of a command.</summary>
+    internal static KvValue[] Flag(string word, bool isSet) => isSet ? [word] : [];
+
     /// <summary>An item that the reply must have.</summary>
     internal static Reply Item(Reply reply, int index) =>
         index < reply.Items.Count ? reply.Items[index] : throw Unexpected(reply);
@@ -81,7 +94,7 @@ public abstract partial class KvCommands
     private static KvUnexpectedReplyException Unexpected(Reply reply) =>
         new($"unexpected reply from the node: {reply.Kind}, {reply}");
 
-    private static KvValue Milliseconds(TimeSpan time) =>
+    internal static KvValue Milliseconds(TimeSpan time) =>
         time > TimeSpan.Zero
             ? (long)Math.Ceiling(time.TotalMilliseconds)
             : throw new ArgumentOutOfRangeException(
