@@ -35,6 +35,14 @@ step_packages() { tests/packages/run; }
 step samples "the samples, built outside the repository from the packages"
 step_samples() { install_packages curl && tests/packages/samples; }
 
+step net8 "the packed client on the .NET 8 runtime; skipped without micromamba"
+step_net8() {
+  command -v micromamba >/dev/null || { echo "skipped: micromamba is not installed"; return 0; }
+  install_packages openssl \
+    && quiet micromamba create -y -p "$work/dotnet8" -c conda-forge --override-channels dotnet-runtime=8 \
+    && tests/packages/net8 "$work/dotnet8/lib/dotnet/dotnet"
+}
+
 step queues "Celery, RQ and BullMQ on three nodes that are restarted and killed"
 install_queue_modules() {
   local packages=(redis-tools)
