@@ -15,6 +15,9 @@ internal readonly record struct CacheEntry(long SlidingMs, long AbsoluteMs, Read
     /// <summary>A renewal is a write on all nodes: it comes when this part of the sliding time has passed.</summary>
     private const int SlackPart = 10;
 
+    /// <summary>A longer sliding time, such as <see cref="TimeSpan.MaxValue"/>, may overflow and means never.</summary>
+    private const int MaxSlidingDays = 365_000;
+
     /// <summary>Reads a value; false for one that is no entry.</summary>
     public static bool TryRead(KvValue value, out CacheEntry entry)
     {
@@ -39,7 +42,9 @@ internal readonly record struct CacheEntry(long SlidingMs, long AbsoluteMs, Read
         value = new byte[HeaderBytes + content.Length];
         content.CopyTo(value.AsSpan(HeaderBytes));
         var entry = new CacheEntry(
-            (long)(options.SlidingExpiration?.TotalMilliseconds ?? 0),
+            options.SlidingExpiration is { Days: < MaxSlidingDays } sliding
+                ? (long)Math.Ceiling(sliding.TotalMilliseconds)
+                : 0,
             absolute?.ToUnixTimeMilliseconds() ?? 0,
             value.AsMemory(HeaderBytes));
         BinaryPrimitives.WriteInt64LittleEndian(value, entry.SlidingMs);

@@ -19,7 +19,23 @@ public static class KvStoreServices
         var options = KvClientOptions.Parse(endpoints);
         configure?.Invoke(options);
         services.TryAddSingleton(_ => new KvClient(options));
+        services.TryAddSingleton(new ServerClientMarker());
         return services;
+    }
+
+    /// <summary>Adds another <see cref="KvClient"/>, which is injected with <c>[FromKeyedServices(key)]</c>.</summary>
+    /// <param name="services">The services.</param>
+    /// <param name="key">The service key.</param>
+    /// <param name="endpoints">As for <see cref="AddKvStoreClient"/>.</param>
+    /// <param name="configure">Changes the other options.</param>
+    /// <exception cref="FormatException">The endpoints are invalid.</exception>
+    public static IServiceCollection AddKeyedKvStoreClient(
+        this IServiceCollection services, object key, string endpoints, Action<KvClientOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        var options = KvClientOptions.Parse(endpoints);
+        configure?.Invoke(options);
+        return services.AddKeyedSingleton(key, (_, _) => new KvClient(options));
     }
 
     /// <summary>
