@@ -16,8 +16,6 @@ namespace KvStore.Node;
 /// </summary>
 public sealed class StoreNode
 {
-    private static readonly TimeSpan BindTimeout = TimeSpan.FromSeconds(10);
-
     private readonly INodeRuntime _runtime;
     private readonly NodeSettings _settings;
     private readonly IActorRef _node;
@@ -200,10 +198,15 @@ public sealed class StoreNode
     {
         if (_settings.Gateway is null)
             return;
-        var bound = _node.Ask<GatewayBound>(GetGateway.Instance, BindTimeout);
+        // How long a start may take is the owner's decision.
+        var bound = _node.Ask<GatewayBound>(GetGateway.Instance, Timeout.InfiniteTimeSpan);
         // What is wrong with the data may show sooner; then no actor is left to answer.
-        if (await Task.WhenAny(bound, System.WhenTerminated) == bound)
+        if (await Task.WhenAny(bound, _node.WatchAsync(), System.WhenTerminated) == bound)
             await bound;
+        else if (CoordinatedShutdown.Get(System).ShutdownReason is not null)
+            await System.WhenTerminated;
+        else
+            throw new InvalidOperationException("the node's actors stopped while it started; its log has the cause");
     }
 
     /// <summary>
@@ -214,6 +217,9 @@ public sealed class StoreNode
 
     /// <summary>Asks the store to renew <see cref="NodeEndpoints.Status"/> at its next tick.</summary>
     public void RefreshStatus() => Endpoints.IsStatusWanted = true;
+
+    /// <summary>Ends the waits of <see cref="StopAsync"/> for clients to finish and for peers to catch up.</summary>
+    public void Hurry() => Endpoints.OutOfTime.TrySetResult();
 
     /// <summary>
     /// Drains the gateway, leaves the cluster and ends the actor system. A node whose actors have stopped before

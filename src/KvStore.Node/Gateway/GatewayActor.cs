@@ -168,27 +168,29 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
     {
         var (shutdown, self) = (CoordinatedShutdown.Get(Context.System), Self);
         var (_, _, store, clients, time) = _environment;
+        var outOfTime = _endpoints.OutOfTime.Task;
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "drain-workers", async () =>
         {
             if (shutdown.ShutdownReason is NodeFailed || _endpoints.IsStopping
                 || !clients.Sessions.Any(static session => session.IsWorker))
                 return Done.Instance;
             _endpoints.IsDraining = true;
-            await Task.Delay(NodeEndpoints.WorkersPatience, time);
+            await Task.WhenAny(Task.Delay(NodeEndpoints.WorkersPatience, time), outOfTime);
             return Done.Instance;
         });
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "stop-gateway", () =>
+        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "stop-gateway", async () =>
         {
             _endpoints.IsStopping = true;
             var patience = shutdown.ShutdownReason is NodeFailed ? FailedPatience : DrainPatience;
             self.Tell(new StopGateway(patience), ActorRefs.NoSender);
-            return _drained.Task.WaitAsync(CancellationToken.None);
+            await Task.WhenAny(_drained.Task, outOfTime);
+            return Done.Instance;
         });
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "await-peers", async () =>
         {
             // A store that has failed answers nothing.
             if (shutdown.ShutdownReason is not NodeFailed)
-                await Task.WhenAny(store.Ask<Done>(AwaitPeers.Instance, PeersPatience));
+                await Task.WhenAny(store.Ask<Done>(AwaitPeers.Instance, PeersPatience), outOfTime);
             return Done.Instance;
         });
     }

@@ -63,6 +63,9 @@ public sealed class NodeEndpoints
     /// <summary>Set by a test before it ends the node, which then leaves its log as a crash would.</summary>
     internal bool IsCrashing { get; set; }
 
+    /// <summary>Completed by the owner when the stop may no longer wait for clients or peers.</summary>
+    internal TaskCompletionSource OutOfTime { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>
     /// True from the moment in which the node was told to stop: it sends its clients to the others.
     /// </summary>
