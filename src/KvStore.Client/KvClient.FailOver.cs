@@ -33,6 +33,8 @@ public sealed partial class KvClient
                 request.Fail(new ObjectDisposedException(nameof(KvClient)));
             else if (_connection is { } next && next.TrySend(request))
                 return;
+            else if (_options.LocalNode?.Demand() is { } ended)
+                request.Fail(ended);
             else if (_waiting.Count >= _options.MaxWaiting)
                 request.Fail(TooManyQueued(_waiting.Count));
             else
@@ -130,6 +132,8 @@ public sealed partial class KvClient
     {
         lock (_gate)
         {
+            while (_waiting.Count > 0 && _options.LocalNode?.Demand() is { } ended)
+                _waiting.Dequeue().Fail(ended);
             while (_waiting.TryPeek(out var request)
                 && (request.IsCompleted
                     || _options.TimeoutClock.GetElapsedTime(request.WaitsSince) >= _options.FailOverTimeout))

@@ -128,6 +128,8 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
 
     private async Task<KvConnection> OpenHereAsync(CancellationToken cancellation)
     {
+        if (!_disposed.IsCancellationRequested && _options.LocalNode?.Demand() is { } ended)
+            throw ended;
         // It begins with the node that this client uses, so that both see the same writes.
         var endpoints = new Endpoints(_options, _connection?.Endpoint);
         using var patience = new CancellationTokenSource(_options.FailOverTimeout, _options.TimeoutClock);

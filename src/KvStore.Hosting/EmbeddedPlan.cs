@@ -16,7 +16,8 @@ internal static class EmbeddedPlan
     /// <exception cref="HoconException">An option is wrong; the message names it.</exception>
     public static NodePlan Of(KvNodeOptions options)
     {
-        var chosen = Choose(options);
+        var configFile = EmbeddedPaths.Locate(options.ConfigFile, options.ContentRoot);
+        var chosen = Choose(options, configFile);
         var hasSeeds = chosen.GetStringList(SeedsSetting, []).Count > 0;
         // Nodes of one name take each other for a predecessor with a lost disk.
         if (hasSeeds && !chosen.Has("kv.node.name"))
@@ -25,13 +26,16 @@ internal static class EmbeddedPlan
         var defaults = HoconDocument.Parse($"""
             kv.gateway.port = 0
             kv.web.enabled = {(chosen.Has("kv.web.port") ? "on" : "off")}
+            # The owner limits the start, so Akka's own limits must not end a slow one.
+            akka.remote.startup-timeout = 600s
+            akka.actor.creation-timeout = 600s
             akka.loglevel = {(options.LoggerFactory is null ? "WARNING" : "INFO")}
             {(isAlone ? $"{Tcp}.port = 0" : "")}
             """);
         var config = ConfigurationFactory.ParseString(
             NodeConfiguration.Resolve(chosen.WithFallback(defaults), HoconObject.Empty));
         var logger = options.LoggerFactory?.CreateLogger(LoggerSink.Category);
-        var file = options.ConfigFile is { } path ? Path.GetFullPath(path) : null;
+        var file = configFile is { } path ? Path.GetFullPath(path) : null;
         return new NodePlan(config)
         {
             Time = options.Time,
@@ -45,10 +49,10 @@ internal static class EmbeddedPlan
         };
     }
 
-    private static HoconObject Choose(KvNodeOptions options)
+    private static HoconObject Choose(KvNodeOptions options, string? configFile)
     {
         var chosen = HoconDocument.Parse(options.Hocon ?? "", "KvNodeOptions.Hocon")
-            .WithFallback(options.ConfigFile is null ? HoconObject.Empty : HoconDocument.Load(options.ConfigFile))
+            .WithFallback(configFile is null ? HoconObject.Empty : HoconDocument.Load(configFile))
             .WithFallback(HoconDocument.Parse(options.Defaults))
             .WithNumberedLists();
         var protocol = chosen.GetBoolean($"{Tcp}.enable-ssl", false) ? "akka.ssl.tcp" : "akka.tcp";
@@ -71,6 +75,7 @@ internal static class EmbeddedPlan
             (nameof(options.PeerPort), $"{Tcp}.port", options.PeerPort),
             (nameof(options.Secret), PeerPort.Secret, options.Secret),
             (nameof(options.Voters), "kv.consistency.voters", options.Voters),
+            (nameof(options.WaitForMajority), "kv.cluster.wait-for-majority", options.WaitForMajority),
             (nameof(options.Consistency), "kv.consistency.level", options.Consistency?.ToString().ToLowerInvariant()),
             (nameof(options.GatewayHost), "kv.gateway.host", options.GatewayHost),
             (nameof(options.GatewayPort), "kv.gateway.port", options.GatewayPort),
@@ -84,6 +89,8 @@ internal static class EmbeddedPlan
         foreach (var (property, path, value) in properties.Where(static p => p.Value is not null))
             chosen = HoconDocument.Parse($"{path} = {Literal(value!)}", $"KvNodeOptions.{property}")
                 .WithFallback(chosen);
+        foreach (var (setting, path) in EmbeddedPaths.Relocate(chosen, options.ContentRoot))
+            chosen = HoconDocument.Parse($"{setting} = {Literal(path)}", "KvNodeOptions").WithFallback(chosen);
         return chosen;
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using KvStore.Client;
 using KvStore.Hosting.Startup;
@@ -12,7 +11,7 @@ namespace KvStore.Hosting;
 /// A complete node in this process. It has actor systems of its own, changes no setting of the process, and handles no
 /// signal. Several may run side by side. Thread-safe.
 /// </summary>
-public sealed class KvNode : IAsyncDisposable, IDisposable
+public sealed partial class KvNode : IAsyncDisposable, IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -21,7 +20,6 @@ public sealed class KvNode : IAsyncDisposable, IDisposable
     private readonly Lazy<KvClient> _client;
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile NodeLife? _life;
-    private volatile Task<NodeLife>? _starting;
 
     // Dependency injection hands out the node and its client before the application starts.
     internal KvNode(KvNodeOptions options)
@@ -36,6 +34,8 @@ public sealed class KvNode : IAsyncDisposable, IDisposable
         }
         _configureClient = options.ConfigureClient;
         _client = new(() => CreateClient());
+        var (timeout, waitsUntilReady) = (options.StartupTimeout, options.WaitUntilReady);
+        _opening = new(() => BeginOpenAsync(timeout, waitsUntilReady));
     }
 
     /// <summary>A client that needs no socket. It is disposed with the node. Commands wait while that loads.</summary>
@@ -90,8 +90,12 @@ public sealed class KvNode : IAsyncDisposable, IDisposable
             Time = _plan.Time,
             Password = ClientAccess.ReadPassword(_plan.Config) is { Length: > 0 } password ? password : null,
         };
+        var connect = options.ConnectCallback;
         _configureClient?.Invoke(options);
         configure?.Invoke(options);
+        // A test cluster's client outlives this node.
+        if (options.ConnectCallback == connect)
+            new LocalNode(this).Attach(options);
         // The node forwards the commands of other groups itself.
         options.DiscoversNodes = false;
         return new KvClient(options);
@@ -103,25 +107,30 @@ public sealed class KvNode : IAsyncDisposable, IDisposable
         WaitAsync(() => Problems.Count == 0, cancellation);
 
     /// <summary>Hands its role and its writes to its peers, leaves the cluster, and frees ports and folder.</summary>
-    public async Task StopAsync()
+    public Task StopAsync() => StopAsync(CancellationToken.None);
+
+    /// <inheritdoc cref="StopAsync()"/>
+    /// <param name="outOfTime">Ends the waits for clients and peers. The node still syncs its log and stops.</param>
+    public async Task StopAsync(CancellationToken outOfTime)
     {
+        await _stopping.CancelAsync().ConfigureAwait(false);
         try
         {
             // Also if it is unused, or a later first use would try to connect for ever.
-            await Client.DisposeAsync().ConfigureAwait(false);
+            await Client.DisposeAsync().AsTask().WaitAsync(outOfTime)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         finally
         {
-            await (_starting ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (_life?.StopAsync() is { } stopped)
-                await Task.WhenAll(stopped, Completion).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _opening.Value.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await EndAsync(outOfTime).ConfigureAwait(false);
         }
     }
 
-    /// <inheritdoc cref="StopAsync"/>
+    /// <inheritdoc cref="StopAsync()"/>
     public ValueTask DisposeAsync() => new(StopAsync());
 
-    /// <inheritdoc cref="StopAsync"/>
+    /// <inheritdoc cref="StopAsync()"/>
 #pragma warning disable VSTHRD002 // A container may be disposed synchronously, and the stop needs no caller's context.
     public void Dispose() => StopAsync().GetAwaiter().GetResult();
 #pragma warning restore VSTHRD002
@@ -130,45 +139,16 @@ public sealed class KvNode : IAsyncDisposable, IDisposable
         ? gateway.OpenStream()
         : throw new IOException("the node is not running");
 
-    internal async Task OpenAsync(CancellationToken cancellation)
+    private async Task EndAsync(CancellationToken outOfTime)
     {
-        try
+        if (_life is not { } life)
         {
-            // The node must not inherit its caller's culture, trace or logging scope.
-            using (ExecutionContext.SuppressFlow())
-                _starting = Task.Run(StartLifeAsync, cancellation);
-            var life = await _starting.ConfigureAwait(false);
-            if (life.Current.StartsAlone || life.Store.HasFailed)
-                await WaitAsync(HasLoaded, cancellation).ConfigureAwait(false);
-        }
-        catch (Exception error)
-        {
-            await StopAsync().ConfigureAwait(false);
             _completion.TrySetResult();
-            cancellation.ThrowIfCancellationRequested();
-            throw CannotStart(error);
+            return;
         }
+        using var hurry = outOfTime.Register(() => life.Current.Hurry());
+        await Task.WhenAll(life.StopAsync(), Completion).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
-
-    private static KvNodeException CannotStart(Exception error)
-    {
-        while (error is AggregateException or KvNodeException && error.InnerException is { } inner)
-            error = inner;
-        if (error is ActorInitializationException)
-            error = error.GetBaseException();
-        return new KvNodeException($"The KvStore node cannot start: {error.Message}", error);
-    }
-
-    private async Task<NodeLife> StartLifeAsync()
-    {
-        CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
-        var life = _life = await NodeLife.StartAsync(_plan).ConfigureAwait(false);
-        _ = CompleteAsync(life);
-        return life;
-    }
-
-    private bool HasLoaded() => !Life.Store.HasFailed && Life.Store.Endpoints.Status
-        is { IsLoading: false } or { IsSpare: true } or { AwaitedMajority: not null };
 
     private async Task CompleteAsync(NodeLife life)
     {
@@ -181,7 +161,8 @@ public sealed class KvNode : IAsyncDisposable, IDisposable
     }
 
     private IReadOnlyList<string> Judge(Func<NodeStatus?, TimeSpan, IReadOnlyList<string>> reasons) =>
-        Completion.IsCompleted ? [Completion.Exception?.InnerException?.Message ?? "the node has stopped"]
+        _startFailure is { } failure ? [failure.Message]
+        : Completion.IsCompleted ? [Completion.Exception?.InnerException?.Message ?? "the node has stopped"]
         : _life?.Store.Endpoints is not { Status: { } status } endpoints ? reasons(null, TimeSpan.Zero)
         : endpoints.IsStopping ? ["the node is stopping"]
         : reasons(status, _plan.Time.GetElapsedTime(status.Timestamp));

@@ -40,6 +40,12 @@ public sealed class KvNodeOptions
     /// <summary>The number of nodes that vote. Set it on all of them for any level above leader.</summary>
     public int? Voters { get; set; }
 
+    /// <summary>True keeps a node that starts in isolation from serving until it sees a majority of voters.</summary>
+    public bool? WaitForMajority { get; set; }
+
+    /// <summary>True makes the start, and so the application's, wait until the node is ready.</summary>
+    public bool WaitUntilReady { get; set; }
+
     /// <summary>The default level of all commands.</summary>
     public KvConsistency? Consistency { get; set; }
 
@@ -77,6 +83,11 @@ public sealed class KvNodeOptions
     public Action<KvClientOptions>? ConfigureClient { get; set; }
 
     internal TimeProvider Time { get; set; } = TimeProvider.System;
+
+    /// <summary>The base of relative paths; null for the working directory.</summary>
+    internal string? ContentRoot { get; set; }
+
+    internal TimeSpan StartupTimeout { get; set; } = Timeout.InfiniteTimeSpan;
 
     /// <summary>HOCON that all other sources override.</summary>
     internal string Defaults { get; set; } = "";

@@ -2,7 +2,6 @@ using KvStore.Client;
 using KvStore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -12,7 +11,7 @@ public static class KvNodeServices
 {
     /// <summary>
     /// Adds a <see cref="KvNode"/> that starts before the application's hosted services and stops after them, its
-    /// <see cref="KvClient"/>, and the health check <c>kvstore-node</c>.
+    /// <see cref="KvClient"/>, and the health check <c>kvstore-node</c>. An earlier command starts the node too.
     /// </summary>
     /// <param name="builder">Its configuration's section <c>KvStore</c> has the options.</param>
     /// <param name="configure">Changes the options after they were read.</param>
@@ -39,11 +38,7 @@ public static class KvNodeServices
         if (!isFirst)
             return services;
         services.AddSingleton(static provider =>
-        {
-            var options = provider.GetRequiredService<IOptions<KvNodeOptions>>().Value;
-            options.LoggerFactory ??= provider.GetService<ILoggerFactory>();
-            return new KvNode(options);
-        });
+            HostedNode.Create(provider.GetRequiredService<IOptions<KvNodeOptions>>().Value, provider));
         services.AddSingleton(static provider => provider.GetRequiredService<KvNode>().Client);
         services.AddHostedService<NodeService>().AddHealthChecks().AddCheck<NodeHealthCheck>("kvstore-node");
         return services;

@@ -1,18 +1,41 @@
+using KvStore.Client;
 using Microsoft.Extensions.Hosting;
 
 namespace KvStore.Hosting;
 
 /// <summary>Runs the node around all other hosted services. Its failure is that of a background service.</summary>
-internal sealed class NodeService(KvNode node) : BackgroundService, IHostedLifecycleService
+internal sealed class NodeService(KvNode node, ServerClientMarker? serverClient = null)
+    : BackgroundService, IHostedLifecycleService
 {
-    public Task StartingAsync(CancellationToken cancellationToken) => node.OpenAsync(cancellationToken);
+    public async Task StartingAsync(CancellationToken cancellationToken)
+    {
+        await node.OpenAsync(cancellationToken).ConfigureAwait(false);
+        if (serverClient is not null)
+        {
+            node.Life.Store.System.Log.Warning("AddKvStoreClient has no effect, because the application's KvClient is "
+                + "that of this node. Use AddKeyedKvStoreClient to reach other servers too");
+        }
+    }
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    // The node's stop has its own timeouts, and should sync the log even if other services used up the host's.
-    public Task StoppedAsync(CancellationToken cancellationToken) => node.StopAsync();
+    public async Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        await node.StopAsync(cancellationToken).ConfigureAwait(false);
+        HostedNode.SetExitCodeIfFailed(node);
+    }
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => node.Completion.WaitAsync(stoppingToken);
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            await node.Completion.WaitAsync(stoppingToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            HostedNode.SetExitCodeIfFailed(node);
+        }
+    }
 }

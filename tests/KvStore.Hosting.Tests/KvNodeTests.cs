@@ -104,6 +104,11 @@ public sealed class KvNodeTests : IDisposable
         await second.Completion.WaitAsync(TimeSpan.FromMinutes(1));
         second.Problems.ShouldBe(["the node has stopped"]);
         await Should.ThrowAsync<KvNodeException>(second.WaitUntilReadyAsync());
+        var kv = second.Client;
+        Task[] refused = [kv.GetAsync("k"), kv.SubscribeAsync("news"), kv.OpenConnectionAsync()];
+        foreach (var command in refused)
+            (await Should.ThrowAsync<KvConnectionException>(command)).Message
+                .ShouldBe("the command was not sent: the node has stopped");
     }
 
     private static async Task<string> RefusalAsync(KvNodeOptions options) =>

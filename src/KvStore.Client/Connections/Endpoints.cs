@@ -35,9 +35,9 @@ internal sealed class Endpoints
 
     /// <summary>Why each node that was tried in vain could not be used, in a line.</summary>
     public string Problems =>
-        _problems.Any(static p => p is not null)
+        _options.LocalNode?.Problem ?? (_problems.Any(static p => p is not null)
             ? string.Join("; ", _problems.Where(static p => p is not null))
-            : "none has answered yet";
+            : "none has answered yet");
 
     /// <summary>
     /// Connects to the next node that serves. After one that was lost this begins with the one behind it, so that its

@@ -98,7 +98,11 @@ public sealed class KvClientOptions
     internal TimeProvider TimeoutClock
     {
         get => ConnectCallback is not null && Time == TimeProvider.System ? field : Time;
+        set;
     } = new PoolClock();
+
+    /// <summary>The embedded node that <see cref="ConnectCallback"/> connects to, if it does.</summary>
+    internal ILocalNode? LocalNode { get; set; }
 
     /// <summary>The discovered nodes behind <see cref="Endpoints"/>; empty if those are configured.</summary>
     internal IReadOnlyList<AdvertisedNode> Advertised { get; private set; } = [];

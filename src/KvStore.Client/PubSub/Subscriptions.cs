@@ -18,6 +18,8 @@ internal sealed class Subscriptions(KvClientOptions options, CancellationToken d
     public async Task<KvSubscription> AddAsync(string verb, KvValue name, CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, this);
+        if (options.LocalNode?.Demand() is { } ended)
+            throw ended;
         var subscription = new KvSubscription(this, verb, name, options.MaxMessages);
         lock (_gate)
         {

@@ -16,6 +16,7 @@ namespace KvStore.Hosting.Startup;
 internal sealed class RunningNode : IAsyncDisposable
 {
     private readonly NodePlan _plan;
+    private readonly TaskCompletionSource _outOfTime = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IDisk? _disk;
     private EarlyRecovery? _recovery;
     private INodeRuntime? _runtime;
@@ -52,6 +53,13 @@ internal sealed class RunningNode : IAsyncDisposable
         }
     }
 
+    /// <summary>Makes the stop skip its waits for clients and peers.</summary>
+    public void Hurry()
+    {
+        Store.Hurry();
+        _outOfTime.TrySetResult();
+    }
+
     /// <summary>Stops the node in order. The web port answers until the store has stopped.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -80,6 +88,7 @@ internal sealed class RunningNode : IAsyncDisposable
         var group = NodeGroup.Choose(settings, _disk is FileDisk files ? FolderIdentity.Find(files.Folder) : null);
         var store = _store = await CreateStoreAsync(settings, group);
         store.ShutdownRequested = _plan.AllowsShutdown ? requestStop : null;
+        CoordinatedShutdown.Get(store.System).AddTask(CoordinatedShutdown.PhaseClusterLeave, "limit", LimitLeaveAsync);
         if (settings.Backup.Folder.Length > 0 && group != SlotMap.SpareGroup)
             _backups = new BackupSchedule(settings.Backup, store.Endpoints, store.System.Log, _plan.Time);
         _backups?.Start();
@@ -92,6 +101,18 @@ internal sealed class RunningNode : IAsyncDisposable
             Found(store.Cluster);
 
         static void Found(Cluster cluster) => cluster.Join(cluster.SelfAddress);
+    }
+
+    // A leave needs the peers' answers. Without it they treat the node as crashed, but its log is closed in order.
+    private async Task<Done> LimitLeaveAsync()
+    {
+        var member = (ExtendedActorSystem)Runtime.Membership.System;
+        if (await Task.WhenAny(member.WhenTerminated, _outOfTime.Task) != member.WhenTerminated)
+        {
+            Store.System.Log.Warning("out of time: stopping without waiting for the cluster to confirm the leave");
+            member.Abort();
+        }
+        return Done.Instance;
     }
 
     // The folder is read while the actor systems start.
