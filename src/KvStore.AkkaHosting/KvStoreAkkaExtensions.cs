@@ -1,9 +1,6 @@
-using Akka.Actor;
 using KvStore.AkkaHosting;
 using KvStore.Client;
 using KvStore.Hosting;
-using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Logging;
 
 namespace Akka.Hosting;
 
@@ -13,8 +10,9 @@ public static class KvStoreAkkaExtensions
     private const string ActorName = "kvstore";
 
     /// <summary>
-    /// Starts a node for the actor. The two stop together, and at the latest with the actor system. The node has a
-    /// cluster of its own, so its end leaves the application's actor system running.
+    /// Starts a node for the actor, and stops it with that actor or after the actor system. The node has a cluster of
+    /// its own, so its end leaves the actor system running. The system's <c>DependencyResolver</c> provides the
+    /// <see cref="KvNode"/> and its <see cref="KvClient"/>; other services need <c>AddKvStoreNode</c> for that.
     /// </summary>
     /// <param name="builder">The application's.</param>
     /// <param name="configure">
@@ -24,26 +22,7 @@ public static class KvStoreAkkaExtensions
         this AkkaConfigurationBuilder builder, Action<KvNodeOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.WithActors(async (system, registry, resolver) =>
-        {
-            if (configure is null && resolver.GetService<KvNode>() is { } shared)
-            {
-                Register(system, registry, shared.Client);
-                return;
-            }
-            var options = new KvNodeOptions { LoggerFactory = resolver.GetService<ILoggerFactory>() };
-            if (resolver.GetService<IConfiguration>() is { } configuration)
-                options.Read(configuration.GetSection(KvNodeOptions.Section));
-            configure?.Invoke(options);
-            var node = await KvNode.StartAsync(options).ConfigureAwait(false);
-            // This late, sharded entities and singletons can still write as they stop.
-            CoordinatedShutdown.Get(system).AddTask(StopPhase, "stop-kvstore", async () =>
-            {
-                await node.StopAsync().ConfigureAwait(false);
-                return Done.Instance;
-            });
-            _ = StopTogetherAsync(node, Register(system, registry, node.Client), system);
-        }).AddHocon($"akka.coordinated-shutdown.phases.{StopPhase}.timeout = 45s", HoconAddMode.Append);
+        return builder.WithStore(new StoreSetup(configure, client: null));
     }
 
     /// <summary>Adds the actor for a client: that of a test cluster or a server.</summary>
@@ -53,22 +32,11 @@ public static class KvStoreAkkaExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(client);
-        return builder.WithActors((system, registry) => _ = Register(system, registry, client));
+        return builder.WithStore(new StoreSetup(configure: null, client));
     }
 
-    private static string StopPhase => CoordinatedShutdown.PhaseBeforeActorSystemTerminate;
-
-    private static IActorRef Register(ActorSystem system, IActorRegistry registry, KvClient client)
-    {
-        var actor = system.ActorOf(Props.Create(() => new KvStoreActor(client)), ActorName);
-        registry.Register<KvStoreActor>(actor);
-        return actor;
-    }
-
-    private static async Task StopTogetherAsync(KvNode node, IActorRef actor, ActorSystem system)
-    {
-        await Task.WhenAny(node.Completion, actor.WatchAsync(), system.WhenTerminated).ConfigureAwait(false);
-        await node.StopAsync().ConfigureAwait(false);
-        system.Stop(actor);
-    }
+    private static AkkaConfigurationBuilder WithStore(this AkkaConfigurationBuilder builder, StoreSetup setup) =>
+        builder.AddSetup(setup).WithExtension<ActorServices.Extension>().WithActors(static async (system, registry) =>
+            registry.Register<KvStoreActor>(
+                await SystemStore.Of(system).StartActorAsync(ActorName).ConfigureAwait(false)));
 }
