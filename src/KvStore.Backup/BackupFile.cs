@@ -18,7 +18,7 @@ public static class BackupFile
         ThrowIfExists(path);
         await run.ReadAsync(Path.GetDirectoryName(Path.GetFullPath(path))!);
         var incomplete = path + TemporarySuffix;
-        await using var file = Create(incomplete, isPrivate: run.IncludesUsers);
+        await using var file = Create(incomplete, excludesGroup: run.IncludesUsers);
         try
         {
             await run.WriteAsync(file, cancellation);
@@ -39,25 +39,25 @@ public static class BackupFile
         }
     }
 
-    internal static FileStream Create(string path, bool isPrivate)
+    internal static FileStream Create(string path, bool excludesGroup)
     {
         FileSync.CreateFolder(Path.GetDirectoryName(Path.GetFullPath(path))!);
         // A crash has left it. If another backup is writing it, its lock makes this fail.
-        if (isPrivate && File.Exists(path))
+        if (File.Exists(path))
             File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.None, FileOptions.DeleteOnClose).Dispose();
         var options = new FileStreamOptions
         {
             // An existing file would keep its permissions.
-            Mode = isPrivate ? FileMode.CreateNew : FileMode.Create,
+            Mode = FileMode.CreateNew,
             Access = FileAccess.ReadWrite,
             // The file stays open while it is renamed or deleted, so that a second backup cannot truncate it. Windows
             // allows that only with FileShare.Delete; on Unix only FileShare.None keeps other writers out.
             Share = OperatingSystem.IsWindows() ? FileShare.Delete : FileShare.None,
             BufferSize = 0,
         };
-        if (isPrivate && !OperatingSystem.IsWindows())
+        if (excludesGroup && !OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        return new FileStream(path, options);
+        return PrivateFiles.Open(path, options);
     }
 
     private static void SyncAndCheck(FileStream file, CancellationToken cancellation)

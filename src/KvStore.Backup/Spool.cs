@@ -77,7 +77,7 @@ internal sealed class Spool(string folder) : IDisposable
     private FileStream Create()
     {
         var path = Path.Combine(folder, $"kvstore-{Path.GetRandomFileName()}.spool");
-        var file = BackupFile.Create(path, isPrivate: true);
+        var file = BackupFile.Create(path, excludesGroup: true);
         // Without a name, it disappears even if the process is killed.
         File.Delete(path);
         return file;

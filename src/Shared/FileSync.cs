@@ -73,15 +73,11 @@ internal static partial class FileSync
         SyncFolder(handle, folder);
     }
 
-    /// <summary>Creates a folder and its missing parents, and syncs each new name.</summary>
+    /// <summary>Creates a private folder and its missing parents, and syncs each new name.</summary>
     public static void CreateFolder(string folder)
     {
-        var created = new List<string>();
-        var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
-        for (; !Directory.Exists(path) && Path.GetDirectoryName(path) is { } parent; path = parent)
-            created.Add(path);
-        Directory.CreateDirectory(folder);
-        created.ForEach(SyncFolderOf);
+        foreach (var created in PrivateFiles.CreateFolder(folder))
+            SyncFolderOf(created);
     }
 
     /// <summary>Makes a system call, again if a signal interrupts it. Returns 0, or the error number.</summary>

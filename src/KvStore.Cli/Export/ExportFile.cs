@@ -18,7 +18,9 @@ internal sealed class ExportFile : IDisposable
         if (Path.GetDirectoryName(path) is { Length: > 0 } folder && !Directory.Exists(folder))
             throw new FailedException($"{PasswordMask.Apply(folder)}: no such folder");
         var temporary = $"{path}.{Guid.NewGuid().ToString("N")[..8]}.tmp";
-        _file = new FileStream(temporary, FileMode.CreateNew, FileAccess.Write, FileShare.Delete, bufferSize: 0);
+        _file = PrivateFiles.Open(
+            temporary,
+            new() { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.Delete, BufferSize = 0 });
     }
 
     public Stream Stream => _file;

@@ -66,7 +66,8 @@ internal sealed class LogFile(string path) : IDisposable
 
     private StreamWriter Open()
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        return new StreamWriter(path, append: true) { AutoFlush = true };
+        PrivateFiles.CreateFolder(Path.GetDirectoryName(path)!);
+        var file = PrivateFiles.Open(path, new() { Mode = FileMode.Append, Access = FileAccess.Write });
+        return new StreamWriter(file) { AutoFlush = true };
     }
 }

@@ -192,13 +192,7 @@ public sealed partial class FileDisk : IRepairableDisk
     internal string PathOf(string name) => Path.Combine(Folder, name);
 
     private SafeFileHandle OpenHandle(string name, FileMode mode, long preallocatedBytes = 0) =>
-        File.OpenHandle(
-            PathOf(name),
-            mode,
-            FileAccess.ReadWrite,
-            FileShare.ReadWrite | FileShare.Delete,
-            FileOptions.None,
-            preallocatedBytes);
+        PrivateFiles.OpenHandle(PathOf(name), mode, FileShare.ReadWrite | FileShare.Delete, preallocatedBytes);
 
     private void Run()
     {

@@ -14,8 +14,7 @@ internal static class FolderLock
         Try(folder, "created", () => FileSync.CreateFolder(folder));
         var path = Path.Combine(folder, Name);
         SafeFileHandle? file = null;
-        Try(folder, "written",
-            () => file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+        Try(folder, "written", () => file = PrivateFiles.OpenHandle(path, FileMode.OpenOrCreate, FileShare.None));
         try
         {
             Try(folder, "locked", () => SystemCalls.Lock(file!, path));

@@ -18,7 +18,7 @@ public sealed partial class NameClaim : IDisposable
     private NameClaim(DirectoryInfo root, string name)
     {
         Name = name;
-        _lock = File.OpenHandle(LockPath(root, name), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        _lock = PrivateFiles.OpenHandle(LockPath(root, name), FileMode.OpenOrCreate, FileShare.None);
     }
 
     /// <summary>The name of the node and of its folder.</summary>

@@ -48,11 +48,12 @@ internal sealed class GraphFolder(string dataFolder, Func<long> freeBytes, Actio
     {
         if (freeBytes() / FreeSpaceRatio < sizeBytes)
             throw new IOException("the disk is nearly full");
-        Directory.CreateDirectory(_folder);
+        PrivateFiles.CreateFolder(_folder);
         var temporary = Path.Combine(_folder, "unfinished" + Extension);
         try
         {
-            using (var file = File.Create(temporary))
+            var handle = PrivateFiles.OpenHandle(temporary, FileMode.Create, FileShare.None);
+            using (var file = new FileStream(handle, FileAccess.ReadWrite))
                 write(file);
             if (!_isClosed)
                 File.Move(temporary, PathOf(id), overwrite: true);
