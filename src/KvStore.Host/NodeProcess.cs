@@ -2,6 +2,7 @@ using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
 using KvStore.Host.Memory;
 using KvStore.Host.Metrics;
+using KvStore.Hosting.Configuration;
 using KvStore.Hosting.Startup;
 using KvStore.Node;
 using KvStore.Node.Disk;
@@ -42,10 +43,11 @@ internal static class NodeProcess
 
     private static NodePlan PlanOf(NodeArguments arguments)
     {
-        var config =
-            ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, Environment.GetEnvironmentVariables()));
+        var config = ConfigurationFactory.ParseString(
+            HostConfiguration.Load(arguments, Environment.GetEnvironmentVariables(), out var chosen));
         return new NodePlan(config)
         {
+            Admission = PeerAdmission.Of(chosen),
             LogsJson = LogFormat.IsJson(config),
             AllowsShutdown = true,
             OnWebFailure = static error => Console.Out.WriteLine(

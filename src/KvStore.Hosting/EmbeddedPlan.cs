@@ -40,10 +40,11 @@ internal static class EmbeddedPlan
         {
             Time = options.Time,
             Log = logger is null ? null : new LoggerSink(logger, config.GetString("kv.node.name")).Write,
+            Admission = PeerAdmission.Of(chosen),
             Adjust = settings => settings with
             {
                 ConfigurationFile = file,
-                Gateway = settings.Gateway! with { CollectsAfterBursts = false },
+                Gateway = settings.Gateway! with { CollectsAfterBursts = false, Listens = options.GatewayEnabled },
                 Replica = settings.Replica with { PublishesAlone = false },
             },
         };
@@ -78,7 +79,7 @@ internal static class EmbeddedPlan
             (nameof(options.WaitForMajority), "kv.cluster.wait-for-majority", options.WaitForMajority),
             (nameof(options.Consistency), "kv.consistency.level", options.Consistency?.ToString().ToLowerInvariant()),
             (nameof(options.GatewayHost), "kv.gateway.host", options.GatewayHost),
-            (nameof(options.GatewayPort), "kv.gateway.port", options.GatewayPort),
+            (nameof(options.GatewayPort), "kv.gateway.port", options.GatewayEnabled ? options.GatewayPort : 0),
             (nameof(options.Password), "kv.clients.password", options.Password),
             (nameof(options.ConsolePort), "kv.web.port", options.ConsolePort),
             (nameof(options.ConsolePort), "kv.web.enabled", options.ConsolePort is null ? null : true),

@@ -45,7 +45,9 @@ public sealed partial class KvNode : IAsyncDisposable, IDisposable
     public string Name => Life.Current.Config.GetString("kv.node.name");
 
     /// <summary>Where Redis clients and <c>kv</c> connect.</summary>
-    public IPEndPoint Gateway => Life.Store.Endpoints.Gateway!;
+    /// <exception cref="InvalidOperationException"><see cref="KvNodeOptions.GatewayEnabled"/> is false.</exception>
+    public IPEndPoint Gateway => Life.Store.Endpoints.Gateway
+        ?? throw new InvalidOperationException("The node has no gateway port: see KvNodeOptions.GatewayEnabled.");
 
     /// <summary>The <c>host:port</c> that other nodes take as a seed.</summary>
     public string PeerAddress => Life.Store.Endpoints.Remoting;

@@ -49,6 +49,9 @@ public sealed class KvNodeOptions
     /// <summary>The default level of all commands.</summary>
     public KvConsistency? Consistency { get; set; }
 
+    /// <summary>False to open no port for Redis clients and <c>kv</c>. The node's own client still works.</summary>
+    public bool GatewayEnabled { get; set; } = true;
+
     /// <summary>The interface for Redis clients. Any but the default, 127.0.0.1, needs a password.</summary>
     public string? GatewayHost { get; set; }
 

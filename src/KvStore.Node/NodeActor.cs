@@ -43,6 +43,8 @@ internal sealed class NodeActor(
         var seeds = ClusterAdministration.Seeds(Context.System);
         if (VotersWarning.Find(settings, seeds, _cluster.SelfAddress) is { } warning)
             _log.Warning("{0}", warning);
+        if (OpenPeerPort.Applies(settings, gateway: null))
+            _log.Warning("{0}: {1}", OpenPeerPort.Concern.Problem, OpenPeerPort.Concern.Remedy);
         var memory = MachineMemory.Budget(settings.Gateway?.BufferBytes ?? 0, isEmbedded: settings.Heap is null);
         var clients = new ClientRegistry
         {

@@ -140,7 +140,7 @@ internal sealed class PeerListener : IDisposable
             stream = plain = new PolledStream(socket, ControlLoop.Current);
             stream = await ControlLoop.HandshakeAsync(
                 plain, () => TcpStreams.AcceptAsync(plain, _context.Settings, patience.Token).AsTask());
-            var handshake = new HandshakeStream(stream, reader, _context.Settings.Secret);
+            var handshake = new HandshakeStream(stream, reader, _context.Settings.Secret, _context.Settings.Password);
             var hello = await AuthenticateAsync(handshake, patience.Token);
             if (hello.Channel == Channel.Data && _storeLoop is not null)
                 await plain.MoveToAsync(_storeLoop);

@@ -8,7 +8,7 @@ namespace KvStore.Engine.Wire;
 /// Hello     := magic | u8 version | u8 channel | address of the sender | i32 uid | address that it dialled
 /// Accept    := magic | u8 version | address | i32 uid
 /// Refuse    := magic | u8 version | text reason
-/// Challenge := magic | u8 version | 32 random bytes
+/// Challenge := magic | u8 version | 32 random bytes | 16 bytes of salt, if a listener asks for the password
 /// Proof     := magic | u8 version | 32 bytes, see <see cref="ClusterSecret"/>
 /// Message   := content | checksum
 /// magic     := "KVSA"

@@ -40,12 +40,25 @@ internal static class Handshake
                     "reason"));
 
     /// <summary>Asks for a proof on this connection: a random number that none other has.</summary>
-    public static byte[] WriteChallenge() =>
-        Frame(FrameKind.Challenge, static writer => writer.Rest(RandomNumberGenerator.GetBytes(ChallengeBytes)));
+    public static byte[] WriteChallenge(byte[]? salt = null) => Frame(FrameKind.Challenge, writer =>
+    {
+        writer.Rest(RandomNumberGenerator.GetBytes(ChallengeBytes));
+        writer.Rest(salt);
+    });
 
     public static byte[] WriteProof(byte[] proof) => Frame(FrameKind.Proof, writer => writer.Rest(proof));
 
     public static void ReadChallenge(ReadOnlySpan<byte> frame) => Read(frame, FrameKind.Challenge, ChallengeBytes);
+
+    /// <summary>Returns the salt if the listener asks for the password, and null if it asks for the secret.</summary>
+    public static byte[]? ReadListenersChallenge(ReadOnlySpan<byte> frame)
+    {
+        const int saltedBytes = ChallengeBytes + PeerPassword.SaltBytes;
+        if (frame.Length > saltedBytes)
+            return Read(frame, FrameKind.Challenge, saltedBytes)[ChallengeBytes..].ToArray();
+        ReadChallenge(frame);
+        return null;
+    }
 
     public static byte[] ReadProof(ReadOnlySpan<byte> frame) =>
         Read(frame, FrameKind.Proof, ClusterSecret.ProofBytes).ToArray();

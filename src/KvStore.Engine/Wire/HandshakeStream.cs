@@ -15,12 +15,21 @@ namespace KvStore.Engine.Wire;
 /// A proof covers every byte that both have sent so far, from addresses and uids to the random numbers of both. So it
 /// holds on this connection, in this direction and for these two processes, and one that was overheard is worth nothing
 /// on another. The listener answers with the secret that the caller has proven, which may be its accepted one.
+/// A listener without a secret may ask for a <see cref="PeerPassword"/> in the same way.
 /// </summary>
-internal sealed class HandshakeStream(Stream stream, FrameReader reader, ClusterSecret? secret)
+internal sealed class HandshakeStream(
+    Stream stream, FrameReader reader, ClusterSecret? secret, PeerPassword? password = null)
 {
+    private const string PeerLacksSecret = "this node has a cluster secret, but the peer has none";
+
     private readonly ByteWriter _said = new(capacity: 0);
-    private bool _isProven = secret is null;
-    private ClusterSecret? _callersSecret;
+    private bool _isProven = secret is null && password?.Salt is null;
+
+    // The key of this connection's proofs, and its salt if it comes from the password.
+    private ClusterSecret? _key;
+    private byte[]? _salt;
+
+    private string KeyName => _salt is null ? "secret" : "password";
 
     /// <summary>The caller's side, up to the answer.</summary>
     /// <exception cref="AuthenticationException">The two do not know the same secret.</exception>
@@ -29,20 +38,19 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
         await SayAsync(Handshake.Write(hello), cancellation);
         var answer = await HearAsync(cancellation);
         var isAsked = answer[0] == (byte)FrameKind.Challenge;
-        if (isAsked && secret is null)
-            throw new AuthenticationException("the peer requires a cluster secret, but this node has none");
         if (isAsked)
         {
-            Handshake.ReadChallenge(answer);
+            _salt = Handshake.ReadListenersChallenge(answer);
+            _key = ChooseKey();
             await SayAsync(Handshake.WriteChallenge(), cancellation);
             await ProveAsync(HandshakeEnd.Caller, cancellation);
             answer = await HearVerdictAsync(cancellation);
         }
         var reply = Handshake.ReadReply(answer);
-        if (secret is null || reply.Accepted is null)
+        if ((secret is null && !isAsked) || reply.Accepted is null)
             return reply;
         if (!isAsked)
-            throw new AuthenticationException("this node has a cluster secret, but the peer has none");
+            throw new AuthenticationException(PeerLacksSecret);
         await CheckAsync(HandshakeEnd.Listener, cancellation);
         return reply;
     }
@@ -52,18 +60,20 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
     public async ValueTask<Hello> ListenAsync(CancellationToken cancellation)
     {
         var hello = Handshake.ReadHello(await HearAsync(cancellation));
-        if (secret is null)
+        if (_isProven)
             return hello;
-        await SayAsync(Handshake.WriteChallenge(), cancellation);
+        _salt = secret is null ? password!.Salt : null;
+        await SayAsync(Handshake.WriteChallenge(_salt), cancellation);
         try
         {
             Handshake.ReadChallenge(await HearAsync(cancellation));
+            _key = ChooseKey();
             await CheckAsync(HandshakeEnd.Caller, cancellation);
         }
         catch (IOException e)
         {
-            throw new AuthenticationException(
-                "the caller hung up: it has timed out, or does not know the cluster's secret", e);
+            var lacked = _salt is null ? "the cluster's secret" : "this node's password, or runs an older release";
+            throw new AuthenticationException($"the caller hung up: it has timed out, or does not know {lacked}", e);
         }
         _isProven = true;
         return hello;
@@ -73,7 +83,7 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
     public async ValueTask AcceptAsync(PeerIdentity self, CancellationToken cancellation)
     {
         await SayAsync(Handshake.WriteAccept(self), cancellation);
-        if (secret is not null)
+        if (_key is not null)
             await ProveAsync(HandshakeEnd.Listener, cancellation);
     }
 
@@ -83,17 +93,27 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
     public ValueTask RefuseAsync(string reason, CancellationToken cancellation) =>
         _isProven ? SayAsync(Handshake.WriteRefuse(reason), cancellation) : ValueTask.CompletedTask;
 
+    // A node with a secret never falls back to the password, which is weaker.
+    private ClusterSecret ChooseKey() => (_salt, secret) switch
+    {
+        (null, null) => throw new AuthenticationException("the peer requires a cluster secret, but this node has none"),
+        (null, { } own) => own,
+        ({ } salt, null) => password?.SecretFor(salt) ?? throw new AuthenticationException(
+            "the peer requires its password (kv.clients.password), but this node has none"),
+        _ => throw new AuthenticationException(PeerLacksSecret),
+    };
+
     private ValueTask ProveAsync(HandshakeEnd end, CancellationToken cancellation) =>
-        SayAsync(Handshake.WriteProof((_callersSecret ?? secret)!.Prove(end, _said.Bytes)), cancellation);
+        SayAsync(Handshake.WriteProof(_key!.Prove(end, _said.Bytes)), cancellation);
 
     private async ValueTask CheckAsync(HandshakeEnd end, CancellationToken cancellation)
     {
         var said = _said.ToArray();
         var proof = Handshake.ReadProof(await HearAsync(cancellation));
         if (end == HandshakeEnd.Caller && secret?.Accepted is { } accepted && accepted.IsProof(end, said, proof))
-            _callersSecret = accepted;
-        else if (!secret!.IsProof(end, said, proof))
-            throw new AuthenticationException($"the {end.ToString().ToLowerInvariant()} has a different secret");
+            _key = accepted;
+        else if (!_key!.IsProof(end, said, proof))
+            throw new AuthenticationException($"the {end.ToString().ToLowerInvariant()} has a different {KeyName}");
     }
 
     // A listener says nothing to a caller whose proof is wrong.
@@ -105,8 +125,8 @@ internal sealed class HandshakeStream(Stream stream, FrameReader reader, Cluster
         }
         catch (IOException e)
         {
-            throw new AuthenticationException(
-                "the peer closed the connection, probably because the cluster secrets differ", e);
+            var keys = _salt is null ? "cluster secrets" : "passwords";
+            throw new AuthenticationException($"the peer closed the connection, probably because the {keys} differ", e);
         }
     }
 

@@ -24,7 +24,8 @@ internal sealed record PeerCall(Socket Socket, Stream Stream, FrameReader Reader
         var reader = new FrameReader(Frames.MaxHandshakeBytes);
         try
         {
-            var reply = await new HandshakeStream(stream, reader, settings.Secret).CallAsync(hello, cancellation);
+            var handshake = new HandshakeStream(stream, reader, settings.Secret, settings.Password);
+            var reply = await handshake.CallAsync(hello, cancellation);
             if (reply.Accepted is null)
                 throw new RefusedException($"{hello.Target} refuses this node: {reply.Refusal}");
             return new PeerCall(plain.Socket, stream, reader, reply.Accepted);

@@ -46,6 +46,9 @@ internal static class RemoteSettings
             Protocol = tls is null ? defaults.Protocol : TransportSettings.TlsProtocol,
             Tls = tls,
             Secret = ReadSecret(config),
+            Password = TextOrNull(config, "hex-password") is { } password
+                ? new(Convert.FromHexString(password), config.GetBoolean($"{Section}.require-password"))
+                : null,
             Hostname = TextOrNull(config, "hostname") ?? defaults.Hostname,
             Port = Port(config, "port") ?? DefaultPort,
             PublicHostname = TextOrNull(config, "public-hostname"),

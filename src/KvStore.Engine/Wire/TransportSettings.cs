@@ -21,6 +21,9 @@ internal sealed record TransportSettings
     /// </summary>
     public ClusterSecret? Secret { get; init; }
 
+    /// <summary><c>hex-password</c> and <c>require-password</c>, which the host sets if there is no secret.</summary>
+    public PeerPassword? Password { get; init; }
+
     /// <summary>
     /// The loop that reads data channels, by <c>akka.remote.use-dispatcher</c>; null for the threads of .NET.
     /// </summary>

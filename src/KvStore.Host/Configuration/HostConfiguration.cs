@@ -15,11 +15,17 @@ internal static partial class HostConfiguration
     /// <summary>Loads everything and returns the flat text.</summary>
     /// <exception cref="HoconException">A file, variable or argument is wrong: the message says where.</exception>
     /// <exception cref="IOException">The file can't be read.</exception>
-    public static string Load(NodeArguments arguments, IDictionary environment) =>
-        NodeConfiguration.Resolve(Choose(arguments, environment), FromArguments(arguments.Set));
+    public static string Load(NodeArguments arguments, IDictionary environment) => Load(arguments, environment, out _);
+
+    /// <summary>Also returns the user's own settings, without the defaults.</summary>
+    public static string Load(NodeArguments arguments, IDictionary environment, out HoconObject chosen)
+    {
+        chosen = Choose(arguments, environment);
+        return NodeConfiguration.Resolve(chosen, FromArguments(arguments.Set));
+    }
 
     /// <summary>
-    /// What <see cref="Load"/> puts together, with the place where each setting was chosen. It checks nothing.
+    /// What <c>Load</c> puts together, with the place where each setting was chosen. It checks nothing.
     /// </summary>
     public static HoconObject Effective(NodeArguments arguments, IDictionary environment)
     {

@@ -74,6 +74,12 @@ internal static class PeerPort
         }
     }
 
+    /// <summary>Whether TLS admits only the operator's nodes.</summary>
+    /// <param name="chosen">The user's settings.</param>
+    /// <param name="hasOwnAuthorities">False for a transport that trusts only its machine's authorities.</param>
+    public static bool HasCertificates(HoconObject chosen, bool hasOwnAuthorities) =>
+        AsksForCertificates(chosen) && (!hasOwnAuthorities || Text(chosen, Authorities) is not null);
+
     private static string Line(string setting, string secret, SourcePosition position) =>
         secret.Length >= MinSecretCharacters
             ? $"{setting} = {JsonSerializer.Serialize(secret)}\n"
@@ -104,13 +110,12 @@ internal static class PeerPort
         }
     }
 
-    // An engine that can't be told the authorities takes those of its machine, which its operator chooses.
     private static void ThrowIfOpen(HoconObject chosen, bool hasOwnAuthorities)
     {
         if (!chosen.GetBoolean(ProtectedMode, true)
             || chosen.Find(Hostname) is not { } hostname
             || IsLoopback(chosen.GetString(Hostname))
-            || (AsksForCertificates(chosen) && (!hasOwnAuthorities || Text(chosen, Authorities) is not null)))
+            || HasCertificates(chosen, hasOwnAuthorities))
             return;
         throw new HoconException(
             hostname.Position,

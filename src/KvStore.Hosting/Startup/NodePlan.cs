@@ -1,5 +1,6 @@
 using KvStore.Core.Log;
 using KvStore.Engine.Seam;
+using KvStore.Hosting.Configuration;
 using KvStore.Node;
 
 namespace KvStore.Hosting.Startup;
@@ -16,6 +17,9 @@ internal sealed record NodePlan(Config Config)
 
     /// <summary>Changes the settings that were read.</summary>
     public Func<NodeSettings, NodeSettings> Adjust { get; init; } = static settings => settings;
+
+    /// <summary>Protects a peer port that has no secret; null to leave it as configured.</summary>
+    public PeerAdmission? Admission { get; init; }
 
     /// <summary>Whether a client's SHUTDOWN stops the node.</summary>
     public bool AllowsShutdown { get; init; }

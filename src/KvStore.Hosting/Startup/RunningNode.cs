@@ -118,6 +118,12 @@ internal sealed class RunningNode : IAsyncDisposable
     // The folder is read while the actor systems start.
     private async Task<StoreNode> CreateStoreAsync(NodeSettings settings, string group)
     {
+        var config = NodeGroup.WithRole(Config, group);
+        if (_plan.Admission is { } admission)
+        {
+            (config, var isOpen) = admission.Apply(config, settings.Gateway is { Listens: true }, _disk as FileDisk);
+            settings = settings with { IsPeerPortOpen = isOpen };
+        }
         var identity = _plan.Identity ?? NodeIdentity.Create();
         // A spare only locks its folder, which stays new until the node has a group.
         var disk = group == SlotMap.SpareGroup ? null : _disk;
@@ -126,7 +132,6 @@ internal sealed class RunningNode : IAsyncDisposable
             identity = identity with { ReplicaId = files.Identify(identity.ReplicaId, group).Replica };
             _recovery = StoreNode.BeginRecovery(settings, group, identity, _plan.Time, files);
         }
-        var config = NodeGroup.WithRole(Config, group);
         _runtime = await (_plan.Log is { } log
             ? ActorEngine.StartAsync(NodeConfiguration.SystemName, config, log)
             : ActorEngine.StartAsync(NodeConfiguration.SystemName, config, _plan.LogsJson));

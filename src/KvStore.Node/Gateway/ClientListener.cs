@@ -44,6 +44,8 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
         var tls = _settings.Tls;
         tls?.Certificates.Failed =
             error => log.Warning("cannot load the renewed certificate; keeping the old one: {0}", error.Message);
+        if (!_settings.Listens)
+            return new GatewayBound(EndPoint: null, Encrypted: null);
         var main = Listen(_settings.Port);
         var encrypted = tls?.Port is { } port ? Listen(port) : null;
         _sentinelPort = _settings.SentinelOffset > 0

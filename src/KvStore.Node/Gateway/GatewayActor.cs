@@ -111,7 +111,8 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
             var bound = _listener.Bind();
             _endpoints.Local = new LocalGateway(_environment, _listener);
             (_endpoints.Gateway, _endpoints.Encrypted) = (bound.EndPoint, bound.Encrypted);
-            _log.Info("gateway listens on {0}", bound.EndPoint);
+            if (bound.EndPoint is not null)
+                _log.Info("gateway listens on {0}", bound.EndPoint);
             if (bound.Encrypted is not null)
                 _log.Info("gateway listens on {0}, with TLS", bound.Encrypted);
             return bound;

@@ -11,7 +11,7 @@ internal sealed record GetGateway : INoSerializationVerificationNeeded
 /// <summary>The gateway listens here.</summary>
 /// <param name="EndPoint">The gateway's port.</param>
 /// <param name="Encrypted">The port for TLS, where it has one of its own.</param>
-internal sealed record GatewayBound(IPEndPoint EndPoint, IPEndPoint? Encrypted) : INoSerializationVerificationNeeded;
+internal sealed record GatewayBound(IPEndPoint? EndPoint, IPEndPoint? Encrypted) : INoSerializationVerificationNeeded;
 
 /// <summary>A client has connected and was counted in, and needs an actor.</summary>
 /// <param name="Id">From the registry of clients.</param>

@@ -3,7 +3,7 @@ using KvStore.Node.Disk;
 
 namespace KvStore.Node.Observation;
 
-/// <summary>The rules of <see cref="Concerns"/> for voters, the clock, the disk, certificates and backups.</summary>
+/// <summary>The rules of <see cref="Concerns"/> for voters, the clock, the disk, security and backups.</summary>
 internal static class UpkeepConcerns
 {
     /// <summary>The fewest voters that keep a majority when one fails.</summary>
@@ -45,6 +45,8 @@ internal static class UpkeepConcerns
                 $"{(isIssuer ? "an issuer of " : "")}the certificate of {section} "
                     + $"{(left > TimeSpan.Zero ? "expires" : "expired")} on {end:yyyy-MM-dd}",
                 "renew it and replace its file; only the transport dotnetty needs a restart");
+        if (upkeep.HasOpenPeerPort)
+            yield return OpenPeerPort.Concern;
         if (upkeep.Backup is { } backup && BackupProblem(backup) is { } problem)
             yield return new("backup", problem,
                 "check the node's log and the backup folder; meanwhile, run kv backup DIR");

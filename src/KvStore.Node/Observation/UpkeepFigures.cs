@@ -39,6 +39,9 @@ public sealed record UpkeepFigures
     /// <summary>The address that <c>kv --at</c> reaches this node by; empty if it has none.</summary>
     internal string Gateway { get; init; } = "";
 
+    /// <summary>Whether <see cref="OpenPeerPort"/> applies.</summary>
+    internal bool HasOpenPeerPort { get; init; }
+
     /// <summary>The scheduled backups.</summary>
     public BackupAge? Backup { get; init; }
 

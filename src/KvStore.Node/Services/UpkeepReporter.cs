@@ -26,6 +26,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
             Voters = replica.Ready ? Voters() : null,
             DamageQuestion = replica.Persistence.Salvage.Question,
             Gateway = replica.Administration.Gateway,
+            HasOpenPeerPort = OpenPeerPort.Applies(node.Settings, node.Endpoints.Local),
             MachineMemoryBytes = MachineMemory.Bytes,
             CeilingBytes = replica.Status.MemoryCeiling.Bytes,
             CeilingNode = replica.Status.MemoryCeiling.Node,

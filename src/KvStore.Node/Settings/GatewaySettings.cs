@@ -28,6 +28,9 @@ public sealed record GatewaySettings
     /// </summary>
     public string Host { get; init; } = "127.0.0.1";
 
+    /// <summary>False to open no port, and serve only callers in this process.</summary>
+    public bool Listens { get; init; } = true;
+
     /// <summary>The TCP port; 0 lets the system choose.</summary>
     public int Port { get; init; } = 6100;
 

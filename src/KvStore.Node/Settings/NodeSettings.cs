@@ -70,6 +70,9 @@ public sealed record NodeSettings
     /// <summary>The folder for the set-aside backups of a node without durability; null for none.</summary>
     public string? SetAsideFolder { get; init; }
 
+    /// <summary>Set by the owner if the peer port admits any process, so that the node can warn.</summary>
+    public bool IsPeerPortOpen { get; init; }
+
     /// <summary>The heap, if the node has its process to itself; null for an embedded node.</summary>
     public IProcessHeap? Heap { get; init; }
 

@@ -86,7 +86,7 @@ public sealed class GatewayActorTests : NodeSpec
             new GatewaySettings { Port = port }, RequestLimits.Default, store, new(), TimeProvider.System);
         var endpoints = new NodeEndpoints();
         var gateway = Sys.ActorOf(Props.Create(() => new GatewayActor(environment, endpoints)), name);
-        return (await gateway.Ask<GatewayBound>(GetGateway.Instance, NodeFixture.Patience)).EndPoint;
+        return (await gateway.Ask<GatewayBound>(GetGateway.Instance, NodeFixture.Patience)).EndPoint!;
     }
 
     private static async Task<TcpClient> WatchKeyAsync(IPEndPoint endPoint)
