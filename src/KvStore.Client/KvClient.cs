@@ -118,6 +118,14 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     public Task<KvConnection> OpenConnectionAsync(CancellationToken cancellation = default) =>
         Home.OpenHereAsync(cancellation);
 
+    /// <summary>As <see cref="OpenConnectionAsync"/>, but begins with the node after one that has failed.</summary>
+    public Task<KvConnection> OpenNextConnectionAsync(KvEndpoint failed, CancellationToken cancellation = default)
+    {
+        var home = Home;
+        var nodes = home._options.Endpoints;
+        return home.OpenAtAsync(nodes[(nodes.IndexOf(failed) + 1) % nodes.Count], cancellation);
+    }
+
     /// <summary>Takes an idle connection to the node of this client's own connection, or opens one.</summary>
     internal async ValueTask<KvConnection> BorrowConnectionAsync(CancellationToken cancellation) =>
         SpareConnections.Take(_connection?.Endpoint) ?? await OpenHereAsync(cancellation).ConfigureAwait(false);
@@ -126,12 +134,15 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     internal Task<T> RouteAsync<T>(KvValue[] command, Func<KvClient, Task<T>> send) =>
         _router is null ? send(this) : _router.SendAsync(command, isRead: false, send);
 
-    private async Task<KvConnection> OpenHereAsync(CancellationToken cancellation)
+    // It begins with the node that this client uses, so that both see the same writes.
+    private Task<KvConnection> OpenHereAsync(CancellationToken cancellation) =>
+        OpenAtAsync(_connection?.Endpoint, cancellation);
+
+    private async Task<KvConnection> OpenAtAsync(KvEndpoint? first, CancellationToken cancellation)
     {
         if (!_disposed.IsCancellationRequested && _options.LocalNode?.Demand() is { } ended)
             throw ended;
-        // It begins with the node that this client uses, so that both see the same writes.
-        var endpoints = new Endpoints(_options, _connection?.Endpoint);
+        var endpoints = new Endpoints(_options, first);
         using var patience = new CancellationTokenSource(_options.FailOverTimeout, _options.TimeoutClock);
         using var either =
             CancellationTokenSource.CreateLinkedTokenSource(patience.Token, _disposed.Token, cancellation);

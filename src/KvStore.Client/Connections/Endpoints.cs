@@ -27,7 +27,8 @@ internal sealed class Endpoints
         if (options.Endpoints.Count == 0)
             throw new ArgumentException("at least one endpoint is required", nameof(options));
         _options = options;
-        _nodes = [.. options.Endpoints.OrderBy(node => node != first)];
+        _nodes = [.. options.Endpoints];
+        _next = Math.Max(0, Array.IndexOf(_nodes, first));
         _problems = new string?[_nodes.Length];
         _passedAt = new long[_nodes.Length];
         _random = new Random(HashCode.Combine(options.Time.GetTimestamp(), Environment.ProcessId));
