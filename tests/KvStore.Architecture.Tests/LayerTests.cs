@@ -34,6 +34,7 @@ public sealed class LayerTests
         ["KvStore.Host"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
         ["KvStore.Testing"] = ["KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
         ["KvStore.AkkaHosting"] = ["KvStore.Hosting"],
+        ["KvStore.AkkaPersistence"] = ["KvStore.Client"],
         ["KvStore.Aspire"] = ["KvStore.Hosting"],
         ["KvStore.Simulator"] =
             ["KvStore.Engine.Embedded", "KvStore.Client", "KvStore.Core.TestKit", "KvStore.Node.Simulated"],
