@@ -41,7 +41,7 @@ internal sealed class RecordCodec(ExtendedActorSystem system)
         }
         writer.Write(EndOfTags);
         writer.Write(message.WriterGuid ?? "");
-        writer.Write(message.Timestamp > 0 ? message.Timestamp : system.Scheduler.Now.UtcTicks);
+        writer.Write(system.Scheduler.Now.UtcTicks);
         writer.Write(message.Manifest ?? "");
         WritePayload(writer, payload);
     });
