@@ -45,7 +45,10 @@ public sealed class JournalSpecs(JournalCluster shared)
                 .ShouldBe(from e in model where e.Tags.Contains(name) select (e.Id, e.Number, e.Event));
             tagged.ShouldAllBe(e => Array.IndexOf(e.Tags, name) >= 0);
             foreach (var offset in (Offset[])[tagged[0].Offset, Offset.FromEnd(tagged.Count - 1)])
-                (await kit.ListAsync(kit.Queries.CurrentEventsByTag(name, offset))).ShouldBe(tagged.Skip(1));
+            {
+                (await kit.EventsAsync(kit.Queries.CurrentEventsByTag(name, offset)))
+                    .ShouldBe(tagged.Skip(1).Select(static e => e.Event));
+            }
         }
     }
 
