@@ -183,6 +183,7 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     public async ValueTask DisposeAsync()
     {
         await _disposed.CancelAsync().ConfigureAwait(false);
+        await DisposeLockClientAsync().ConfigureAwait(false);
         await _discovery.ConfigureAwait(false);
         await _running.ConfigureAwait(false);
         await _subscriptions.Completion.ConfigureAwait(false);

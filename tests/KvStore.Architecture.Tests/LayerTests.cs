@@ -33,6 +33,7 @@ public sealed class LayerTests
         ["KvStore.Hosting"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Engine", "KvStore.Node"],
         ["KvStore.Host"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
         ["KvStore.Testing"] = ["KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
+        ["KvStore.AkkaCoordination"] = ["KvStore.Client"],
         ["KvStore.AkkaHosting"] = ["KvStore.Hosting"],
         ["KvStore.AkkaPersistence"] = ["KvStore.Client"],
         ["KvStore.Aspire"] = ["KvStore.Hosting"],

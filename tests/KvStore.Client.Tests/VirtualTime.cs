@@ -21,6 +21,9 @@ internal sealed class VirtualTime : TimeProvider
         return timer;
     }
 
+    /// <summary>Moves the clock without firing timers, as a pause of the process does.</summary>
+    public void Pause(TimeSpan time) => _now += time;
+
     public void Advance(TimeSpan time)
     {
         var end = _now + time;

@@ -126,4 +126,6 @@ public sealed class KvClientOptions
         (copy.Advertised, copy.DiscoversNodes) = (nodes, false);
         return copy;
     }
+
+    internal KvClientOptions Copy() => (KvClientOptions)MemberwiseClone();
 }
