@@ -2,10 +2,12 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Coordination;
 using Akka.DependencyInjection;
+using Akka.Hosting;
 using Akka.TestKit.Xunit2;
 using KvStore.AkkaCoordination;
 using KvStore.Client.Tests;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace KvStore.Hosting.Tests.Leases;
 
@@ -13,6 +15,7 @@ namespace KvStore.Hosting.Tests.Leases;
 public sealed class LeaseSpecs : TestKit, IClassFixture<LeaseSpecs.Store>
 {
     private const string Hocon = """
+        akka.loglevel = OFF
         akka.test.single-expect-default = 60s
         akka.coordination.lease.kvstore.lease-class = "KvStore.AkkaCoordination.KvStoreLease, KvStore.AkkaCoordination"
         """;
@@ -68,22 +71,24 @@ public sealed class LeaseSpecs : TestKit, IClassFixture<LeaseSpecs.Store>
     }
 
     [Fact]
-    public async Task A_dead_holder_is_waited_out_before_the_first_attempt()
+    public async Task A_hosted_lease_waits_out_a_dead_holder_before_its_first_attempt()
     {
-        await using (var dead = _cluster[0].Node.CreateClient())
-            await dead.AcquireLockAsync(Key, TimeSpan.FromSeconds(10));
-        var lease = Lease("resolver");
+        const string Prefix = "\"${odd}\\ # ";
+        await using (var dead = _cluster[0].Node.CreateClient(options => options.Time = _time))
+            await dead.AcquireLockAsync(Prefix + _name, TimeSpan.FromSeconds(1));
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddSingleton(_ => _cluster[0].Node.CreateClient()).AddAkka("shop", static akka => akka
+            .WithKvStoreLease(static o => (o.KeyPrefix, o.HeartbeatInterval) = (Prefix, TimeSpan.FromSeconds(0.1)))
+            .WithKvStoreLease(static o => o.LeaseOperationTimeout = TimeSpan.FromMinutes(1)));
+        using var host = builder.Build();
+        await host.StartAsync();
+        var lease = LeaseProvider.Get(host.Services.GetRequiredService<ActorSystem>())
+            .GetLease(_name, KvStoreLease.ConfigPath, "resolver");
 
-        await Eventually.AreTrueAsync(
-            async () =>
-            {
-                _time.Advance(TimeSpan.FromSeconds(1));
-                return !await _cluster[0].Client.ExistsAsync(Key);
-            },
-            static () => "the key remains",
-            interval: TimeSpan.FromMilliseconds(10));
+        await Eventually.AreTrueAsync(async () => !await _client.ExistsAsync(Prefix + _name), () => "the key remains");
 
         (await lease.Acquire()).ShouldBeTrue();
+        await host.StopAsync();
     }
 
     [Fact]
@@ -135,7 +140,6 @@ public sealed class LeaseSpecs : TestKit, IClassFixture<LeaseSpecs.Store>
         using var port = new KvStore.Testing.Network.ReservedPort();
         using var system = ActorSystem.Create("plain", $$"""
             {{Hocon}}
-            akka.loglevel = OFF
             unreachable {
               lease-class = "{{typeof(KvStoreLease).AssemblyQualifiedName}}"
               connection-string = "127.0.0.1:{{port.Number}}"
