@@ -34,7 +34,8 @@ public sealed class KvStoreLease : Lease
     {
         ArgumentNullException.ThrowIfNull(settings);
         var (config, timeouts) = (settings.LeaseConfig, settings.TimeoutSettings);
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeouts.HeartbeatInterval, TimeSpan.Zero);
+        if (timeouts.HeartbeatInterval <= TimeSpan.Zero)
+            throw new ArgumentException("heartbeat-interval must be positive", nameof(settings));
         var leases = SystemLeases.Of(system);
         _log = Logging.GetLogger(system, typeof(KvStoreLease));
         _client = leases.ClientFor(config.GetString("connection-string", ""));
@@ -168,11 +169,12 @@ public sealed class KvStoreLease : Lease
         {
             return await operation(timeout.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException error)
         {
             throw new LeaseTimeoutException(
                 $"Could not {verb} the lease {Settings.LeaseName} within {limit}. "
-                + "Check that this process can log in to KvStore, and that most of its voters are reachable.");
+                + "Check that this process can log in to KvStore, and that most of its voters are reachable.",
+                error);
         }
         catch (Exception error) when (error is KvException or ObjectDisposedException)
         {

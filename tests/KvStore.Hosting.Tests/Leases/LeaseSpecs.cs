@@ -73,7 +73,7 @@ public sealed class LeaseSpecs : TestKit, IClassFixture<LeaseSpecs.Store>
     [Fact]
     public async Task A_hosted_lease_waits_out_a_dead_holder_before_its_first_attempt()
     {
-        const string Prefix = "\"${odd}\\ # ";
+        const string Prefix = "\"${odd}\\ #:";
         await using (var dead = _cluster[0].Node.CreateClient(options => options.Time = _time))
             await dead.AcquireLockAsync(Prefix + _name, TimeSpan.FromSeconds(1));
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
@@ -84,6 +84,7 @@ public sealed class LeaseSpecs : TestKit, IClassFixture<LeaseSpecs.Store>
         await host.StartAsync();
         var lease = LeaseProvider.Get(host.Services.GetRequiredService<ActorSystem>())
             .GetLease(_name, KvStoreLease.ConfigPath, "resolver");
+        lease.Settings.LeaseConfig.GetString("key-prefix").ShouldBe(Prefix);
 
         await Eventually.AreTrueAsync(async () => !await _client.ExistsAsync(Prefix + _name), () => "the key remains");
 
