@@ -92,6 +92,12 @@ public sealed class KvStoreLease : Lease
         if (CheckLease())
             return true;
         await StopRenewingAsync().ConfigureAwait(false);
+        if (await _record.MayBeEvictedAsync(cancellation).ConfigureAwait(false))
+        {
+            throw new LeaseException(
+                $"KvStore has an allkeys eviction policy, which could give the lease {Settings.LeaseName} two holders. "
+                + "Set kv.limits.eviction to noeviction or to a volatile policy.");
+        }
         var interval = Settings.TimeoutSettings.HeartbeatInterval;
         _held = await KvLock.TryAcquireAsync(_record, interval, _client.Closed, cancellation).ConfigureAwait(false);
         return _held is not null;

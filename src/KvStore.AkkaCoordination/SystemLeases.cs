@@ -33,7 +33,7 @@ internal sealed class SystemLeases
         if (string.IsNullOrEmpty(connectionString))
         {
             var setup = _system.Settings.Setup.Get<DependencyResolverSetup>();
-            return (setup.HasValue ? setup.Value.DependencyResolver.GetService<KvClient>() : null)
+            return (setup.HasValue ? DependencyResolver.For(_system).Resolver.GetService<KvClient>() : null)
                 ?? throw new ConfigurationException(
                     "The KvStore lease has no store. Set its connection-string, "
                     + "or register a KvClient with AddKvStoreNode or AddKvStoreClient.");

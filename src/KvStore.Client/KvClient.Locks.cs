@@ -8,6 +8,8 @@ public sealed partial class KvClient
     /// <summary>A renewal must leave a silent node while there is still time to reach another.</summary>
     private static readonly TimeSpan LockReplyTimeout = TimeSpan.FromSeconds(3);
 
+    private readonly LockSightings _lockSightings = new();
+
     // All locks share this client, so that no renewal waits behind the application's commands. Guarded by _gate.
     private KvClient? _lockClient;
 
@@ -37,7 +39,10 @@ public sealed partial class KvClient
     {
         if (duration is { TotalSeconds: < 1 } or { TotalDays: > 1 })
             throw new ArgumentOutOfRangeException(nameof(duration), duration, "a lock must last 1 second to 1 day");
-        return new(SendForLockAsync, Time, key, duration ?? DefaultLockDuration, owner ?? _options.Name);
+        return new(SendForLockAsync, Time, key, duration ?? DefaultLockDuration, owner ?? _options.Name)
+        {
+            Sightings = _lockSightings,
+        };
     }
 
     private Task<KvValue> SendForLockAsync(KvValue[] command, CancellationToken cancellation)

@@ -7,6 +7,7 @@ public sealed class LockTests
 
     private readonly VirtualTime _time = new();
     private readonly LockStore _store = new();
+    private readonly LockSightings _sightings = new();
 
     [Fact]
     public Task The_deadline_counts_from_the_sending_of_the_last_renewal() => Run(async () =>
@@ -70,6 +71,23 @@ public sealed class LockTests
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acquiring);
         _store.Value.ShouldBeNull();
+    });
+
+    [Fact]
+    public Task Short_attempts_add_up_to_the_wait_for_a_dead_holder() => Run(async () =>
+    {
+        await (await AcquireAsync())!.StopAsync();
+        using var impatience = new CancellationTokenSource(TimeSpan.FromSeconds(6), _time);
+        var first = AcquireAsync(cancellation: impatience.Token);
+        Advance(6);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+
+        var second = AcquireAsync();
+        Advance(3.9);
+        second.IsCompleted.ShouldBeFalse();
+        Advance(0.1);
+
+        (await second)!.IsHeld.ShouldBeTrue();
     });
 
     [Fact]
@@ -146,7 +164,10 @@ public sealed class LockTests
 
     private Task<KvLock?> AcquireAsync(TimeSpan? duration = null, CancellationToken cancellation = default) =>
         KvLock.AcquireAsync(
-            new LockRecord(_store.SendAsync, _time, "job", duration ?? Duration, owner: null),
+            new LockRecord(_store.SendAsync, _time, "job", duration ?? Duration, owner: null)
+            {
+                Sightings = _sightings,
+            },
             waitsForRelease: false,
             CancellationToken.None,
             cancellation);

@@ -30,6 +30,8 @@ internal sealed class LockRecord(
     private long _writes;
     private long _seenAt;
 
+    public LockSightings? Sightings { get; init; }
+
     public TimeProvider Time => time;
 
     public TimeSpan Duration => duration;
@@ -51,6 +53,20 @@ internal sealed class LockRecord(
     /// <summary>Whether the command may succeed at another node.</summary>
     public static bool IsTransient(KvException error) => error is KvReplyLostException
         or KvErrorException { Code: "TIMEOUT" or "NOQUORUM" or "CLUSTERDOWN" or "TRYAGAIN" or "UNAVAILABLE" };
+
+    /// <summary>Whether the node's policy may evict the key; false if the user may not ask.</summary>
+    public async Task<bool> MayBeEvictedAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var info = await SendAsync(["INFO", "memory"], cancellation).ConfigureAwait(false);
+            return info.ToString().Contains("maxmemory_policy:allkeys", StringComparison.Ordinal);
+        }
+        catch (KvErrorException error) when (error.Code == "NOPERM")
+        {
+            return false;
+        }
+    }
 
     /// <summary>Takes the key if it is free, abandoned or this contender's; otherwise returns null.</summary>
     public async Task<(long Token, long SentAt)?> TryAcquireAsync(CancellationToken cancellation)
@@ -143,8 +159,11 @@ internal sealed class LockRecord(
     // The wait starts after the reply, so after the holder has sent the value.
     private void See(string? value)
     {
-        if (value != Value)
-            (Value, _seenAt) = (value, time.GetTimestamp());
+        if (value == Value)
+            return;
+        (Value, _seenAt) = (value, time.GetTimestamp());
+        if (!IsOwn && HolderDuration is not null && Sightings is not null)
+            _seenAt = Sightings.Note(key, value!, _seenAt);
     }
 
     private async Task<KvValue> SendAsync(KvValue[] command, CancellationToken cancellation)

@@ -136,6 +136,18 @@ public sealed class LeaseSpecs : TestKit, IClassFixture<LeaseSpecs.Store>
     }
 
     [Fact]
+    public async Task A_store_that_could_evict_the_lease_is_refused()
+    {
+        var lease = Lease("a");
+        await _client.ExecuteAsync("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+        var error = await Record.ExceptionAsync(lease.Acquire);
+        await _client.ExecuteAsync("CONFIG", "SET", "maxmemory-policy", "noeviction");
+
+        error.ShouldBeOfType<LeaseException>().Message.ShouldContain("eviction policy");
+        (await lease.Acquire()).ShouldBeTrue();
+    }
+
+    [Fact]
     public async Task An_unreachable_store_is_a_timeout_and_a_missing_one_a_configuration_error()
     {
         using var port = new KvStore.Testing.Network.ReservedPort();
