@@ -10,7 +10,7 @@ public static class KvStoreAkkaExtensions
     private const string ActorName = "kvstore";
 
     /// <summary>
-    /// Starts a node for the actor, and stops it with that actor or after the actor system. The node has a cluster of
+    /// Starts a node for the actor, and stops it with that actor or with the actor system. The node has a cluster of
     /// its own, so its end leaves the actor system running. The system's <c>DependencyResolver</c> provides the
     /// <see cref="KvNode"/> and its <see cref="KvClient"/>; other services need <c>AddKvStoreNode</c> for that.
     /// </summary>

@@ -56,26 +56,19 @@ internal sealed class SystemStore : IExtension
             options.Read(configuration.GetSection(KvNodeOptions.Section));
         setup.Configure?.Invoke(options);
         var node = HostedNode.Create(options, _services);
-        var stopped = StopAfterSystemAsync(node);
-        // The host waits for this phase, which can outlast the system.
-        CoordinatedShutdown.Get(_system).AddTask(CoordinatedShutdown.PhaseActorSystemTerminate, "kvstore", async () =>
+        var stopper = ((ExtendedActorSystem)_system).SystemActorOf(
+            Props.Create<NodeStopper>(node, HostedNode.Limits(_services).ShutdownTimeout, HostStopping), "kvstore");
+        if (!_system.Settings.CoordinatedShutdownTerminateActorSystem)
         {
-            await (_system.Settings.CoordinatedShutdownTerminateActorSystem ? stopped : node.StopAsync())
-                .ConfigureAwait(false);
-            return Done.Instance;
-        });
+            var shutdown = CoordinatedShutdown.Get(_system);
+            shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "kvstore", async () =>
+            {
+                _system.Stop(stopper);
+                await stopper.WatchAsync().ConfigureAwait(false);
+                return Done.Instance;
+            });
+        }
         return node;
-    }
-
-    private async Task StopAfterSystemAsync(KvNode node)
-    {
-        // Akka.Hosting does not pass the host's token on.
-        using var outOfTime = new CancellationTokenSource();
-        var limit = HostedNode.Limits(_services).ShutdownTimeout;
-        using var countdown = HostStopping.Register(() => outOfTime.CancelAfter(limit));
-        await _system.WhenTerminated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await node.StopAsync(outOfTime.Token).ConfigureAwait(false);
-        HostedNode.SetExitCodeIfFailed(node);
     }
 
     private async Task StopTogetherAsync(KvNode node, IActorRef actor)
