@@ -15,17 +15,19 @@ internal static class NodeProcess
 {
     public static async Task<int> RunAsync(NodeArguments arguments, bool isChild, Task? serviceStop = null)
     {
+        Task? stopRequested = null;
         try
         {
             using var reload = new ReloadSignal();
             using var stop = new StopSignal(isChild);
             var plan = PlanOf(arguments);
             var collector = MetricsExport.Collector(plan.Config);
-            var node = await NodeLife.StartAsync(plan);
+            stopRequested = Task.WhenAny(stop.Requested, serviceStop ?? stop.Requested);
+            var node = await NodeLife.StartAsync(plan, stopRequested);
             reload.Reload = () => Reload(node.Store, arguments);
             try
             {
-                await ServeAsync(node, collector, Task.WhenAny(stop.Requested, serviceStop ?? stop.Requested));
+                await ServeAsync(node, collector, stopRequested);
             }
             finally
             {
@@ -34,6 +36,10 @@ internal static class NodeProcess
             return node.Failure is { } reason
                 ? await ExitReason.PrintAsync((reason, ExitCodeOf(node.Store)))
                 : ExitCodes.Ok;
+        }
+        catch (OperationCanceledException) when (stopRequested is { IsCompleted: true })
+        {
+            return await ExitReason.PrintAsync(("stopped before the start had finished", ExitCodes.Ok));
         }
         catch (Exception error) when (ExitReason.Explain(error, arguments) is { } explanation)
         {

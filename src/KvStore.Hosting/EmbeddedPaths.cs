@@ -1,3 +1,4 @@
+using KvStore.Core.Log;
 using KvStore.Hocon;
 using KvStore.Hosting.Configuration;
 using KvStore.Hosting.Startup;
@@ -35,33 +36,79 @@ internal static class EmbeddedPaths
         {
             var path = all.GetString(setting, "")!;
             var located = setting != DataFolder ? Locate(path, contentRoot)!
-                : HasNode(path, all.GetString("kv.node.name", "")!) ? path
+                : FindNodes(path, all.GetString("kv.node.name", "")!).Any() ? path
                 : Path.Combine(contentRoot, path);
             if (located != path)
                 yield return (setting, located);
         }
     }
 
-    /// <summary>Warns if a node that can found a database has a name, and so ignores an unnamed node's data.</summary>
-    public static void WarnOfUnusedData(RunningNode node)
+    /// <summary>The data folder as seen from the working directory and from the content root.</summary>
+    public static string[] DataFolders(HoconObject chosen, string? contentRoot)
     {
-        var (endpoints, name) = (node.Store.Endpoints, node.Config.GetString("kv.node.name"));
+        var path = chosen.WithFallback(NodeConfiguration.Reference).GetString(DataFolder, "")!;
+        return [path, Path.Combine(contentRoot ?? "", path)];
+    }
+
+    /// <summary>Warns of data that the node ignores because of its location or its name.</summary>
+    public static void WarnOfUnusedData(RunningNode node, NodePlan plan)
+    {
+        var (endpoints, log) = (node.Store.Endpoints, node.Store.System.Log);
+        if (endpoints.DataFolder is not { } own)
+            return;
+        var folders = plan.DataFolders.Select(static path => Path.GetFullPath(Path.Combine(path, ".")))
+            .Where(Directory.Exists).DistinctBy(ResolveLinks, StringComparer.Ordinal).ToList();
+        var (used, name) = (ResolveLinks(own), plan.Config.GetString("kv.node.name"));
+        foreach (var unused in folders.Select(folder => FindNodes(folder, name).ToList())
+            .Where(nodes => nodes.TrueForAll(other => ResolveLinks(other) != used)).SelectMany(static nodes => nodes))
+        {
+            log.Warning("{0}", $"this node uses {own}, so it ignores the data in {unused}. "
+                + "Set DataFolder to an absolute path to choose between them");
+        }
         var isFirstSeed = node.Config.GetStringList("akka.cluster.seed-nodes") is [var first, ..]
             && first.EndsWith($"@{endpoints.Remoting}", StringComparison.Ordinal);
-        if (endpoints.DataFolder is not { } own || name == NameClaim.DefaultName || !(isFirstSeed || node.StartsAlone))
+        if (name == NameClaim.DefaultName || !(isFirstSeed || node.StartsAlone))
             return;
-        var unused = Path.GetFullPath(Path.Combine(own, "..", NameClaim.DefaultName));
-        if (Directory.Exists(unused))
+        foreach (var unused in folders.Select(static path => Path.Combine(path, NameClaim.DefaultName)).Where(HasData))
         {
-            node.Store.System.Log.Warning("{0}", $"this node is named '{name}', so it ignores the data in {unused}. "
+            log.Warning("{0}", $"this node is named '{name}', so it ignores the data in {unused}. "
                 + "To continue with that data, stop all nodes, move their other folders away, and name this one "
                 + $"'{NameClaim.DefaultName}'. Delete that folder if no node needs it");
         }
     }
 
-    // Applications have folders named "data" too, so only the node's subfolder counts. With discovery, an unnamed node
-    // has added a suffix to its name.
-    private static bool HasNode(string folder, string name) => Directory.Exists(Path.Combine(folder, name))
-        || (name == NameClaim.DefaultName && Directory.Exists(folder)
-            && Directory.EnumerateDirectories(folder, $"{name}-????????", new EnumerationOptions()).Any());
+    // With discovery, an unnamed node has added a suffix to its name.
+    private static IEnumerable<string> FindNodes(string folder, string name)
+    {
+        var suffixed = name == NameClaim.DefaultName && Directory.Exists(folder)
+            ? Directory.GetDirectories(folder, $"{name}-????????", new EnumerationOptions())
+            : [];
+        return suffixed.Prepend(Path.Combine(folder, name)).Where(HasData);
+    }
+
+    // A damaged or unreadable folder counts, so that the node reports it instead of starting empty elsewhere.
+    private static bool HasData(string folder)
+    {
+        try
+        {
+            return Directory.Exists(folder) && new DirectoryInfo(folder).EnumerateFiles().Any(static file =>
+                file.Name == "identity" || LogFormat.TrySegment(file.Name, out _)
+                || LogFormat.TrySnapshot(file.Name, out _));
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return true;
+        }
+    }
+
+    // A content root is often a link to the working directory.
+    private static string ResolveLinks(string path)
+    {
+        if (new DirectoryInfo(path) is not { Parent: { } parent } folder)
+            return path;
+        var entry = Path.Combine(ResolveLinks(parent.FullName), folder.Name);
+        return Directory.Exists(entry) && Directory.ResolveLinkTarget(entry, returnFinalTarget: false) is { } target
+            ? ResolveLinks(target.FullName)
+            : entry;
+    }
 }

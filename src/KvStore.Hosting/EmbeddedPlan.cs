@@ -18,6 +18,9 @@ internal static class EmbeddedPlan
     {
         var configFile = EmbeddedPaths.Locate(options.ConfigFile, options.ContentRoot);
         var chosen = Choose(options, configFile);
+        var dataFolders = EmbeddedPaths.DataFolders(chosen, options.ContentRoot);
+        foreach (var (setting, located) in EmbeddedPaths.Relocate(chosen, options.ContentRoot))
+            chosen = HoconDocument.Parse($"{setting} = {Literal(located)}", "KvNodeOptions").WithFallback(chosen);
         var hasSeeds = chosen.GetStringList(SeedsSetting, []).Count > 0;
         // Nodes of one name take each other for a predecessor with a lost disk.
         if (hasSeeds && !chosen.Has("kv.node.name"))
@@ -39,6 +42,7 @@ internal static class EmbeddedPlan
         return new NodePlan(config)
         {
             Time = options.Time,
+            DataFolders = dataFolders,
             Log = logger is null ? null : new LoggerSink(logger, config.GetString("kv.node.name")).Write,
             Admission = PeerAdmission.Of(chosen),
             Adjust = settings => settings with
@@ -90,8 +94,6 @@ internal static class EmbeddedPlan
         foreach (var (property, path, value) in properties.Where(static p => p.Value is not null))
             chosen = HoconDocument.Parse($"{path} = {Literal(value!)}", $"KvNodeOptions.{property}")
                 .WithFallback(chosen);
-        foreach (var (setting, path) in EmbeddedPaths.Relocate(chosen, options.ContentRoot))
-            chosen = HoconDocument.Parse($"{setting} = {Literal(path)}", "KvNodeOptions").WithFallback(chosen);
         return chosen;
     }
 

@@ -50,9 +50,11 @@ public sealed partial class KvNode
         {
             limit.CancelAfter(timeout);
             limit.Token.ThrowIfCancellationRequested();
-            var life = _life = await NodeLife.StartAsync(_plan).ConfigureAwait(false);
+            var cancelled = Task.Delay(Timeout.InfiniteTimeSpan, limit.Token);
+            var life = _life = await NodeLife.StartAsync(_plan, cancelled).ConfigureAwait(false);
             _ = CompleteAsync(life);
-            EmbeddedPaths.WarnOfUnusedData(life.Current);
+            limit.Token.ThrowIfCancellationRequested();
+            EmbeddedPaths.WarnOfUnusedData(life.Current, _plan);
             if (life.Current.StartsAlone || life.Store.HasFailed)
                 await WaitAsync(HasLoaded, limit.Token).ConfigureAwait(false);
             if (waitsUntilReady)

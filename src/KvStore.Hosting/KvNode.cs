@@ -103,10 +103,13 @@ public sealed partial class KvNode : IAsyncDisposable, IDisposable
         return new KvClient(options);
     }
 
-    /// <summary>Waits until there are no <see cref="Problems"/>.</summary>
+    /// <summary>Starts the node if necessary, and waits until there are no <see cref="Problems"/>.</summary>
     /// <exception cref="KvNodeException">The node has stopped.</exception>
-    public Task WaitUntilReadyAsync(CancellationToken cancellation = default) =>
-        WaitAsync(() => Problems.Count == 0, cancellation);
+    public Task WaitUntilReadyAsync(CancellationToken cancellation = default)
+    {
+        EnsureStarting();
+        return WaitAsync(() => Problems.Count == 0, cancellation);
+    }
 
     /// <summary>Hands its role and its writes to its peers, leaves the cluster, and frees ports and folder.</summary>
     public Task StopAsync() => StopAsync(CancellationToken.None);
@@ -176,7 +179,7 @@ public sealed partial class KvNode : IAsyncDisposable, IDisposable
             if (Completion.IsCompleted)
             {
                 await Completion.ConfigureAwait(false);
-                throw new KvNodeException("The KvStore node has stopped.");
+                throw new KvNodeException(_startFailure?.Message ?? "The KvStore node has stopped.", _startFailure);
             }
             _life?.Store.RefreshStatus();
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);

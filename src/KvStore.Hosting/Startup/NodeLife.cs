@@ -11,6 +11,9 @@ namespace KvStore.Hosting.Startup;
 /// </summary>
 internal sealed class NodeLife
 {
+    // Lets a start that is merely slow finish, so that the stop frees its ports and its folder before it returns.
+    private static readonly TimeSpan StartGrace = TimeSpan.FromSeconds(5);
+
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly NodeInstruments _instruments;
     private volatile RunningNode? _current;
@@ -33,7 +36,8 @@ internal sealed class NodeLife
         : null;
 
     /// <summary>Returns once the ports are open. The node may still be loading, or may have failed to.</summary>
-    public static async Task<NodeLife> StartAsync(NodePlan plan)
+    /// <exception cref="OperationCanceledException">The start was cancelled and has stalled.</exception>
+    public static async Task<NodeLife> StartAsync(NodePlan plan, Task? cancelled = null)
     {
         var config = plan.Config;
         var isUnnamed = DiscoverySettings.From(config) is not null
@@ -49,7 +53,7 @@ internal sealed class NodeLife
                 var name = NodeConfiguration.Escape(claim?.Name ?? Environment.MachineName);
                 config = ConfigurationFactory.ParseString($"kv.node.name = \"{name}\"").WithFallback(config);
             }
-            await life.StartPartsAsync(plan with { Config = config });
+            await life.StartPartsAsync(plan with { Config = config }, cancelled ?? life._stop.Task);
             life.Ended = life.RunAsync(plan, claim);
             return life;
         }
@@ -69,8 +73,32 @@ internal sealed class NodeLife
 
     private void RequestStop() => _stop.TrySetResult();
 
-    private async Task StartPartsAsync(NodePlan plan) =>
-        _current = await RunningNode.StartAsync(plan, _instruments, RequestStop);
+    private async Task StartPartsAsync(NodePlan plan, Task cancelled)
+    {
+        using var abandon = new CancellationTokenSource();
+        var abandoned = abandon.Token;
+        // On another thread, because a call that blocks on the disk cannot be cancelled.
+        var starting = Task.Run(
+            () => RunningNode.StartAsync(plan, _instruments, RequestStop, abandoned), CancellationToken.None);
+        if (await Task.WhenAny(starting, cancelled) != starting)
+            abandon.CancelAfter(StartGrace);
+        try
+        {
+            _current = await starting.WaitAsync(abandoned);
+        }
+        catch (OperationCanceledException)
+        {
+            _ = DiscardAsync(starting);
+            throw;
+        }
+    }
+
+    private static async Task DiscardAsync(Task<RunningNode> starting)
+    {
+        await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (starting.IsCompletedSuccessfully)
+            await (await starting).DisposeAsync();
+    }
 
     private async Task RunAsync(NodePlan plan, NameClaim? claim)
     {
@@ -81,7 +109,7 @@ internal sealed class NodeLife
         {
             var webPort = Current.Web?.EndPoint.Port;
             var placed = NodeGroup.AfterPlacement(Current.Config, await Store.Placed, Store, webPort);
-            await StartPartsAsync(plan with { Config = placed });
+            await StartPartsAsync(plan with { Config = placed }, _stop.Task);
             await ServeAsync();
         }
         BeforeInstrumentsEnd?.Invoke();

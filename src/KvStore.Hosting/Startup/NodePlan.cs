@@ -35,6 +35,9 @@ internal sealed record NodePlan(Config Config)
     /// <summary>Null for a random one.</summary>
     public NodeIdentity? Identity { get; init; }
 
+    /// <summary>Where an embedded node's earlier runs may have left data.</summary>
+    public IReadOnlyList<string> DataFolders { get; init; } = [];
+
     /// <summary>Used instead of the configured folder.</summary>
     public IDisk? Disk { get; init; }
 }

@@ -38,12 +38,13 @@ internal sealed class RunningNode : IAsyncDisposable
         && Config.ReadSwitch("kv.cluster.start-alone") && DiscoverySettings.From(Config) is null;
 
     /// <summary>Returns once the ports are open. If it throws, they and the folder are free again.</summary>
-    public static async Task<RunningNode> StartAsync(NodePlan plan, NodeInstruments instruments, Action requestStop)
+    public static async Task<RunningNode> StartAsync(
+        NodePlan plan, NodeInstruments instruments, Action requestStop, CancellationToken abandoned = default)
     {
         var node = new RunningNode(plan);
         try
         {
-            await node.StartPartsAsync(instruments, requestStop);
+            await node.StartPartsAsync(instruments, requestStop, abandoned);
             return node;
         }
         catch
@@ -80,7 +81,7 @@ internal sealed class RunningNode : IAsyncDisposable
         }
     }
 
-    private async Task StartPartsAsync(NodeInstruments instruments, Action requestStop)
+    private async Task StartPartsAsync(NodeInstruments instruments, Action requestStop, CancellationToken abandoned)
     {
         var (settings, web) = (_plan.Adjust(NodeSettings.From(Config)), WebSettings.From(Config));
         Ports.ThrowIfTaken(Config);
@@ -92,7 +93,7 @@ internal sealed class RunningNode : IAsyncDisposable
         if (settings.Backup.Folder.Length > 0 && group != SlotMap.SpareGroup)
             _backups = new BackupSchedule(settings.Backup, store.Endpoints, store.System.Log, _plan.Time);
         _backups?.Start();
-        await store.StartAsync();
+        await store.StartAsync().WaitAsync(abandoned);
         if (store.HasFailed)
             return;
         if (web is not null)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection;
 using Akka.Actor;
 using KvStore.Testing.Network;
@@ -41,6 +42,8 @@ public sealed class HostLifetimeTests : IDisposable
         (await Should.ThrowAsync<KvConnectionException>(ClientOf(host).SetAsync("k", "v"))).Message
             .ShouldMatch("cannot start.*occupied");
         await Should.ThrowAsync<KvNodeException>(host.StartAsync());
+        (await Should.ThrowAsync<KvNodeException>(NodeOf(host).WaitUntilReadyAsync())).Message
+            .ShouldMatch("cannot start.*occupied");
     }
 
     [Fact]
@@ -69,6 +72,8 @@ public sealed class HostLifetimeTests : IDisposable
     public async Task Only_a_renamed_first_seed_warns_of_the_unnamed_nodes_data(string name, bool isFirst, bool warns)
     {
         var unnamed = Directory.CreateDirectory(Path.Combine(_apps.Root, "data", "node")).FullName;
+        if (name != "node")
+            await File.WriteAllTextAsync(Path.Combine(unnamed, "identity"), "");
         using var host = _apps.WithNode(node =>
             (node.Name, node.PeerPort, node.Seeds) = (name, isFirst ? _seed.Number : 0, [$"localhost:{_seed.Number}"]));
 
@@ -168,6 +173,79 @@ public sealed class HostLifetimeTests : IDisposable
 
         (await Task.WhenAll(times.Select(time => cache.GetStringAsync($"{time}")))).ShouldBe([null, "v", "v"]);
     }
+
+    [Fact]
+    public async Task A_wait_for_readiness_before_the_host_runs_starts_the_node()
+    {
+        using var host = _apps.WithNode();
+
+        var ready = NodeOf(host).WaitUntilReadyAsync();
+
+        await ready.WaitAsync(TimeSpan.FromMinutes(1));
+        NodeOf(host).Gateway.ShouldNotBeNull();
+    }
+
+    [Theory]
+    [InlineData("a", true, false)]
+    [InlineData("node", true, true)]
+    [InlineData("node", false, true)]
+    public async Task Only_node_files_in_the_working_directory_count_and_ignored_data_is_reported(
+        string name, bool inWorkingDirectory, bool inRoot)
+    {
+        var relative = Path.GetFileName(_apps.Root);
+        var (old, rooted) = (Path.GetFullPath(relative), Path.Combine(_apps.Root, relative));
+        Directory.CreateDirectory(Path.Combine(old, "node"));
+        try
+        {
+            foreach (var folder in new[] { old, rooted }.Where(folder => folder == old ? inWorkingDirectory : inRoot))
+            {
+                await using var earlier = await KvNode.StartAsync(new() { DataFolder = folder });
+                await earlier.Client.SetAsync("folder", folder);
+            }
+            using var host = _apps.WithNode(node => (node.Name, node.DataFolder) = (name, relative));
+
+            var found = await ClientOf(host).GetAsync("folder");
+            await NodeOf(host).StopAsync();
+
+            if (name == "node")
+                found.ToString().ShouldBe(inWorkingDirectory ? old : rooted);
+            _apps.Lines.Where(static line => line.Contains("ignores the data"))
+                .Select(line => line.Contains($"data in {Path.Combine(inRoot ? rooted : old, "node")}"))
+                .ToArray().ShouldBe(inWorkingDirectory ? new[] { true } : []);
+        }
+        finally
+        {
+            Directory.Delete(old, recursive: true);
+        }
+    }
+
+    [Fact]
+    public async Task A_start_that_stalls_on_the_disk_blocks_neither_a_cancellation_nor_a_stop()
+    {
+        // Reading a named pipe stands for the stalled disk, and Windows has none in its folders.
+        if (!OperatingSystem.IsWindows())
+            await Task.WhenAll(StallAsync("cancelled"), StallAsync("stopped"));
+
+        async Task StallAsync(string name)
+        {
+            var folder = Directory.CreateDirectory(Path.Combine(_apps.Root, "data", name));
+            var (pipe, patience) = (Path.Combine(folder.FullName, "identity"), TimeSpan.FromMinutes(1));
+            using (var create = Process.Start("mkfifo", [pipe]))
+                await create.WaitForExitAsync();
+            using var host = _apps.WithNode(node => node.Name = name);
+            using var cancel = new CancellationTokenSource();
+            var start = host.StartAsync(cancel.Token);
+            await using var writer = await Task
+                .Run(() => File.Open(pipe, FileMode.Open, FileAccess.Write, FileShare.ReadWrite)).WaitAsync(patience);
+
+            await (name == "stopped" ? NodeOf(host).StopAsync() : cancel.CancelAsync()).WaitAsync(patience);
+
+            (await Assert.ThrowsAnyAsync<Exception>(() => start.WaitAsync(patience))).Message
+                .ShouldContain($"was {name}");
+        }
+    }
+
+    private static KvNode NodeOf(IHost host) => host.Services.GetRequiredService<KvNode>();
 
     private static KvClient ClientOf(IHost host) => host.Services.GetRequiredService<KvClient>();
 
