@@ -33,11 +33,14 @@ internal sealed class Store : IDisposable
         _timeout = config.GetTimeSpan("circuit-breaker.call-timeout") * ShareOfCallTimeout;
         _ownClient = config.GetString("connection-string") is { Length: > 0 } servers ? new KvClient(servers) : null;
         var client = _ownClient ?? FindClient(system);
-        var requirements = new StoreRequirements(Keys, Logging.GetLogger(system, "KvStore.AkkaPersistence"));
+        Log = Logging.GetLogger(system, "KvStore.AkkaPersistence");
+        var requirements = new StoreRequirements(Keys, Log);
         (_reads, _writes) = (new(client, requirements.PrepareAsync), new(client, requirements.PrepareAsync));
     }
 
     public KeyLayout Keys { get; }
+
+    public ILoggingAdapter Log { get; }
 
     /// <summary>Throws if the store answers and is unsuitable. Otherwise its first use checks it.</summary>
     public async Task CheckIfAvailableAsync()
@@ -74,11 +77,12 @@ internal sealed class Store : IDisposable
 
     private static KvClient FindClient(ActorSystem system)
     {
-        var services = system.Settings.Setup.Get<DependencyResolverSetup>();
-        return (services.HasValue ? services.Value.DependencyResolver.GetService<KvClient>() : null)
+        // Without the setup, DependencyResolver.For throws.
+        var hasServices = system.Settings.Setup.Get<DependencyResolverSetup>().HasValue;
+        return (hasServices ? DependencyResolver.For(system).Resolver.GetService<KvClient>() : null)
             ?? throw new ConfigurationException(
                 "KvStore persistence has no store. Set its connection-string, or register a KvClient with "
-                + "AddKvStoreNode or AddKvStoreClient.");
+                + "AddKvStoreNode, AddKvStoreClient or WithKvStore.");
     }
 
     private static bool IsTransient(Exception error) => NeedsAnotherNode(error)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Configuration;
 using Akka.Event;
 using KvStore.Client;
@@ -7,6 +8,8 @@ namespace KvStore.AkkaPersistence;
 /// <summary>Checks that a store can keep a journal, and makes a connection linearizable.</summary>
 internal sealed class StoreRequirements(KeyLayout keys, ILoggingAdapter log)
 {
+    /// <summary>Whether each peer has passed. One that has not has caused a warning.</summary>
+    private readonly ConcurrentDictionary<string, bool> _peers = new(StringComparer.Ordinal);
     private bool _hasCheckedPeers;
     private bool _hasWarned;
 
@@ -15,40 +18,60 @@ internal sealed class StoreRequirements(KeyLayout keys, ILoggingAdapter log)
     {
         var info = await connection.ExecuteAsync("INFO", "memory", "persistence").ConfigureAwait(false);
         CheckNode(connection.Endpoint.ToString(), info);
-        // Only once, because a dead peer would delay the reconnection after a failover.
-        if (!Volatile.Read(ref _hasCheckedPeers))
-            await CheckPeersAsync(connection).ConfigureAwait(false);
-        Volatile.Write(ref _hasCheckedPeers, true);
+        if (!Volatile.Read(ref _hasCheckedPeers) && await CheckPeersAsync(connection).ConfigureAwait(false))
+            Volatile.Write(ref _hasCheckedPeers, true);
         await connection.ExecuteAsync("CONSISTENCY", "linearizable").ConfigureAwait(false);
         await CheckFormatAsync(connection).ConfigureAwait(false);
     }
 
-    private static async Task<Reply?> TryAskAsync(KvConnection connection, params KvValue[] command)
+    /// <summary>Returns whether all have answered. Each group has its own eviction policy.</summary>
+    private async Task<bool> CheckPeersAsync(KvConnection connection)
+    {
+        if (await TryAskAsync(connection, "the other nodes", "SHOW").ConfigureAwait(false) is not { } cluster)
+            return false;
+        var isComplete = true;
+        foreach (var member in cluster.Find("members")?.Items ?? [])
+            isComplete &= await CheckPeerAsync(connection, member).ConfigureAwait(false);
+        return isComplete;
+    }
+
+    private async Task<bool> CheckPeerAsync(KvConnection connection, Reply member)
+    {
+        var name = $"{member.Find("name")}";
+        // It is not asked again, because a dead peer would delay the reconnection after a failover.
+        if (_peers.GetValueOrDefault(name))
+            return true;
+        if (member.Find("reachable") is not { Integer: not 0 })
+        {
+            WarnUnchecked(name, "unreachable");
+            return false;
+        }
+        var info = await TryAskAsync(connection, name, "ON", name, "INFO", "memory", "persistence")
+            .ConfigureAwait(false);
+        if (info is null)
+            return false;
+        CheckNode(name, info);
+        _peers[name] = true;
+        return true;
+    }
+
+    private async Task<Reply?> TryAskAsync(KvConnection connection, string peer, params KvValue[] subcommand)
     {
         try
         {
-            return await connection.ExecuteAsync(command).ConfigureAwait(false);
+            return await connection.ExecuteAsync(["KVCLUSTER", .. subcommand]).ConfigureAwait(false);
         }
-        catch (KvErrorException)
+        catch (KvErrorException error)
         {
-            // The peer is down, or the user may not ask it.
+            WarnUnchecked(peer, error.Message);
             return null;
         }
     }
 
-    // Each group has its own eviction policy.
-    private async Task CheckPeersAsync(KvConnection connection)
+    private void WarnUnchecked(string peer, string reason)
     {
-        var cluster = await TryAskAsync(connection, "KVCLUSTER", "SHOW").ConfigureAwait(false);
-        var members = cluster?.Find("members")?.Items ?? [];
-        foreach (var member in members.Where(static member => member.Find("reachable") is { Integer: not 0 }))
-        {
-            var name = $"{member.Find("name")}";
-            var info = await TryAskAsync(connection, "KVCLUSTER", "ON", name, "INFO", "memory", "persistence")
-                .ConfigureAwait(false);
-            if (info is not null)
-                CheckNode(name, info);
-        }
+        if (_peers.TryAdd(peer, false))
+            log.Warning("Cannot check the eviction policy of {0} ({1}). Make sure it is not allkeys.", peer, reason);
     }
 
     private void CheckNode(string node, Reply info)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 
@@ -36,8 +37,18 @@ internal sealed class KvStoreJournal : AsyncWriteJournal
         while (after < toSequenceNr && count < max)
         {
             var page = await _events.ReadAsync(persistenceId, after, toSequenceNr).ConfigureAwait(false);
-            if (count > 0 && page.Through != after + page.Items.Count)
+            var deleted = page.Through - page.Items.Count;
+            if (deleted > after && count > 0)
                 throw new InvalidOperationException($"Events of '{persistenceId}' were deleted during its recovery.");
+            // Akka allows deleting past a snapshot, which looks the same as a deletion since the snapshot was loaded.
+            if (deleted > after)
+            {
+                _store.Log.Warning(
+                    "'{0}' recovers without events {1} to {2}, which are deleted and not covered by its snapshot.",
+                    persistenceId,
+                    after + 1,
+                    Math.Min(deleted, toSequenceNr));
+            }
             foreach (var message in page.Items.Select(_codec.DecodeEvent).OfType<Persistent>())
             {
                 recoveryCallback(message);

@@ -20,7 +20,8 @@ internal static class EventScripts
     /// <summary>
     /// Appends records if they directly follow the highest number, and otherwise returns that number. A record names
     /// its writer, so an equal one is a repeat. With tags, <c>KEYS[2]</c> has their offsets; declaring it makes a write
-    /// without a pin fail before it begins.
+    /// without a pin fail before it begins. An error does not roll a script back, so each tag's commands first run
+    /// with arguments that have no effect.
     /// </summary>
     public static readonly KvScript Append = new($$"""
         {{Tags}}
@@ -28,10 +29,18 @@ internal static class EventScripts
         local highest = tonumber(redis.call('HGET', KEYS[1], 'highest'))
         if not highest then
           if not listed then return -1 end
-          redis.call('HSET', KEYS[1], 'deleted', previous)
         elseif highest ~= previous then
           return redis.call('HGET', KEYS[1], previous + count) == ARGV[#ARGV] and {{Stored}} or highest
         end
+        if KEYS[2] then
+          for i = 1, count do
+            for tag in tags(ARGV[4 + i]) do
+              redis.call('ZADD', prefix .. 'tag:' .. tag, 'XX', 0, '')
+              redis.call('HINCRBY', KEYS[2], tag, 0)
+            end
+          end
+        end
+        if not highest then redis.call('HSET', KEYS[1], 'deleted', previous) end
         for i = 1, count - 1 do redis.call('HSET', KEYS[1], previous + i, ARGV[4 + i]) end
         redis.call('HSET', KEYS[1], previous + count, ARGV[#ARGV], 'highest', previous + count)
         if KEYS[2] then

@@ -1,3 +1,4 @@
+using Akka.Event;
 using KvStore.Client;
 
 namespace KvStore.AkkaPersistence;
@@ -9,9 +10,16 @@ namespace KvStore.AkkaPersistence;
 internal sealed class EventTable(Store store)
 {
     private readonly KeyLayout _keys = store.Keys;
+    private readonly RecentIds _seenWithEvents = new();
 
-    public Task<long> ReadHighestAsync(string id, CancellationToken cancellation) =>
-        store.ReadNumberAsync(["HGET", _keys.Events(id), "highest"], cancellation);
+    public async Task<long> ReadHighestAsync(string id, CancellationToken cancellation)
+    {
+        var highest = await store.ReadNumberAsync(["HGET", _keys.Events(id), "highest"], cancellation)
+            .ConfigureAwait(false);
+        if (highest > 0)
+            _seenWithEvents.Add(id);
+        return highest;
+    }
 
     /// <summary>Stores records with consecutive numbers, and their tags, in one commit.</summary>
     public async Task AppendAsync(string id, long first, List<byte[]> records, CancellationToken cancellation)
@@ -22,6 +30,8 @@ internal sealed class EventTable(Store store)
         var result = first == 1 ? EventScripts.Unlisted : await TryAppendAsync(isListed: false).ConfigureAwait(false);
         if (result == EventScripts.Unlisted)
         {
+            if (first > 1)
+                CheckLateStart(id, first);
             await new IdIndex(store).AddAsync(id, cancellation).ConfigureAwait(false);
             result = await TryAppendAsync(isListed: true).ConfigureAwait(false);
         }
@@ -31,6 +41,7 @@ internal sealed class EventTable(Store store)
                 $"Event {first} of '{id}' was refused, because the journal's highest sequence number is {result}. "
                 + (result >= first ? "Another actor has written with this persistence id." : "It would leave a gap."));
         }
+        _seenWithEvents.Add(id);
 
         async Task<long> TryAppendAsync(bool isListed)
         {
@@ -61,5 +72,20 @@ internal sealed class EventTable(Store store)
                 .ConfigureAwait(false);
             deleted = reply.Integer;
         }
+    }
+
+    // A journal may start above 1, since an actor can recover from a snapshot alone.
+    private void CheckLateStart(string id, long first)
+    {
+        if (_seenWithEvents.Contains(id))
+        {
+            throw new InvalidOperationException(
+                $"Event {first} of '{id}' was refused, because the store has lost the earlier events. "
+                + "It may have been flushed, or restarted without its data.");
+        }
+        store.Log.Warning(
+            "The journal of '{0}' starts at event {1}. Earlier events are lost, unless a snapshot covers them.",
+            id,
+            first);
     }
 }

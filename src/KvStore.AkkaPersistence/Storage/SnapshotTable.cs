@@ -28,25 +28,34 @@ internal sealed class SnapshotTable(Store store)
         return scan(function(number, time) return {number, time, redis.call('HGET', KEYS[1], number)} end)
         """);
 
-    private static readonly KvScript Delete = new($$"""
-        #!lua flags=allow-oom
+    /// <summary>Returns a page of numbers with their timestamps, and the number at which to continue.</summary>
+    private static readonly KvScript List = new($$"""
         {{Scan}}
-        local size = 0
-        return scan(function(number)
+        local found, size = {}, 0
+        local rest = scan(function(number, time)
           size = size + redis.call('HSTRLEN', KEYS[1], number)
-          redis.call('HDEL', KEYS[1], number, number .. ':time')
-          redis.call('ZREM', KEYS[2], number)
+          found[#found + 1] = number
+          found[#found + 1] = time
           return size >= {{Page.MaxBytes}} and tonumber(number) - 1
         end)
+        return {found, rest}
+        """);
+
+    private static readonly KvScript Delete = new("""
+        #!lua flags=allow-oom
+        for i = 1, #ARGV, 2 do
+          if redis.call('HGET', KEYS[1], ARGV[i] .. ':time') == ARGV[i + 1] then
+            redis.call('ZREM', KEYS[2], ARGV[i])
+            redis.call('HDEL', KEYS[1], ARGV[i], ARGV[i] .. ':time')
+          end
+        end
+        return 0
         """);
 
     private static readonly KvScript Save = new("""
         redis.call('HSET', KEYS[1], ARGV[1], ARGV[3], ARGV[1] .. ':time', ARGV[2])
         return redis.call('ZADD', KEYS[2], ARGV[1], ARGV[1])
         """);
-
-    private delegate Task<Reply> Run(
-        KvScript script, KvValue[] keys, KvValue[] arguments, CancellationToken cancellation);
 
     public async Task SaveAsync(SnapshotMetadata metadata, byte[] record, CancellationToken cancellation)
     {
@@ -58,33 +67,37 @@ internal sealed class SnapshotTable(Store store)
     public async Task<(SnapshotMetadata Metadata, byte[] Record)?> LoadAsync(
         string id, SnapshotSelectionCriteria criteria, CancellationToken cancellation)
     {
-        var reply = await ScanAsync(store.ReadAsync, Load, id, criteria, cancellation).ConfigureAwait(false);
+        var reply = await ScanAsync(Load, id, criteria, criteria.MaxSequenceNr, cancellation).ConfigureAwait(false);
+        while (reply.Kind == ReplyKind.Integer)
+            reply = await ScanAsync(Load, id, criteria, reply.Integer, cancellation).ConfigureAwait(false);
         if (reply.Items is not [var number, var time, var record])
             return null;
         var timestamp = new DateTime(long.Parse(time.Bytes.Span, CultureInfo.InvariantCulture), DateTimeKind.Utc);
         return (new SnapshotMetadata(id, (long)number.Value, timestamp), record.Bytes.ToArray());
     }
 
-    public Task DeleteAsync(string id, SnapshotSelectionCriteria criteria, CancellationToken cancellation) =>
-        ScanAsync(store.WriteAsync, Delete, id, criteria, cancellation);
+    /// <summary>Deletes only snapshots that it has read, so that a delayed command spares later ones.</summary>
+    public async Task DeleteAsync(string id, SnapshotSelectionCriteria criteria, CancellationToken cancellation)
+    {
+        for (long? next = criteria.MaxSequenceNr; next is not null;)
+        {
+            var page = await ScanAsync(List, id, criteria, next.Value, cancellation).ConfigureAwait(false);
+            KvValue[] found = [.. page.Items[0].Items.Select(static item => item.Value)];
+            if (found.Length > 0)
+                await store.WriteAsync(Delete, KeysOf(id), found, cancellation).ConfigureAwait(false);
+            next = page.Items is [_, { Kind: ReplyKind.Integer } rest] ? rest.Integer : null;
+        }
+    }
 
     // Padded and compared as text, because Lua's numbers would round them.
     private static string Ticks(DateTime? time) => (time?.Ticks ?? 0).ToString("D19", CultureInfo.InvariantCulture);
 
     private KvValue[] KeysOf(string id) => [store.Keys.Snapshots(id), store.Keys.SnapshotNumbers(id)];
 
-    private async Task<Reply> ScanAsync(
-        Run run, KvScript script, string id, SnapshotSelectionCriteria criteria, CancellationToken cancellation)
+    private Task<Reply> ScanAsync(
+        KvScript script, string id, SnapshotSelectionCriteria criteria, long next, CancellationToken cancellation)
     {
-        var next = criteria.MaxSequenceNr;
-        while (true)
-        {
-            KvValue[] range =
-                [next, criteria.MinSequenceNr, Ticks(criteria.MaxTimeStamp), Ticks(criteria.MinTimestamp)];
-            var reply = await run(script, KeysOf(id), range, cancellation).ConfigureAwait(false);
-            if (reply.Kind != ReplyKind.Integer)
-                return reply;
-            next = reply.Integer;
-        }
+        KvValue[] range = [next, criteria.MinSequenceNr, Ticks(criteria.MaxTimeStamp), Ticks(criteria.MinTimestamp)];
+        return store.ReadAsync(script, KeysOf(id), range, cancellation);
     }
 }

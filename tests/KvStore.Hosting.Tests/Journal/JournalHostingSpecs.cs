@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.DependencyInjection;
 using Akka.Hosting;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
@@ -67,11 +68,29 @@ public sealed class JournalHostingSpecs(JournalCluster shared)
         await kit.EventFilter.Warning(contains: "not durable").ExpectOneAsync(() => kit.WriteAsync("a", 1, "x"));
     }
 
+    [Fact]
+    public async Task The_client_comes_from_a_resolver_that_an_extension_has_replaced()
+    {
+        await using var node = await KvNode.StartAsync(new() { InMemory = true });
+        await using var services = new ServiceCollection().AddSingleton(node.Client).BuildServiceProvider();
+        using var kit = new JournalKit(_kv, "resolver:");
+        kit.Sys.RegisterExtension(new Resolver(services));
+
+        await kit.WriteAsync("a", 1, "x");
+        (await node.Client.ExistsAsync("resolver:ids")).ShouldBeTrue();
+    }
+
     private IHost Build(Action<AkkaConfigurationBuilder> configure)
     {
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddSingleton(_kv).AddAkka("notes", configure);
         return builder.Build();
+    }
+
+    private sealed class Resolver(IServiceProvider services) : ExtensionIdProvider<DependencyResolver>
+    {
+        public override DependencyResolver CreateExtension(ExtendedActorSystem system) =>
+            new(new ServiceProviderDependencyResolver(services));
     }
 
     private sealed class Notes : ReceivePersistentActor
