@@ -1,4 +1,4 @@
-# A work folder and the checks of the scripts in this folder, which source it.
+# A work folder and the checks of the scripts that test the packages, which source it.
 set -uo pipefail
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(cd "$(mktemp -d)" && pwd -P)
@@ -52,3 +52,12 @@ has_ended() { ! kill -0 "$1" 2> /dev/null; }
 
 # stop PID: SIGTERM ends the process with exit code 0.
 stop() { kill "$1" && eventually has_ended "$1" && wait "$1"; }
+
+# prepare_samples: packs the built solution into the work folder, and copies the samples beside the packages.
+prepare_samples() (
+  cd "$repository" && dotnet pack -c Release --no-build -o "$work/artifacts" \
+    && git ls-files -z --cached --others --exclude-standard samples | tar -c --null -T - | tar -x -C "$work"
+)
+
+# The cache is empty, so that an older package of the same version cannot be used instead.
+sample() { NUGET_PACKAGES="$work/cache" dotnet "$1" "$work/samples/$2" -c Release -nodeReuse:false; }
