@@ -43,6 +43,9 @@ step_net8() {
     && tests/packages/net8 "$work/dotnet8/lib/dotnet/dotnet"
 }
 
+step bank "the sample of Akka.Persistence and leases through kills, a partition and restarts; needs network namespaces"
+step_bank() { tests/chaos/bank; }
+
 step queues "Celery, RQ and BullMQ on three nodes that are restarted and killed"
 install_queue_modules() {
   local packages=(redis-tools)
