@@ -65,8 +65,12 @@ class Trial:
 
     def partition(self) -> str:
         victim = self.choose_victim()
+        logged = len(self.bank.log(victim))
         self.bank.network.cut([victim], self.bank.others(victim))
         service = self.await_service(self.bank.others(victim))
+        # The sample's own CheckLease would hide a missing callback from the judge of overlaps.
+        if "Lease has been lost" not in self.bank.log(victim)[logged:]:
+            raise AssertionError(f"n{victim} did not report the loss of the singleton's lease")
         self.bank.network.heal()
         self.replace(victim)
         return service
