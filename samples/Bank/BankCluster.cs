@@ -50,6 +50,7 @@ public static class BankCluster
                 (_, actors, _) => Props.Create<StandingOrder>(actors.Get<Account>()),
                 new() { LeaseImplementation = lease, LeaseRetryInterval = retry },
                 createProxyToo: false)
+            .WithActors((system, _) => system.ActorOf<QuarantineWatcher>("quarantine-watcher"))
             .AddStartup(async (system, _) =>
             {
                 // A first seed that starts in isolation would found a second cluster, so wait for the store's majority.
