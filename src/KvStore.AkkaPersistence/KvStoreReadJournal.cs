@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -13,6 +14,7 @@ namespace KvStore.AkkaPersistence;
 /// The journal's queries. All reads are linearizable. A live query waits through an outage of the store, and a current
 /// one fails after the journal's timeout.
 /// </summary>
+[SuppressMessage("Design", "MA0061", Justification = "The offset is optional, as in Akka's own read journals.")]
 public sealed class KvStoreReadJournal :
     IPersistenceIdsQuery,
     ICurrentPersistenceIdsQuery,

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using KvStore.Client;
 using KvStore.Hosting.Startup;
@@ -22,6 +23,7 @@ public sealed partial class KvNode : IAsyncDisposable, IDisposable
     private volatile NodeLife? _life;
 
     // Dependency injection hands out the node and its client before the application starts.
+    [SuppressMessage("Usage", "VSTHRD011", Justification = "The factory only queues the start, and nobody blocks.")]
     internal KvNode(KvNodeOptions options)
     {
         try

@@ -43,6 +43,15 @@ public static class Futures
         return promise.Task;
     }
 
+    /// <summary>Completes with true once an actor has stopped.</summary>
+    public static Task<bool> WatchAsync(this IActorRef target, CancellationToken cancellationToken = default)
+    {
+        var actor = target as IInternalActorRef ?? throw new ArgumentException("Unsupported actor", nameof(target));
+        var promise = new PromiseActorRef<bool>(actor.Provider.Impl, null, cancellationToken, $"{target}");
+        actor.SendSystemMessage(new Watch(actor, promise));
+        return promise.Task;
+    }
+
     /// <summary>
     /// Whether what waits for it goes on where the owner of its system has it go on; see
     /// <see cref="ActorSystemImpl.IsDriven"/>.
@@ -107,6 +116,9 @@ internal sealed class PromiseActorRef<T> : ActorRefBase
         {
             case Watch watch:
                 watch.Watcher.SendSystemMessage(new DeathWatchNotification(this, existenceConfirmed: true));
+                break;
+            case DeathWatchNotification when typeof(T) == typeof(bool):
+                TellInternal(message: true, sender: null);
                 break;
             case Terminate:
                 Fail(new AskTimeoutException("The reference of the ask was stopped."));

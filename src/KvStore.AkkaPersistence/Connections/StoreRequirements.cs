@@ -13,6 +13,7 @@ internal sealed class StoreRequirements(KeyLayout keys, ILoggingAdapter log)
     private bool _hasCheckedPeers;
     private bool _hasWarned;
 
+    /// <summary>Call it for each new connection.</summary>
     /// <exception cref="ConfigurationException">The store may evict keys, or has another format.</exception>
     public async Task PrepareAsync(KvConnection connection)
     {
