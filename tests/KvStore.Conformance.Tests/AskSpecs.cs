@@ -28,6 +28,17 @@ public sealed class AskSpecs : Spec
     }
 
     [Fact]
+    public async Task WatchAsync_completes_once_the_actor_has_stopped()
+    {
+        var actor = Sys.ActorOf<Echo>();
+        var stopped = actor.WatchAsync();
+        await actor.Ask<string>("alive", Long);
+        stopped.IsCompleted.ShouldBeFalse();
+        Sys.Stop(actor);
+        (await stopped.WaitAsync(Long), await actor.WatchAsync().WaitAsync(Long)).ShouldBe((true, true));
+    }
+
+    [Fact]
     public async Task A_failure_faults_the_ask_with_its_cause()
     {
         var asked = TestActor.Ask<string>("question", Long);

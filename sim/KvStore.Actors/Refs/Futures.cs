@@ -46,8 +46,9 @@ public static class Futures
     /// <summary>Completes with true once an actor has stopped.</summary>
     public static Task<bool> WatchAsync(this IActorRef target, CancellationToken cancellationToken = default)
     {
-        var actor = target as IInternalActorRef ?? throw new ArgumentException("Unsupported actor", nameof(target));
-        var promise = new PromiseActorRef<bool>(actor.Provider.Impl, null, cancellationToken, $"{target}");
+        if (target is not IInternalActorRef { Provider: { } provider } actor)
+            throw new ArgumentException("Unsupported reference, which no actor system provides", nameof(target));
+        var promise = new PromiseActorRef<bool>(provider.Impl, null, cancellationToken, $"{target}");
         actor.SendSystemMessage(new Watch(actor, promise));
         return promise.Task;
     }

@@ -92,6 +92,6 @@ internal sealed class JournalKit(KvClient client, string prefix, string journal 
 
     public sealed class Unserializable
     {
-        public int Value => throw new NotSupportedException(ToString());
+        public int Value => throw new NotSupportedException(GetType().Name);
     }
 }

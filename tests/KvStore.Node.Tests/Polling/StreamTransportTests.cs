@@ -123,7 +123,7 @@ public sealed class StreamTransportTests : NodeSpec
             for (var i = 0; i < count; i++)
             {
                 using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
-                await client.ConnectAsync(endPoint);
+                await client.ConnectAsync(endPoint!);
                 await (await ExpectMsgAsync<ClientConnected>()).Transport.CloseAsync(isAbort: i % 2 == 0);
             }
         }
@@ -142,7 +142,7 @@ public sealed class StreamTransportTests : NodeSpec
         for (var i = 0; i < 4; i++)
         {
             using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
-            await client.ConnectAsync(endPoint);
+            await client.ConnectAsync(endPoint!);
             var connected = await ExpectMsgAsync<ClientConnected>();
             connected.Remote.ShouldBe(client.LocalEndPoint);
             loops.Add(connected.Transport.ShouldBeOfType<StreamTransport>().Loop);
@@ -182,7 +182,7 @@ public sealed class StreamTransportTests : NodeSpec
     {
         using var listener = Listen(new GatewaySettings { Port = 0 });
         var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await client.ConnectAsync(listener.Bind().EndPoint);
+        await client.ConnectAsync(listener.Bind().EndPoint!);
         var connected = await ExpectMsgAsync<ClientConnected>();
         listener.Claim(connected.Id);
         var transport = connected.Transport.ShouldBeOfType<StreamTransport>();
