@@ -43,12 +43,12 @@ public static class BackupFile
     {
         FileSync.CreateFolder(Path.GetDirectoryName(Path.GetFullPath(path))!);
         // A crash has left it. If another backup is writing it, its lock makes this fail.
-        if (File.Exists(path))
+        if (excludesGroup && File.Exists(path))
             File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.None, FileOptions.DeleteOnClose).Dispose();
         var options = new FileStreamOptions
         {
             // An existing file would keep its permissions.
-            Mode = FileMode.CreateNew,
+            Mode = excludesGroup ? FileMode.CreateNew : FileMode.Create,
             Access = FileAccess.ReadWrite,
             // The file stays open while it is renamed or deleted, so that a second backup cannot truncate it. Windows
             // allows that only with FileShare.Delete; on Unix only FileShare.None keeps other writers out.

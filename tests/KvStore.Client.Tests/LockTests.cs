@@ -7,7 +7,7 @@ public sealed class LockTests
 
     private readonly VirtualTime _time = new();
     private readonly LockStore _store = new();
-    private readonly LockSightings _sightings = new();
+    private LockSightings? _sightings;
 
     [Fact]
     public Task The_deadline_counts_from_the_sending_of_the_last_renewal() => Run(async () =>
@@ -76,6 +76,7 @@ public sealed class LockTests
     [Fact]
     public Task Short_attempts_add_up_to_the_wait_for_a_dead_holder() => Run(async () =>
     {
+        _sightings = new();
         await (await AcquireAsync())!.StopAsync();
         using var impatience = new CancellationTokenSource(TimeSpan.FromSeconds(6), _time);
         var first = AcquireAsync(cancellation: impatience.Token);
