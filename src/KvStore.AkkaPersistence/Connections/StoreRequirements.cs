@@ -98,7 +98,12 @@ internal sealed class StoreRequirements(KeyLayout keys, ILoggingAdapter log)
             format = await connection.ExecuteAsync("SET", keys.Format, KeyLayout.FormatNumber, "NX", "GET")
                 .ConfigureAwait(false);
         }
-        if (format.Kind != ReplyKind.Null && format.ToString() != KeyLayout.FormatNumber)
+        if (format.ToString() == "1")
+        {
+            // Its data needs no change, but its readers must not use it again.
+            await connection.ExecuteAsync("SET", keys.Format, KeyLayout.FormatNumber).ConfigureAwait(false);
+        }
+        else if (format.Kind != ReplyKind.Null && format.ToString() != KeyLayout.FormatNumber)
         {
             throw new ConfigurationException(
                 $"The keys under '{keys.Prefix}' have format {format}, but this version reads format "

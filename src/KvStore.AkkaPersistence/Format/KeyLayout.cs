@@ -7,7 +7,7 @@ namespace KvStore.AkkaPersistence;
 internal sealed class KeyLayout(string prefix)
 {
     /// <summary>The number of the stored format, which covers the keys, their members and the records.</summary>
-    public const string FormatNumber = "1";
+    public const string FormatNumber = "2";
 
     /// <summary>The escaped form of the empty name, since an empty hash tag is ignored.</summary>
     private const string Empty = "%";
@@ -27,8 +27,8 @@ internal sealed class KeyLayout(string prefix)
     public string Tag(string tag) => $"{prefix}tag:{Escape(tag)}";
 
     /// <summary>
-    /// A hash with a record for each sequence number above its field <c>deleted</c>, up to its field <c>highest</c>.
-    /// Scripts also build this name.
+    /// A hash with a record for each sequence number above its field <c>deleted</c>. Format 1 also has the field
+    /// <c>highest</c>, which is ignored. Scripts also build this name.
     /// </summary>
     public string Events(string id) => $"{prefix}{{{Escape(id)}}}:events";
 

@@ -6,7 +6,7 @@ namespace KvStore.AkkaPersistence;
 internal static class EventScripts
 {
     /// <summary>The reply of <see cref="Append"/> if the records are stored, now or by an earlier attempt.</summary>
-    public const long Stored = 0;
+    public const long Stored = -2;
 
     /// <summary>The reply of <see cref="Append"/> if the id is new, and must be listed first.</summary>
     public const long Unlisted = -1;
@@ -17,6 +17,21 @@ internal static class EventScripts
         local function member(number) return string.format('%d:', number) .. id end
         """;
 
+    // The number is derived, because storing it would double the mutations of an append.
+    private const string Highest = """
+        local deleted, unused = unpack(redis.call('HMGET', KEYS[1], 'deleted', 'highest'))
+        local highest = deleted and deleted + redis.call('HLEN', KEYS[1]) - (unused and 2 or 1)
+        """;
+
+    /// <summary>Returns the highest number, or 0. It fails if someone has removed a record from the middle.</summary>
+    public static readonly KvScript ReadHighest = new($$"""
+        {{Highest}}
+        if not highest then return 0 end
+        local hasLast = highest == tonumber(deleted) or redis.call('HEXISTS', KEYS[1], highest) == 1
+        if hasLast and redis.call('HEXISTS', KEYS[1], highest + 1) == 0 then return highest end
+        return redis.error_reply('ERR an event is missing from ' .. KEYS[1])
+        """);
+
     /// <summary>
     /// Appends records if they directly follow the highest number, and otherwise returns that number. A record names
     /// its writer, so an equal one is a repeat. With tags, <c>KEYS[2]</c> has their offsets; declaring it makes a write
@@ -25,12 +40,13 @@ internal static class EventScripts
     /// </summary>
     public static readonly KvScript Append = new($$"""
         {{Tags}}
+        local STORED, UNLISTED = -2, -1
         local listed, previous, count = ARGV[3] == '1', tonumber(ARGV[4]) - 1, #ARGV - 4
-        local highest = tonumber(redis.call('HGET', KEYS[1], 'highest'))
+        {{Highest}}
         if not highest then
-          if not listed then return -1 end
+          if not listed then return UNLISTED end
         elseif highest ~= previous then
-          return redis.call('HGET', KEYS[1], previous + count) == ARGV[#ARGV] and {{Stored}} or highest
+          return redis.call('HGET', KEYS[1], previous + count) == ARGV[#ARGV] and STORED or highest
         end
         if KEYS[2] then
           for i = 1, count do
@@ -41,8 +57,7 @@ internal static class EventScripts
           end
         end
         if not highest then redis.call('HSET', KEYS[1], 'deleted', previous) end
-        for i = 1, count - 1 do redis.call('HSET', KEYS[1], previous + i, ARGV[4 + i]) end
-        redis.call('HSET', KEYS[1], previous + count, ARGV[#ARGV], 'highest', previous + count)
+        for i = 1, count do redis.call('HSET', KEYS[1], previous + i, ARGV[4 + i]) end
         if KEYS[2] then
           for i = 1, count do
             for tag in tags(ARGV[4 + i]) do
@@ -50,7 +65,7 @@ internal static class EventScripts
             end
           end
         end
-        return {{Stored}}
+        return STORED
         """);
 
     /// <summary>Returns the number before the page's first record, and the records.</summary>

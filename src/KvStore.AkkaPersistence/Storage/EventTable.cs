@@ -14,11 +14,11 @@ internal sealed class EventTable(Store store)
 
     public async Task<long> ReadHighestAsync(string id, CancellationToken cancellation)
     {
-        var highest = await store.ReadNumberAsync(["HGET", _keys.Events(id), "highest"], cancellation)
+        var highest = await store.ReadAsync(EventScripts.ReadHighest, [_keys.Events(id)], [], cancellation)
             .ConfigureAwait(false);
-        if (highest > 0)
+        if (highest.Integer > 0)
             _seenWithEvents.Add(id);
-        return highest;
+        return highest.Integer;
     }
 
     /// <summary>Stores records with consecutive numbers, and their tags, in one commit.</summary>

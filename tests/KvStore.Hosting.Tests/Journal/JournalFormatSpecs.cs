@@ -1,3 +1,4 @@
+using Akka.Persistence;
 using static KvStore.Hosting.Tests.Journal.JournalKit;
 
 namespace KvStore.Hosting.Tests.Journal;
@@ -11,18 +12,36 @@ public sealed class JournalFormatSpecs(JournalCluster shared)
 
     private readonly KvClient _kv = shared.Cluster.Client;
 
-    [Fact]
-    public async Task The_fixture_of_format_1_is_read()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task The_fixture_of_each_format_is_read_and_continued(int format)
     {
-        foreach (var command in Fixture("old"))
+        foreach (var command in Fixture($"old{format}", format))
             await _kv.ExecuteAsync(command);
-        using var kit = new JournalKit(_kv, "old:");
+        using var kit = new JournalKit(_kv, $"old{format}:");
 
         await kit.ShouldRecoverAsync(Id, 3, Event);
         (await kit.LoadAsync(Id)).ShouldBe(State);
         (await kit.ListAsync(kit.Queries.CurrentPersistenceIds())).ShouldBe([Id]);
         var tagged = (await kit.ListAsync(kit.Queries.CurrentEventsByTag("t u"))).ShouldHaveSingleItem();
         (tagged.PersistenceId, tagged.SequenceNr, tagged.Timestamp).ShouldBe((Id, 2, Noon.Ticks));
+
+        await kit.WriteAsync(Id, 4, "next");
+        await kit.ShouldRecoverAsync(Id, 4, Event, "next");
+        $"{await _kv.GetAsync($"old{format}:format")}".ShouldBe("2");
+    }
+
+    [Fact]
+    public async Task A_removed_record_fails_even_a_recovery_that_starts_after_it()
+    {
+        using var kit = new JournalKit(_kv, "hole:");
+        await kit.WriteAsync("a", 1, "x", "y", "z");
+        await _kv.ExecuteAsync("HDEL", "hole:{a}:events", 1);
+
+        kit.Journal.Tell(new ReplayMessages(3, long.MaxValue, long.MaxValue, "a", kit.TestActor), kit.TestActor);
+
+        (await kit.ExpectMsgAsync<ReplayMessagesFailure>(Patience)).Cause.ToString().ShouldContain("is missing");
     }
 
     [Fact]
@@ -35,7 +54,7 @@ public sealed class JournalFormatSpecs(JournalCluster shared)
         await kit.DeleteAsync(Id, 1);
         var now = (await kit.ListAsync(kit.Queries.CurrentEventsByTag("t u"))).Single().Timestamp;
 
-        foreach (var words in Fixture("new"))
+        foreach (var words in Fixture("new", 2))
         {
             var stored = words[0].ToString() switch
             {
@@ -51,13 +70,14 @@ public sealed class JournalFormatSpecs(JournalCluster shared)
     [Fact]
     public async Task Another_format_is_refused()
     {
-        await _kv.SetAsync("future:format", 2);
+        await _kv.SetAsync("future:format", 3);
         using var kit = new JournalKit(_kv, "future:");
-        (await kit.TryWriteAsync(Atomic("a", "w", 1, "x"))).ShouldContain("have format 2");
+        (await kit.TryWriteAsync(Atomic("a", "w", 1, "x"))).ShouldContain("have format 3");
     }
 
-    private static IEnumerable<KvValue[]> Fixture(string prefix) =>
-        File.ReadLines(Path.Combine(Repository.Root, "tests/KvStore.Hosting.Tests/Journal/format-1.txt")).Skip(1)
+    private static IEnumerable<KvValue[]> Fixture(string prefix, int format) =>
+        File.ReadLines(Path.Combine(Repository.Root, $"tests/KvStore.Hosting.Tests/Journal/format-{format}.txt"))
+            .Skip(1)
             .Select(line => line.Replace("PREFIX", prefix, StringComparison.Ordinal).Split(' ').Select(Word).ToArray());
 
     private static string Hex(long ticks) => Convert.ToHexString(BitConverter.GetBytes(ticks));

@@ -25,7 +25,7 @@ internal sealed class JournalKit(KvClient client, string prefix, string journal 
 
     public KvStoreReadJournal Queries => Sys.ReadJournalFor<KvStoreReadJournal>(KvStoreReadJournal.Identifier);
 
-    private IActorRef Journal => Persistence.Instance.Apply(Sys).JournalFor(KvStorePersistence.JournalPluginId);
+    public IActorRef Journal => Persistence.Instance.Apply(Sys).JournalFor(KvStorePersistence.JournalPluginId);
 
     public static Tagged Tag(object payload, params string[] tags) => new(payload, tags);
 
