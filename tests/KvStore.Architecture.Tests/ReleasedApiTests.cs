@@ -3,7 +3,10 @@ namespace KvStore.Architecture.Tests;
 public sealed class ReleasedApiTests
 {
     private static readonly string[] Packages =
-        ["KvStore.Hosting", "KvStore.AkkaHosting", "KvStore.Aspire", "KvStore.Testing"];
+    [
+        "KvStore.Hosting", "KvStore.AkkaHosting", "KvStore.Aspire", "KvStore.Testing", "KvStore.AkkaCoordination",
+        "KvStore.AkkaPersistence",
+    ];
 
     [Fact]
     public void Every_released_member_that_StoreNode_exposes_keeps_its_signature() =>

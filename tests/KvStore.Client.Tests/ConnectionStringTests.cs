@@ -16,6 +16,8 @@ public sealed class ConnectionStringTests
     [InlineData("n1:6100,password=s3cret,ssl=true", "n1:6100||s3cret|True|0")]
     [InlineData("n1,password=redis://a@b==", "n1:6100||redis://a@b==|False|0")]
     [InlineData("password=p,n1:7000", "n1:7000||p|False|0")]
+    [InlineData("n1,password=p,n2:7000", "n1:6100 n2:7000||p|False|0")]
+    [InlineData("n1,ssl=true,connectTimeout=soon", "n1:6100|||True|0")]
     [InlineData("redis://n1", "n1:6379|||False|0")]
     [InlineData(" REDISS://:p@n1:6100/ ", "n1:6100||p|True|0")]
     [InlineData("redis://a%3An:p%2C%40+%C3%A9@[::1]/15", "[::1]:6379|a:n|p,@+é|False|15")]
@@ -69,14 +71,24 @@ public sealed class ConnectionStringTests
     }
 
     [Theory]
-    [InlineData("password=s3cret", "no endpoint")]
-    [InlineData("n1,password=a,s3cret", "before the password")]
+    [InlineData("n1,password=a,s3cret", "needs a port")]
     [InlineData("n1,password=a,s3cret=b", "unknown")]
     [InlineData("n1,password=s3cret,sll=true", "unknown")]
     [InlineData("n1,pwd=s3cret", "unknown")]
-    [InlineData("n1:6100;password=s3cret", "commas")]
     [InlineData("n1,ssl=true;password=s3cret", "ssl must be")]
     [InlineData("n1,password:s3cret", "endpoint 2")]
+    public void A_list_that_is_malformed_after_its_endpoints_warns_and_sends_no_password(string text, string reason)
+    {
+        var options = KvClientOptions.Parse(text);
+
+        (options.Endpoints.Single().Host, options.Password).ShouldBe(("n1", null));
+        options.Warning.ShouldNotBeNull().ShouldContain(reason);
+        options.Warning.ShouldNotContain(Secret);
+    }
+
+    [Theory]
+    [InlineData("password=s3cret", "no endpoint")]
+    [InlineData("n1:6100;password=s3cret", "commas")]
     [InlineData("ann:s3cret@n1:6100", "endpoint 1")]
     [InlineData("redis://ann:s3cret", "endpoint 1")]
     [InlineData("redis://:s3cret@n1/16", "0 to 15")]
@@ -109,7 +121,11 @@ public sealed class ConnectionStringTests
         {
             try
             {
-                KvClientOptions.Parse(text).Endpoints.ShouldHaveSingleItem(text).Host.ShouldBe("n1", text);
+                // In a list, ",host:80" is an endpoint wherever it stands.
+                var options = ConnectionString.Parse(text);
+                options.Endpoints.Where(endpoint => endpoint.Port != 80 || before.Contains('/'))
+                    .ShouldHaveSingleItem(text).Host.ShouldBe("n1", text);
+                options.Warning?.ShouldNotContain(Secret, customMessage: text);
             }
             catch (FormatException error)
             {

@@ -53,5 +53,5 @@ internal sealed record Endpoint(string Host, int Port)
     private static int PortOf(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and <= 65535
             ? port
-            : throw new UsageException($"'{text}' is not a port: use a number from 1 to 65535");
+            : throw new UsageException("the end of the endpoint is not a port: use a number from 1 to 65535");
 }

@@ -2,7 +2,7 @@ namespace KvStore.Client;
 
 /// <summary>
 /// Splits a connection string into endpoints and options. Any part of a malformed string may belong to a password, so
-/// no error quotes it, and text that could be either a host or a part of a password is refused.
+/// no error quotes it, and only <c>host:port</c> counts as an endpoint after a password.
 /// <code>
 /// list = ( endpoint | option ) { "," ( endpoint | option ) }
 /// url  = scheme "://" [ user [ ":" password ] "@" ] endpoint { "," endpoint } [ "/" database ]
@@ -23,20 +23,40 @@ internal static class ConnectionString
 
     public static FormatException Malformed(string reason) => new($"invalid connection string: {reason}");
 
+    // Release 0.4.0 connects if a malformed list begins with an endpoint, so that stays possible. The login is dropped,
+    // because the mistake may be in the option that turns TLS on.
     private static KvClientOptions ParseList(string text)
+    {
+        var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        try
+        {
+            return ParseParts(parts);
+        }
+        catch (FormatException error) when (IsEndpoint(parts[0]) && !parts[0].Contains('/', StringComparison.Ordinal))
+        {
+            var options = ParseParts(parts.TakeWhile(IsEndpoint));
+            options.UseTls = parts.Intersect(["ssl=true", "tls=true"], StringComparer.OrdinalIgnoreCase).Any();
+            options.Warning = $"{error.Message}; its login and options are ignored";
+            return options;
+        }
+
+        static bool IsEndpoint(string part) => KvEndpoint.TryParse(part, KvEndpoint.UsualPort) is not null;
+    }
+
+    private static KvClientOptions ParseParts(IEnumerable<string> parts)
     {
         var options = new KvClientOptions();
         var named = new NamedOptions();
-        foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        foreach (var part in parts)
         {
             if (Cut(part, "=") is (var name, { } value))
             {
                 named.Add(name.Trim(), value.Trim());
             }
-            else if (named.HasSecret && (options.Endpoints.Count > 0 || !part.Contains(':', StringComparison.Ordinal)))
+            else if (named.HasSecret && KvEndpoint.TryParse(part, defaultPort: 0) is null)
             {
-                // Unless this is the only host:port, it may be the rest of the password.
-                throw Malformed("endpoints must come before the password. "
+                // It may be the rest of the password.
+                throw Malformed("an endpoint after the password needs a port. "
                     + "If the password has a comma, use a redis:// URL or KvClientOptions.Password");
             }
             else

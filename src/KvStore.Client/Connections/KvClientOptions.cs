@@ -104,18 +104,25 @@ public sealed class KvClientOptions
     /// <summary>The embedded node that <see cref="ConnectCallback"/> connects to, if it does.</summary>
     internal ILocalNode? LocalNode { get; set; }
 
+    /// <summary>Why a part of the connection string was ignored, if it was.</summary>
+    internal string? Warning { get; set; }
+
     /// <summary>The discovered nodes behind <see cref="Endpoints"/>; empty if those are configured.</summary>
     internal IReadOnlyList<AdvertisedNode> Advertised { get; private set; } = [];
 
     /// <summary>
     /// Reads a connection string: endpoints and options as in <c>n1:6100,n2:6100,password=secret,ssl=true</c>, or a URL
-    /// such as <c>rediss://user:secret@n1:6100/0</c>.
+    /// such as <c>rediss://user:secret@n1:6100/0</c>. If a list is malformed after its first endpoints, only those are
+    /// used, with a warning on standard error.
     /// </summary>
     /// <exception cref="FormatException">It is malformed. The message never quotes it.</exception>
     public static KvClientOptions Parse(string endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        return ConnectionString.Parse(endpoints);
+        var options = ConnectionString.Parse(endpoints);
+        if (options.Warning is not null)
+            Console.Error.WriteLine($"KvStore.Client: {options.Warning}");
+        return options;
     }
 
     /// <summary>A copy for exactly these nodes.</summary>
