@@ -131,9 +131,10 @@ public sealed class JournalSpecs(JournalCluster shared)
         await kit.DeleteAsync("a", long.MaxValue);
 
         var calls = (await _kv.ExecuteAsync("INFO", "commandstats")).ToString();
-        calls.ShouldContain("cmdstat_eval_ro:calls=6,");
+        // Twice three pages, and two reads of the highest number.
+        calls.ShouldContain("cmdstat_eval_ro:calls=8,");
         calls.ShouldContain("cmdstat_hdel:calls=3,");
-        (await _kv.ExecuteAsync("HLEN", $"pages{count}:{{a}}:events")).Integer.ShouldBe(2);
+        (await _kv.ExecuteAsync("HLEN", $"pages{count}:{{a}}:events")).Integer.ShouldBe(1);
         (await _kv.ExistsAsync($"pages{count}:tag:t")).ShouldBeFalse();
         await kit.ShouldRecoverAsync("a", count);
         await kit.WriteAsync("a", count + 1, Tag("next", "t"));
