@@ -9,10 +9,13 @@ public sealed class CallStatistics
 {
     private readonly TimeProvider _time;
 
+    // By ordinal. The metrics leave these out, so that their sum over all nodes has each call once.
+    private readonly CommandStatistics?[] _forwarded;
+
     internal CallStatistics(CommandTable table, TimeProvider time)
     {
         (_time, Commands) = (time, [.. table.WithSubcommands.Select(static c => new CommandStatistics(c.Name))]);
-        Latency = new(time);
+        (Latency, _forwarded) = (new(time), new CommandStatistics?[Commands.Length]);
         SlowLog.ThresholdChanged = LargeRequests.ThresholdChanged = LargeReplies.ThresholdChanged = TimeNextCalls;
     }
 
@@ -24,6 +27,10 @@ public sealed class CallStatistics
 
     /// <summary>By <see cref="CommandSpec.Ordinal"/>.</summary>
     internal CommandStatistics[] Commands { get; }
+
+    /// <summary>The calls that ran here, together with those that other nodes ran for this node's clients.</summary>
+    internal IEnumerable<CommandStatistics> WithForwarded =>
+        Commands.Zip(_forwarded, static (own, forwarded) => forwarded is null ? own : own.Plus(forwarded));
 
     /// <summary>The time that commands took at each level above one, both phases included.</summary>
     internal IReadOnlyList<CommandStatistics> Levels { get; } =
@@ -67,15 +74,19 @@ public sealed class CallStatistics
         Counters.Misses,
         Counters.Rejected,
         Counters.Failed,
-        [.. Errors.Kinds.Select(static kind => new ErrorFigure(kind.Code, kind.Count))],
+        [.. Errors.Kinds.Select(static kind => new ErrorFigure(kind.Code, kind.Count - kind.Relayed))],
         [.. Commands.Where(static c => c.Calls > 0 || c.Rejected > 0).Select(static c => c.Figures)],
         [.. Levels.Where(static l => l.Calls > 0).Select(static l => l.Figures)]);
+
+    internal CommandStatistics ForwardedOf(CommandSpec spec) => _forwarded[spec.Ordinal] ??= new(spec.Name);
+
+    internal double MicrosecondsSince(long timestamp) => _time.GetElapsedTime(timestamp).TotalMicroseconds;
 
     /// <summary>Counts commands that waited for other nodes from a timestamp until now.</summary>
     internal void CountAtLevel(ConsistencyLevel level, long startedAt, int commands)
     {
         var statistics = Levels[(int)level - 1];
-        statistics.AddTime(_time.GetElapsedTime(startedAt).TotalMicroseconds, commands);
+        statistics.AddTime(MicrosecondsSince(startedAt), commands);
         statistics.Calls += commands;
     }
 
@@ -84,6 +95,7 @@ public sealed class CallStatistics
     {
         Counters.Reset();
         Errors.Reset();
+        Array.Clear(_forwarded);
         foreach (var statistics in Commands.Concat(Levels))
             statistics.Reset();
     }

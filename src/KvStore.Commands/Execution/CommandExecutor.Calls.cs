@@ -53,7 +53,11 @@ public sealed partial class CommandExecutor
         context.IsRepeated = true;
         try
         {
+            var startedAt = _views.Time.GetTimestamp();
             Invoke(context.Spec, ref context);
+            var microseconds = _statistics.MicrosecondsSince(startedAt);
+            if (context.Reply.WrittenBytes > 0 && _statistics.SlowLog.Takes(microseconds))
+                _statistics.SlowLog.Add(SlowCommand.Describe(in context, (long)microseconds));
             if (context.Reply.HasError)
                 _statistics.CountFailure(_statistics.Commands[context.Spec.Ordinal], context.Reply);
         }
@@ -88,8 +92,8 @@ public sealed partial class CommandExecutor
             _parts.Budget.SpendTime(microseconds * (isSampled ? CallsPerSample : 1));
         _statistics.Latency.Record(
             spec.Has(CommandFlags.Fast) ? LatencyMonitor.FastCommand : LatencyMonitor.Command, microseconds / 1000);
-        // What a transaction executes is there by itself.
-        if (_statistics.SlowLog.Takes(microseconds) && spec.Name != "exec")
+        // What a transaction executes is there by itself. A blocked command is logged when it is served.
+        if (_statistics.SlowLog.Takes(microseconds) && spec.Name != "exec" && context.Waiter is null)
             _statistics.SlowLog.Add(SlowCommand.Describe(ref context, (long)microseconds));
         if (_statistics.LogsSizes && spec.Name != "exec")
         {

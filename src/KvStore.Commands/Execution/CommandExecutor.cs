@@ -7,8 +7,8 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Execution;
 
 /// <summary>
-/// Runs one admitted command at a time, on the store's turn, and tells the observers. The other part of this class
-/// counts and times the calls.
+/// Runs one admitted command at a time, on the store's turn, and tells the observers. The other parts of this class
+/// count and time the calls.
 /// </summary>
 public sealed partial class CommandExecutor
 {

@@ -15,7 +15,7 @@ internal static class LatencyCommands
     /// </summary>
     public static void Histogram(ref CommandContext context)
     {
-        var called = context.Statistics.Commands.Where(static c => c.Calls > 0).ToList();
+        var called = context.Statistics.WithForwarded.Where(static c => c.Calls > 0).ToList();
         var found = context.Count == 2 ? called : [];
         for (var i = 2; i < context.Count; i++)
         {

@@ -38,13 +38,13 @@ internal static class StatisticsSections
 
     public static void Commands(ref readonly CommandContext context, InfoText info)
     {
-        Describe("cmdstat_", context.Statistics.Commands, info);
+        Describe("cmdstat_", context.Statistics.WithForwarded, info);
         Describe("levelstat_", context.Statistics.Levels, info);
     }
 
     public static void Latencies(ref readonly CommandContext context, InfoText info)
     {
-        foreach (var command in context.Statistics.Commands.Where(static c => c.Calls > 0))
+        foreach (var command in context.Statistics.WithForwarded.Where(static c => c.Calls > 0))
         {
             var counts = command.Durations;
             var percentiles = ((double[])[50, 99, 99.9])
@@ -70,7 +70,7 @@ internal static class StatisticsSections
 
     public static void Errors(ref readonly CommandContext context, InfoText info)
     {
-        foreach (var (code, count) in context.Statistics.Errors.Kinds)
+        foreach (var (code, count, _) in context.Statistics.Errors.Kinds)
             info.Field("errorstat_" + code, $"count={count}");
     }
 }

@@ -114,6 +114,7 @@ internal sealed class ReplyRelay(
     {
         var (client, items, replies, answered) = (handle.Client, handle.Items, handle.Replies, 0);
         var ranHere = handle.IsInOwnRound && handle.Outcome != RunOutcome.Failed;
+        var share = ShareOfRoundTrip(handle);
 
         // After a lost link, a read before a write fails too: if it were sent again, it could see that write. After an
         // overdue request, each later command for the leader would wait as long again.
@@ -127,8 +128,10 @@ internal sealed class ReplyRelay(
             i += transaction?.Acknowledgements ?? 0;
             var (at, hasReply) = (items[i], i < replies.Count);
             var calls = hasReply ? handle.Calls?[i].ToLookup(static call => call.Step) : null;
+            // EXEC gets the shares of its queued commands.
+            var microseconds = share * Math.Max(i - first, 1);
             if (hasReply || handle.Outcome == RunOutcome.Failed)
-                client.Store(at, new(replies[Math.Min(i, replies.Count - 1)], ranHere, calls));
+                client.Store(at, new(replies[Math.Min(i, replies.Count - 1)], ranHere, calls, microseconds));
             else if (handle.Outcome == RunOutcome.Lost && i < handle.Unrepeatable)
                 client.Store(at, new(UnknownOutcome(handle)));
             else if (handle.Outcome == RunOutcome.Overdue && at >= batch.Next
@@ -138,11 +141,21 @@ internal sealed class ReplyRelay(
                 continue;
             answered += hasReply ? 1 : 0;
             for (var step = first; step < i; step++)
-                client.Store(items[step], hasReply ? new(replies[step], ranHere) : new(step == first ? Ok : Queued));
+            {
+                client.Store(items[step], hasReply
+                    ? new(replies[step], ranHere, Microseconds: share)
+                    : new(step == first ? Ok : Queued));
+            }
         }
 
         return answered;
     }
+
+    // As in Redis, the time for which a command blocks does not count.
+    private float? ShareOfRoundTrip(SessionHandle handle) =>
+        handle.Link.Link.IsLocal || handle.Outcome == RunOutcome.Failed || handle.Replies.Count == 0 ? null
+        : handle.Client.IsInBlockingCommand ? 0
+        : (float)(statistics.MicrosecondsSince(handle.SentAt) / handle.Replies.Count);
 
     private static bool HasFailedOptional(SessionHandle handle) =>
         handle is { IsOptional: true, Outcome: RunOutcome.Lost or RunOutcome.Overdue or RunOutcome.Unreached };
@@ -206,6 +219,8 @@ internal sealed class ReplyRelay(
         else if (queue is null && !spec.Has(CommandFlags.Blocking))
             executor.NoteRelayed(spec, context.Arguments, session, context.Reply);
         ShowCalls(answer, step: 0, in context);
+        if (queue is null && answer.Microseconds is { } microseconds)
+            executor.CountForwarded(spec, context.Arguments, session, context.Reply, microseconds);
         if (context.Reply.HasError)
             statistics.CountError(context.Reply);
         return Verdict.Answered;
@@ -246,6 +261,8 @@ internal sealed class ReplyRelay(
             executor.RelayNested(remote.Span, ref context);
             if (!ranHere)
                 executor.NoteRelayed(spec, arguments, session, reply);
+            if (answer.Microseconds is { } microseconds)
+                executor.CountForwarded(spec, arguments, session, reply, microseconds / transaction.Count);
             ShowCalls(answer, step, in context);
         }
 

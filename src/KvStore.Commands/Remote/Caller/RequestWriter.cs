@@ -31,7 +31,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         VersionVector? writes = null)
     {
         var session = context.Session;
-        (_handle, _commands, handle.SentAt) = (handle, 0, IsForLeader(handle) ? time.GetTimestamp() : 0);
+        (_handle, _commands, handle.SentAt) = (handle, 0, time.GetTimestamp());
         WriteClient(handle);
         WriteTracking(handle, isLate: true);
 

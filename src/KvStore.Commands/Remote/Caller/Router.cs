@@ -197,9 +197,13 @@ internal sealed class Router(
 
     private BlockedClient Block(SessionHandle handle, ref readonly CommandContext context)
     {
-        // Monitors see it when it arrives, since it may never be served.
+        // Monitors and statistics see it when it arrives, since it may never be served.
         if (context.Session.Waiting is not BlockedClient && !handle.IsInOwnRound)
+        {
             context.Executor.NoteRelayed(context.Spec, context.Arguments, context.Session, context.Reply);
+            context.Statistics.ForwardedOf(context.Spec).AddCall(microseconds: 0);
+        }
+
         return blocked.WaitElsewhere(context.Session, () => handle.Client.Cancel(Cancellation.Withdrawn));
     }
 

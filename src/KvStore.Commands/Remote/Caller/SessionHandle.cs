@@ -79,7 +79,7 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>How many of its commands, from the first to the last write, must not be sent twice.</summary>
     public int Unrepeatable { get; set; }
 
-    /// <summary>The timestamp at which a request for the leader was sent.</summary>
+    /// <summary>The timestamp at which its request was sent.</summary>
     public long SentAt { get; set; }
 
     /// <summary>The level of a request for a round.</summary>

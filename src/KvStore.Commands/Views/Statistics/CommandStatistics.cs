@@ -58,6 +58,30 @@ internal sealed class CommandStatistics(string name)
         NextTimed = Calls + Math.Clamp(Calls / CallsPerStep, 1, callsToNext);
     }
 
+    /// <summary>Counts a call with its time. Calls in a row that took the same time cost one addition each.</summary>
+    public void AddCall(double microseconds)
+    {
+        if (Calls == 0 || !microseconds.Equals(_lastMicroseconds))
+            AddTime(microseconds, callsToNext: 1);
+        Calls++;
+    }
+
+    /// <summary>Returns the sum of both, as it is now.</summary>
+    public CommandStatistics Plus(CommandStatistics other)
+    {
+        var sum = new CommandStatistics(Name)
+        {
+            Calls = Calls + other.Calls,
+            Rejected = Rejected + other.Rejected,
+            Failed = Failed + other.Failed,
+            _microseconds = Microseconds + other.Microseconds,
+            _callsCovered = Calls + other.Calls,
+        };
+        foreach (var (bucket, calls) in Durations.Index().Concat(other.Durations.Index()))
+            sum._histogram.Add(bucket, calls);
+        return sum;
+    }
+
     /// <summary>As before the first call.</summary>
     public void Reset()
     {

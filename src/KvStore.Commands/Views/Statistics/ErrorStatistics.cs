@@ -18,13 +18,14 @@ internal sealed class ErrorStatistics
     /// <summary>Errors of all kinds.</summary>
     public long Total { get; private set; }
 
-    /// <summary>Each kind with its count, by name.</summary>
-    public IEnumerable<(string Code, long Count)> Kinds =>
-        _kinds.Select(static k => (k.Name, k.Count)).OrderBy(static k => k.Name, StringComparer.Ordinal);
+    /// <summary>Each kind by name, with its count and the part of it that other nodes have counted too.</summary>
+    public IEnumerable<(string Code, long Count, long Relayed)> Kinds =>
+        _kinds.Select(static k => (k.Name, k.Count, k.Relayed)).OrderBy(static k => k.Name, StringComparer.Ordinal);
 
     /// <summary>Counts an error.</summary>
     /// <param name="word">Its first word.</param>
-    public void Count(ReadOnlySpan<byte> word)
+    /// <param name="isRelayed">True if it is the reply of another node.</param>
+    public void Count(ReadOnlySpan<byte> word, bool isRelayed = false)
     {
         Total++;
         // A script can make up any code, and INFO and metrics bring it to terminals and parsers.
@@ -36,10 +37,11 @@ internal sealed class ErrorStatistics
             if (!code.SequenceEqual(kind.Code))
                 continue;
             kind.Count++;
+            kind.Relayed += isRelayed ? 1 : 0;
             return;
         }
         if (_kinds.Count < MaxKinds)
-            _kinds.Add(new Kind(code.ToArray()) { Count = 1 });
+            _kinds.Add(new Kind(code.ToArray()) { Count = 1, Relayed = isRelayed ? 1 : 0 });
     }
 
     /// <summary>As before the first error.</summary>
@@ -56,5 +58,7 @@ internal sealed class ErrorStatistics
         public string Name { get; } = Encoding.Latin1.GetString(code);
 
         public long Count { get; set; }
+
+        public long Relayed { get; set; }
     }
 }
