@@ -3,7 +3,7 @@ using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
-using KvStore.Protocol.Resp;
+using KvStore.Core.Memory;
 
 namespace KvStore.Commands.Dispatch;
 
@@ -16,8 +16,8 @@ internal sealed class TrackedCommands : ICommandObserver
     private readonly ClientTracking _tracking;
     private bool _isLaterSlice;
 
-    // The running script of a tracking connection, until its first read.
-    private (CommandSpec Spec, RequestArguments Arguments)? _script;
+    // The keys that the running script of a tracking connection has declared, until they are tracked.
+    private HashSet<byte[]>? _declared;
 
     public TrackedCommands(CommandExecutor executor, ClientTracking tracking)
     {
@@ -51,16 +51,16 @@ internal sealed class TrackedCommands : ICommandObserver
         _tracking.SetWriter(context.Spec is { Writes: true, HasKeys: true } ? context.Session.Tracking : null);
         // The first slice of a long read tracks all its keys, and their invalidations wait for the reply.
         _isLaterSlice = context.Session.Waiting is SlicedReply;
-        if (context.Session.Tracking is not null && context.Spec.IsScript)
-            _script = (context.Spec, context.Arguments);
+        if (context.Session.Tracking is { TracksReads: true } && context.Spec.IsScript)
+            _declared = DeclaredKeys(in context);
     }
 
     // After the command, because a read that finds its key expired invalidates it.
     void ICommandObserver.OnExecuted(ref readonly CommandContext context)
     {
         _tracking.SetWriter(null);
-        if (_script?.Spec == context.Spec)
-            _script = null;
+        if (context.Spec.IsScript)
+            _declared = null;
         if (!_isLaterSlice && context.Session.Tracking is { TracksReads: true } reader)
             RememberReads(reader, in context);
         if (!context.IsNested)
@@ -72,16 +72,26 @@ internal sealed class TrackedCommands : ICommandObserver
         if (!context.Spec.Has(CommandFlags.ReadOnly))
             return;
         foreach (var i in context.Spec.KeysIn(context.Arguments))
-            _tracking.Remember(reader, context[i]);
-        if (_script is not var (script, arguments))
-            return;
-
-        // Redis 7.0 tracks the keys that a script declares, and later versions those that it reads. Both count here.
-        _script = null;
-        foreach (var i in KeyAccess.KeysOf(script, arguments))
         {
-            if (arguments[i].Length <= context.Limits.MaxKeyBytes)
-                _tracking.Remember(reader, arguments[i]);
+            _tracking.Remember(reader, context[i]);
+            if (_declared is null || _declared.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(context[i]))
+                continue;
+
+            // Programs written for Redis 7.0, which tracks only the declared keys, let those stand for the others.
+            foreach (var key in _declared)
+                _tracking.Remember(reader, key);
+            _declared = null;
         }
+    }
+
+    private static HashSet<byte[]> DeclaredKeys(ref readonly CommandContext context)
+    {
+        var keys = new HashSet<byte[]>(BytesComparer.Instance);
+        foreach (var i in KeyAccess.KeysOf(context.Spec, context.Arguments))
+        {
+            if (context[i].Length <= context.Limits.MaxKeyBytes)
+                keys.Add(context[i].ToArray());
+        }
+        return keys;
     }
 }

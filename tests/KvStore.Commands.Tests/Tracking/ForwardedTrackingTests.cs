@@ -100,6 +100,18 @@ public sealed class ForwardedTrackingTests : IDisposable
     }
 
     [Fact]
+    public void A_message_that_arrives_during_a_forwarded_script_follows_its_reply()
+    {
+        Send("SUBSCRIBE news");
+        _nodes.HostOf(_nodes.Follower).Turn(() => _nodes.Follower.Send(Encode("EVAL PING 0")));
+        _nodes.Follower.Session.Pushes!.TryAdd([.. "message"u8]);
+        _nodes.Exchange();
+
+        _nodes.Follower.Resume().ShouldEndWith("+PONG\r\n");
+        Pushes().ShouldBe("message");
+    }
+
+    [Fact]
     public void An_empty_APPEND_counts_as_a_write()
     {
         Send("SET k 1", "CLIENT TRACKING ON", "GET k");

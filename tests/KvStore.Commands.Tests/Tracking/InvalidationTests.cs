@@ -128,6 +128,15 @@ public sealed class InvalidationTests : TrackingFixture
     }
 
     [Fact]
+    public void A_script_that_reads_only_declared_keys_does_not_track_the_others()
+    {
+        Send("CLIENT TRACKING ON");
+        Store.Resp("EVAL", "GET k", "2", "j", "k");
+        Write("MSET j 1 k 1");
+        Pushes().ShouldBe(Invalidate("k"));
+    }
+
+    [Fact]
     public void A_connection_gets_one_invalidation_for_its_own_FLUSHDB()
     {
         Send("CLIENT TRACKING ON", "MSET k 1 j 1", "MGET k j", "FLUSHDB");

@@ -46,7 +46,8 @@ internal sealed class ReplyRelay(
         var (session, client) = (context.Session, (ClientRoutes)context.Session.Routes!);
         if (!client.HasReplies)
             return null;
-        if (session.IsListener)
+        // The messages that a script or transaction publishes follow its reply.
+        if (session.IsListener && !context.Spec.ExecutesOthers)
             session.MovePushesTo(context.Reply);
         if (!client.IsOver)
         {
