@@ -232,6 +232,8 @@ public sealed class CommandSpec : CommandShape
         var isCounted = Has(CommandFlags.ReadOnly) && !Has(CommandFlags.CountsKeys)
             && (Keys.First == 1 || MovableKeys is not null || Group == "stream");
         var method = isCounted ? KeyCounting.Before(_method) : Audit.Of(Name, _method);
+        if (Name is "exists" or "type" or "ttl" or "pttl" or "expiretime" or "pexpiretime")
+            method = NoTouch.Around(method);
         var hasSeveralKeys = Keys.Last != Keys.First || Name is "move" or "swapdb";
         if (Writes && (Has(CommandFlags.Leader) || hasSeveralKeys || Group == "hash" || Name == "restore"))
             method = AtomicWrites.Around(method);

@@ -32,6 +32,24 @@ internal static class KeyCounting
     }
 }
 
+/// <summary>Keeps lookups from counting as uses, so that inspecting keys does not affect eviction.</summary>
+internal static class NoTouch
+{
+    public static CommandMethod Around(CommandMethod method) => (ref CommandContext context) =>
+    {
+        var data = context.Replica.Data;
+        (var ignored, data.IgnoresUses) = (data.IgnoresUses, true);
+        try
+        {
+            method(ref context);
+        }
+        finally
+        {
+            data.IgnoresUses = ignored;
+        }
+    };
+}
+
 /// <summary>Applies the limit on keys to those that the parser cannot find: movable keys and a subcommand's.</summary>
 internal static class KeyLengthCheck
 {

@@ -183,7 +183,8 @@ public sealed class UserAccounts : IUsers
     private void Note(Refusal refusal, ClientSession session, string user, string context)
     {
         _refusals[(int)refusal.Kind]++;
-        var client = $"id={session.Id} addr={session.Address} name={session.Name} user={session.User.Name}";
+        var client = $"id={session.Id} addr={session.Address} name={session.Name} user={session.User.Name}"
+            + $" cmd={session.LastCommand}";
         _log.Add(refusal, context, user, client, NowMs);
     }
 

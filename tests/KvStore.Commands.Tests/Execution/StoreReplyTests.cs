@@ -120,6 +120,7 @@ public sealed class StoreReplyTests
     {
         _store.Send("SET k v\nHSET h f 1 g 2\n");
         _store.Replica.Advance(TestStore.StartMs + 10_240);
+        _store.Send("EXISTS k h\nTYPE k\nTTL k\nPTTL h\nEXPIRETIME k\nPEXPIRETIME k\n");
         _store.Send("OBJECT IDLETIME k\nOBJECT IDLETIME k\nOBJECT IDLETIME h\n").ShouldBe("10\n10\n10\n");
         _store.Send("TOUCH k\nHGET h g\nOBJECT IDLETIME k\nOBJECT IDLETIME h\n").ShouldBe("1\n2\n0\n0\n");
         _store.Send("PEXPIRE k 1\n");

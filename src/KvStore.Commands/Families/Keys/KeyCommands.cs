@@ -17,7 +17,7 @@ internal static class KeyCommands
         context.Reply.Integer(deleted);
     }
 
-    /// <summary>EXISTS and TOUCH: to look for a key is to use it.</summary>
+    /// <summary>Counts the keys that exist, for EXISTS and TOUCH.</summary>
     public static void Exists(ref CommandContext context)
     {
         var found = 0;
