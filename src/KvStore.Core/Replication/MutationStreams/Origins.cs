@@ -84,6 +84,9 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
         Of(status.Replica);
         foreach (var (origin, mark) in status.Applied)
         {
+            // So has one that this replica has never heard, because it started behind a broken link.
+            if (origin != context.Identity.Incarnation && registrations.Registry.IsCurrent(origin))
+                Of(origin);
             // That clock is the last commit's. Another replica's could only hide a fork.
             if (origin != registrations.CommitOrigin)
                 Find(origin)?.ObserveMark(mark);

@@ -29,6 +29,24 @@ public sealed class BrokenLinkTests
             .ShouldBe([(0, 2), (0, 2), (0, 2)]);
     }
 
+    [Fact]
+    public void An_end_that_restarts_and_writes_nothing_does_not_stop_collection()
+    {
+        using var stage = new AbsenceStage();
+        var (cluster, first, middle) = (stage.Cluster, stage.Nodes[0].Incarnation, stage.Nodes[1].Incarnation);
+        stage.Write(1, "deleted", "v");
+        cluster.Run(2_000);
+        cluster.Loses = (from, to, _) => (from == first && to != middle) || (to == first && from != middle);
+        cluster.Kill(stage.Nodes[2]);
+        cluster.Join(cluster.StartAgain(stage.Nodes[2].Incarnation));
+
+        stage.Write(0, "deleted", null);
+        cluster.Run(20_000);
+
+        cluster.Replicas.Select(static r => (r.Data.Tombstones, r.Status.Counters.Collected))
+            .ShouldBe([(0, 1), (0, 1), (0, 1)]);
+    }
+
     [Theory]
     [InlineData("g1-1", "g1-2")]
     [InlineData("g2-1", "g2-3")]
