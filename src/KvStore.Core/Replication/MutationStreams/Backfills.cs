@@ -45,9 +45,14 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
         if (origins.Find(end.Origin) is not { } progress || !_underWay.TryGetValue(end.Origin, out var backfill))
             return null;
         // What was asked for earlier may have been filled since, and its answer is late.
-        var isHedgeFirst = !context.Stage.IsServing && end.From == backfill.HedgedFrom && end.Sent > 0;
-        if ((backfill.Donor != end.Replica || backfill.From != end.From) && !isHedgeFirst)
+        var isHedgeFirst = end.From == backfill.HedgedFrom && end.Sent > 0;
+        if ((backfill.Donor != end.Replica || backfill.From != end.From) && (!isHedgeFirst || context.Stage.IsServing))
+        {
+            // The donor's answer may be lost, so a hedge that has brought a part asks for the rest.
+            if (isHedgeFirst && backfill.Donor != IncarnationId.None && progress.Applied >= end.From)
+                backfill.HedgeAtMs = context.ElapsedMs;
             return null;
+        }
         if (!progress.HasGap)
         {
             _underWay.Remove(end.Origin);

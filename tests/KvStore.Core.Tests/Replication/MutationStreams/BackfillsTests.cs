@@ -162,6 +162,27 @@ public sealed class BackfillsTests
     }
 
     [Fact]
+    public void A_hedge_that_brings_only_a_part_asks_for_the_rest()
+    {
+        AllHold(9);
+        _backfills.RequestAll();
+        AskedName().ShouldBe("n2");
+        _backfills.NoteHolder(new(3), PartBench.VectorOf(2, 9, 90));
+        _bench.Pass(400);
+        _backfills.RequestAll();
+        AskedName().ShouldBe("n3");
+
+        Add(2, 2);
+        _backfills.OnEnd(new BackfillEnd(new(3), new(2), From: 2, Sent: 1, Applied: 9));
+        _backfills.RequestAll();
+        AskedName().ShouldBe("n3");
+
+        _backfills.OnEnd(new BackfillEnd(new(3), new(2), From: 4, Sent: 0, Applied: 9));
+        _backfills.RequestAll();
+        AskedName().ShouldBe("nobody", "an empty answer must not become a loop");
+    }
+
+    [Fact]
     public void A_gap_that_is_filled_and_opens_again_is_asked_for_at_once()
     {
         _backfills.RequestAll();
