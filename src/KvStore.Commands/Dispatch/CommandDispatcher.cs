@@ -95,7 +95,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         session.UpdateLevels();
         (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
         session.Read = null;
-        (session.DeletesOnLeader, session.QueriesOnLeader, session.DeletesHere) = (false, false, false);
+        (session.PrefersLeader, session.QueriesOnLeader, session.SkipsLeader) = (false, false, false);
         return true;
     }
 

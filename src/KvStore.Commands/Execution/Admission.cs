@@ -9,7 +9,6 @@ using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Leader;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Writes;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -35,6 +34,7 @@ internal sealed partial class Admission(
     private readonly Leadership _leadership = views.Replica.Leadership;
     private readonly Sequencer _sequencer = views.Replica.Quorum.Sequencer;
     private readonly EvictionWaits _eviction = new(views.Replica.Data.Writes);
+    private readonly LeaderPreference _preference = new(views);
 
     /// <summary>Reads the node's state for a run of a batch.</summary>
     /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
@@ -70,6 +70,8 @@ internal sealed partial class Admission(
             checks |= Checks.Removal;
         if (waiters.HasOffers)
             checks |= Checks.Offer;
+        if (_preference.ResetsCounter(spec, context.Arguments, session))
+            checks |= Checks.OwnLevel;
         return checks == Checks.None
             && PlaceOf(CommandLevels.Of(spec, context.Arguments, session.Levels)) == VerdictKind.Run
                 ? Checks.None
@@ -125,13 +127,13 @@ internal sealed partial class Admission(
         return kind == VerdictKind.Wait && !WaitsForRound(spec, ref context) ? Verdict.Run : new Verdict(kind);
     }
 
-    /// <summary>The level of a command on this node's data: that of a delete depends on what it finds.</summary>
+    /// <summary>The level of a command on this node's data: that of a blind write may depend on it.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ConsistencyLevel LevelOf(CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
-        (spec.IsDelete && DeletesOnLeader(spec, arguments, session, isOptional: !session.DeletesHere))
-        || (QueriesOnLeader(spec) && CommandLevels.Of(spec, arguments, session) == ConsistencyLevel.One)
+        CommandLevels.Of(spec, arguments, session) is var level && level == ConsistencyLevel.One
+        && (_preference.Applies(spec, arguments, session) || QueriesOnLeader(spec))
             ? ConsistencyLevel.Leader
-            : CommandLevels.Of(spec, arguments, session);
+            : level;
 
     /// <summary>Whether a command is a query that would wait here for indexes which the leader may have.</summary>
     public bool QueriesOnLeader(CommandSpec spec) =>
@@ -140,7 +142,7 @@ internal sealed partial class Admission(
     /// <summary>Whether a command can run on this node's data when there is no leader.</summary>
     public bool MayRunWithoutLeader(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         CommandLevels.Of(spec, arguments, session) == ConsistencyLevel.One
-        && !(spec.IsDelete && DeletesOnLeader(spec, arguments, session, isOptional: false));
+        && !_preference.IsRequired(spec, arguments, session);
 
     /// <summary>Whether a later command of a pipeline passes the checks that only its client's node makes.</summary>
     public bool MaySendAhead(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
@@ -249,25 +251,6 @@ internal sealed partial class Admission(
             : bytes > limits().MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits()).Message
             : null;
         return refusal is null ? new Verdict(VerdictKind.Queue) : Verdict.Refuse(refusal);
-    }
-
-    // A key that is absent here stays local, or every cache invalidation that misses would need the leader. The client
-    // cannot have seen such a key through this node, so the DEL counts as coming before its creation. The types that
-    // the leader orders always need it. For the others it is optional, and makes the reply exact.
-    private bool DeletesOnLeader(CommandSpec spec, RequestArguments arguments, ClientSession session, bool isOptional)
-    {
-        var leadership = views.Replica.Leadership;
-        if (session.Levels.OfOrderedWrites != ConsistencyLevel.Leader || leadership.IsLeading)
-            return false;
-        foreach (var i in spec.KeysIn(arguments))
-        {
-            var type = views.Databases[session.Database].TypeOf(arguments[i]);
-            if (type is KeyType.String or KeyType.Hash
-                ? isOptional && leadership.Followed is not null
-                : type.IsCollection())
-                return true;
-        }
-        return false;
     }
 
     // Until the stored users are loaded, a default user that has a password still looks open.

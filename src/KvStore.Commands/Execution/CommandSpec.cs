@@ -135,6 +135,9 @@ public sealed class CommandSpec : CommandShape
     /// <summary>True for a blind delete. Its reply counts what it has found, so it prefers the leader.</summary>
     internal bool IsDelete { get; init; }
 
+    /// <summary>Set for a blind write that can reset a counter, and then prefers the leader.</summary>
+    internal Assignments? Assigns { get; init; }
+
     /// <inheritdoc/>
     public override bool MayWrite => Writes || ExecutesOthers;
 

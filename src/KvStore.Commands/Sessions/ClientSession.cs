@@ -234,14 +234,14 @@ public sealed class ClientSession
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 
-    /// <summary>True once a replica has handed back a DEL of the current batch, because it needs the leader.</summary>
-    internal bool DeletesOnLeader { get; set; }
+    /// <summary>True once a replica has handed back a blind write of the current batch for its leader.</summary>
+    internal bool PrefersLeader { get; set; }
 
     /// <summary>The same for a query, because that replica is rebuilding its indexes.</summary>
     internal bool QueriesOnLeader { get; set; }
 
-    /// <summary>True once the leader has failed a delete of the current batch that can do without it.</summary>
-    internal bool DeletesHere { get; set; }
+    /// <summary>True once the leader has failed a write of the current batch that can do without it.</summary>
+    internal bool SkipsLeader { get; set; }
 
     /// <summary>The other nodes' replies to the command that is about to run here.</summary>
     internal IReadOnlyList<ReadOnlyMemory<byte>> Gathered { get; set; } = [];

@@ -17,6 +17,7 @@ internal static class HashTable
     [
         new(Group, "hset", -4, Write | DenyOom | Fast | Blind, OneKey, HashCommands.Set)
         {
+            Assigns = Assignments.Fields,
             Syntax = "key field value [field value ...]",
             Summary = "Set the string value of a hash field",
             Since = Since2,
@@ -24,6 +25,7 @@ internal static class HashTable
         },
         new(Group, "hmset", -4, Write | DenyOom | Fast | Blind, OneKey, HashCommands.MultiSet)
         {
+            Assigns = Assignments.Fields,
             Syntax = "key field value [field value ...]",
             Summary = "Set multiple hash fields to multiple values",
             Since = Since2,

@@ -102,7 +102,7 @@ internal sealed class ReplyRelay(
     private void TakeReplies(CommandBatch batch, SessionHandle handle)
     {
         // They are blind writes and reads, so running them again in order leaves the same data.
-        handle.Client.Session.DeletesHere |= HasFailedOptional(handle);
+        handle.Client.Session.SkipsLeader |= HasFailedOptional(handle);
         var answered = HasFailedOptional(handle) ? 0 : StoreReplies(batch, handle);
         if (handle.Target == Target.Leader)
             NoteLeaderCall(handle, answered);

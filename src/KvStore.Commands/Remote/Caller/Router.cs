@@ -97,7 +97,7 @@ internal sealed class Router(
             return Verdict.Refuse(refusal, spec.Role);
         if (kind == VerdictKind.ToRound)
             return Send(batch, own, Target.Round, ref context);
-        if (spec.IsDelete && !targets.HasLeader(own, Target.Leader)
+        if (LeaderPreference.MayApply(spec, context.Arguments) && !targets.HasLeader(own, Target.Leader)
             && admission.MayRunWithoutLeader(spec, context.Arguments, session))
             return Verdict.Run;
         var runsThere = transaction is null

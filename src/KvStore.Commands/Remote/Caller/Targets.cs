@@ -17,9 +17,10 @@ internal sealed class Targets(
 {
     public ClientRoutes RoutesOf(ClientSession session) => (ClientRoutes)(session.Routes ??= createRoutes(session));
 
-    /// <summary>A command's level in a group. Only a replica knows whether a DEL or query needs the leader.</summary>
+    /// <summary>A command's level in a group. Only a replica knows whether its data calls for the leader.</summary>
     public ConsistencyLevel LevelIn(string group, CommandSpec spec, RequestArguments args, ClientSession session) =>
-        (spec.IsDelete && session.DeletesOnLeader && session.Levels.Write == ConsistencyLevel.One)
+        (session.PrefersLeader && LeaderPreference.MayApply(spec, args)
+            && CommandLevels.Of(spec, args, session) == ConsistencyLevel.One)
         || (session.QueriesOnLeader && spec.Has(CommandFlags.Query) && session.Levels.Read == ConsistencyLevel.One)
             ? ConsistencyLevel.Leader
         : group == replica.Groups.Name ? admission.LevelOf(spec, args, session)
