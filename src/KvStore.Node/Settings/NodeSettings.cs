@@ -43,6 +43,9 @@ public sealed record NodeSettings
     /// <summary>The schedule of backups, which the host carries out.</summary>
     public BackupSettings Backup { get; init; } = new();
 
+    /// <summary>The files of Redis that the server imports into a new database.</summary>
+    public ImportSettings Import { get; init; } = new();
+
     /// <summary>The replica's bounds; <c>kv.node.name</c> and <c>kv.replication</c>.</summary>
     public ReplicaSettings Replica { get; init; } = new() { ForgetAfterMs = ReplicaSettings.WhenNeeded };
 

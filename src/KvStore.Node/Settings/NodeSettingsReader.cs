@@ -49,6 +49,7 @@ internal static class NodeSettingsReader
             PeerCertificateEnds = CertificateEnds.OfPeers(config),
             IsProtected = config.ReadSwitch("kv.protected-mode"),
             Backup = BackupSettings.From(config),
+            Import = ImportSettings.From(config),
             Users = users,
             UsersFile = config.GetString("kv.clients.acl-file") is { Length: > 0 } file ? file : null,
             KeyspaceEvents = KeyspaceEvents.TryParse(config.GetString("kv.notify-keyspace-events"), out var events)
