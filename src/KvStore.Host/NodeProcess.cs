@@ -81,9 +81,10 @@ internal static class NodeProcess
         if (!node.Store.HasFailed)
         {
             await Console.Out.WriteLineAsync(
-                $"listening gateway={endpoints.Gateway} remoting={endpoints.Remoting} "
+                $"listening gateway={endpoints.Gateway?.ToString() ?? "none"} remoting={endpoints.Remoting} "
                     + $"web={node.Current.Web?.EndPoint.ToString() ?? "none"}"
-                    + (endpoints.Encrypted is { } encrypted ? $" tls={encrypted}" : ""));
+                    + (endpoints.Encrypted is { } encrypted ? $" tls={encrypted}" : "")
+                    + (endpoints.UnixSocket is { } path ? $" socket={path}" : ""));
         }
         using (new ProgressBar(endpoints))
             await Task.WhenAny(stopRequested, node.Ended);

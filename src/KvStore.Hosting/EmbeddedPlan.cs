@@ -48,7 +48,11 @@ internal static class EmbeddedPlan
             Adjust = settings => settings with
             {
                 ConfigurationFile = file,
-                Gateway = settings.Gateway! with { CollectsAfterBursts = false, Listens = options.GatewayEnabled },
+                Gateway = settings.Gateway! with
+                {
+                    CollectsAfterBursts = false,
+                    Listens = options.GatewayEnabled && settings.Gateway.Listens,
+                },
                 Replica = settings.Replica with { PublishesAlone = false },
             },
         };

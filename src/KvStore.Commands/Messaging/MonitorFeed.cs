@@ -63,7 +63,9 @@ public sealed class MonitorFeed : ICommandObserver
         // This node's own part of a split command, which is shown as a whole.
         if (context.Session.Remote is { IsLocal: true, IsInRounds: false })
             return;
-        var client = _scripts > 0 ? "lua" : context.Session.Address;
+        var client = _scripts > 0 ? "lua"
+            : context.Session.IsOnUnixSocket ? $"unix:{context.Session.Address[..^":0".Length]}"
+            : context.Session.Address;
         var line = BeginLine(context.Server.NowMicroseconds, context.Session.Database, client);
         for (var i = 0; i < context.Count; i++)
             Append(line, SlowCommand.IsSecret(in context, i) ? SlowCommand.Redacted : context[i]);

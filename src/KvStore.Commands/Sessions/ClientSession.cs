@@ -62,6 +62,9 @@ public sealed class ClientSession
     /// <summary>The <c>ip:port</c> that it connected to.</summary>
     public string LocalAddress { get; }
 
+    /// <summary>True if it came through a Unix socket. Both addresses are then <c>path:0</c>.</summary>
+    public bool IsOnUnixSocket { get; init; }
+
     /// <summary>When it connected, in unix milliseconds.</summary>
     public long ConnectedAtMs { get; }
 

@@ -114,7 +114,7 @@ internal static class NodeConfiguration
             "kv.log.accept-damage", "kv.backup.users", "kv.backup.settings",
             "kv.protected-mode",
             "kv.web.enabled",
-            "kv.gateway.tls.user-by-common-name",
+            "kv.gateway.tls.user-by-common-name", "kv.gateway.tcp", "kv.gateway.resp-only",
         ];
         foreach (var path in switches)
             chosen.GetBoolean(path, defaultValue: true);

@@ -13,7 +13,8 @@ internal static class Ports
     /// <summary>The host and port of each setting that a node listens on.</summary>
     public static void ThrowIfTaken(Config config)
     {
-        ThrowIfTaken(config.GetString("kv.gateway.host"), config.ReadNumber("kv.gateway.port"));
+        if (config.ReadSwitch("kv.gateway.tcp"))
+            ThrowIfTaken(config.GetString("kv.gateway.host"), config.ReadNumber("kv.gateway.port"));
         ThrowIfTaken(
             config.GetString("akka.remote.dot-netty.tcp.hostname"),
             config.ReadNumber("akka.remote.dot-netty.tcp.port"));

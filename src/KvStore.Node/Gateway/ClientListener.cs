@@ -8,8 +8,9 @@ using KvStore.Loop;
 namespace KvStore.Node.Gateway;
 
 /// <summary>
-/// Accepts clients on the gateway's ports, completes their TLS handshakes, and tells the gateway of those that fit
-/// within the limit of clients. On Linux their sockets are dealt out to the loops, of which the first is the store's.
+/// Accepts clients on the gateway's ports and Unix socket, completes their TLS handshakes, and tells the gateway of
+/// those that fit within the limit of clients. On Linux their sockets are dealt out to the loops, of which the first is
+/// the store's.
 /// </summary>
 internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment environment, ILoggingAdapter log)
     : IDisposable
@@ -37,28 +38,18 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
     private int? _tlsSentinelPort;
     private int _tlsShift;
 
-    /// <summary>Binds the ports, and begins to accept.</summary>
-    /// <exception cref="IOException">A port is taken, or the interface is not there.</exception>
+    /// <summary>Binds the ports and the Unix socket, and begins to accept.</summary>
+    /// <exception cref="IOException">A port or the path is taken, or the interface is not there.</exception>
     public GatewayBound Bind()
     {
-        var tls = _settings.Tls;
-        tls?.Certificates.Failed =
+        _settings.Tls?.Certificates.Failed =
             error => log.Warning("cannot load the renewed certificate; keeping the old one: {0}", error.Message);
-        if (!_settings.Listens)
-            return new GatewayBound(EndPoint: null, Encrypted: null);
-        var main = Listen(_settings.Port);
-        var encrypted = tls?.Port is { } port ? Listen(port) : null;
-        _sentinelPort = _settings.SentinelOffset > 0
-            ? PortOf(main) + _settings.SentinelOffset
-            : null;
-        if (_sentinelPort > IPEndPoint.MaxPort)
-            throw new IOException($"kv.gateway.sentinel-offset gives the port {_sentinelPort}, which is too high.");
-        if (_sentinelPort is { } sentinel)
-            Listen(sentinel);
-        if (encrypted is not null)
-            BindBesideTls(PortOf(encrypted), PortOf(main));
-        _ = ListenAsync(HoldLoops(), _unbound.Token);
-        return new GatewayBound((IPEndPoint)main.LocalEndPoint!, (IPEndPoint?)encrypted?.LocalEndPoint);
+        var bound = _settings.Listens ? BindPorts() : new GatewayBound(EndPoint: null, Encrypted: null);
+        if (_settings.UnixSocket is { } unix)
+            _sockets.Add(SocketFile.Listen(unix));
+        if (_sockets.Count > 0)
+            _ = ListenAsync(HoldLoops(), _unbound.Token);
+        return bound;
     }
 
     /// <summary>Closes the ports, and ends the handshakes in progress.</summary>
@@ -137,6 +128,27 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
 
     private bool IsSeparateTls(int port) => port == _tlsPort || port == _tlsSentinelPort;
 
+    private GatewayTls? TlsOf(Socket listener) =>
+        listener.LocalEndPoint is IPEndPoint local && (_tlsPort is null || IsSeparateTls(local.Port))
+            ? _settings.Tls
+            : null;
+
+    private GatewayBound BindPorts()
+    {
+        var main = Listen(_settings.Port);
+        var encrypted = _settings.Tls?.Port is { } port ? Listen(port) : null;
+        _sentinelPort = _settings.SentinelOffset > 0
+            ? PortOf(main) + _settings.SentinelOffset
+            : null;
+        if (_sentinelPort > IPEndPoint.MaxPort)
+            throw new IOException($"kv.gateway.sentinel-offset gives the port {_sentinelPort}, which is too high.");
+        if (_sentinelPort is { } sentinel)
+            Listen(sentinel);
+        if (encrypted is not null)
+            BindBesideTls(PortOf(encrypted), PortOf(main));
+        return new GatewayBound((IPEndPoint)main.LocalEndPoint!, (IPEndPoint?)encrypted?.LocalEndPoint);
+    }
+
     private void BindBesideTls(int tlsPort, int mainPort)
     {
         (_tlsPort, _tlsShift) = (tlsPort, _settings.AdvertisedPort == tlsPort ? 0 : tlsPort - mainPort);
@@ -207,8 +219,8 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
 
     private async Task ListenAsync(PollLoop[] loops, CancellationToken unbound)
     {
-        await Task.WhenAll(_sockets.Where(static socket => socket.IsBound).Select(socket => AcceptAsync(
-            socket, _tlsPort is null || IsSeparateTls(PortOf(socket)) ? _settings.Tls : null, loops, unbound)));
+        await Task.WhenAll(_sockets.Where(static socket => socket.IsBound)
+            .Select(socket => AcceptAsync(socket, TlsOf(socket), loops, unbound)));
         Array.ForEach(loops, static loop => loop.Release());
     }
 

@@ -47,10 +47,11 @@ internal sealed class ConnectionActor : ActorBase
         (_idle, _executing, _sending) = (Idle, Executing, Sending);
         _pushes = new ConnectionPushes(Self, gateway);
         var nowMs = gateway.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var session = new ClientSession(client.Id, $"{client.Remote}", $"{client.Local}", nowMs)
+        var session = new ClientSession(client.Id, client.Address, client.LocalAddress, nowMs)
         {
             CertificateName = client.CertificateName,
             IsScheduledBackup = client.IsScheduledBackup,
+            IsOnUnixSocket = client.IsOnUnixSocket,
             Pushes = _pushes,
             DefaultLevels = gateway.Settings.Levels,
             WantsForwarding = client.IsInProcess,

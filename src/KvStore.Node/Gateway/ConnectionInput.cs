@@ -30,7 +30,9 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
     /// <summary>A send to a client that does read may stall for a moment too.</summary>
     private static readonly TimeSpan LeastStall = TimeSpan.FromMilliseconds(50);
 
-    private readonly RequestParser _parser = new(gateway.Limits, StoreCommands.Table);
+    private readonly RequestParser _parser =
+        new(gateway.Limits, StoreCommands.Table) { IsRespOnly = gateway.Settings.IsRespOnly };
+
     private readonly List<Received> _chunks = [];
 
     // The chunks that are parsed whole, and the bytes that are of the next.

@@ -64,7 +64,7 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
                 _connections.Add(Context.Watch(connection), client.Transport);
                 _listener.Claim(client.Id);
                 if (_log.IsDebugEnabled)
-                    _log.Debug("client {0}", $"{client.Id} connected from {client.Remote}");
+                    _log.Debug("client {0}", $"{client.Id} connected from {client.Address}");
                 break;
             case Terminated terminated:
                 _connections.Remove(terminated.ActorRef);
@@ -115,6 +115,9 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
                 _log.Info("gateway listens on {0}", bound.EndPoint);
             if (bound.Encrypted is not null)
                 _log.Info("gateway listens on {0}, with TLS", bound.Encrypted);
+            _endpoints.UnixSocket = _environment.Settings.UnixSocket?.Path;
+            if (_endpoints.UnixSocket is { } path)
+                _log.Info("gateway listens on the Unix socket {0}", path);
             return bound;
         }
         catch (IOException error)

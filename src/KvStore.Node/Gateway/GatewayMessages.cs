@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace KvStore.Node.Gateway;
 
@@ -24,6 +25,15 @@ internal sealed record ClientConnected(
     long Id, IClientTransport Transport, EndPoint? Remote, EndPoint? Local, string? CertificateName, bool IsInProcess)
     : INoSerializationVerificationNeeded
 {
+    /// <summary>True if it came through the Unix socket.</summary>
+    public bool IsOnUnixSocket => Local is UnixDomainSocketEndPoint;
+
+    /// <summary>Its address as Redis shows it. A client of a Unix socket has none, so it gets the socket's.</summary>
+    public string Address => IsOnUnixSocket ? LocalAddress : $"{Remote}";
+
+    /// <summary>The address that it connected to, as Redis shows it.</summary>
+    public string LocalAddress => IsOnUnixSocket ? $"{Local}:0" : $"{Local}";
+
     /// <summary>True if it came to the port on which the node answers as Redis Sentinel.</summary>
     public bool IsToSentinel { get; init; }
 

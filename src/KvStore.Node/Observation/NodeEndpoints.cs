@@ -37,6 +37,9 @@ public sealed class NodeEndpoints
         internal set => Volatile.Write(ref _encrypted, value);
     }
 
+    /// <summary>The path of the gateway's Unix socket, once it is bound; null for none.</summary>
+    public string? UnixSocket { get; internal set; }
+
     /// <summary>The gateway for callers in this process; null until it is bound, and where there is none.</summary>
     public ILocalGateway? Local
     {

@@ -62,6 +62,9 @@ internal static class RuntimeSettings
         Setting.Fixed("cluster-enabled", settings.Gateway is { IsClusterMode: true } ? "yes" : "no"),
         Setting.Fixed("protected-mode", settings.IsProtected ? "yes" : "no"),
         Setting.Fixed("bind", settings.Gateway?.Host ?? ""),
+        Setting.Fixed("unixsocket", settings.Gateway?.UnixSocket?.Path ?? ""),
+        Setting.Fixed("unixsocketperm", Convert.ToString((int)(settings.Gateway?.UnixSocket?.Mode ?? 0), 8)),
+        Setting.Fixed("aclfile", settings.UsersFile ?? ""),
         Setting.Number(
             "maxclients",
             1,

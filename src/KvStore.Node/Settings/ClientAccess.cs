@@ -53,7 +53,7 @@ public static class ClientAccess
     internal static void ThrowIfOpen(
         Config config, GatewaySettings gateway, IReadOnlyDictionary<string, UserRules> users)
     {
-        var isLocal = gateway.Host == "localhost"
+        var isLocal = !gateway.Listens || gateway.Host == "localhost"
             || (IPAddress.TryParse(gateway.Host, out var address) && IPAddress.IsLoopback(address));
         var needsPassword = users.TryGetValue(User.Default, out var open) && !open.IsOpen;
         // Certificates that name users are no reason to leave the default one open: anybody could log in as it.

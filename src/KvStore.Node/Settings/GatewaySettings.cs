@@ -28,8 +28,14 @@ public sealed record GatewaySettings
     /// </summary>
     public string Host { get; init; } = "127.0.0.1";
 
-    /// <summary>False to open no port, and serve only callers in this process.</summary>
+    /// <summary>False to open no TCP port; <c>kv.gateway.tcp</c>.</summary>
     public bool Listens { get; init; } = true;
+
+    /// <summary>The Unix socket; null for none.</summary>
+    public UnixSocketSettings? UnixSocket { get; init; }
+
+    /// <summary>True to reply in RESP even to lines that end in LF; <c>kv.gateway.resp-only</c>.</summary>
+    public bool IsRespOnly { get; init; }
 
     /// <summary>The TCP port; 0 lets the system choose.</summary>
     public int Port { get; init; } = 6100;

@@ -118,6 +118,9 @@ internal static class NodeSettingsReader
     {
         Host = Text(config, "kv.gateway.host"),
         Port = Number(config, "kv.gateway.port", 0, 65535),
+        Listens = config.ReadSwitch("kv.gateway.tcp"),
+        UnixSocket = UnixSocketSettings.Read(config),
+        IsRespOnly = config.ReadSwitch("kv.gateway.resp-only"),
         AdvertisedHost = config.GetString("kv.gateway.advertised-host") is var host
             && (host.Length == 0 || Uri.CheckHostName(host) != UriHostNameType.Unknown)
                 ? host.Trim('[', ']')

@@ -138,7 +138,7 @@ public sealed partial class RequestParser
     {
         _hasSentLine = true;
         _hasSentBareLine |= !endsInCrLf;
-        return _hasSentBareLine && !_hasSentArray;
+        return _hasSentBareLine && !_hasSentArray && !IsRespOnly;
     }
 
     // No command has these names, and every request of a browser has one of them before its body.

@@ -40,6 +40,9 @@ public sealed partial class RequestParser
         _uncheckedArgumentBytes = Math.Min(limits.MaxKeyBytes, limits.MaxValueBytes);
     }
 
+    /// <summary>True to answer every line in RESP. <c>redis-cli --pipe</c> begins with the same bytes as nc.</summary>
+    public bool IsRespOnly { get; init; }
+
     /// <summary>True after a protocol error: the rest of the stream is swallowed unread.</summary>
     public bool Failed { get; private set; }
 

@@ -211,7 +211,8 @@ internal static class ClientCommands
             + (session.Transaction is null ? "" : "x") + (session.Waiting is { IsBlocked: true } ? "b" : "")
             + (session.Tracking is null ? "" : "t") + (session.Tracking is { IsRedirectBroken: true } ? "R" : "")
             + (session.Tracking is { Mode: TrackingMode.Broadcast } ? "B" : "")
-            + (session.Closing ? "c" : "") + (session.IsSpared ? "e" : "") + (session.IgnoresUses ? "T" : "");
+            + (session.Closing ? "c" : "") + (session.IsOnUnixSocket ? "U" : "")
+            + (session.IsSpared ? "e" : "") + (session.IgnoresUses ? "T" : "");
         return flags.Length == 0 ? "N" : flags;
     }
 

@@ -28,7 +28,10 @@ internal sealed class ApiAccess(ApiMode mode, NodeEndpoints node, TimeProvider t
         node.Gateway?.Address ?? IPAddress.Loopback,
         NeedsLogin,
         Gateway.Tls is { Port: null },
-        Gateway.Tls?.ClientCertificates ?? ClientCertificates.None).Check(context);
+        Gateway.Tls?.ClientCertificates ?? ClientCertificates.None)
+    {
+        IsSocketOnly = node is { Gateway: null, UnixSocket: not null },
+    }.Check(context);
 
     /// <summary>True if a request claims no identity and needs none, so that there is nothing to verify.</summary>
     public bool IsAnonymous(HttpContext context) =>

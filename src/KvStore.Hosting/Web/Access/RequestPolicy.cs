@@ -29,6 +29,9 @@ internal enum ApiMode
 internal sealed record RequestPolicy(
     ApiMode Mode, IPAddress GatewayAddress, bool NeedsLogin, bool IsTlsOnly, ClientCertificates Certificates)
 {
+    /// <summary>True if the gateway has only a Unix socket, whose permissions may keep local users out.</summary>
+    public bool IsSocketOnly { get; init; }
+
     /// <summary>Checks where a request comes from.</summary>
     /// <exception cref="ApiException">The request is refused.</exception>
     public void Check(HttpContext context)
@@ -39,6 +42,11 @@ internal sealed record RequestPolicy(
         RefuseOtherSites(request);
         if (IsTlsOnly && !request.IsHttps)
             throw new ApiException("HTTPSREQUIRED", $"the gateway requires TLS; use https://{request.Host}/");
+        if (IsSocketOnly && !NeedsLogin && Mode != ApiMode.Open)
+        {
+            throw new ApiException("FORBIDDEN", "the gateway has only a Unix socket and no password, so the console "
+                + "would bypass the socket's permissions; set kv.clients.password, or kv.web.api = open");
+        }
         var isLoopback = context.Connection.RemoteIpAddress is { } remote && IPAddress.IsLoopback(Unmapped(remote));
         var proxySign = isLoopback ? ProxySigns.Find(request) : null;
         if (Mode == ApiMode.Open || (isLoopback && proxySign is null))
