@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -43,6 +44,26 @@ public static partial class HoconOverrides
                 .WithFallback(all);
         }
         return all;
+    }
+
+    /// <summary>One setting that was read from another syntax.</summary>
+    /// <param name="path">Its path.</param>
+    /// <param name="value">A text, a sequence of texts, a boolean or a number. It is never parsed.</param>
+    /// <param name="position">The place that errors name.</param>
+    public static HoconObject FromValue(string path, object value, SourcePosition position)
+    {
+        var node = NodeOf(value);
+        foreach (var key in Enumerable.Reverse(HoconPath.Parse(path)))
+            node = new HoconObject(new(StringComparer.Ordinal) { [key] = new(node, position) }, position);
+        return (HoconObject)node;
+
+        HoconNode NodeOf(object item) => item switch
+        {
+            string text => new HoconScalar(text, HoconScalarKind.Text, position),
+            IEnumerable<string> texts => new HoconArray([.. texts.Select(NodeOf)], position),
+            bool isOn => HoconScalar.FromUnquoted(isOn ? "true" : "false", position),
+            _ => HoconScalar.FromUnquoted(Convert.ToString(item, CultureInfo.InvariantCulture)!, position),
+        };
     }
 
     // The argument as HOCON: with quotes around a value that is to be taken as typed.

@@ -2,6 +2,7 @@ using System.CommandLine;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
 using KvStore.Host.Local;
+using KvStore.Host.RedisConf;
 using KvStore.Host.Service;
 
 namespace KvStore.Host;
@@ -9,16 +10,17 @@ namespace KvStore.Host;
 /// <summary>The command line: <c>node</c>, <c>local</c> and <c>check</c>.</summary>
 internal static class Commands
 {
-    private const string ConfigHelp = "The HOCON configuration file; without one, the defaults apply.";
+    private const string ConfigHelp = "A HOCON file or a redis.conf; without one, the defaults apply.";
+    private const string RedisHelp = " Also takes Redis's flags, such as --port, --bind, --dir and --maxmemory.";
 
-    public static RootCommand Create() =>
+    public static RootCommand Create(IReadOnlyList<Directive>? redisFlags = null) =>
         new("KvStore, a replicated in-memory key-value database that works with any Redis client.")
         {
             HelpName = Installation.Current.Name,
-            Subcommands = { Node(), Local(), Check() },
+            Subcommands = { Node(redisFlags ?? []), Local(), Check(redisFlags ?? []) },
         };
 
-    private static Command Node()
+    private static Command Node(IReadOnlyList<Directive> redisFlags)
     {
         var config = new Option<FileInfo?>("--config") { Description = ConfigHelp, HelpName = "FILE" };
         var name = new Option<string?>("--name") { Description = "The node's name (kv.node.name)." };
@@ -37,7 +39,7 @@ internal static class Commands
             HelpName = "FOLDER",
         };
         var child = new Option<bool>(StopSignal.ChildOption) { Hidden = true };
-        var command = new Command("node", "Runs one node in this process.")
+        var command = new Command("node", "Runs one node in this process." + RedisHelp)
         {
             config, name, group, gateway, remoting, web, seeds, set, service, child,
         };
@@ -49,7 +51,12 @@ internal static class Commands
                 parsed.GetValue(gateway),
                 parsed.GetValue(remoting),
                 parsed.GetValue(seeds) ?? [],
-                parsed.GetValue(set) ?? []) { WebPort = parsed.GetValue(web), Group = parsed.GetValue(group) };
+                parsed.GetValue(set) ?? [])
+            {
+                WebPort = parsed.GetValue(web),
+                Group = parsed.GetValue(group),
+                RedisFlags = redisFlags,
+            };
             if (parsed.GetValue(service) is not { } folder)
                 return NodeProcess.RunAsync(arguments, parsed.GetValue(child));
             return OperatingSystem.IsWindows()
@@ -103,7 +110,7 @@ internal static class Commands
         return command;
     }
 
-    private static Command Check()
+    private static Command Check(IReadOnlyList<Directive> redisFlags)
     {
         var file = new Argument<FileInfo?>("file")
         {
@@ -112,13 +119,15 @@ internal static class Commands
         };
         var set = SetOption();
         var command = new Command(
-            "check", "Validates the configuration, and prints each effective setting with its source.")
+            "check", "Validates the configuration, and prints each effective setting with its source." + RedisHelp)
         {
             file, set,
         };
         command.SetAction((parsed, cancellation) => SettingsReport.RunAsync(
-            new NodeArguments(
-                parsed.GetValue(file)?.ToString(), null, null, null, [], parsed.GetValue(set) ?? [])));
+            new NodeArguments(parsed.GetValue(file)?.ToString(), null, null, null, [], parsed.GetValue(set) ?? [])
+            {
+                RedisFlags = redisFlags,
+            }));
         return command;
     }
 

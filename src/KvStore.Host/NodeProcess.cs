@@ -2,6 +2,7 @@ using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
 using KvStore.Host.Memory;
 using KvStore.Host.Metrics;
+using KvStore.Host.RedisConf;
 using KvStore.Hosting.Configuration;
 using KvStore.Hosting.Startup;
 using KvStore.Node;
@@ -53,7 +54,8 @@ internal static class NodeProcess
             HostConfiguration.Load(arguments, Environment.GetEnvironmentVariables(), out var chosen));
         return new NodePlan(config)
         {
-            Admission = PeerAdmission.Of(chosen),
+            Admission = PeerAdmission.Of(chosen.Settings),
+            Warnings = chosen.Warnings,
             LogsJson = LogFormat.IsJson(config),
             AllowsShutdown = true,
             OnWebFailure = static error => Console.Out.WriteLine(
@@ -61,6 +63,7 @@ internal static class NodeProcess
             Adjust = settings => DescriptorLimit.Fit(settings, Console.Out) with
             {
                 ConfigurationFile = arguments.ConfigFile is { } path ? Path.GetFullPath(path) : null,
+                TranslateRewrite = chosen.IsRedis ? TuningDirectives.ToDirective : null,
                 Heap = new ProcessHeap(),
                 // This process has no actors of a user that could subscribe to the mutations.
                 Replica = settings.Replica with { PublishesAlone = false },

@@ -1,6 +1,8 @@
 using System.CommandLine;
+using KvStore.Hocon;
 using KvStore.Host;
 using KvStore.Host.Lifetime;
+using KvStore.Host.RedisConf;
 using KvStore.Node;
 
 // Socket completions on the thread that polled them, and one such thread: together with the store that runs on its
@@ -20,7 +22,16 @@ if (Console.IsOutputRedirected)
 if (Console.IsErrorRedirected)
     Console.SetError(new StreamWriter(Console.OpenStandardError()) { AutoFlush = true });
 
-var command = Commands.Create().Parse(args);
+ParseResult command;
+try
+{
+    var (others, redisFlags) = RedisFlags.Extract(args);
+    command = Commands.Create(redisFlags).Parse(others);
+}
+catch (HoconException error)
+{
+    return await ExitReason.PrintAsync((error.Message, ExitCodes.Configuration));
+}
 if (command.Errors.Count > 0)
 {
     await Console.Error.WriteLineAsync($"kvstore: {command.Errors[0].Message} (see --help)");

@@ -3,6 +3,7 @@ using KvStore.Hocon;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
 using KvStore.Host.Metrics;
+using KvStore.Host.RedisConf;
 using KvStore.Hosting.Configuration;
 using KvStore.Hosting.Web;
 using KvStore.Node;
@@ -22,8 +23,8 @@ internal static class SettingsReport
             var environment = Environment.GetEnvironmentVariables();
             foreach (var line in Lines(arguments, environment))
                 await Console.Out.WriteLineAsync(line);
-            var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment));
-            foreach (var warning in NodeConfiguration.Warnings(config))
+            var config = ConfigurationFactory.ParseString(HostConfiguration.Load(arguments, environment, out var own));
+            foreach (var warning in own.Warnings.Concat(NodeConfiguration.Warnings(config)))
                 await Console.Error.WriteLineAsync("warning: " + warning);
             return ExitCodes.Ok;
         }
@@ -80,5 +81,5 @@ internal static class SettingsReport
     private static string Origin(SourcePosition position) =>
         position.Source == Reference || position.Source.StartsWith("engine.", StringComparison.Ordinal)
             ? "default"
-            : position.ToString();
+            : position.Source == Translation.RedisDefault ? position.Source : position.ToString();
 }

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Text.RegularExpressions;
 using KvStore.Hocon;
+using KvStore.Host.RedisConf;
 using KvStore.Hosting.Configuration;
 
 namespace KvStore.Host.Configuration;
@@ -18,10 +19,10 @@ internal static partial class HostConfiguration
     public static string Load(NodeArguments arguments, IDictionary environment) => Load(arguments, environment, out _);
 
     /// <summary>Also returns the user's own settings, without the defaults.</summary>
-    public static string Load(NodeArguments arguments, IDictionary environment, out HoconObject chosen)
+    public static string Load(NodeArguments arguments, IDictionary environment, out UserSettings chosen)
     {
         chosen = Choose(arguments, environment);
-        return NodeConfiguration.Resolve(chosen, FromArguments(arguments.Set));
+        return NodeConfiguration.Resolve(chosen.Settings, FromArguments(arguments.Set));
     }
 
     /// <summary>
@@ -29,7 +30,7 @@ internal static partial class HostConfiguration
     /// </summary>
     public static HoconObject Effective(NodeArguments arguments, IDictionary environment)
     {
-        var chosen = Choose(arguments, environment);
+        var chosen = Choose(arguments, environment).Settings;
         return chosen.WithFallback(NodeConfiguration.Defaults(chosen)).WithFallback(Reference);
     }
 
@@ -39,7 +40,7 @@ internal static partial class HostConfiguration
     /// </summary>
     public static string Locate(string sentence, NodeArguments arguments, IDictionary environment)
     {
-        var chosen = Choose(arguments, environment);
+        var chosen = Choose(arguments, environment).Settings;
         return SettingPath()
             .Matches(sentence)
             .Select(path => chosen.Find(path.Value))
@@ -52,16 +53,32 @@ internal static partial class HostConfiguration
     private static partial Regex SettingPath();
 
     // What the file, the environment and the command line say.
-    private static HoconObject Choose(NodeArguments arguments, IDictionary environment)
+    private static UserSettings Choose(NodeArguments arguments, IDictionary environment)
     {
-        var file = arguments.ConfigFile is null ? HoconObject.Empty : HoconDocument.Load(arguments.ConfigFile);
-        var outside = HoconOverrides.FromEnvironment(Variables(environment), Reference).WithFallback(file);
+        var directives = new DirectiveReader();
+        var hocon = arguments.ConfigFile is { } path ? ReadFile(path, directives) : null;
+        foreach (var flag in arguments.RedisFlags)
+            directives.Add(flag);
+        var outside = HoconOverrides.FromEnvironment(Variables(environment), Reference)
+            .WithFallback(hocon ?? HoconObject.Empty);
         var isTls = FromArguments(arguments.Set)
             .WithFallback(outside)
             .GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false);
-        return FromArguments(arguments.Overrides(isTls ? "akka.ssl.tcp" : "akka.tcp"))
-            .WithFallback(outside)
-            .WithNumberedLists();
+        var line = FromArguments(arguments.Overrides(isTls ? "akka.ssl.tcp" : "akka.tcp"));
+        var isRedis = hocon is null && (arguments.ConfigFile is not null || arguments.RedisFlags.Count > 0);
+        var redis = RedisConfiguration.Translate(directives, line.WithFallback(outside).WithNumberedLists(), isRedis);
+        var all = line.WithFallback(redis.OfFlags).WithFallback(outside).WithFallback(redis.OfFile);
+        return new UserSettings(all.WithNumberedLists(), redis.Warnings, isRedis);
+    }
+
+    // A redis.conf goes to the directives, and gives null.
+    private static HoconObject? ReadFile(string path, DirectiveReader directives)
+    {
+        var text = DirectiveReader.ReadFile(path, new SourcePosition(path, 1, 1));
+        var hocon = ConfigSyntax.ParseHocon(path, text);
+        if (hocon is null)
+            directives.AddFile(path, text);
+        return hocon;
     }
 
     private static HoconObject FromArguments(IEnumerable<string> settings) =>

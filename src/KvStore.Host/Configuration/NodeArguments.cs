@@ -1,9 +1,10 @@
+using KvStore.Host.RedisConf;
 using static KvStore.Hosting.Configuration.NodeConfiguration;
 
 namespace KvStore.Host.Configuration;
 
 /// <summary>The command line of one node.</summary>
-/// <param name="ConfigFile">A HOCON file, or null.</param>
+/// <param name="ConfigFile">A HOCON file, a redis.conf, or null.</param>
 /// <param name="Name">Short for <c>kv.node.name</c>.</param>
 /// <param name="GatewayPort">Short for <c>kv.gateway.port</c>.</param>
 /// <param name="RemotingPort">Short for <c>akka.remote.dot-netty.tcp.port</c>.</param>
@@ -22,6 +23,9 @@ internal sealed record NodeArguments(
 
     /// <summary>Short for <c>kv.group</c>.</summary>
     public string? Group { get; init; }
+
+    /// <summary>Flags such as <c>--requirepass</c>.</summary>
+    public IReadOnlyList<Directive> RedisFlags { get; init; } = [];
 
     /// <summary>All of it as <c>path=value</c>; what was set by its full path comes last and wins.</summary>
     /// <param name="protocol">That of the nodes' addresses: <c>akka.tcp</c>, or <c>akka.ssl.tcp</c> between nodes that

@@ -15,6 +15,9 @@ internal sealed record NodePlan(Config Config)
     /// <summary>Whether the standard output gets JSON.</summary>
     public bool LogsJson { get; init; }
 
+    /// <summary>Warnings about the configuration, for the log.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
     /// <summary>Changes the settings that were read.</summary>
     public Func<NodeSettings, NodeSettings> Adjust { get; init; } = static settings => settings;
 

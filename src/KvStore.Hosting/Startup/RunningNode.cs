@@ -136,7 +136,7 @@ internal sealed class RunningNode : IAsyncDisposable
         _runtime = await (_plan.Log is { } log
             ? ActorEngine.StartAsync(NodeConfiguration.SystemName, config, log)
             : ActorEngine.StartAsync(NodeConfiguration.SystemName, config, _plan.LogsJson));
-        foreach (var warning in NodeConfiguration.Warnings(Config))
+        foreach (var warning in _plan.Warnings.Concat(NodeConfiguration.Warnings(Config)))
             _runtime.System.Log.Warning("{0}", warning);
         return _recovery is null
             ? new StoreNode(_runtime, settings, identity, _plan.Time, disk)

@@ -40,7 +40,8 @@ internal sealed class NodeInfo(
     public bool IsWarmingUp { get; set; }
 
     public Action<IReadOnlyList<string>>? KeepSettings { get; } = settings.ConfigurationFile is { } file
-        ? lines => ConfigurationFile.Keep(file, lines)
+        ? lines => ConfigurationFile.Keep(
+            file, settings.TranslateRewrite is { } translate ? [.. lines.Select(translate).OfType<string>()] : lines)
         : null;
 
     /// <summary>Writes <c>INFO doctor</c>. Its writer reads this object, so it is created later.</summary>

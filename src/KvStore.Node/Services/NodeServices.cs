@@ -70,6 +70,7 @@ internal sealed class NodeServices : IDisposable
         shard.Gate.Failed = Commands.Statistics.CountLateError;
         _notifier = new(Commands, Messages.Subscriptions, _replica, keyEvents) { Events = settings.KeyspaceEvents };
         _notifier.OtherGroups = Messages.OtherGroups;
+        StartSettings.Apply(Commands, settings.InitialValues);
         _settings = Commands.ShareSettings();
         _settings.Overridden = setting => log.Overridden(setting.Name, setting.Value);
         if (settings.Gateway is { SentinelOffset: > 0 } gateway)

@@ -13,7 +13,7 @@ internal static class ConfigurationFile
 
     /// <summary>Puts settings into the block, beside those that it has and that have other paths.</summary>
     /// <param name="path">The file.</param>
-    /// <param name="settings">A line for each, <c>path = value</c>.</param>
+    /// <param name="settings">A line for each, <c>path = value</c> or a directive of Redis.</param>
     /// <exception cref="IOException">The file can't be read or written, and is as it was.</exception>
     /// <exception cref="UnauthorizedAccessException">As above.</exception>
     public static void Keep(string path, IReadOnlyList<string> settings)
@@ -42,5 +42,7 @@ internal static class ConfigurationFile
         return [.. lines, Begin, .. kept.Values, End];
     }
 
-    private static string PathOf(string line) => line.Split('=')[0].Trim();
+    private static string PathOf(string line) => line.Split('=', 2) is [var path, _]
+        ? path.Trim()
+        : line.Trim().Split(' ')[0];
 }

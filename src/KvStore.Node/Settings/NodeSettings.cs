@@ -82,6 +82,12 @@ public sealed record NodeSettings
     /// <summary>The file from which the node has its settings; null without one.</summary>
     public string? ConfigurationFile { get; init; }
 
+    /// <summary>Puts a line of CONFIG REWRITE into the syntax of that file, or drops it. Null for HOCON.</summary>
+    public Func<string, string?>? TranslateRewrite { get; init; }
+
+    /// <summary><c>kv.config-set</c>: initial values of settings, under Redis's names.</summary>
+    public IReadOnlyList<(string Name, string Value)> InitialValues { get; init; } = [];
+
     /// <summary>
     /// The configuration that every node needs: defaults of <c>kv</c>, and the serializer of the replication messages.
     /// </summary>

@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Consistency;
@@ -59,6 +60,7 @@ internal static class NodeSettingsReader
             TrackedKeys = Number(config, "kv.limits.tracked-keys", 0, int.MaxValue),
             RedisVersion = ReadRedisVersion(config),
             Scripts = ReadScripts(config),
+            InitialValues = config.GetStringList("kv.config-set").Select(ReadInitialValue).ToArray(),
             NamesGroup = GroupConfiguration.NamedGroup(config) is not null,
             Replica = new ReplicaSettings
             {
@@ -92,6 +94,15 @@ internal static class NodeSettingsReader
     private static long ReadForgetAfter(Config config) => config.GetString("kv.replication.forget-after") == "auto"
         ? ReplicaSettings.WhenNeeded
         : Milliseconds(config, "kv.replication.forget-after", 0, int.MaxValue);
+
+    private static (string Name, string Value) ReadInitialValue(string line, int index)
+    {
+        if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is not [var name, var value])
+            throw new NodeSettingsException($"kv.config-set, item {index + 1}: it must be a name and a value.");
+        return StartSettings.Check(name, value) is { } why
+            ? throw new NodeSettingsException($"kv.config-set, {name}: {why}.")
+            : (name, value);
+    }
 
     private static ScriptSettings ReadScripts(Config config) => new()
     {

@@ -36,6 +36,8 @@ public sealed class Setting
     /// <summary>The name under which the cluster keeps its value; null for a setting of one node.</summary>
     public string? SharedName { get; private set; }
 
+    internal bool CanChange => _write is not null;
+
     /// <summary>The value.</summary>
     public string Value => _read();
 

@@ -1,0 +1,94 @@
+using System.Net;
+
+namespace KvStore.Host.RedisConf;
+
+/// <summary>Translates the addresses, the ports, the Unix socket and TLS.</summary>
+internal static class NetworkDirectives
+{
+    private const int RedisPort = 6379;
+    private const string Host = "kv.gateway.host";
+    private const string Port = "kv.gateway.port";
+    private const string Tls = "kv.gateway.tls";
+
+    public static void Translate(Translation conf, bool needsLogin)
+    {
+        conf.Set("kv.gateway.resp-only", true, cause: null);
+        conf.Map("unixsocket", "kv.gateway.unix-socket", conf.PathOf);
+        var mode = conf.Take("unixsocketperm");
+        conf.Set("kv.gateway.unix-socket-mode", mode?.Text ?? "0", mode);
+        TranslateAddresses(conf, needsLogin);
+
+        var port = conf.Take("port");
+        var number = port?.Number(IPEndPoint.MaxPort) ?? RedisPort;
+        if (number > 0)
+            conf.Set(Port, number, port);
+        if (conf.Take("tls-port") is { } tls && tls.Number(IPEndPoint.MaxPort) > 0)
+        {
+            conf.Set(number > 0 ? $"{Tls}.port" : Port, tls.Number(), tls);
+            TranslateTls(conf, tls);
+        }
+        else if (number == 0)
+        {
+            if (conf.Take("unixsocket") is not { Text: not "" } && !conf.Native.Has("kv.gateway.unix-socket"))
+                throw port!.Error("0 turns TCP off, and needs unixsocket or tls-port; --gateway-port 0 picks a port");
+            conf.Set("kv.gateway.tcp", false, port);
+        }
+    }
+
+    private static void TranslateAddresses(Translation conf, bool needsLogin)
+    {
+        var (bind, protection) = (conf.Take("bind"), conf.Take("protected-mode"));
+        var isProtected = protection?.IsYes ?? conf.Native.GetBoolean("kv.protected-mode", true);
+        // Ours guards the peer port too, so it stays on unless clients need it off.
+        if (protection is not null && (isProtected || !needsLogin))
+            conf.Set("kv.protected-mode", isProtected, protection);
+        if (bind is not { IsFlag: true } && (conf.Native.Has(Host) || !conf.HasRedisDefaults))
+            return;
+        var hosts = (bind?.Words ?? ["*", "-::*"])
+            .Select(word => (Address: AddressOf(word.TrimStart('-'), bind), IsOptional: word[0] == '-'))
+            .ToList();
+        if (hosts.Count == 0)
+            throw bind!.Error("needs an address; \"port 0\" turns TCP off");
+        if (isProtected && !needsLogin && !hosts.TrueForAll(static host => IPAddress.IsLoopback(host.Address)))
+        {
+            // Redis would listen there, and refuse every client.
+            conf.Warnings.Add("protected mode without a password: only clients on this machine can connect");
+            hosts = [(IPAddress.Loopback, false), (IPAddress.IPv6Loopback, true)];
+        }
+        // The first is the one that clients are told. As kv.gateway.host, "::" would open IPv4 too.
+        hosts = [.. hosts.DistinctBy(static host => host.Address).OrderBy(static host =>
+            (host.Address.Equals(IPAddress.IPv6Any), host.IsOptional, IPAddress.IsLoopback(host.Address)))];
+        if (hosts[0].Address.Equals(IPAddress.IPv6Any))
+            hosts.Insert(0, (IPAddress.Loopback, false));
+        conf.Set(Host, hosts[0].Address.ToString(), bind);
+        var others = hosts.Skip(1).Select(static host => (host.IsOptional ? "-" : "") + host.Address);
+        conf.Set("kv.gateway.other-hosts", others, bind);
+    }
+
+    private static IPAddress AddressOf(string word, Directive? bind) => word switch
+    {
+        "*" => IPAddress.Any,
+        "::*" => IPAddress.IPv6Any,
+        "localhost" => IPAddress.Loopback,
+        _ => IPAddress.TryParse(word, out var address) ? address : throw bind!.Error("takes IP addresses or localhost"),
+    };
+
+    private static void TranslateTls(Translation conf, Directive port)
+    {
+        UnsupportedDirectives.CheckTls(conf);
+        // Without a certificate, the port would serve plaintext.
+        if (conf.Take("tls-cert-file") is not { Text: not "" })
+            throw port.Error("needs tls-cert-file");
+        conf.Map("tls-cert-file", $"{Tls}.certificate-path", conf.PathOf);
+        conf.Map("tls-key-file", $"{Tls}.key-path", conf.PathOf);
+        conf.Map("tls-key-file-pass", $"{Tls}.password", static d => d.Text);
+        conf.Map("tls-ca-cert-file", $"{Tls}.trusted-certificates-path", conf.PathOf);
+        conf.Map(
+            "tls-auth-clients-user", $"{Tls}.user-by-common-name", static d => d.Choose(("CN", true), ("off", false)));
+        var clients = conf.Take("tls-auth-clients");
+        var shown = clients?.Choose(("yes", "required"), ("no", "none"), ("optional", "optional")) ?? "required";
+        if (shown != "none" && conf.Take("tls-ca-cert-file") is null)
+            throw port.Error("needs the clients' authorities in one tls-ca-cert-file, or \"tls-auth-clients no\"");
+        conf.Set($"{Tls}.client-certificates", shown, clients ?? port);
+    }
+}

@@ -1,0 +1,23 @@
+using KvStore.Hocon;
+
+namespace KvStore.Host.RedisConf;
+
+/// <summary>Translates Redis's directives to settings, as docs/reference/redis-conf.md describes.</summary>
+internal static class RedisConfiguration
+{
+    /// <exception cref="HoconException">A directive is invalid, or is a protection that would be lost.</exception>
+    public static Translation Translate(DirectiveReader source, HoconObject native, bool hasRedisDefaults)
+    {
+        var conf = new Translation(source, native, hasRedisDefaults);
+        if (source.Directives.Count == 0 && !hasRedisDefaults)
+            return conf;
+        UnsupportedDirectives.Check(conf);
+        NetworkDirectives.Translate(conf, needsLogin: UserDirectives.Translate(conf));
+        StorageDirectives.Translate(conf);
+        TuningDirectives.Translate(conf);
+        var ignored = conf.Remaining.Select(static d => d.Name).Distinct(StringComparer.Ordinal).ToList();
+        if (ignored.Count > 0)
+            conf.Warnings.Add($"these directives of Redis have no effect here: {string.Join(", ", ignored)}");
+        return conf;
+    }
+}

@@ -1,0 +1,45 @@
+using KvStore.Hocon;
+
+namespace KvStore.Host.RedisConf;
+
+/// <summary>
+/// Redis's flags. Any directive is one, and a value may begin with a hyphen, so System.CommandLine cannot parse them.
+/// <code>
+/// flag = "--" name [ any { value } ]      a value does not begin with "--"; --save may have none
+///      | "--" name "=" any
+///      | "--" name " " line               one argument, as in the lists of Compose files
+/// </code>
+/// </summary>
+internal static class RedisFlags
+{
+    /// <summary>Separates them from the other arguments of <c>node</c> and <c>check</c>.</summary>
+    /// <exception cref="HoconException">A flag has unbalanced quotes.</exception>
+    public static (string[] Others, IReadOnlyList<Directive> Flags) Extract(string[] arguments)
+    {
+        if (arguments is not ["node" or "check", ..])
+            return (arguments, []);
+        var (rest, others, flags) = (new Queue<string>(arguments), new List<string>(), new List<Directive>());
+        while (rest.TryPeek(out var argument) && argument != "--")
+        {
+            rest.Dequeue();
+            var name = IsFlag(argument) ? argument[2..].Split(' ', '=')[0] : "";
+            var isOwnValue = others is [.., "--config" or "--name" or "--group" or "--service"];
+            if (DirectiveNames.IsKnown(name) && !isOwnValue)
+                flags.Add(Read(name, argument[(2 + name.Length)..], rest));
+            else
+                others.Add(argument);
+        }
+        return ([.. others, .. rest], flags);
+    }
+
+    private static Directive Read(string name, string attached, Queue<string> rest)
+    {
+        var position = new SourcePosition($"--{name}", 1, 1);
+        List<string> values = attached is ['=', .. var value] ? [value] : [.. Directive.Split(attached, position)];
+        while (rest.TryPeek(out var next) && (!IsFlag(next) || (values.Count == 0 && name != "save")))
+            values.Add(rest.Dequeue());
+        return new Directive(name, values, position) { IsFlag = true };
+    }
+
+    private static bool IsFlag(string argument) => argument.StartsWith("--", StringComparison.Ordinal);
+}

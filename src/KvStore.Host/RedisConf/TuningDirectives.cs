@@ -1,0 +1,74 @@
+using KvStore.Commands.Execution;
+
+namespace KvStore.Host.RedisConf;
+
+/// <summary>Translates limits, logging, and the other directives that CONFIG SET knows.</summary>
+internal static class TuningDirectives
+{
+    private static readonly (string Name, string Path, Func<Directive, object> Value)[] Table =
+    [
+        ("maxmemory", "kv.limits.memory", static d => d.Bytes() == 0 ? 0 : Math.Max(d.Bytes(), 1 << 20)),
+        ("maxmemory-policy", "kv.limits.eviction", static d => d.Text.ToLowerInvariant()),
+        ("maxclients", "kv.gateway.max-clients", static d => Math.Min(d.Number(), 1_000_000)),
+        ("timeout", "kv.gateway.idle-timeout", static d => $"{d.Number()}s"),
+        ("tcp-keepalive", "kv.gateway.tcp-keepalive", static d => $"{Math.Min(d.Number(), 3600)}s"),
+        ("notify-keyspace-events", "kv.notify-keyspace-events", static d => d.Text),
+        ("tracking-table-max-keys", "kv.limits.tracked-keys", static d => d.Number()),
+        ("proto-max-bulk-len", "kv.limits.value", static d => Math.Min(d.Bytes(), 512 << 20)),
+        ("client-query-buffer-limit", "kv.limits.request", static d => Math.Min(d.Bytes(), 1 << 30)),
+        ("availability-zone", "kv.zone", static d => d.Text),
+        // Akka.NET's debug lines are far more than Redis's verbose ones.
+        ("loglevel", "akka.loglevel", static d => d.Choose(
+            ("debug", "DEBUG"), ("verbose", "INFO"), ("notice", "INFO"), ("warning", "WARNING"), ("nothing", "OFF"))),
+    ];
+
+    public static void Translate(Translation conf)
+    {
+        foreach (var (name, path, value) in Table)
+            conf.Map(name, path, value);
+        foreach (var limits in conf.TakeAll("client-output-buffer-limit"))
+            TranslateOutputLimits(conf, limits);
+        var accepted = new List<Directive>();
+        foreach (var directive in conf.Remaining.Where(static d => StartSettings.Has(d.Name)).ToList())
+        {
+            if (conf.Take(directive.Name) != directive)
+                continue;
+            // Redis allows wider ranges, and none of these is worth a failed start.
+            if (StartSettings.Check(directive.Name, directive.Text) is { } why)
+                conf.Warn(directive, $"is ignored: {why}");
+            else
+                accepted.Add(directive);
+        }
+        var lines = accepted.Select(static d => $"{d.Name} {d.Text}");
+        if (accepted.Count > 0)
+            conf.Set("kv.config-set", conf.Native.GetStringList("kv.config-set", []).Concat(lines), accepted[^1]);
+    }
+
+    /// <summary>Turns CONFIG REWRITE's <c>path = value</c> into a directive; null if Redis has none for it.</summary>
+    public static string? ToDirective(string line)
+    {
+        var parts = line.Split(" = ", 2);
+        return Array.Find(Table, row => row.Path == parts[0]).Name is { } name
+            ? $"{name} {(name == "timeout" ? parts[1].TrimEnd('s') : parts[1])}"
+            : null;
+    }
+
+    private static void TranslateOutputLimits(Translation conf, Directive limits)
+    {
+        long Limit(string word) => limits.Bytes(word) is > 0 and var bytes
+            ? Math.Clamp(bytes, 1 << 16, int.MaxValue)
+            : int.MaxValue;
+        foreach (var group in limits.Words.Chunk(4))
+        {
+            if (group is not [var kind, var hard, var soft, var seconds])
+                throw limits.Error("takes a class, two sizes and a number of seconds");
+            if (kind == "normal" && (hard, soft) is not ("0", "0"))
+                conf.Warn(limits, "is ignored for normal clients, which kv.limits.reply and kv.limits.buffers bound");
+            if (kind != "pubsub")
+                continue;
+            conf.Set("kv.limits.subscriber", Limit(hard), limits);
+            conf.Set("kv.limits.subscriber-soft", Limit(soft), limits);
+            conf.Set("kv.limits.subscriber-soft-time", $"{Math.Clamp(limits.Bytes(seconds), 1, 3600)}s", limits);
+        }
+    }
+}
