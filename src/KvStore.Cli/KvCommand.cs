@@ -41,6 +41,12 @@ internal static class KvCommand
             terminal.WriteOutput(Encoding.UTF8.GetBytes(line.Help ? HelpText.Usage : $"kv {Version}\n"));
             return ExitCode.Ok;
         }
+        return await RunAsync(line, terminal);
+    }
+
+    /// <summary>Runs a command, a session or a verb, and returns the exit code.</summary>
+    public static async Task<int> RunAsync(CommandLine line, Terminal terminal)
+    {
         try
         {
             if (line.Cluster is not null)

@@ -1,3 +1,4 @@
+using KvStore.Cli;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
 using KvStore.Host.Memory;
@@ -58,6 +59,7 @@ internal static class NodeProcess
             Warnings = chosen.Warnings,
             LogsJson = LogFormat.IsJson(config),
             AllowsShutdown = true,
+            Import = RedisFiles.ImportAsync,
             OnWebFailure = static error => Console.Out.WriteLine(
                 $"no web page, metrics or health checks: {error.Message} Set kv.web.port to another port."),
             Adjust = settings => DescriptorLimit.Fit(settings, Console.Out) with

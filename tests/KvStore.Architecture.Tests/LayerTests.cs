@@ -31,7 +31,8 @@ public sealed class LayerTests
         ["KvStore.Node"] = ["KvStore.Engine", .. BelowTheNode],
         ["KvStore.Node.Simulated"] = ["KvStore.Engine.Embedded", .. BelowTheNode],
         ["KvStore.Hosting"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Engine", "KvStore.Node"],
-        ["KvStore.Host"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
+        ["KvStore.Host"] =
+            ["KvStore.Backup", "KvStore.Cli", "KvStore.Client", "KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
         ["KvStore.Testing"] = ["KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
         ["KvStore.AkkaCoordination"] = ["KvStore.Client"],
         ["KvStore.AkkaHosting"] = ["KvStore.Hosting"],

@@ -35,6 +35,9 @@ internal sealed record AccessOptions
     /// <summary>Take any certificate of the server.</summary>
     public bool IsInsecure { get; init; }
 
+    /// <summary>Connects to a node in this process, instead of the endpoint.</summary>
+    public Func<Stream>? Connect { get; init; }
+
     /// <summary>What the client library is told of it.</summary>
     /// <param name="timeout">How long the node may take to accept a connection.</param>
     /// <exception cref="NoConnectionException">A file has no certificate, or can't be read.</exception>
@@ -49,6 +52,7 @@ internal sealed record AccessOptions
                 UseTls = Tls,
                 Certificate = Certificate is null ? null : CertificateLoader.LoadPem(Certificate, Key),
                 CertificateCheck = IsInsecure ? static (_, _, _, _) => true : CheckByAuthorities(),
+                ConnectCallback = Connect is null ? null : (_, _) => new(Connect()),
                 ConnectTimeout = timeout,
                 ReplyTimeout = Timeout.InfiniteTimeSpan,
             };

@@ -48,6 +48,13 @@ internal sealed record CommandLine
     /// <summary>What to do with the data, instead of a command; null for one.</summary>
     public DataArguments? Data { get; private init; }
 
+    /// <summary>A verb that a server runs on itself, at its default level. A slow machine must not fail it.</summary>
+    public static CommandLine InProcess(Func<Stream> connect, params string[] words) => Parse(words) with
+    {
+        Access = new() { Password = null, Connect = connect },
+        Timeout = TimeSpan.FromMinutes(10),
+    };
+
     /// <summary>Reads the words behind <c>kv</c>.</summary>
     /// <exception cref="UsageException">The words make no sense.</exception>
     public static CommandLine Parse(ReadOnlySpan<string> words)

@@ -59,11 +59,12 @@ internal static class HelpText
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
           import FILE|URL                  add the keys of an RDB, JSON Lines or two-column CSV file (- for standard
                                            input), or of a server at redis://HOST:PORT; existing keys are kept;
-                                           the server's password is in the URL or in KV_SOURCE_PASSWORD
+                                           the server's password is in the URL or in KV_SOURCE_PASSWORD;
+                                           an AOF, as a file or a folder, needs an empty cluster
             --replace                      overwrite existing keys
             --dry-run                      check and count, but write nothing
             --db N                         put all keys into this database
-            --format rdb|jsonl|csv         if the content and the file's name do not show it
+            --format rdb|aof|jsonl|csv     if the content and the file's name do not show it
             --encoding NAME                of a text file that is neither UTF-8 nor UTF-16, such as windows-1252
             --header, --no-header, --trim, --no-trim, --quotes, --no-quotes, --delimiter CHARACTER|tab, --skip-lines N
                                            the layout of a CSV file; use them if import asks for them

@@ -2,6 +2,7 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Import.Aof;
 using KvStore.Cli.Import.Records;
 using KvStore.Cli.Import.Writing;
 using KvStore.Cli.Printing;
@@ -28,7 +29,11 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
     {
         using var shown = _progress;
         var database = line.Data!.Number("--db");
+        if (line.Data.Options["--format"].LastOrDefault() is null or "aof" && AofManifest.Find(_argument) is { } list)
+            return await new AofImport(line, terminal, _progress).RunAsync(list);
         using var file = ImportSources.IsServer(_argument) ? null : await OpenFileAsync();
+        if (file is not null && ImportSources.IsAof(file, _argument, line.Data))
+            return await new AofImport(line, terminal, _progress).RunAsync([(Name, file)]);
         using var source = file is null
             ? ImportSources.ForServer(_argument, line)
             : ImportSources.ForFile(file, _argument, line, Notify);
@@ -82,7 +87,7 @@ internal sealed class ImportCommand(CommandLine line, Terminal terminal)
         if (_argument != "-" && !File.Exists(_argument))
         {
             throw new FailedException(Directory.Exists(_argument)
-                ? $"{_argument}: is a folder"
+                ? $"{_argument}: is a folder, and has no manifest of an AOF"
                 : $"{PasswordMask.Apply(_argument)}: no such file");
         }
         var input = _argument == "-" ? terminal.Input : File.OpenRead(_argument);

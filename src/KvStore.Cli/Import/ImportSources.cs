@@ -11,6 +11,9 @@ internal static class ImportSources
 {
     private const int SniffedBytes = 9;
 
+    /// <summary>Covers the properties at the start of a snapshot.</summary>
+    private const int PropertiesBytes = 256;
+
     private static readonly string[] CsvOnly =
         ["--header", "--no-header", "--trim", "--no-trim", "--quotes", "--no-quotes", "--delimiter", "--skip-lines"];
 
@@ -24,6 +27,21 @@ internal static class ImportSources
         line.Endpoint,
         line.Timeout);
 
+    /// <summary>Whether a seekable file is a whole AOF. The RDB reader refuses a single part of one.</summary>
+    public static bool IsAof(Stream file, string path, DataArguments data)
+    {
+        if (data.Options["--format"].LastOrDefault() is { } format)
+            return format == "aof";
+        if (Path.GetExtension(path).ToLowerInvariant() is ".csv" or ".tsv"
+            || Path.GetExtension(Path.GetFileNameWithoutExtension(path)) is ".base" or ".incr")
+            return false;
+        Span<byte> start = stackalloc byte[PropertiesBytes];
+        start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
+        file.Position = 0;
+        ReadOnlySpan<byte> preamble = [0xFA, 12, .. "aof-preamble"u8, 0xC0, 1];
+        return RdbHeader.IsAppendOnlyFile(start) || (start.StartsWith("REDIS0"u8) && start.IndexOf(preamble) > 0);
+    }
+
     /// <summary>The source for a seekable file, which the caller closes.</summary>
     public static IImportSource ForFile(Stream file, string path, CommandLine line, Action<string> onNotice)
     {
@@ -31,7 +49,7 @@ internal static class ImportSources
         var text = new TextFile(file, data.Options["--encoding"].LastOrDefault());
         var format = data.Options["--format"].LastOrDefault() ?? Detect(file, text, path);
         if (format is not ("rdb" or "jsonl" or "csv"))
-            throw new UsageException($"--format takes rdb, jsonl or csv, not '{format}'");
+            throw new UsageException($"--format takes rdb, aof, jsonl or csv, not '{format}'");
         if (format == "csv")
             return new CsvSource(text, CsvOptionsOf(data, path), onNotice);
         if (Array.Find(CsvOnly, name => data.Flags.Contains(name) || data.Options.Contains(name)) is { } option)

@@ -82,8 +82,8 @@ public sealed class ClientSession
     /// </summary>
     public string? CertificateName { get; init; }
 
-    /// <summary>True for the connection of the node's own scheduled backup, which needs no login.</summary>
-    public bool IsScheduledBackup { get; init; }
+    /// <summary>Set if the node itself is the client.</summary>
+    public NodeJob Job { get; init; }
 
     /// <summary>The client library, as it said with <c>CLIENT SETINFO</c>.</summary>
     public string LibraryName { get; internal set; } = "";

@@ -76,9 +76,10 @@ public sealed class UserAccounts : IUsers
     public void Admit(ClientSession session)
     {
         ArgumentNullException.ThrowIfNull(session);
-        if (session.IsScheduledBackup)
+        if (session.Job != NodeJob.None)
         {
-            session.User = new User("(backup)", RuleBuilder.Read(_table, BackupRules, []));
+            var (job, rules) = session.Job == NodeJob.Backup ? ("(backup)", BackupRules) : ("(transfer)", OpenRules);
+            session.User = new User(job, RuleBuilder.Read(_table, rules, []));
             return;
         }
         // Whom a certificate names is that user or has to log in: to be switched off must not give it more.

@@ -30,6 +30,12 @@ internal sealed record NodePlan(Config Config)
     /// <summary>Told if the web port cannot be opened. Without it, the start then fails.</summary>
     public Action<Exception>? OnWebFailure { get; init; }
 
+    /// <summary>Imports a file, an AOF if true, and returns a report. Only the server has that code.</summary>
+    public Func<Func<Stream>, string, bool, Task<string>>? Import { get; init; }
+
+    /// <summary>True for the private node of a <see cref="FirstImport"/>.</summary>
+    public bool IsStaging { get; init; }
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>The web server's clock; null for <see cref="Time"/>.</summary>

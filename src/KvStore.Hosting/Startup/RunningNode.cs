@@ -86,6 +86,8 @@ internal sealed class RunningNode : IAsyncDisposable
         var (settings, web) = (_plan.Adjust(NodeSettings.From(Config)), WebSettings.From(Config));
         Ports.ThrowIfTaken(Config);
         _disk = _plan.Disk ?? (settings.Durability is { } durability ? new FileDisk(durability.Folder) : null);
+        if (_disk is FileDisk staged)
+            StagedFolder.Settle(staged);
         var group = NodeGroup.Choose(settings, _disk is FileDisk files ? FolderIdentity.Find(files.Folder) : null);
         var store = _store = await CreateStoreAsync(settings, group);
         store.ShutdownRequested = _plan.AllowsShutdown ? requestStop : null;
@@ -128,6 +130,9 @@ internal sealed class RunningNode : IAsyncDisposable
         var identity = _plan.Identity ?? NodeIdentity.Create();
         // A spare only locks its folder, which stays new until the node has a group.
         var disk = group == SlotMap.SpareGroup ? null : _disk;
+        var unimported = _plan.IsStaging || (_disk is FileDisk used && FolderIdentity.Find(used.Folder) is not null)
+            ? null
+            : await FirstImport.RunAsync(_plan, settings, StartsAlone ? disk as FileDisk : null);
         if (disk is FileDisk files)
         {
             identity = identity with { ReplicaId = files.Identify(identity.ReplicaId, group).Replica };
@@ -138,6 +143,8 @@ internal sealed class RunningNode : IAsyncDisposable
             : ActorEngine.StartAsync(NodeConfiguration.SystemName, config, _plan.LogsJson));
         foreach (var warning in _plan.Warnings.Concat(NodeConfiguration.Warnings(Config)))
             _runtime.System.Log.Warning("{0}", warning);
+        if (unimported is not null)
+            _runtime.System.Log.Warning("{0}", unimported);
         return _recovery is null
             ? new StoreNode(_runtime, settings, identity, _plan.Time, disk)
             : new StoreNode(_recovery, _runtime, settings, identity, _plan.Time);

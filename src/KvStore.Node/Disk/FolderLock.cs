@@ -5,7 +5,7 @@ namespace KvStore.Node.Disk;
 /// <summary>The lock file that keeps other processes out of a data folder.</summary>
 internal static class FolderLock
 {
-    private const string Name = "LOCK";
+    public const string Name = "LOCK";
 
     /// <summary>Creates the folder if it is not there, and locks it until the handle is closed.</summary>
     /// <exception cref="DataFolderException">It can't be created or written, or another process has it.</exception>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using KvStore.Commands.Sessions;
 using KvStore.Engine;
 using KvStore.Loop;
 
@@ -62,7 +63,7 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
     /// <summary>Hands a client to the gateway, or closes its connection if there are too many. Any thread.</summary>
     public async Task AdmitAsync(
         Stream input, Stream output, EndPoint? remote, EndPoint? local, X509Certificate2? shown, NetworkStream? network,
-        bool isBackup = false)
+        NodeJob job = NodeJob.None)
     {
         var transport = new StreamTransport(input, output, network, new ReadAhead(environment.Clients.Memory));
         if (!_isDisposed && environment.Clients.TryEnter(out var id))
@@ -77,7 +78,7 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
                 {
                     IsToSentinel = port == _sentinelPort || port == _tlsSentinelPort,
                     PortShift = IsSeparateTls(port) ? _tlsShift : 0,
-                    IsScheduledBackup = isBackup,
+                    Job = job,
                 },
                 ActorRefs.NoSender);
             if (_isDisposed)

@@ -50,8 +50,8 @@ internal sealed class ConnectionActor : ActorBase
         var session = new ClientSession(client.Id, client.Address, client.LocalAddress, nowMs)
         {
             CertificateName = client.CertificateName,
-            IsScheduledBackup = client.IsScheduledBackup,
             IsOnUnixSocket = client.IsOnUnixSocket,
+            Job = client.Job,
             Pushes = _pushes,
             DefaultLevels = gateway.Settings.Levels,
             WantsForwarding = client.IsInProcess,

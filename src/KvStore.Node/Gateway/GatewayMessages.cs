@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using KvStore.Commands.Sessions;
 
 namespace KvStore.Node.Gateway;
 
@@ -40,8 +41,8 @@ internal sealed record ClientConnected(
     /// <inheritdoc cref="Commands.Sessions.ClientSession.PortShift"/>
     public int PortShift { get; init; }
 
-    /// <summary>True for the node's own scheduled backup.</summary>
-    public bool IsScheduledBackup { get; init; }
+    /// <summary>Set if the node itself is the client.</summary>
+    public NodeJob Job { get; init; }
 }
 
 /// <summary>A connection has closed because its client spoke HTTP. If this is lost, so is a warning.</summary>

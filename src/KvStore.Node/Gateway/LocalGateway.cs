@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using KvStore.Commands.Sessions;
 using KvStore.Node.Observation;
 
 namespace KvStore.Node.Gateway;
@@ -23,34 +24,39 @@ internal sealed class LocalGateway(GatewayEnvironment environment, ClientListene
 
     /// <inheritdoc/>
     public ILocalConnection Connect(EndPoint? remote, EndPoint? local, X509Certificate2? certificate) =>
-        Open(remote, local, certificate, isBackup: false);
+        Open(remote, local, certificate, NodeJob.None);
 
     /// <inheritdoc/>
     public ILocalConnection ConnectForBackup()
     {
         var self = new IPEndPoint(IPAddress.Loopback, 0);
-        return Open(self, self, certificate: null, isBackup: true);
+        return Open(self, self, certificate: null, NodeJob.Backup);
     }
 
     /// <inheritdoc/>
-    public Stream OpenStream()
-    {
-        var (client, server) = InProcessStream.CreatePair();
-        var self = new IPEndPoint(IPAddress.Loopback, 0);
-        _ = listener.AdmitAsync(server, server, self, self, shown: null, network: null);
-        return client;
-    }
+    public Stream OpenStream() => OpenStream(NodeJob.None);
+
+    /// <inheritdoc/>
+    public Stream OpenForTransfer() => OpenStream(NodeJob.Transfer);
 
     /// <inheritdoc/>
     public IBufferClaim ClaimBuffer() => _buffers.Open();
 
-    private ClientEnd Open(EndPoint? remote, EndPoint? local, X509Certificate2? certificate, bool isBackup)
+    private Stream OpenStream(NodeJob job)
+    {
+        var (client, server) = InProcessStream.CreatePair();
+        var self = new IPEndPoint(IPAddress.Loopback, 0);
+        _ = listener.AdmitAsync(server, server, self, self, shown: null, network: null, job);
+        return client;
+    }
+
+    private ClientEnd Open(EndPoint? remote, EndPoint? local, X509Certificate2? certificate, NodeJob job)
     {
         // The client writes a whole pipeline before it reads, which would deadlock if its writes could wait.
         var requests = new Pipe(new PipeOptions(pauseWriterThreshold: 0, useSynchronizationContext: false));
         var replies = new Pipe(new PipeOptions(useSynchronizationContext: false));
         _ = listener.AdmitAsync(
-            requests.Reader.AsStream(), replies.Writer.AsStream(), remote, local, certificate, network: null, isBackup);
+            requests.Reader.AsStream(), replies.Writer.AsStream(), remote, local, certificate, network: null, job);
         return new ClientEnd(replies.Reader, requests.Writer);
     }
 

@@ -33,6 +33,9 @@ public interface ILocalGateway
     /// <summary>Opens such a connection as a stream. Its writes wait, so the caller must read meanwhile.</summary>
     Stream OpenStream() => throw new NotSupportedException("This gateway has no streams.");
 
+    /// <summary>Opens such a stream for the node's own import or export. It may run every command.</summary>
+    Stream OpenForTransfer() => throw new NotSupportedException("This gateway has no streams.");
+
     /// <summary>Counts what the caller buffers for one request in the memory budget; null if there is none.</summary>
     IBufferClaim? ClaimBuffer() => null;
 }

@@ -21,8 +21,6 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
     /// <summary>Copies without catching up. Each one makes the source fork.</summary>
     private const int MaxCopies = 3;
 
-    private const string HowToEmpty = "empty it with FLUSHALL and FUNCTION FLUSH";
-
     private readonly FollowerFence _fence = new();
     private bool _hasStarted;
     private bool _hasFollowed;
@@ -57,12 +55,6 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
         }
     }
 
-    private static async Task RequireEmptyAsync(FollowTarget target)
-    {
-        if ((await target.CountKeysAsync()).Sum() + (await target.AskAsync("FUNCTION", "LIST")).Items.Count > 0)
-            throw new FailedException($"--follow needs a target without keys and functions; {HowToEmpty}");
-    }
-
     private static bool IsTemporary(Exception error) => error is NoConnectionException
         || (error is FailedException { Refusal: { } refusal } && FollowTarget.IsTemporary($"{refusal}"));
 
@@ -79,7 +71,7 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
         if (stored is null && _hasFollowed)
             throw new FailedException("the checkpoint is gone: the import was finished, or the target was flushed");
         if (stored is null)
-            await RequireEmptyAsync(target);
+            await target.RequireEmptyAsync("--follow");
         using (var node = await SourceNode.OpenAsync(source, line.Timeout))
         {
             await SourceInfo.AskAsync(node);
@@ -112,7 +104,7 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
         if (old is not null && old.ReplicationId != start.ReplicationId)
         {
             throw new FailedException("the source has a new replication ID, as after a restart; "
-                + $"keep the target's data with --finish --force, or {HowToEmpty}");
+                + $"keep the target's data with --finish --force, or {FollowTarget.HowToEmpty}");
         }
         if (++_copies > MaxCopies)
         {
@@ -126,7 +118,7 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
         await link.DownloadAsync(file, bytes => progress.Show($"received {bytes} bytes"));
         link.StartAcknowledging();
         if (old is null)
-            await RequireEmptyAsync(target);
+            await target.RequireEmptyAsync("--follow");
         else if (!await target.TryMoveAsync(old, start))
             throw Overtaken();
         if (old is not null)

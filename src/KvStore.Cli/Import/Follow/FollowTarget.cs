@@ -13,6 +13,8 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
 {
     public const int Databases = 16;
 
+    public const string HowToEmpty = "empty it with FLUSHALL and FUNCTION FLUSH";
+
     // Lua unpacks at most 8,000 values, and a script's arguments must fit in one request.
     private const int MaxScriptCommandWords = 4000;
     private const int MaxScriptBytes = 2 * 1024 * 1024;
@@ -49,7 +51,7 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
         var target = new FollowTarget(connection, await ImportTarget.AskAsync(connection), line.Timeout);
         await target.AskAsync("KVCLUSTER", "FORWARD");
         // At a lower level, a failover could lose a batch, and bring it back after it was repeated.
-        if (line.Consistency is null)
+        if (line.Consistency is null && line.Access.Connect is null)
             await target.AskAsync("CONSISTENCY", "linearizable");
         target._isSharded = (await target.AskAsync("KVSHARDS", "STATUS")).Field("groups").Items.Count > 1;
         return target;
@@ -73,6 +75,12 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
                 throw Refusal(command, $"{reply}");
         }
         return replies;
+    }
+
+    public async Task RequireEmptyAsync(string subject)
+    {
+        if ((await CountKeysAsync()).Sum() + (await AskAsync("FUNCTION", "LIST")).Items.Count > 0)
+            throw new FailedException($"{subject} needs a target without keys and functions; {HowToEmpty}");
     }
 
     /// <summary>Removes the libraries and keys, which a copy brings again. It brings no indexes.</summary>
@@ -155,6 +163,14 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
     // This is not atomic. After a break, the checkpoint's phase causes a new copy.
     private async Task<bool> TryPipelineAsync(KvValue[][] commands, Checkpoint during, Checkpoint next)
     {
+        await ReplayAsync(commands, during);
+        return await TryMoveAsync(during, next);
+    }
+
+    /// <summary>Pipelines writes that start with a SELECT, and keeps the checkpoint if there is one.</summary>
+    public async Task ReplayAsync(KvValue[][] commands, Checkpoint? during = null)
+    {
+        var inexact = during?.Inexact ?? InexactTypes.None;
         List<KvValue[]> pipeline = [];
         var select = commands[0];
         foreach (var command in commands)
@@ -162,20 +178,19 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
             select = command[0].ToString() == "SELECT" ? command : select;
             if (command[0].ToString() is "RESTORE" or "RESTORE-ASKING" && LongWrites.IsLong(command, limits))
             {
-                await AskAllAsync([.. pipeline, ["DEL", command[1]], ["SELECT", 0]], during.Inexact);
+                await AskAllAsync([.. pipeline, ["DEL", command[1]], ["SELECT", 0]], inexact);
                 await RestoreAsync((int)ReplicatedCommand.NumberAt(select, 1), command);
                 pipeline = [select];
                 continue;
             }
             // The checkpoint must be neither flushed nor swapped into another database.
-            if (CoversDatabase(command))
+            if (during is not null && CoversDatabase(command))
                 pipeline.AddRange((KvValue[][])[["SELECT", 0], ["DEL", Checkpoint.Key], select]);
             pipeline.AddRange(LongWrites.Split(command, limits));
-            if (CoversDatabase(command))
+            if (during is not null && CoversDatabase(command))
                 pipeline.AddRange((KvValue[][])[["SELECT", 0], ["SET", Checkpoint.Key, $"{during}"], select]);
         }
-        await AskAllAsync(pipeline, during.Inexact);
-        return await TryMoveAsync(during, next);
+        await AskAllAsync(pipeline, inexact);
     }
 
     private async Task RestoreAsync(int database, KvValue[] words)

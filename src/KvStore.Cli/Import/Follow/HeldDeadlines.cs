@@ -23,7 +23,7 @@ internal static class HeldDeadlines
         unixMs < ShiftMs ? Math.Min(Math.Max(unixMs, 1) + ShiftMs, FieldArguments.MaxDeadlineMs - 1)
         : !IsHeld(unixMs) ? unixMs
         : throw new FailedException(
-            $"the source has the expiry time {unixMs}; --follow reserves the years 3084 to 4199, so change it there");
+            $"the source has the expiry time {unixMs}; the import reserves the years 3084 to 4199, so change it there");
 
     /// <summary>Gives all keys and fields their real deadlines. It can be repeated after a failure.</summary>
     public static async Task ReleaseAsync(FollowTarget target, Action<long> onProgress)

@@ -25,7 +25,7 @@ internal static class ReplicatedCommand
         "PEXPIREAT" or "HPEXPIREAT" => HoldAt(words, 2),
         "SET" => HoldOptions(words, 3),
         "HSETEX" or "GETEX" or "INCREX" => HoldOptions(words, 2),
-        "MSETEX" => HoldOptions(words, 2 + (2 * NumberAt(words, 1))),
+        "MSETEX" => HoldOptions(words, 2 + (2 * CountAt(words, 1))),
         "RESTORE" or "RESTORE-ASKING" when words.Length > 3 => HoldRestored(words),
         "XADD" or "XTRIM" => WithoutForeignOptions(words),
         // Since 7.0, a source sends the effects of these instead.
@@ -44,6 +44,10 @@ internal static class ReplicatedCommand
 
     public static long NumberAt(KvValue[] words, long at) =>
         at < words.Length && words[at].TryGetInteger(out var number) && number >= 0 ? number : throw Inexact(words);
+
+    // The number of pairs that follow.
+    private static long CountAt(KvValue[] words, long at) =>
+        NumberAt(words, at) is var count && count <= (words.Length - at - 1) / 2 ? count : throw Inexact(words);
 
     private static FailedException Inexact(KvValue[] words) =>
         new($"the source sent {Describe(words)} in a form that cannot be repeated exactly");
@@ -73,7 +77,7 @@ internal static class ReplicatedCommand
                 HoldAt(words, at + 1);
             at += option switch
             {
-                "FIELDS" => 1 + (2 * NumberAt(words, at + 1)),
+                "FIELDS" => 1 + (2 * CountAt(words, at + 1)),
                 "IFEQ" or "IFNE" or "IFDEQ" or "IFDNE" => 1,
                 _ => 0,
             };

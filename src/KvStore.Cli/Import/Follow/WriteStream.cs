@@ -24,22 +24,26 @@ internal sealed class WriteStream(Checkpoint start, Action<string> onWarning)
     private long _offset = start.Offset;
     private int _database = start.Database;
     private InexactTypes _inexact = start.Inexact;
-    private bool _isInTransaction;
     private bool _hasWarned;
+
+    public bool IsInTransaction { get; private set; }
 
     public void Append(ReadOnlySpan<byte> bytes) => _reader.Append(bytes);
 
     /// <summary>The next batch; null if more bytes are needed.</summary>
-    public WriteBatch? Take()
+    public WriteBatch? Take() => Take(ReadAppended);
+
+    /// <summary>The next batch of the commands from another reader, which returns null when it has no more.</summary>
+    public WriteBatch? Take(Func<KvValue[]?> read)
     {
         List<KvValue[]> commands = [];
         var (offset, database) = (_taken.Offset, _taken.Database);
-        while (commands.Count < BatchCommands && offset - _taken.Offset < BatchBytes && _reader.TryRead(out var next))
+        while (commands.Count < BatchCommands && offset - _taken.Offset < BatchBytes && read() is { } next)
         {
             Add(next);
             if (_offset - offset > MaxTransactionBytes)
                 throw new FailedException($"the source sent a transaction of more than {MaxTransactionBytes} bytes");
-            if (_isInTransaction)
+            if (IsInTransaction)
                 continue;
             commands.AddRange(_uncommitted);
             _uncommitted.Clear();
@@ -54,11 +58,17 @@ internal sealed class WriteStream(Checkpoint start, Action<string> onWarning)
     // A type, the digits and a line end.
     private static int HeaderBytes(int number) => number < 10 ? 4 : 1 + HeaderBytes(number / 10);
 
-    private void Add(Reply command)
+    private KvValue[]? ReadAppended()
     {
+        if (!_reader.TryRead(out var command))
+            return null;
         if (command.Items.Count == 0 || command.Items.Any(static word => word.Kind != ReplyKind.Bulk))
             throw new FailedException($"the source's stream has no command at offset {_offset}");
-        KvValue[] words = [.. command.Items.Select(static word => word.Value)];
+        return [.. command.Items.Select(static word => word.Value)];
+    }
+
+    private void Add(KvValue[] words)
+    {
         _offset += HeaderBytes(words.Length) + words.Sum(static word => HeaderBytes(word.Length) + word.Length + 2L);
         var name = words[0].ToString().ToUpperInvariant();
         words[0] = name;
@@ -76,7 +86,7 @@ internal sealed class WriteStream(Checkpoint start, Action<string> onWarning)
                 + "the entries are copied, but the application must do without IDMP after the switch");
         }
         if (name is "MULTI" or "EXEC")
-            _isInTransaction = name == "MULTI";
+            IsInTransaction = name == "MULTI";
         else if (ReplicatedCommand.Translate(words) is { } write)
             _uncommitted.Add(write);
     }

@@ -10,6 +10,12 @@ internal sealed class RdbFileSource(Stream file, Func<long, long>? mapDeadline =
 {
     private RdbInput? _input;
 
+    /// <summary>True if it starts an append-only file, whose commands the caller reads.</summary>
+    public bool IsPreamble { get; init; }
+
+    /// <summary>The offset after the snapshot, once it has been read.</summary>
+    public long End { get; private set; }
+
     public bool CanReadTwice => true;
 
     public long Position => _input?.Start ?? 0;
@@ -25,7 +31,7 @@ internal sealed class RdbFileSource(Stream file, Func<long, long>? mapDeadline =
         _input = new RdbInput(file);
         var cursor = new ByteCursor([], _input);
         cursor.Take(RdbHeader.Size);
-        new RdbRecordReader(_input, version, sink, mapDeadline).ReadToEnd(ref cursor, Total);
+        End = new RdbRecordReader(_input, version, sink, mapDeadline, IsPreamble).ReadToEnd(ref cursor, Total);
         return Task.CompletedTask;
     }
 

@@ -12,7 +12,7 @@ internal static class RdbHeader
     public const string UseServer = "load it into a server and import from redis://HOST:PORT";
 
     public const string AppendOnlyFile = "this is part of an append-only file (AOF), not a complete snapshot; "
-        + "import the RDB file that SAVE writes, or from redis://HOST:PORT";
+        + "import the folder that has its manifest, or use --format aof if there are no other parts";
 
     // Redis 1.0 to 8.10, and Valkey 9.0 to 9.2. Valkey 7 and 8 write Redis's version 11.
     private const int OldestRedis = 1;
@@ -41,7 +41,7 @@ internal static class RdbHeader
 
     /// <summary>Whether a file starts with a command or a timestamp, as an AOF without an RDB preamble does.</summary>
     public static bool IsAppendOnlyFile(ReadOnlySpan<byte> start) =>
-        start.StartsWith("*2\r\n$"u8) || start.StartsWith("#TS:"u8);
+        (start is [(byte)'*', _, .. var rest] && rest.StartsWith("\r\n$"u8)) || start.StartsWith("#TS:"u8);
 
     private static string Describe(ReadOnlySpan<byte> start) => start switch
     {

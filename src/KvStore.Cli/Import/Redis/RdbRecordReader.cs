@@ -16,7 +16,8 @@ namespace KvStore.Cli.Import.Redis;
 ///        | 6B idle time | 79 slot                                                                  Redis Enterprise
 /// </code>
 /// </summary>
-internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink sink, Func<long, long>? mapDeadline)
+internal sealed class RdbRecordReader(
+    RdbInput file, int version, IRecordSink sink, Func<long, long>? mapDeadline, bool isPreamble)
 {
     /// <summary>A diskless transfer ends with such a mark, which <c>redis-cli --rdb -</c> passes on.</summary>
     private const int TransferMarkBytes = 40;
@@ -53,7 +54,8 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
     private int _database;
     private long? _expiresAtMs;
 
-    public void ReadToEnd(ref ByteCursor input, long fileLength)
+    /// <summary>Returns the offset after the checksum.</summary>
+    public long ReadToEnd(ref ByteCursor input, long fileLength)
     {
         while (true)
         {
@@ -76,8 +78,9 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
         }
         var hasMark = fileLength - end == TransferMarkBytes
             && !input.Take(TransferMarkBytes).ContainsAnyExcept(HexDigits);
-        if (end < fileLength && !hasMark)
+        if (end < fileLength && !hasMark && !isPreamble)
             throw DamagedInputException.AtByte(end, $"the snapshot ends here, but the file has {fileLength} bytes");
+        return end;
     }
 
     private void ReadKey(DumpFormat format, ref ByteCursor input)
@@ -145,7 +148,7 @@ internal sealed class RdbRecordReader(RdbInput file, int version, IRecordSink si
         var name = RdbText.Read(ref input, _values.NextBudget());
         var marksLog = name.SequenceEqual("aof-base"u8) || name.SequenceEqual("aof-preamble"u8);
         // The later writes of an AOF are commands, which would be missed.
-        if (RdbText.Read(ref input, _values.NextBudget()).SequenceEqual("1"u8) && marksLog)
+        if (RdbText.Read(ref input, _values.NextBudget()).SequenceEqual("1"u8) && marksLog && !isPreamble)
             throw DamagedInputException.AtByte(file.RecordStart, RdbHeader.AppendOnlyFile);
     }
 
