@@ -167,16 +167,34 @@ internal sealed class ClientListener(IActorRef gateway, GatewayEnvironment envir
         }
     }
 
-    // Connections inherit the socket's options.
+    // Binds the port on every address, and returns the socket of the first.
     private Socket Listen(int port)
     {
-        var endPoint = new IPEndPoint(_address, port);
+        var first = Listen(new IPEndPoint(_address, port), isDualMode: _address.Equals(IPAddress.IPv6Any));
+        foreach (var host in _settings.OtherHosts)
+        {
+            try
+            {
+                Listen(new IPEndPoint(IPAddress.Parse(host.TrimStart('-')), PortOf(first)), isDualMode: false);
+            }
+            catch (IOException error) when (host[0] == '-'
+                && error.InnerException is SocketException { SocketErrorCode: not SocketError.AddressAlreadyInUse })
+            {
+                log.Info("skipping an optional address: {0}", error.Message);
+            }
+        }
+        return first;
+    }
+
+    // Connections inherit the socket's options.
+    private Socket Listen(IPEndPoint endPoint, bool isDualMode)
+    {
         try
         {
-            var socket = new Socket(_address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
             _sockets.Add(socket);
             socket.NoDelay = true;
-            if (_address.Equals(IPAddress.IPv6Any))
+            if (isDualMode)
                 socket.DualMode = true;
             socket.Bind(endPoint);
             KeepAlive(socket, (int)_settings.TcpKeepAlive.TotalSeconds);

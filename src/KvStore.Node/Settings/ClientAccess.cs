@@ -1,4 +1,3 @@
-using System.Net;
 using KvStore.Commands;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
@@ -53,8 +52,7 @@ public static class ClientAccess
     internal static void ThrowIfOpen(
         Config config, GatewaySettings gateway, IReadOnlyDictionary<string, UserRules> users)
     {
-        var isLocal = !gateway.Listens || gateway.Host == "localhost"
-            || (IPAddress.TryParse(gateway.Host, out var address) && IPAddress.IsLoopback(address));
+        var isLocal = !gateway.Listens || gateway.DescribeRemoteHost() is null;
         var needsPassword = users.TryGetValue(User.Default, out var open) && !open.IsOpen;
         // Certificates that name users are no reason to leave the default one open: anybody could log in as it.
         var needsCertificate =
@@ -62,7 +60,7 @@ public static class ClientAccess
         if (isLocal || needsPassword || needsCertificate || !config.ReadSwitch("kv.protected-mode"))
             return;
         throw new NodeSettingsException(
-            $"kv.gateway.host is {gateway.Host}, which allows remote access without a password: set {Password} or "
+            $"{gateway.DescribeRemoteHost()}, which allows remote access without a password: set {Password} or "
                 + $"{PasswordFile}, or require client certificates (kv.gateway.tls, without user-by-common-name), or "
                 + "set kv.protected-mode = off.");
     }

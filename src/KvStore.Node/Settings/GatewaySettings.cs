@@ -28,6 +28,9 @@ public sealed record GatewaySettings
     /// </summary>
     public string Host { get; init; } = "127.0.0.1";
 
+    /// <summary><c>kv.gateway.other-hosts</c>: more IP addresses. A leading hyphen makes one optional.</summary>
+    public IReadOnlyList<string> OtherHosts { get; init; } = [];
+
     /// <summary>False to open no TCP port; <c>kv.gateway.tcp</c>.</summary>
     public bool Listens { get; init; } = true;
 
@@ -120,6 +123,16 @@ public sealed record GatewaySettings
     /// </summary>
     public ConsistencyLevels Levels { get; init; } =
         new(ConsistencyLevel.One, ConsistencyLevel.One, Conditional: ConsistencyLevel.Leader);
+
+    /// <summary>Names an address that other machines can reach, with its setting; null if there is none.</summary>
+    internal string? DescribeRemoteHost()
+    {
+        static bool IsRemote(string host) => host != "localhost"
+            && !(IPAddress.TryParse(host.TrimStart('-'), out var address) && IPAddress.IsLoopback(address));
+        return IsRemote(Host) ? $"kv.gateway.host is {Host}"
+            : OtherHosts.FirstOrDefault(IsRemote) is { } other ? $"kv.gateway.other-hosts has {other}"
+            : null;
+    }
 
     /// <summary>The <c>host:port</c> at which clients reach a gateway that has bound this endpoint.</summary>
     internal string AddressOf(IPEndPoint bound)

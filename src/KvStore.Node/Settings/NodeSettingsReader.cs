@@ -1,3 +1,4 @@
+using System.Net;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
@@ -128,6 +129,7 @@ internal static class NodeSettingsReader
     private static GatewaySettings ReadGateway(Config config, RequestLimits limits) => new()
     {
         Host = Text(config, "kv.gateway.host"),
+        OtherHosts = config.GetStringList("kv.gateway.other-hosts").Select(CheckOtherHost).ToArray(),
         Port = Number(config, "kv.gateway.port", 0, 65535),
         Listens = config.ReadSwitch("kv.gateway.tcp"),
         UnixSocket = UnixSocketSettings.Read(config),
@@ -171,6 +173,10 @@ internal static class NodeSettingsReader
             DefaultLevel(config, "kv.consistency.write"),
             Level(config, "kv.consistency.conditional")),
     };
+
+    private static string CheckOtherHost(string host) => IPAddress.TryParse(host.TrimStart('-'), out _)
+        ? host
+        : throw new NodeSettingsException($"kv.gateway.other-hosts has '{host}', which is not an IP address.");
 
     private static void CheckFrame(int frame, RequestLimits limits)
     {
