@@ -2,7 +2,6 @@ using System.CommandLine;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
 using KvStore.Host.Local;
-using KvStore.Host.RedisConf;
 using KvStore.Host.Service;
 
 namespace KvStore.Host;
@@ -13,14 +12,14 @@ internal static class Commands
     private const string ConfigHelp = "A HOCON file or a redis.conf; without one, the defaults apply.";
     private const string RedisHelp = " Also takes Redis's flags, such as --port, --bind, --dir and --maxmemory.";
 
-    public static RootCommand Create(IReadOnlyList<Directive>? redisFlags = null) =>
+    public static RootCommand Create(IReadOnlyList<RedisConf.Directive>? redisFlags = null) =>
         new("KvStore, a replicated in-memory key-value database that works with any Redis client.")
         {
             HelpName = Installation.Current.Name,
             Subcommands = { Node(redisFlags ?? []), Local(), Check(redisFlags ?? []) },
         };
 
-    private static Command Node(IReadOnlyList<Directive> redisFlags)
+    private static Command Node(IReadOnlyList<RedisConf.Directive> redisFlags)
     {
         var config = new Option<FileInfo?>("--config") { Description = ConfigHelp, HelpName = "FILE" };
         var name = new Option<string?>("--name") { Description = "The node's name (kv.node.name)." };
@@ -110,7 +109,7 @@ internal static class Commands
         return command;
     }
 
-    private static Command Check(IReadOnlyList<Directive> redisFlags)
+    private static Command Check(IReadOnlyList<RedisConf.Directive> redisFlags)
     {
         var file = new Argument<FileInfo?>("file")
         {

@@ -1,4 +1,3 @@
-using KvStore.Host.RedisConf;
 using static KvStore.Hosting.Configuration.NodeConfiguration;
 
 namespace KvStore.Host.Configuration;
@@ -25,7 +24,7 @@ internal sealed record NodeArguments(
     public string? Group { get; init; }
 
     /// <summary>Flags such as <c>--requirepass</c>.</summary>
-    public IReadOnlyList<Directive> RedisFlags { get; init; } = [];
+    public IReadOnlyList<RedisConf.Directive> RedisFlags { get; init; } = [];
 
     /// <summary>All of it as <c>path=value</c>; what was set by its full path comes last and wins.</summary>
     /// <param name="protocol">That of the nodes' addresses: <c>akka.tcp</c>, or <c>akka.ssl.tcp</c> between nodes that
