@@ -59,6 +59,11 @@ step_queues() {
     && CLIENT_MODULES="$work/queues" tests/clients/queues/run 10000
 }
 
+step swap "a node takes over the configuration, files and socket of Debian's Redis, gets peers, and is killed"
+step_swap() {
+  install_packages openssl python3-django-redis python3-rq redis-server redis-tools && tests/clients/swap
+}
+
 step sharded "clients of Redis Cluster on two groups, also while slots move"
 step_sharded() {
   local packages=(python3-redis redis-tools)
