@@ -38,7 +38,10 @@ internal sealed class DirectiveReader
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new HoconException(namedAt, $"the file cannot be read: {e.Message}", e);
+            // After a lost line end, a directive's path may contain the next line's secret.
+            var isMissing = e is FileNotFoundException or DirectoryNotFoundException && namedAt.Source != path;
+            var why = isMissing ? "it does not exist (a relative path starts at dir)" : e.Message;
+            throw new HoconException(namedAt, $"the file cannot be read: {why}", e);
         }
     }
 

@@ -96,7 +96,7 @@ public sealed class RedisConfTests : IDisposable
     [InlineData("requirepass hidden # old", "one value")]
     [InlineData("user shop on hidden", "invalid rule")]
     [InlineData("dir missing", "does not exist")]
-    [InlineData("include missing", "cannot be read")]
+    [InlineData("include hidden", "cannot be read")]
     [InlineData("include redis.conf", "includes itself")]
     public void A_refusal_names_the_line_and_no_secret(string line, string advice)
     {
