@@ -2,32 +2,36 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using KvStore.Cli.Errors;
+using KvStore.Client;
 
 namespace KvStore.Cli.Arguments;
 
-/// <summary>Where the server listens.</summary>
+/// <summary>Where the server listens. A Unix socket has its path as the host, and port 0.</summary>
 internal sealed record Endpoint(string Host, int Port)
 {
     /// <summary>How to get in there.</summary>
     public AccessOptions Access { get; init; } = new();
 
     /// <inheritdoc/>
-    public override string ToString() =>
-        Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+    public override string ToString() => new KvEndpoint(Host, Port).ToString();
 
     /// <summary>
     /// Takes an endpoint from the front of <paramref name="words"/>, and says how many words it took.
     /// <code>endpoint = port | host ":" port | "[" ipv6 "]:" port | host port | ipv6 port | "[" ipv6 "]" port</code>
+    /// The path of a Unix socket is absolute, or begins with <c>./</c> or <c>../</c>.
     /// </summary>
     /// <exception cref="UsageException">There is none, or its port is not one.</exception>
     public static Endpoint Take(ReadOnlySpan<string> words, out int taken)
     {
         var first = words[0];
+        taken = 1;
+        if ((Path.IsPathRooted(first) || first is ['.', '/', ..] or ['.', '.', '/', ..])
+            && !first.Contains('=', StringComparison.Ordinal))
+            return new Endpoint(Path.GetFullPath(first), Port: 0);
         // Neither the resolver nor the errors below may see a password.
         if (first.AsSpan().ContainsAny('@', '=') || first.Contains(":/", StringComparison.Ordinal))
             throw new UsageException(
                 "an endpoint is host:port, not a URL or a connection string; use --user, --password-file and --tls");
-        taken = 1;
         if (first.Length > 0 && !first.AsSpan().ContainsAnyExceptInRange('0', '9'))
             return new Endpoint("localhost", PortOf(first));
         var colon = first.LastIndexOf(':');

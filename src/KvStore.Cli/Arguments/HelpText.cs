@@ -14,6 +14,7 @@ internal static class HelpText
           kv [options] PORT [COMMAND ...]            kv 6101 GET name
           kv [options] HOST:PORT [COMMAND ...]       kv 10.0.0.5:6100 GET name
           kv [options] HOST PORT [COMMAND ...]       kv localhost 6100 INCRBY visits -1
+          kv [options] SOCKET [COMMAND ...]          kv /run/kv.sock GET name
 
           kv cluster VERB [options]                  kv cluster show --at 10.0.0.5:6100
           kv VERB [options]                          kv verify --at 10.0.0.5:6100
@@ -119,7 +120,7 @@ internal static class HelpText
                                            create certificates for TLS between nodes, signed by the authority in DIR
                                            (created if missing), or show when certificates expire
 
-          --at ENDPOINT      the node for cluster and data verbs: PORT or HOST:PORT (default: localhost:6100)
+          --at ENDPOINT      the node for cluster and data verbs: PORT, HOST:PORT or SOCKET (default: localhost:6100)
           --consistency L    one, leader, quorum, all or linearizable (default: the user's or the node's level)
           --user NAME        authenticate as this user (default: "default")
           --password-file F  read the password from this file (default: the variable REDISCLI_AUTH)

@@ -7,6 +7,7 @@ namespace KvStore.Client;
 /// list = ( endpoint | option ) { "," ( endpoint | option ) }
 /// url  = scheme "://" [ user [ ":" password ] "@" ] endpoint { "," endpoint } [ "/" database ]
 ///        [ "?" option { "&amp;" option } ]
+/// unix = "unix://" [ user [ ":" password ] "@" ] absolute-path [ "?" option { "&amp;" option } ]
 /// </code>
 /// </summary>
 internal static class ConnectionString
@@ -72,22 +73,22 @@ internal static class ConnectionString
     {
         var options = new KvClientOptions();
         var named = new NamedOptions();
-        var isTls = scheme.ToLowerInvariant() switch
+        scheme = scheme.ToLowerInvariant();
+        var isTls = scheme switch
         {
-            "redis" or "valkey" => false,
+            "redis" or "valkey" or "unix" => false,
             "rediss" or "valkeys" => true,
-            _ => throw Malformed("a URL must begin with redis:// or rediss://"),
+            _ => throw Malformed("a URL must begin with redis:// or rediss://, or unix:// for a socket"),
         };
         // The last @ ends the login, so that an unescaped @ or / in a password does not begin the host.
         var at = rest.LastIndexOf('@');
         if (at >= 0)
             AddLogin(named, rest[..at]);
         var (location, query) = Cut(rest[(at + 1)..], "?");
-        var (hosts, database) = Cut(location, "/");
-        foreach (var host in hosts.Split(','))
-            AddEndpoint(options, Uri.UnescapeDataString(host), UrlPort);
-        if (!string.IsNullOrEmpty(database))
-            named.Add("defaultDatabase", database);
+        if (scheme == "unix")
+            AddSocket(options, Uri.UnescapeDataString(location));
+        else
+            AddHosts(options, named, location);
         foreach (var part in (query ?? "").Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             var (name, value) = Cut(part, "=");
@@ -97,6 +98,21 @@ internal static class ConnectionString
         options.UseTls |= isTls;
         return options;
     }
+
+    private static void AddHosts(KvClientOptions options, NamedOptions named, string location)
+    {
+        var (hosts, database) = Cut(location, "/");
+        foreach (var host in hosts.Split(','))
+            AddEndpoint(options, Uri.UnescapeDataString(host), UrlPort);
+        if (!string.IsNullOrEmpty(database))
+            named.Add("defaultDatabase", database);
+    }
+
+    // An = suggests an option, such as a password, which errors would quote as part of the path.
+    private static void AddSocket(KvClientOptions options, string path) =>
+        options.Endpoints.Add(Path.IsPathRooted(path) && !path.AsSpan().ContainsAny('=', '\0')
+            ? new KvEndpoint(path, Port: 0)
+            : throw Malformed("write a socket's absolute path and its options as in unix:///run/kv.sock?db=1"));
 
     private static void AddLogin(NamedOptions named, string login)
     {

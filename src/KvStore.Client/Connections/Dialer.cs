@@ -22,6 +22,8 @@ internal static class Dialer
         {
             if (options.ConnectCallback is { } connect)
                 return (await connect(endpoint, either.Token).ConfigureAwait(false), endpoint.ToString());
+            if (endpoint.SocketPath is { } path)
+                return (await OpenUnixSocketAsync(path, either.Token).ConfigureAwait(false), path);
             var socket = await ConnectAsync(endpoint, either.Token).ConfigureAwait(false);
             var address = socket.RemoteEndPoint?.ToString() ?? "";
             var stream = new NetworkStream(socket, ownsSocket: true);
@@ -49,6 +51,26 @@ internal static class Dialer
         IOException { InnerException: SocketException inner } => inner.Message,
         _ => error.Message,
     };
+
+    private static async Task<Stream> OpenUnixSocketAsync(string path, CancellationToken cancellation)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellation).ConfigureAwait(false);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch (Exception error)
+        {
+            socket.Dispose();
+            if (error is ArgumentOutOfRangeException)
+                throw new IOException("the path is too long for a Unix socket", error);
+            // .NET's name for ENOENT.
+            if (error is SocketException { SocketErrorCode: SocketError.AddressNotAvailable })
+                throw new IOException("there is no such socket");
+            throw;
+        }
+    }
 
     private static async Task<Socket> ConnectAsync(KvEndpoint endpoint, CancellationToken cancellation)
     {

@@ -4,8 +4,8 @@ using System.Net;
 namespace KvStore.Client;
 
 /// <summary>Where a node listens for clients.</summary>
-/// <param name="Host">A name or an address.</param>
-/// <param name="Port">The port; the first node of a machine has 6100.</param>
+/// <param name="Host">A name, an address, or the absolute path of a Unix socket.</param>
+/// <param name="Port">The port; the first node of a machine has 6100. A Unix socket ignores it.</param>
 public sealed record KvEndpoint(string Host, int Port = KvEndpoint.UsualPort)
 {
     /// <summary>The port of a node that was not given another.</summary>
@@ -13,7 +13,14 @@ public sealed record KvEndpoint(string Host, int Port = KvEndpoint.UsualPort)
 
     internal const string Advice = "write host:port, such as 10.0.0.1:6100";
 
-    /// <summary>Reads <c>host</c>, <c>host:port</c> or <c>[ipv6]:port</c>.</summary>
+    /// <summary>Null unless this is a Unix socket. StackExchange.Redis writes a <c>!</c> before the path.</summary>
+    internal string? SocketPath => Host.TrimStart('!') is var path && Path.IsPathRooted(path) ? path : null;
+
+    /// <summary>The endpoint of a Unix socket, on which the client never uses TLS.</summary>
+    /// <param name="path">Absolute, or relative to the working directory.</param>
+    public static KvEndpoint ForUnixSocket(string path) => new(Path.GetFullPath(path), Port: 0);
+
+    /// <summary>Reads <c>host</c>, <c>host:port</c>, <c>[ipv6]:port</c> or <c>/path/of/socket</c>.</summary>
     /// <exception cref="FormatException">It is none of them.</exception>
     public static KvEndpoint Parse(string text)
     {
@@ -39,8 +46,8 @@ public sealed record KvEndpoint(string Host, int Port = KvEndpoint.UsualPort)
     }
 
     /// <inheritdoc/>
-    public override string ToString() =>
-        Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+    public override string ToString() => Port == 0 && SocketPath is { } path ? path
+        : Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 
     // A ConnectCallback may use any name, so this refuses only the syntax of logins and options.
     private static bool IsHost(string host) => host.Length > 0 && !host.AsSpan().ContainsAny('=', '@')
