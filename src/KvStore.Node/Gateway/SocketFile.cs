@@ -34,8 +34,10 @@ internal static class SocketFile
         catch (Exception error) when (error is SocketException or IOException or UnauthorizedAccessException)
         {
             socket.Dispose();
+            // The host recognises a failed bind by this cause.
             throw new IOException(
-                $"The gateway cannot listen on {path} (kv.gateway.unix-socket): {error.Message.TrimEnd('.')}.", error);
+                $"The gateway cannot listen on {path} (kv.gateway.unix-socket): {error.Message.TrimEnd('.')}.",
+                new SocketException((int)SocketError.AddressNotAvailable, error.Message));
         }
     }
 

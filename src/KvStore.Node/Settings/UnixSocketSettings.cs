@@ -26,7 +26,7 @@ public sealed record UnixSocketSettings(string Path, UnixFileMode Mode)
         catch (ArgumentOutOfRangeException error)
         {
             throw new NodeSettingsException(
-                $"kv.gateway.unix-socket is '{path}', but the system limits a socket's path to about 100 bytes.", error);
+                $"kv.gateway.unix-socket is '{path}', but a socket's path is limited to about 100 bytes.", error);
         }
         var mode = config.GetString("kv.gateway.unix-socket-mode") ?? "";
         return mode.Length > 0 && mode.TrimStart('0').Length <= 3 && !mode.AsSpan().ContainsAnyExceptInRange('0', '7')
