@@ -98,6 +98,7 @@ internal static class NodeProcess
 
     private static int ExitCodeOf(StoreNode failed) =>
         failed.Failure is DataFolderException ? ExitCodes.Data
+        : failed.Failure is NodeSettingsException ? ExitCodes.Configuration
         : failed.HasFailed ? ExitCodes.Failed
         : ExitCodes.Excluded;
 

@@ -55,6 +55,8 @@ internal sealed class NodeActor(
             Limits = settings.FramedLimits(),
             FramedLimits = settings.FramedLimits(),
             Memory = memory,
+            // Until the store has read the ACL file.
+            NeedsLogin = () => UsersFile.Of(settings) is not null,
             Large = new(LargeRequests.ShareOf(
                 settings.Gateway?.InputBytes ?? 0, settings.Gateway?.BufferBytes ?? 0, MachineMemory.Bytes)),
         };
@@ -88,7 +90,7 @@ internal sealed class NodeActor(
         error =>
         {
             _failure ??= error;
-            if (error is DataFolderException or OutdatedBuildException)
+            if (error is DataFolderException or OutdatedBuildException or NodeSettingsException)
                 _log.Error("{0}", error.Message);
             else
                 _log.Error(error, "a node component failed: {0}", error.Message);

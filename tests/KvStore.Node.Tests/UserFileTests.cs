@@ -37,7 +37,7 @@ public sealed class UserFileTests : IDisposable
         File.WriteAllBytes(_path, Encoding.Latin1.GetBytes(bytes));
         UserFile.ReadPassword(_path).ShouldBe(password);
         var config = NodeFixture.Configuration($"kv.clients.password-file = \"\"\"{_path}\"\"\"");
-        Should.NotThrow(() => ClientAccess.Read(config));
+        Should.NotThrow(() => ClientAccess.ReadUsers(config));
     }
 
     [Theory]

@@ -30,6 +30,27 @@ public static class ConfiguredUsers
             var rules = RuleBuilder.Read(table, OpenButForPassword, []);
             users[User.Default] = rules with { Credentials = [Credential.Of(Encoding.UTF8.GetBytes(password))] };
         }
+        return Add(users, table, lines, None);
+    }
+
+    /// <summary>Reads the lines of an ACL file, which may also be blank or comments.</summary>
+    /// <param name="table">The commands.</param>
+    /// <param name="lines">The file's lines.</param>
+    /// <param name="present">Users whose hashes are reused for the same passwords, so that rules compare equal.</param>
+    /// <exception cref="FormatException">The message names the user, and no password.</exception>
+    public static IReadOnlyDictionary<string, UserRules> ReadFile(
+        CommandTable table, IEnumerable<string> lines, IReadOnlyDictionary<string, UserRules>? present = null)
+    {
+        var users = lines.Where(static line => line.AsSpan().Trim() is not ([] or ['#', ..]));
+        return Add(new(StringComparer.Ordinal), table, users, present ?? None);
+    }
+
+    private static IReadOnlyDictionary<string, UserRules> Add(
+        Dictionary<string, UserRules> users,
+        CommandTable table,
+        IEnumerable<string> lines,
+        IReadOnlyDictionary<string, UserRules> present)
+    {
         foreach (var line in lines)
         {
             var words = Words(line).AsSpan();
@@ -37,7 +58,9 @@ public static class ConfiguredUsers
                 words = words[1..];
             if (words.Length == 0)
                 throw new FormatException("a user without a name");
-            if (!users.TryAdd(User.NameOf(words[0]), Read(table, words[0], [.. words[1..]])))
+            var name = User.NameOf(words[0]);
+            var known = present.GetValueOrDefault(name)?.Credentials ?? [];
+            if (!users.TryAdd(name, Read(table, words[0], [.. words[1..]], known)))
                 throw new FormatException($"user '{words[0]}' is set twice");
         }
         return users.Count == 0 ? None : users;
@@ -72,12 +95,12 @@ public static class ConfiguredUsers
             || text.StartsWith("reset", StringComparison.Ordinal)
             || text.StartsWith("consistency=", StringComparison.Ordinal);
 
-    private static UserRules Read(CommandTable table, string name, string[] modifiers)
+    private static UserRules Read(CommandTable table, string name, string[] modifiers, IReadOnlyList<Credential> known)
     {
         modifiers = [.. RuleBuilder.Join([.. modifiers.Select(User.NameOf)], out var unmatched)];
         if (unmatched is not null)
             throw new FormatException($"user '{name}': unterminated selector starting at '{unmatched}'");
-        var passwords = new Passwords(modifiers, []);
+        var passwords = new Passwords(modifiers, known);
         passwords.Run();
         var builder = new RuleBuilder(table, UserRules.None);
         foreach (var modifier in modifiers)

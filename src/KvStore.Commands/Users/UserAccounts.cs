@@ -28,6 +28,8 @@ public sealed class UserAccounts : IUsers
 
     private volatile bool _needsLogin;
 
+    private IReadOnlyList<(string Name, string Rules)> _presumed = [];
+
     // Who deletes a user, while it does.
     private ClientSession? _asker;
 
@@ -48,12 +50,23 @@ public sealed class UserAccounts : IUsers
         _check = new AccessCheck(table);
         foreach (var (name, rules) in configured)
             _users[name] = new User(name, rules);
-        store.Changed += Refresh;
+        store.Changed += () => Presume(_presumed);
         Refresh();
     }
 
     /// <summary>Is told of every login that fails: the address, and the user that was named.</summary>
     public Action<string, string>? LoginFailed { get; init; }
+
+    /// <summary>Replaces a default user that needs no login, on a node that must not be open; otherwise null.</summary>
+    public UserRules? ProtectedDefault
+    {
+        get;
+        init
+        {
+            field = value;
+            Refresh();
+        }
+    }
 
     /// <summary>Whether a client has to log in before it may do anything. Read by any thread.</summary>
     public bool NeedsLogin => _needsLogin;
@@ -65,6 +78,22 @@ public sealed class UserAccounts : IUsers
     public IReadOnlyList<AccessLogEntry> Log => _log.Entries;
 
     private long NowMs => _server.NowMicroseconds / 1000;
+
+    /// <summary>
+    /// Sets the users that apply until the first stored ones arrive, or until the next call. A login as one of them
+    /// ends then, unless that user stays exactly the same.
+    /// </summary>
+    public void Presume(IReadOnlyList<(string Name, string Rules)> users)
+    {
+        ArgumentNullException.ThrowIfNull(users);
+        (var before, _presumed) = (_presumed, _store.Current.Users.Any() ? [] : users);
+        Refresh();
+        foreach (var (name, text) in before)
+        {
+            if (!IsConfigured(name) && Find(name) is { } user && user.Rules.ToString() != text)
+                Disconnect(user);
+        }
+    }
 
     /// <inheritdoc/>
     public User? Find(string name) => _users.GetValueOrDefault(name);
@@ -94,6 +123,8 @@ public sealed class UserAccounts : IUsers
         ArgumentNullException.ThrowIfNull(rules);
         if (IsConfigured(name))
             return SetInConfiguration(name);
+        if (name == User.Default && rules.IsOpen && ProtectedDefault is not null)
+            return "ERR the default user must need a login while other machines can connect (kv.protected-mode)";
         if (_store.PutUsers([(name, rules.ToString())]) is { } refusal)
             return refusal;
         // The store's text made it without what is known of its passwords.
@@ -199,11 +230,13 @@ public sealed class UserAccounts : IUsers
 
     private void Refresh()
     {
-        var stored = _store.Current.Users
+        var stored = _store.Current.Users.Concat(_presumed)
             .Where(u => !_configured.ContainsKey(u.Name))
             .ToDictionary(static u => u.Name, static u => u.Rules, StringComparer.Ordinal);
         if (!_configured.ContainsKey(User.Default))
             stored.TryAdd(User.Default, OpenRules);
+        if (ProtectedDefault is not null && RuleBuilder.Read(_table, stored[User.Default], []).IsOpen)
+            stored[User.Default] = ProtectedDefault.ToString();
         foreach (var gone in _users.Values.ToList())
         {
             if (_configured.ContainsKey(gone.Name) || stored.ContainsKey(gone.Name))

@@ -17,5 +17,6 @@ internal static class OpenPeerPort
     public static bool Applies(NodeSettings settings, ILocalGateway? gateway) => settings.IsPeerPortOpen
         && (settings.Gateway is { Listens: false } or { Tls.ClientCertificates: ClientCertificates.Required }
             || (settings.Users.TryGetValue(User.Default, out var user) && !user.IsOpen)
+            || settings.ProtectedDefault is not null
             || gateway is { NeedsLogin: true });
 }

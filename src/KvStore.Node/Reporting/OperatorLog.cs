@@ -79,6 +79,13 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     public void Administered(string address, string user, string command) =>
         log.Info("client {0} ran {1}", $"{address} (user '{Printable(user)}')", Printable(command, command.Length));
 
+    public void UsersNotLoaded(string file, string why) => log.Warning("{0} was not loaded: {1}", file, why);
+
+    public void UsersDiffer(string file, IEnumerable<string> names) => log.Warning(
+        "the database keeps its own users, and these differ in {0}: {1}. Run ACL LOAD to replace them",
+        file,
+        Printable(string.Join(", ", names)));
+
     public void Overridden(string setting, string value) => log.Info(
         "{0} is '{1}' for the whole cluster, set by CONFIG SET; 'CONFIG UNSET {0}' restores each node's own value",
         setting,

@@ -51,7 +51,7 @@ internal sealed class NodeInfo(
 
     public Action? RequestShutdown => endpoints.ShutdownRequested;
 
-    public IUsersFile? UsersFile { get; } = settings.UsersFile is { } users ? new UsersFile(users) : null;
+    public IUsersFile? UsersFile { get; } = KvStore.Node.UsersFile.Of(settings);
 
     public bool IsClusterMode { get; } = settings.Gateway is { IsClusterMode: true };
 

@@ -37,6 +37,7 @@ internal sealed class NodeServices : IDisposable
     private readonly bool _hadSavedGraphs;
     private long? _tickedAtMs;
     private SearchDriver? _search;
+    private InitialUsers? _initialUsers;
 
     public NodeServices(NodeEnvironment node, Shard shard, ClusterServices cluster, OperatorLog log, IActorRef store)
     {
@@ -110,6 +111,7 @@ internal sealed class NodeServices : IDisposable
     public void AfterMessage(object message)
     {
         Messages.Release();
+        _initialUsers?.AfterMessage();
         var isUpgraded = _replica.Upgrades.Active >= ProtocolVersion.LastingFaults;
         if (isUpgraded != ReferenceEquals(Commands.Limits, _node.Settings.Limits))
             _node.Clients.Limits = Commands.Limits = isUpgraded ? _node.Settings.Limits : _node.Settings.FramedLimits();
@@ -169,7 +171,10 @@ internal sealed class NodeServices : IDisposable
         var accounts = new UserAccounts(StoreCommands.Table, settings.Users, _replica.Definitions, _info)
         {
             LoginFailed = log.LoginFailed,
+            ProtectedDefault = settings.ProtectedDefault,
         };
+        if (UsersFile.Of(settings) is { } file)
+            _initialUsers = new(file, accounts, _replica, log);
         _node.Clients.NeedsLogin = () => accounts.NeedsLogin;
         var data = new ReplicaViews(_replica);
         return new CommandViews

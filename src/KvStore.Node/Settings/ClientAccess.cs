@@ -31,9 +31,26 @@ public static class ClientAccess
         return password;
     }
 
-    /// <summary>The users of the configuration, by name.</summary>
+    /// <summary>Default settings, but for those of <c>kv.clients</c>.</summary>
     /// <exception cref="NodeSettingsException">One is wrong; the message has no password.</exception>
-    internal static IReadOnlyDictionary<string, UserRules> Read(Config config)
+    internal static NodeSettings Read(Config config, GatewaySettings gateway)
+    {
+        var settings = new NodeSettings
+        {
+            Users = ReadUsers(config),
+            UsersFile = config.GetString(UsersFile.PathSetting) is { Length: > 0 } file ? file : null,
+            InitialUsers = config.GetStringList(UsersFile.InlineSetting) is { Count: > 0 } lines ? [.. lines] : null,
+        };
+        if (settings is { UsersFile: not null, InitialUsers: not null })
+        {
+            throw new NodeSettingsException(
+                $"{UsersFile.PathSetting} and {UsersFile.InlineSetting} are both set; set only one of them.");
+        }
+        return Protect(config, gateway, settings);
+    }
+
+    /// <summary>The users of the configuration, by name.</summary>
+    internal static IReadOnlyDictionary<string, UserRules> ReadUsers(Config config)
     {
         try
         {
@@ -49,20 +66,35 @@ public static class ClientAccess
     /// Refuses a gateway that would let anybody in from another machine, unless that is what is wanted.
     /// </summary>
     /// <exception cref="NodeSettingsException">The message says what to set.</exception>
-    internal static void ThrowIfOpen(
-        Config config, GatewaySettings gateway, IReadOnlyDictionary<string, UserRules> users)
+    private static NodeSettings Protect(Config config, GatewaySettings gateway, NodeSettings settings)
     {
         var isLocal = !gateway.Listens || gateway.DescribeRemoteHost() is null;
-        var needsPassword = users.TryGetValue(User.Default, out var open) && !open.IsOpen;
+        var needsPassword = settings.Users.TryGetValue(User.Default, out var open) && !open.IsOpen;
         // Certificates that name users are no reason to leave the default one open: anybody could log in as it.
         var needsCertificate =
             gateway.Tls is { ClientCertificates: ClientCertificates.Required, Port: null, NamesUsers: false };
         if (isLocal || needsPassword || needsCertificate || !config.ReadSwitch("kv.protected-mode"))
-            return;
+            return settings;
+        if (open is null && UsersFile.Of(settings) is { } file && ReadDefault(file) is { IsOpen: false } closed)
+            return settings with { ProtectedDefault = closed };
         throw new NodeSettingsException(
             $"{gateway.DescribeRemoteHost()}, which allows remote access without a password: set {Password} or "
                 + $"{PasswordFile}, or require client certificates (kv.gateway.tls, without user-by-common-name), or "
                 + "set kv.protected-mode = off.");
+    }
+
+    private static UserRules? ReadDefault(UsersFile file)
+    {
+        try
+        {
+            // Each password takes time.
+            var lines = file.Read().Where(static line => line.Contains(User.Default, StringComparison.Ordinal));
+            return ConfiguredUsers.ReadFile(StoreCommands.Table, lines).GetValueOrDefault(User.Default);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or FormatException)
+        {
+            throw new NodeSettingsException($"{file.Name}: {error.Message}", error);
+        }
     }
 
     /// <summary>

@@ -37,8 +37,14 @@ public sealed record NodeSettings
     /// <summary>The users that the configuration sets, by name; <c>kv.clients</c>.</summary>
     public IReadOnlyDictionary<string, UserRules> Users { get; init; } = ConfiguredUsers.None;
 
-    /// <summary>The file of ACL SAVE and ACL LOAD; <c>kv.clients.acl-file</c>, null for none.</summary>
+    /// <summary>A new database's users, and the file of ACL SAVE; <c>kv.clients.acl-file</c>, null for none.</summary>
     public string? UsersFile { get; init; }
+
+    /// <summary>Lines in place of <see cref="UsersFile"/>; <c>kv.clients.initial-users</c>, null for none.</summary>
+    public IReadOnlyList<string>? InitialUsers { get; init; }
+
+    /// <summary>The ACL file's default user, if protected mode relies on it; otherwise null.</summary>
+    internal UserRules? ProtectedDefault { get; init; }
 
     /// <summary>The schedule of backups, which the host carries out.</summary>
     public BackupSettings Backup { get; init; } = new();

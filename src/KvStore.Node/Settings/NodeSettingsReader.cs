@@ -38,9 +38,7 @@ internal static class NodeSettingsReader
         CheckFrame(frame, limits);
         var durability = config.ReadSwitch("kv.durability") ? ReadDurability(config) : null;
         var gateway = ReadGateway(config, limits);
-        var users = ClientAccess.Read(config);
-        ClientAccess.ThrowIfOpen(config, gateway, users);
-        return new NodeSettings
+        return ClientAccess.Read(config, gateway) with
         {
             Durability = durability,
             NamesDurability =
@@ -52,8 +50,6 @@ internal static class NodeSettingsReader
             IsProtected = config.ReadSwitch("kv.protected-mode"),
             Backup = BackupSettings.From(config),
             Import = ImportSettings.From(config),
-            Users = users,
-            UsersFile = config.GetString("kv.clients.acl-file") is { Length: > 0 } file ? file : null,
             KeyspaceEvents = KeyspaceEvents.TryParse(config.GetString("kv.notify-keyspace-events"), out var events)
                 ? events
                 : throw new NodeSettingsException("kv.notify-keyspace-events: " + KeyspaceEvents.Refusal),

@@ -78,7 +78,6 @@ internal static class AclFileCommands
     {
         public IReadOnlyDictionary<string, UserRules> Users { get; private set; } = ConfiguredUsers.None;
 
-        protected override void Work() => Users = ConfiguredUsers.Read(
-            table, password: "", file.Read().Where(static line => line.AsSpan().Trim() is not ([] or ['#', ..])));
+        protected override void Work() => Users = ConfiguredUsers.ReadFile(table, file.Read());
     }
 }

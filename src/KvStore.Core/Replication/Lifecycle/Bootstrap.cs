@@ -7,6 +7,7 @@ namespace KvStore.Core.Replication.Lifecycle;
 /// </summary>
 internal sealed class Bootstrap(
     ReplicaContext context,
+    Definitions definitions,
     Peers peers,
     StatusBoard status,
     SyncReceiver receiver,
@@ -126,7 +127,10 @@ internal sealed class Bootstrap(
         // Of a keyspace that is not complete no vector says what it lacks: it must not pass for one of the generation
         // that it was to load from.
         if (peers.Registry.Generation == 0 || !context.Stage.IsComplete)
+        {
             registrar.BeginGeneration();
+            definitions.Found();
+        }
         BecomeReady();
     }
 

@@ -29,7 +29,7 @@ internal sealed class ReplicaLife(
     public Registrar Registrar { get; } = new(context, peers, board, repairs.Receiver, returns, quorum.Roll);
 
     public Bootstrap Bootstrap =>
-        field ??= new(context, peers, board, repairs.Receiver, Registrar, returns, stream, groups);
+        field ??= new(context, definitions, peers, board, repairs.Receiver, Registrar, returns, stream, groups);
 
     public Generations Generations =>
         field ??= new(context, definitions, peers, stream.Origins, returns.Rebuild, Registrar);

@@ -17,9 +17,13 @@ public sealed class Definitions
     private readonly Peers _peers;
     private readonly DefinitionOutbox _outbox;
     private readonly IndexPulls _pulls;
+    private IReadOnlyList<(string Name, string Rules)> _initialUsers = [];
 
     // The database for which this replica has discarded its own indexes. Those that it has now are from there.
     private (ReplicaId Replica, ulong Generation) _joined;
+
+    // As of the last status of a serving peer.
+    private bool _peerHasAny;
 
     // Null outside a draft.
     private DefinitionSet? _drafted;
@@ -36,6 +40,12 @@ public sealed class Definitions
 
     /// <summary>Called after any node has changed the head. Listeners add themselves with +=.</summary>
     public Action? Changed { get; set; }
+
+    /// <summary>Set if the initial users are unusable. It is thrown rather than found an open database.</summary>
+    public Exception? FoundingError { get; set; }
+
+    /// <summary>True while a serving peer has definitions, and none have arrived.</summary>
+    public bool AwaitsFirst => _peerHasAny && Current.Hash == DefinitionSet.Empty.Hash;
 
     /// <summary>
     /// True while <see cref="Current"/> may lack users: the log is replayed, or is damaged and a peer will send them.
@@ -67,6 +77,13 @@ public sealed class Definitions
     /// <summary>Stores users, all or none. Empty rules delete one. Returns null, or an error line.</summary>
     public string? PutUsers(params IReadOnlyList<(string Name, string Rules)> changes) =>
         Put(DefinitionKind.User, changes);
+
+    /// <summary>Sets the users to store if this replica founds a database. Returns null, or an error line.</summary>
+    public string? SetInitialUsers(IReadOnlyList<(string Name, string Rules)> users)
+    {
+        _initialUsers = users;
+        return Prepare(DefinitionKind.User, users, out _);
+    }
 
     /// <summary>Stores settings, all or none. A null value removes one. Returns null, or an error line.</summary>
     public string? PutSettings(IEnumerable<(string Name, string? Value)> changes) =>
@@ -101,9 +118,20 @@ public sealed class Definitions
         return null;
     }
 
+    /// <summary>Call before a new keyspace is logged as complete, so that no crash leaves it without users.</summary>
+    internal void Found()
+    {
+        _peerHasAny = false;
+        // A slot map, or the intact part of a damaged folder, belongs to an existing database.
+        if (!HasMap && _context.Stage is { IsComplete: false, Salvage: null } && !Current.Users.Any())
+            Set(FoundingError is null ? Current.WithInitialUsers(_initialUsers) : throw FoundingError);
+    }
+
     /// <summary>Sends the definitions to a peer whose hash differs.</summary>
     internal void Answer(ReplicaStatus theirs)
     {
+        if (theirs.Ready)
+            _peerHasAny = theirs.Users != DefinitionSet.Empty.Hash;
         IsConfirmed |= IsDamaged && theirs.Ready && theirs.Users == Current.Hash
             && theirs.Generation == _peers.Registry.Generation;
         if (theirs.Users != Current.Hash && _context.Stage.IsComplete && !HasMap)
@@ -250,7 +278,16 @@ public sealed class Definitions
 
     private string? Put(DefinitionKind kind, IReadOnlyList<(string Name, string Text)> changes)
     {
-        var next = Current;
+        var refusal = Prepare(kind, changes, out var next);
+        if (refusal is null)
+            Publish(next);
+        return refusal;
+    }
+
+    private string? Prepare(
+        DefinitionKind kind, IReadOnlyList<(string Name, string Text)> changes, out DefinitionSet next)
+    {
+        next = Current;
         foreach (var (name, text) in changes)
         {
             if (name.Length == 0 || Encoding.UTF8.GetByteCount(name) > DefinitionSet.MaxNameBytes)
@@ -263,7 +300,6 @@ public sealed class Definitions
         if (changes.Any(static change => change.Text.Length > 0)
             && (bytes > DefinitionSet.MaxBytes || next.Bytes.Length > _context.Settings.LongestMessageBytes))
             return "ERR too many users: all users and their rules must fit in one message between nodes";
-        Publish(next);
         return null;
     }
 

@@ -113,7 +113,9 @@ public sealed class DefinitionSet
     internal DefinitionSet Head => IsSplit ? WithIndexes(IndexTree.Empty) : this;
 
     /// <summary>Whether it has a user, library or index, which joining another cluster would discard.</summary>
-    internal bool HasContents => Users.Any() || HasBackupContents;
+    /// <remarks>Initial users do not count, since their file still has them.</remarks>
+    internal bool HasContents => HasBackupContents
+        || _byStoredName.Values.Any(static d => d is { Kind: DefinitionKind.User, IsDeleted: false, Clock: > 0 });
 
     /// <summary>Whether it has a library or index, which every backup includes.</summary>
     internal bool HasBackupContents => Libraries.Any() || HasIndexes;
@@ -198,6 +200,10 @@ public sealed class DefinitionSet
 
         bool Differs(Definition d) => d.Text != (earlier.Find(d.Kind, d.Name)?.Text ?? "");
     }
+
+    /// <summary>Adds users at clock 0, so that every change wins over them.</summary>
+    internal DefinitionSet WithInitialUsers(IEnumerable<(string Name, string Rules)> users) =>
+        Merge(users.Select(static user => new Definition(DefinitionKind.User, user.Name, Clock: 0, user.Rules)));
 
     internal bool HasSameHead(DefinitionSet other) => _headHash == other._headHash;
 
