@@ -1,6 +1,10 @@
 using System.Text;
 using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Export;
+using KvStore.Cli.Import.Records;
+using KvStore.Cli.Import.Writing;
 using KvStore.Cli.Printing;
 
 namespace KvStore.Cli;
@@ -21,5 +25,28 @@ public static class RedisFiles
         var lines = Encoding.UTF8.GetString(output.ToArray()).Trim().Split('\n', StringSplitOptions.TrimEntries);
         var report = string.Join("; ", lines.Select(static text => text is ['k', 'v', ':', ..] ? text[4..] : text));
         return code == ExitCode.Ok ? report : throw new InvalidDataException(report);
+    }
+
+    /// <summary>Writes all data as Redis 7.4 would, or throws. Its memory does not grow with the keys.</summary>
+    /// <param name="connect">Opens a connection that needs no login.</param>
+    /// <param name="output">Takes the RDB file. A write may block.</param>
+    public static async Task ExportAsync(Func<Stream> connect, Stream output)
+    {
+        using var connection = await NodeConnection.OpenAsync(CommandLine.InProcess(connect, "export"));
+        // A backup must not change which keys are evicted.
+        await connection.AskAsync("CLIENT", "NO-TOUCH", "ON");
+        using var repeats = new DuplicateCounter();
+        var options = new RdbOptions(RdbDialect.Redis74, HasDocuments: true, HasFunctions: true);
+        var export = new RdbExport(connection, output, options, static _ => { })
+        {
+            OnWritten = key => repeats.Add(new RecordKey(key.Database, key.Name)),
+        };
+        for (var database = 0; database < ExportCommand.Databases; database++)
+            await export.WriteAsync(database, "*");
+        if (repeats.Count() > 0)
+            throw new InvalidDataException("a move of slots or a failover repeated keys; try again, or use kv export");
+        if (export.Omissions.FirstOrDefault() is { } omission)
+            throw new InvalidDataException(omission);
+        await export.CompleteAsync();
     }
 }

@@ -8,7 +8,7 @@ namespace KvStore.Cli.Export;
 /// <summary>Runs <c>kv export</c>, which writes JSON Lines or RDB to a file or to standard output.</summary>
 internal sealed class ExportCommand(CommandLine line, Terminal terminal)
 {
-    private const int Databases = 16;
+    public const int Databases = 16;
 
     /// <summary>Exports the keys and returns the exit code.</summary>
     public async Task<int> RunAsync()

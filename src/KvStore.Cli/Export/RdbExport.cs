@@ -42,6 +42,9 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
     private readonly RdbWriter _writer = new(file, options.Dialect);
     private long _documents;
 
+    /// <summary>Takes each key, for a caller that finds repeats itself. The export then remembers none.</summary>
+    public Action<ExportedKey>? OnWritten { get; init; }
+
     public long Keys { get; private set; }
 
     public IEnumerable<string> Omissions
@@ -61,7 +64,8 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         var seen = new HashSet<UInt128>();
         await foreach (var keys in new KeyScan(connection).ReadAsync(database, pattern))
         {
-            var fresh = keys.Where(key => seen.Add(BitConverter.ToUInt128(SHA256.HashData(key.Name))));
+            var fresh = keys.Where(
+                key => OnWritten is not null || seen.Add(BitConverter.ToUInt128(SHA256.HashData(key.Name))));
             foreach (var (key, dump) in await Task.WhenAll(fresh.Select(ReadAsync)))
                 Write(key, dump);
             onProgress(Keys);
@@ -98,5 +102,6 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         }
         _writer.WriteKey(key, dump.Bytes.Span);
         Keys++;
+        OnWritten?.Invoke(key);
     }
 }

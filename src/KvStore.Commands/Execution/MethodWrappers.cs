@@ -100,7 +100,7 @@ internal static class Audit
         "acl|deluser", "acl|load", "acl|setuser", "client|kill", "client|pause", "config|rewrite", "config|set",
         "flushall", "flushdb", "kvcluster|down", "kvcluster|heal", "kvcluster|join", "kvcluster|leader",
         "kvcluster|leave", "kvdata|forget", "kvdata|repair", "kvdata|voters", "kvshards|cancel", "kvshards|start",
-        "kvshards|throttle", "monitor", "shutdown", "swapdb", "kvcluster|down-unreachable", "kvcluster|remove",
+        "kvshards|throttle", "monitor", "shutdown", "swapdb", "kvcluster|down-unreachable", "kvcluster|remove", "sync",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     /// <summary>Wraps the method of an audited command so that it is logged after it runs.</summary>

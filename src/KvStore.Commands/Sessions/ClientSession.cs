@@ -85,6 +85,12 @@ public sealed class ClientSession
     /// <summary>Set if the node itself is the client.</summary>
     public NodeJob Job { get; init; }
 
+    /// <summary>Set by SYNC: writes the reply that the connection sends before it closes.</summary>
+    public Func<Stream, Task>? Download { get; internal set; }
+
+    /// <summary>True after <c>REPLCONF rdb-only 1</c>.</summary>
+    internal bool WantsRdbOnly { get; set; }
+
     /// <summary>The client library, as it said with <c>CLIENT SETINFO</c>.</summary>
     public string LibraryName { get; internal set; } = "";
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using KvStore.Client;
-using KvStore.Hosting.Configuration;
 using KvStore.Node;
 using KvStore.Node.Disk;
 
@@ -109,7 +108,8 @@ internal static class FirstImport
         Config = ConfigurationFactory.ParseString($"""
             akka.loglevel = WARNING
             akka.remote.dot-netty.tcp.port = 0
-            {PeerPort.Secret} = "{RandomNumberGenerator.GetHexString(64)}"
+            akka.remote.dot-netty.tcp.secret = "{RandomNumberGenerator.GetHexString(64)}"
+            akka.remote.dot-netty.tcp.accepted-secret = ""
             kv.web.enabled = off
             kv.cluster.wait-for-majority = off
             kv.limits.memory = 0

@@ -91,6 +91,8 @@ internal sealed class RunningNode : IAsyncDisposable
         var group = NodeGroup.Choose(settings, _disk is FileDisk files ? FolderIdentity.Find(files.Folder) : null);
         var store = _store = await CreateStoreAsync(settings, group);
         store.ShutdownRequested = _plan.AllowsShutdown ? requestStop : null;
+        if (_plan.Export is { } export)
+            store.Endpoints.SendRdb = new RdbSender(export, store.Endpoints, store.System.Log).SendAsync;
         CoordinatedShutdown.Get(store.System).AddTask(CoordinatedShutdown.PhaseClusterLeave, "limit", LimitLeaveAsync);
         if (settings.Backup.Folder.Length > 0 && group != SlotMap.SpareGroup)
             _backups = new BackupSchedule(settings.Backup, store.Endpoints, store.System.Log, _plan.Time);

@@ -13,7 +13,7 @@ namespace KvStore.Node.Gateway;
 /// Idle, Subscribed or Draining → Executing (→ Blocked) → Sending → …
 /// </code>
 /// </summary>
-internal sealed class ConnectionActor : ActorBase
+internal sealed partial class ConnectionActor : ActorBase
 {
     /// <summary>A draining connection ends after this much silence. A request sent just then would be lost.</summary>
     public static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(200);
@@ -70,6 +70,7 @@ internal sealed class ConnectionActor : ActorBase
         Pushes,
         Input,
         RestOfBatch,
+        Download,
         Close,
     }
 
@@ -95,6 +96,7 @@ internal sealed class ConnectionActor : ActorBase
         if (Commands.Count > 0)
             ReportLeaving();
         _input.Abandon();
+        EndDownload();
         (Commands.Output.Claim as ReplyClaim)?.Abandon();
         _batch.Release();
         _ = _transport.CloseAsync(isAbort: !_isClosedInOrder);
@@ -251,7 +253,7 @@ internal sealed class ConnectionActor : ActorBase
         var next = status switch
         {
             BatchStatus.OutputFull => Next.RestOfBatch,
-            BatchStatus.Close => Next.Close,
+            BatchStatus.Close => Session.Download is null ? Next.Close : Next.Download,
             _ => Next.Pushes,
         };
         if (Commands.Output.Length > 0)
@@ -264,6 +266,8 @@ internal sealed class ConnectionActor : ActorBase
     {
         if (next == Next.Close)
             Close();
+        else if (next == Next.Download)
+            ContinueDownload();
         else if (next == Next.RestOfBatch)
             Execute();
         else if (next == Next.Pushes && _pushes.TryTakePortion(Commands, out var portion))

@@ -99,6 +99,13 @@ public sealed class NodeEndpoints
         set => Volatile.Write(ref field, value);
     } = static () => BackupFigures.None;
 
+    /// <summary>Writes the reply of SYNC. Set by an owner that can export.</summary>
+    public Func<Stream, Task>? SendRdb
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The node's data folder; null if it is not durable.</summary>
     public string? DataFolder { get; internal init; }
 

@@ -51,6 +51,8 @@ internal sealed class NodeInfo(
 
     public Action? RequestShutdown => endpoints.ShutdownRequested;
 
+    public Func<Stream, Task>? SendRdb => endpoints.SendRdb;
+
     public IUsersFile? UsersFile { get; } = KvStore.Node.UsersFile.Of(settings);
 
     public bool IsClusterMode { get; } = settings.Gateway is { IsClusterMode: true };

@@ -44,8 +44,6 @@ internal static class CommandPage
         ["module|loadex"] = NoModules,
         ["module|unload"] = NoModules,
         ["psync"] = Peers,
-        ["replconf"] = Peers,
-        ["sync"] = Peers,
     };
 
     /// <summary>

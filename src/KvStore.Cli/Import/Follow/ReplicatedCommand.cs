@@ -71,8 +71,8 @@ internal static class ReplicatedCommand
             var option = OptionAt(words, at);
             if (option is "EX" or "PX")
                 throw Inexact(words);
-            if (option == "EXAT")
-                (words[at], words[at + 1]) = ("PXAT", 1000 * NumberAt(words, at + 1));
+            if (option == "EXAT" && NumberAt(words, at + 1) is var seconds)
+                (words[at], words[at + 1]) = ("PXAT", 1000 * seconds);
             if (option is "EXAT" or "PXAT")
                 HoldAt(words, at + 1);
             at += option switch

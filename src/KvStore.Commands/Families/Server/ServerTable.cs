@@ -100,6 +100,19 @@ internal static class ServerTable
             Summary = "The old name of REPLICAOF",
             Difference = Peers,
         },
+        new(Group, "replconf", -1, Admin | NoScript | Always | AllowBusy, NoKey, SyncCommands.Configure)
+        {
+            Syntax = "[option value]",
+            Summary = "Prepare the connection for SYNC",
+            Since = "3.0.0",
+            Difference = "Accepts only `capa` and `rdb-only 1`, for `redis-cli --rdb`.",
+        },
+        new(Group, "sync", 1, Admin | NoScript | NoAsyncLoading | NoMulti, NoKey, SyncCommands.Sync)
+        {
+            Summary = "Export all keys as an RDB file, and close the connection",
+            Complexity = "O(N) where N is the total number of keys",
+            Difference = "Only for `redis-cli --rdb`. The file is an export, not a snapshot of one moment.",
+        },
     ];
 
     private static CommandSpec[] ModuleSubcommands() =>

@@ -83,7 +83,7 @@ internal static class CommandRoutes
             ("AUTH" or "HELLO" or "RESET", _) =>
                 throw ApiException.Invalid($"{name} cannot be used here; log in to the web port instead"),
             ("SUBSCRIBE" or "PSUBSCRIBE" or "SSUBSCRIBE" or "UNSUBSCRIBE" or "PUNSUBSCRIBE" or "SUNSUBSCRIBE"
-                or "MONITOR" or "QUIT", _) or ("CLIENT", "REPLY") =>
+                or "MONITOR" or "QUIT" or "SYNC", _) or ("CLIENT", "REPLY") =>
                 throw ApiException.Invalid($"{name} needs a connection that stays open; use kv"),
             _ => [.. words],
         };

@@ -1,0 +1,93 @@
+using System.Text;
+using KvStore.Cli;
+using KvStore.Hosting;
+using KvStore.Hosting.Startup;
+using KvStore.Node.Disk;
+
+namespace KvStore.Host.Tests;
+
+public sealed class RedisFilesTests : IDisposable
+{
+    private const string Increment = "*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("kv-files-").FullName.Replace('\\', '/');
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_new_node_imports_all_or_nothing_once_and_another_imports_its_download()
+    {
+        File.WriteAllText($"{_folder}/aof", Increment + "*1\r\n$4\r\nNOPE\r\n");
+        (await Should.ThrowAsync<DataFolderException>(() => RunAsync("a"))).Message.ShouldContain("NOPE");
+        File.WriteAllText($"{_folder}/aof", Increment + Increment);
+        var download = await RunAsync(
+            "a", "SYNC", "REPLCONF rdb-only 1", "ACL SETUSER few on nopass +@all ~x*", "AUTH few x", "SYNC",
+            "AUTH secret", "SYNC");
+        download.ShouldContain("-ERR this server has no replicas");
+        download.ShouldContain("-NOPERM");
+        var transfer = download.Split("$EOF:")[1].Split("\r\n", 2);
+        transfer[1].ShouldEndWith(transfer[0]);
+        File.WriteAllText($"{_folder}/rdb", transfer[1], Encoding.Latin1);
+        File.Delete($"{_folder}/aof");
+
+        (await RunAsync("b", "INCR n", "FLUSHALL")).ShouldContain(":3\r\n");
+        (await RunAsync("b", "DBSIZE")).ShouldContain(":0\r\n");
+    }
+
+    [Fact]
+    public async Task A_node_that_joins_a_cluster_imports_nothing()
+    {
+        File.WriteAllText($"{_folder}/aof", "damaged, so an import would fail the start");
+        var node = await NodeLife.StartAsync(Plan("a", "kv.cluster.start-alone = off"));
+        await node.StopAsync();
+        node.Failure.ShouldBeNull();
+    }
+
+    [Theory]
+    [InlineData("import.unfinished/identity import.unfinished/log", "LOCK")]
+    [InlineData("log import.committed/identity import.committed/snapshot", "LOCK identity log snapshot")]
+    [InlineData("identity log import.committed/LOCK", "LOCK identity log")]
+    public void After_a_kill_the_folder_gets_the_whole_database_or_none(string before, string after)
+    {
+        foreach (var file in before.Split(' ').Select(name => new FileInfo($"{_folder}/{name}")))
+        {
+            file.Directory!.Create();
+            File.WriteAllText(file.FullName, "");
+        }
+        using var disk = new FileDisk(_folder);
+
+        StagedFolder.Settle(disk);
+
+        disk.Files.ShouldBe(after.Split(' '));
+        Directory.GetDirectories(_folder).ShouldBeEmpty();
+    }
+
+    private NodePlan Plan(string name, string settings = "")
+    {
+        var hocon = $$"""
+            {{EngineSettings.Chosen}}
+            kv.import { aof = "{{_folder}}/aof", rdb-file = "{{_folder}}/rdb" }
+            {{settings}}
+            """;
+        var plan = EmbeddedPlan.Of(new() { Name = name, DataFolder = _folder, Password = "secret", Hocon = hocon });
+        return plan with { Import = RedisFiles.ImportAsync, Export = RedisFiles.ExportAsync, Log = static _ => { } };
+    }
+
+    // Starts a node for one connection, and returns all that it has sent.
+    private async Task<string> RunAsync(string name, params string[] commands)
+    {
+        var node = await NodeLife.StartAsync(Plan(name));
+        try
+        {
+            await Eventually.Holds(() => node.Store.Endpoints.Status is { IsLoading: false });
+            using var client = new StreamReader(node.Store.Endpoints.Local!.OpenStream(), Encoding.Latin1);
+            var request = $"*2\r\n$4\r\nAUTH\r\n$6\r\nsecret\r\n{string.Join("\r\n", commands)}\r\nQUIT\r\n";
+            await client.BaseStream.WriteAsync(Encoding.ASCII.GetBytes(request));
+            return await client.ReadToEndAsync();
+        }
+        finally
+        {
+            await node.StopAsync();
+        }
+    }
+}
