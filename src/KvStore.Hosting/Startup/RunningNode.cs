@@ -143,7 +143,7 @@ internal sealed class RunningNode : IAsyncDisposable
         _runtime = await (_plan.Log is { } log
             ? ActorEngine.StartAsync(NodeConfiguration.SystemName, config, log)
             : ActorEngine.StartAsync(NodeConfiguration.SystemName, config, _plan.LogsJson));
-        foreach (var warning in _plan.Warnings.Concat(NodeConfiguration.Warnings(Config)))
+        foreach (var warning in _plan.IsStaging ? [] : _plan.Warnings.Concat(NodeConfiguration.Warnings(Config)))
             _runtime.System.Log.Warning("{0}", warning);
         if (unimported is not null)
             _runtime.System.Log.Warning("{0}", unimported);
