@@ -54,10 +54,16 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     public long Length => Encoder.Length;
 
     // The oldest format that can hold the contents, so that earlier releases read as many files as possible.
-    private uint Format => _sources.Indexes.Count > 0 ? BackupFormat.IndexesVersion
+    private uint Format => MayHaveSketches ? BackupFormat.SketchesVersion
+        : _sources.Indexes.Count > 0 ? BackupFormat.IndexesVersion
         : !_sources.Pins.IsEmpty ? BackupFormat.PinsVersion
         : IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion
         : BackupFormat.Version;
+
+    // Without temporary files, the header is sent before any key is read.
+    private bool MayHaveSketches => _exact is null
+        ? _sources.MayHaveSketches
+        : _fuzzy!.HasSketches || _exact.Groups.Exists(static group => group.HasSketches);
 
     private BackupEncoder Encoder => field ??= new(_encoded, createdAtMs, Format);
 
@@ -167,6 +173,8 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
 
     private void Add(scoped in EntryRecord record)
     {
+        if (StorageKey.Parse(record.Key).Collection == KeyType.Sketch && !MayHaveSketches)
+            throw new BackupException("the cluster was upgraded during the backup; start it again");
         Encoder.Add(record);
         _keys.Add(record.Key);
     }

@@ -14,6 +14,8 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
 
     public long Bytes => _entries.Length + _changes.Length;
 
+    public bool HasSketches => _entries.HasSketches || _changes.HasSketches;
+
     public CopyState State { get; private set; }
 
     /// <summary>The cut of the last page, if it had one.</summary>
@@ -23,7 +25,8 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
     {
         // A node that fails is not asked to end the copy, which could take another timeout.
         (var asked, _ticket) = (_ticket, 0);
-        var reply = await cluster.AskAsync(group, "KVDATA", "EXPORT", $"{asked}", "EXACT", $"{BackupFormat.Version}");
+        var reply = await cluster.AskAsync(
+            group, "KVDATA", "EXPORT", $"{asked}", "EXACT", $"{BackupFormat.SketchesVersion}");
         try
         {
             if (reply.Items is not [var ticket, var entries, var changes, var state, var cut])

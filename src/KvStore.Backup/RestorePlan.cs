@@ -75,7 +75,8 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         return new RestorePlan(file, encoding == KeyEncoding.Plain ? entries : counter.Count, encoding)
         {
             Deletions = file.Deletions,
-            FormatNeeded = file.Deletions.Count > 0 ? BackupFormat.ConfigurationVersion : Math.Min(needed, version),
+            FormatNeeded = Math.Max(
+                Math.Min(needed, version), file.Deletions.Count > 0 ? BackupFormat.ConfigurationVersion : 0),
             Warning = (keys.Encoding ?? given) is null
                 ? $"{file.FileName} has format 1 and names that begin with the byte 0xFF. They are read as hashes and "
                     + "keys of other databases; if its release had neither, restore it again with --plain-keys"
@@ -93,6 +94,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         throw new BackupException("nothing was changed: the backup has " + FormatNeeded switch
         {
             BackupFormat.ConfigurationVersion => "deletions; upgrade all nodes first, and lift protocol-limit",
+            BackupFormat.SketchesVersion => "Bloom filters; upgrade all nodes first, and lift protocol-limit",
             BackupFormat.Version => "strings in chunks; upgrade the node first",
             _ => "sets, sorted sets, lists or streams; upgrade the node first",
         });

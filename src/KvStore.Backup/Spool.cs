@@ -23,6 +23,9 @@ internal sealed class Spool(string folder) : IDisposable
     /// <summary>The size of the file.</summary>
     public long Length { get; private set; }
 
+    /// <summary>Whether a member of a Bloom filter was added.</summary>
+    public bool HasSketches { get; private set; }
+
     /// <summary>Adds blocks of records without origin. Those of one range keep their order.</summary>
     /// <exception cref="FormatException">They are malformed.</exception>
     public void Add(params IEnumerable<ReadOnlyMemory<byte>> blocks)
@@ -70,6 +73,7 @@ internal sealed class Spool(string folder) : IDisposable
             var record = EntryRecord.Read(ref rest, IncarnationId.None);
             if (record.Kind >= RecordKind.Flush)
                 throw new FormatException($"a record is not an entry ({record.Kind})");
+            HasSketches |= StorageKey.Parse(record.Key).Collection == KeyType.Sketch;
             (_sorted[Slot.Of(record.Key) / RangeSet.SlotsPerRange] ??= new()).Write(before[..^rest.Length]);
         }
     }

@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Administration;
 using KvStore.Commands.Families.Bits;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Cluster;
 using KvStore.Commands.Families.Connection;
 using KvStore.Commands.Families.Diagnostics;
@@ -51,6 +52,7 @@ public static class StoreCommands
             .. GeoTable.Commands,
             .. StreamTable.Commands,
             .. JsonTable.Commands,
+            .. BloomTable.Commands,
             .. SearchTable.Commands,
             .. HyperLogLogTable.Commands,
             .. KeyTable.Commands,
@@ -75,6 +77,7 @@ public static class StoreCommands
         [("delete", "del"), ("exit", "quit")])
     {
         Types = new(
-            new HashType(), new ListType(), new SetType(), new SortedSetType(), new StreamType(), new JsonType()),
+            new HashType(), new ListType(), new SetType(), new SortedSetType(), new StreamType(), new JsonType(),
+            new BloomType()),
     };
 }

@@ -9,7 +9,8 @@ internal static partial class Cases
 {
     public static IReadOnlyList<Fixture> All =>
     [
-        Hash, ExpiringHash, List, Set, Integers, SortedSet, Lexical, Geo, Stream, Text, Bitmap, Sketch, Json, Keys,
+        Hash, ExpiringHash, List, Set, Integers, SortedSet, Lexical, Geo, Stream, Text, Bitmap, Sketch, Json, Bloom,
+        Keys,
     ];
 
     private static Fixture Text => new("string", "SET k BYTES", "SET few abcdefgh",
@@ -44,6 +45,12 @@ internal static partial class Cases
         new("JSON.CLEAR k $.n", "JSON.SET k $.n 1"), "JSON.NUMINCRBY k $.n 1", "JSON.NUMMULTBY k $.n -1",
         "JSON.NUMPOWBY k $.n 1", "JSON.TOGGLE k $.b", "JSON.STRAPPEND k $.s \"v\"", "JSON.ARRAPPEND k $.a 1",
         "JSON.ARRINSERT k $.a N/2 1", "JSON.ARRPOP k $.a", new("JSON.ARRTRIM k $.a 1 -1", "JSON.ARRAPPEND k $.a 1"),
+    ]);
+
+    private static Fixture Bloom => new("Bloom filter", "BF.INSERT k CAPACITY N ITEMS (m:#)", "",
+    [
+        "BF.ADD k v", "BF.MADD k (m:#)", "BF.INSERT k ITEMS v", "BF.EXISTS k v", "BF.MEXISTS k (m:#)", "BF.CARD k",
+        "BF.INFO k", new("BF.RESERVE d 0.01 N", "UNLINK d"), "DUMP k", new("RENAME k d", "RENAME d k"),
     ]);
 
     private static Fixture Keys => new("keys", "MSET (m:# #)", "",

@@ -78,7 +78,7 @@ public enum CommandFlags
     /// <summary>May wait for another client to write one of its keys.</summary>
     Blocking = 1 << 23,
 
-    /// <summary>Runs on the leader by default, even where it is a blind write, as SADD is.</summary>
+    /// <summary>Has level leader by default, although it is a blind write (SADD) or a read (BF.EXISTS).</summary>
     Leader = 1 << 24,
 
     /// <summary>Uses this node's own replica, at any consistency level and whichever group owns the key.</summary>

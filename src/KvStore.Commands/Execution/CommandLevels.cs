@@ -21,7 +21,8 @@ internal static class CommandLevels
     public static ConsistencyLevel Of(CommandSpec spec, in RequestArguments arguments, ConsistencyLevels levels) =>
         spec.ExecutesOthers ? levels.Strongest
             : spec.Writes ? OfWrite(spec, arguments, levels)
-            : spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin | CommandFlags.OwnReplica) ? levels.Read
+            : spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin | CommandFlags.OwnReplica)
+                ? levels.OfReads(spec.IsOrderedRead)
             : spec.Has(CommandFlags.Watches) ? levels.Strongest
             : ConsistencyLevel.One;
 
@@ -45,7 +46,7 @@ internal static class CommandLevels
         ? session.Transaction is null
         : session.Transaction is { IsAborted: false } transaction
             && (transaction.MayWrite || session.Watch is { RemoteNumber: > 0 }
-                || session.Levels.Read == ConsistencyLevel.Leader
+                || session.Levels.OfReads(transaction.HasOrderedRead) == ConsistencyLevel.Leader
                 || session.Levels.Strongest > ConsistencyLevel.Leader);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

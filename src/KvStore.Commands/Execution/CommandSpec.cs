@@ -32,9 +32,6 @@ public sealed class CommandSpec : CommandShape
     // The most that a mutation record takes beside its key and value.
     private const int RecordOverheadBytes = 64;
 
-    // Room for what a type adds to a member: a list position, a stream id or a score.
-    private const int MemberOverheadBytes = 32;
-
     private readonly CommandMethod _method;
 
     /// <summary>Creates an entry.</summary>
@@ -107,6 +104,12 @@ public sealed class CommandSpec : CommandShape
 
     /// <summary>True if no other node ever runs it, so only ACL rules wait for <see cref="SinceProtocol"/>.</summary>
     public bool IsNeverForwarded { get; init; }
+
+    /// <summary>Room for what its type adds to a member, such as a list position, a stream id or a score.</summary>
+    internal int MemberOverheadBytes { get; init; } = 32;
+
+    /// <inheritdoc/>
+    public override bool IsOrderedRead => Has(CommandFlags.Leader) && Has(CommandFlags.ReadOnly);
 
     /// <summary>What it costs.</summary>
     public string Complexity { get; init; } = "O(1)";
@@ -191,7 +194,7 @@ public sealed class CommandSpec : CommandShape
     {
         var keys = Keys.Count(arguments.Count);
         // Any argument of a write to a set, sorted set, list or stream may be a member. Other commands take pairs.
-        var takesMembers = keys == 1 && Has(CommandFlags.Leader);
+        var takesMembers = keys == 1 && Has(CommandFlags.Leader) && !IsOrderedRead;
         var records = Math.Max(1, takesMembers ? arguments.Count - 2 : Math.Max(keys, (arguments.Count - 1) / 2));
         var bytes = (long)records * (RecordOverheadBytes + (takesMembers ? MemberOverheadBytes : 0));
         for (var i = 0; i < arguments.Count; i++)

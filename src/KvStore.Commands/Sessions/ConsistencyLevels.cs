@@ -23,6 +23,12 @@ public readonly record struct ConsistencyLevels(
     /// <summary>The level that includes both. Level all is the strongest, although it is not the last.</summary>
     public static ConsistencyLevel Stronger(ConsistencyLevel one, ConsistencyLevel other) =>
         other != ConsistencyLevel.All && (one == ConsistencyLevel.All || one > other) ? one : other;
+
+    /// <summary>The level of a read. An ordered one sees the leader's writes, unless writes avoid the leader.</summary>
+    internal ConsistencyLevel OfReads(bool isOrdered) =>
+        isOrdered && Read == ConsistencyLevel.One && OfConditionals != ConsistencyLevel.One
+            ? ConsistencyLevel.Leader
+            : Read;
 }
 
 /// <summary>The levels that a client has asked for; null where it leaves one to its user, or to the node.</summary>

@@ -30,6 +30,9 @@ internal sealed class Transaction
     /// <summary>True when one of them may write.</summary>
     public bool MayWrite { get; private set; }
 
+    /// <summary>True when one of them is a read that sees the leader's writes by default.</summary>
+    public bool HasOrderedRead { get; private set; }
+
     /// <summary>The commands, in order.</summary>
     public ReadOnlySpan<QueuedCommand> Commands => CollectionsMarshal.AsSpan(_commands);
 
@@ -46,6 +49,7 @@ internal sealed class Transaction
         _arguments.Add(arguments);
         Bytes += bytes;
         MayWrite |= command.MayWrite;
+        HasOrderedRead |= command.IsOrderedRead;
     }
 
     /// <summary>A command can't be queued: nothing will be executed, and nothing is kept.</summary>

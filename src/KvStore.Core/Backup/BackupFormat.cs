@@ -38,8 +38,11 @@ public static class BackupFormat
     /// <summary>The format of a file with pins.</summary>
     public const uint PinsVersion = 6;
 
-    /// <summary>The format of a file with search indexes, and the newest that is read.</summary>
+    /// <summary>The format of a file with search indexes.</summary>
     public const uint IndexesVersion = 7;
+
+    /// <summary>The format of a file that may have Bloom filters, and the newest that is read.</summary>
+    public const uint SketchesVersion = 8;
 
     /// <summary>The last format without chunked strings and JSON. It has the same layout.</summary>
     public const uint CollectionsVersion = 3;
@@ -88,6 +91,7 @@ public static class BackupFormat
     {
         KeyType.None or KeyType.Hash => HashesOnlyVersion,
         KeyType.Chunks or KeyType.Json or KeyTypes.FieldDeadline => Version,
+        KeyType.Sketch => SketchesVersion,
         _ => CollectionsVersion,
     };
 

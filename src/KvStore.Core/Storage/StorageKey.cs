@@ -234,6 +234,12 @@ public enum KeyType : byte
 
     /// <summary>A JSON document: its only member has the text.</summary>
     Json = 8,
+
+    /// <summary>
+    /// A probabilistic structure, ordered by name. The first byte of each name is its kind, so that all such structures
+    /// share this number. Kind 1 is a Bloom filter.
+    /// </summary>
+    Sketch = 9,
 }
 
 /// <summary>Questions about a <see cref="KeyType"/>.</summary>

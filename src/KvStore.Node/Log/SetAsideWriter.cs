@@ -37,7 +37,9 @@ internal sealed class SetAsideWriter : IEntryVisitor
     {
         (_disk, Name, Held) = (disk, name, held);
         var definitions = replica.Definitions.Current;
-        var format = definitions.HasIndexes ? BackupFormat.IndexesVersion
+        // The header is written before any key is read.
+        var format = replica.Upgrades.Own.Required >= ProtocolVersion.PeerHealth ? BackupFormat.SketchesVersion
+            : definitions.HasIndexes ? BackupFormat.IndexesVersion
             : held is null ? BackupFormat.Version
             : BackupFormat.ConfigurationVersion;
         _backup = new(_buffer, replica.NowMs, format);

@@ -8,6 +8,9 @@ public abstract class CommandShape
     /// <summary>True when the command may change the data.</summary>
     public abstract bool MayWrite { get; }
 
+    /// <summary>True for a read that sees the leader's writes by default.</summary>
+    public virtual bool IsOrderedRead => false;
+
     /// <summary>True when this request may change the data. For a container, its subcommand decides.</summary>
     public virtual bool MayWriteWith(RequestArguments arguments) => MayWrite;
 

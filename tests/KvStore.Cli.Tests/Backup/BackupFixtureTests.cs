@@ -2,6 +2,8 @@ using System.Buffers;
 using System.Text;
 using KvStore.Cli.Errors;
 using KvStore.Core.Backup;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Cli.Tests.Backup;
 
@@ -26,6 +28,26 @@ public sealed class BackupFixtureTests : IDisposable
         (await AskAsync("GETRANGE", "long", "5120", "-1")).ShouldContain("tail");
         (await AskAsync("PEXPIRETIME", "long")).ShouldEndWith("9000000000000");
         (await AskAsync("STRLEN", "huge")).ShouldEndWith(hugeLength);
+    }
+
+    // This pins the hash function and the positions of the bits.
+    [Fact]
+    public async Task Bloom_filters_wait_for_protocol_17_and_have_the_items_of_the_build_that_wrote_them()
+    {
+        _node.Replica.Upgrades.Limit = ProtocolVersion.Oldest;
+        await _kv.RunAsync(["restore", PathOf(8), "--at", _node.Port]);
+        _kv.Error.ShouldContain("nothing was changed: the backup has Bloom filters");
+        _node.Replica.Persistence.Restore(
+            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
+
+        (await RunAsync("restore", PathOf(8))).ShouldBe("2 keys restored");
+
+        foreach (var key in (string[])["grown", "precise"])
+        {
+            await AskAsync(["BF.MADD", key, .. Enumerable.Range(0, 301).Select(static n => new string('x', n))]);
+            (await AskAsync("BF.CARD", key)).ShouldEndWith("301");
+        }
+        (await AskAsync("PEXPIRETIME", "precise")).ShouldEndWith("9000000000000");
     }
 
     [Fact]

@@ -7,7 +7,7 @@ internal static class CommandPage
 {
     private const string Later = "Not implemented.";
     private const string Peers = "Not planned: nodes are peers and have their own replication protocol.";
-    private const string NoModules = "Not planned: search and JSON are built in.";
+    private const string NoModules = "Not planned: search, JSON and Bloom filters are built in.";
     private const string NoClusterMode = "Has no effect, and returns an error unless `kv.gateway.cluster-mode` is on.";
 
     private static readonly Dictionary<string, CommandSpec> Specs =

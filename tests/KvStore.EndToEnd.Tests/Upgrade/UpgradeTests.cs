@@ -138,6 +138,17 @@ public sealed class UpgradeTests : FixtureSpec
     }
 
     [Fact]
+    public async Task A_folder_with_Bloom_filters_has_their_items()
+    {
+        var data = Path.Combine(await ExtractAsync("protocol17-bloom"), "data");
+        await using var node = await NodeUnderTest.StartAsync("n1", seeds: [], dataFolder: data);
+        await node.WaitUntilReadyAsync(1);
+
+        (await node.AskAllAsync(["BF.CARD grown", "BF.EXISTS grown x", "BF.EXISTS precise xx", "BF.EXISTS precise y"]))
+            .ShouldBe(["300", "1", "1", "0"]);
+    }
+
+    [Fact]
     public async Task A_folder_with_runs_and_patches_opens_whole()
     {
         var data = Path.Combine(await ExtractAsync("protocol16-runs"), "data");

@@ -1,5 +1,6 @@
 using System.Globalization;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Json;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
@@ -55,6 +56,9 @@ public static class KvImportCommand
     {
         if (context.Count == 3 && context.Is(2, "CHECK"u8))
             Check(ref context);
+        else if (context.Count > 3 && StorageKey.Parse(context[2]).Collection == KeyType.Sketch
+            && !BloomType.IsAvailable(context.Replica))
+            context.Reply.Error(BloomType.Unavailable);
         else if (context.Count == 5)
             Write(ref context, inBackup: null);
         else if (context.Count is 4 or 7 && context.Is(3, "DELETED"u8))
@@ -66,6 +70,12 @@ public static class KvImportCommand
         else
             context.Reply.Error(Errors.Syntax);
     }
+
+    /// <summary>The newest format whose entries and deletions the cluster can store.</summary>
+    internal static uint FormatOf(ref CommandContext context) =>
+        BloomType.IsAvailable(context.Replica) ? BackupFormat.SketchesVersion
+            : TakesDeletions(ref context) ? BackupFormat.ConfigurationVersion
+            : BackupFormat.Version;
 
     private static VersionStamp? VersionAt(ref CommandContext context, int at) =>
         context.Is(at, "NEWER"u8) && TryParse(context[at + 1], out var clock) && TryParse(context[at + 2], out var id)
@@ -103,8 +113,7 @@ public static class KvImportCommand
         context.Reply.Field("memory-limit", context.Replica.Status.EffectiveLimitBytes);
         context.Reply.Field(
             "evicts", memoryBytes > 0 && eviction != EvictionPolicy.NoEviction && !eviction.IsVolatile());
-        context.Reply.Field(
-            "backup-format", TakesDeletions(ref context) ? BackupFormat.ConfigurationVersion : BackupFormat.Version);
+        context.Reply.Field("backup-format", FormatOf(ref context));
     }
 
     private static void Write(ref CommandContext context, VersionStamp? inBackup)
@@ -123,6 +132,11 @@ public static class KvImportCommand
             && !JsonType.IsValid(name.Member, context[3]))
         {
             context.Reply.Error("ERR the JSON document is malformed"u8);
+        }
+        else if (StorageKey.Parse(context[2]) is { Collection: KeyType.Sketch } sketch
+            && !BloomMembers.IsValid(sketch.Member, context[3]))
+        {
+            context.Reply.Error("ERR the part of a Bloom filter is malformed"u8);
         }
         else if (inBackup is { } version && IsOutdated(context.Replica.Data, context[2], version, expiresAtMs))
         {

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
@@ -52,21 +53,8 @@ internal static class DumpCommands
         var budget =
             new DumpBudget(context[3].Length, context.Limits.MaxValueBytes, context.InitialLimits.MaxValueBytes);
         var value = new DumpedValue(context[3], context.Table.Types, budget);
-        if (value.Unsupported is { } reason)
-        {
-            context.ExceedLimit($"ERR Bad data format: {reason}");
+        if (!MayStore(ref context, value, budget))
             return;
-        }
-        if (!value.IsValid)
-        {
-            if (budget.IsExceeded)
-                context.ExceedLimit($"ERR the payload expands to more than {budget.MaxBytes} bytes; not applied");
-            else if (budget.IsTooLong)
-                context.ExceedLimit(Errors.StringTooLong);
-            else
-                context.Reply.Error("ERR Bad data format"u8);
-            return;
-        }
         var baseMs = timeToLive == 0 || isAbsolute ? 0 : context.Replica.Data.Live.StartOf(timeToLive);
         // A sum beyond all time is negative, and has passed, as in Redis.
         var expiresAtMs = unchecked(timeToLive + baseMs);
@@ -77,6 +65,23 @@ internal static class DumpCommands
         else
             context.Keyspace.Store(context[1], value.Type, value.Members, expiresAtMs, value.Deadlines);
         context.Reply.Ok();
+    }
+
+    private static bool MayStore(ref CommandContext context, scoped DumpedValue value, DumpBudget budget)
+    {
+        if (value.Unsupported is { } reason)
+            context.ExceedLimit($"ERR Bad data format: {reason}");
+        else if (budget.IsExceeded)
+            context.ExceedLimit($"ERR the payload expands to more than {budget.MaxBytes} bytes; not applied");
+        else if (budget.IsTooLong)
+            context.ExceedLimit(Errors.StringTooLong);
+        else if (!value.IsValid)
+            context.Reply.Error("ERR Bad data format"u8);
+        else if (value.Type == KeyType.Sketch && !BloomType.IsAvailable(context.Replica))
+            context.ExceedLimit(BloomType.Unavailable);
+        else
+            return true;
+        return false;
     }
 
     private static bool TryOptions(ref CommandContext context, out bool replaces, out bool isAbsolute)

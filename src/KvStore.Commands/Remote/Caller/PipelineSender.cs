@@ -248,7 +248,7 @@ internal sealed class PipelineSender(
         spec.ExecutesOthers && spec.Name is "eval" or "eval_ro" or "exec";
 
     private static bool HandsOver(CommandSpec spec) =>
-        spec.Has(CommandFlags.Leader) || spec.IsDelete || spec.ExecutesOthers;
+        (spec.Has(CommandFlags.Leader) && !spec.IsOrderedRead) || spec.IsDelete || spec.ExecutesOthers;
 
     /// <summary>The commands of a pipeline for one group.</summary>
     private sealed class Share

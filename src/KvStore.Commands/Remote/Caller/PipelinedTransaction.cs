@@ -10,8 +10,9 @@ namespace KvStore.Commands.Remote.Caller;
 /// <param name="Multi">The place of its MULTI in the batch.</param>
 /// <param name="Exec">The place of its EXEC.</param>
 /// <param name="MayWrite">True if one of its commands may write.</param>
+/// <param name="HasOrderedRead">True if one is a read that sees the leader's writes by default.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct PipelinedTransaction(int Multi, int Exec, bool MayWrite)
+internal readonly record struct PipelinedTransaction(int Multi, int Exec, bool MayWrite, bool HasOrderedRead)
 {
     /// <summary>The number of its replies before that of EXEC.</summary>
     public int Acknowledgements => Exec - Multi;
@@ -19,13 +20,14 @@ internal readonly record struct PipelinedTransaction(int Multi, int Exec, bool M
     /// <summary>The transaction of a MULTI; null unless only known, queued commands lead up to an EXEC.</summary>
     public static PipelinedTransaction? At(CommandBatch batch, int multi)
     {
-        var mayWrite = false;
+        var (mayWrite, hasOrderedRead) = (false, false);
         for (var at = multi + 1; at < batch.Count && batch[at].IsText == batch[multi].IsText; at++)
         {
             var spec = PipelineSender.SpecOf(batch, at);
             if (spec?.Role != TransactionRole.Queued)
-                return spec?.Role == TransactionRole.Executes ? new(multi, at, mayWrite) : null;
+                return spec?.Role == TransactionRole.Executes ? new(multi, at, mayWrite, hasOrderedRead) : null;
             mayWrite |= spec.MayWrite;
+            hasOrderedRead |= spec.IsOrderedRead;
         }
 
         return null;
@@ -33,5 +35,5 @@ internal readonly record struct PipelinedTransaction(int Multi, int Exec, bool M
 
     /// <summary>Its level on a connection that watches no key.</summary>
     public ConsistencyLevel LevelAt(ConsistencyLevels levels) =>
-        MayWrite || levels.Strongest > ConsistencyLevel.Leader ? levels.Strongest : levels.Read;
+        MayWrite || levels.Strongest > ConsistencyLevel.Leader ? levels.Strongest : levels.OfReads(HasOrderedRead);
 }

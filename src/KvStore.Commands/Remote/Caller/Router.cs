@@ -105,7 +105,8 @@ internal sealed class Router(
             : transaction.MayWrite || session.Watch is { RemoteNumber: > 0 };
         if (runsThere && context.Server.WriteRefusal is null)
             return _transfer.TryBegin(ref context) ? Verdict.Wait : Send(batch, own, Target.Leader, ref context);
-        if (session.Levels.Read != ConsistencyLevel.Leader || MayRead(session))
+        if (session.Levels.OfReads(transaction?.HasOrderedRead ?? spec.IsOrderedRead) != ConsistencyLevel.Leader
+            || MayRead(session))
             return Verdict.Run;
 
         // A read runs here after a barrier, so that large replies and cursors stay on this node.

@@ -1,0 +1,34 @@
+using System.Buffers.Binary;
+
+namespace KvStore.Commands.Families.Bloom;
+
+/// <summary>
+/// The names of a filter's members. The first byte is the kind of sketch, and numbers are big-endian.
+/// <code>
+/// 01                    the <see cref="BloomHeader"/>
+/// 01 layer:2 block:4    the bits of a block; a missing block has none set
+/// </code>
+/// </summary>
+internal static class BloomMembers
+{
+    private const byte Kind = 1;
+    private const int BlockNameBytes = 7;
+
+    public static ReadOnlySpan<byte> Header => [Kind];
+
+    /// <summary>The name of a block as a number.</summary>
+    public static long IdOf(int layer, uint block) => ((long)Kind << 48) | ((long)layer << 32) | block;
+
+    /// <summary>Writes the name of a block into a buffer of 8 bytes.</summary>
+    public static ReadOnlySpan<byte> NameOf(long id, Span<byte> buffer)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(buffer, id);
+        return buffer[^BlockNameBytes..];
+    }
+
+    /// <summary>Whether a member from outside may be stored.</summary>
+    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => name is [Kind]
+        ? new BloomHeader(value).IsValid()
+        : name is [Kind, ..] and { Length: BlockNameBytes }
+            && value.Length is >= BloomLayer.MinBlockBytes and <= BloomLayer.MaxBlockBytes;
+}

@@ -1,0 +1,46 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
+using static KvStore.Commands.Execution.CommandFlags;
+
+namespace KvStore.Commands.Families.Bloom;
+
+/// <summary>The commands on Bloom filters.</summary>
+internal static class BloomTable
+{
+    private const string OneItem = "key item";
+    private const string Items = "key item [item ...]";
+    private const CommandFlags Grows = Write | DenyOom | Leader;
+
+    // A follower that lags would answer with a false negative.
+    private const CommandFlags LooksUp = ReadOnly | Fast | Leader;
+
+    /// <summary>A usual block, and the record of a usual header.</summary>
+    private const int BytesPerItem = 2 * BloomLayer.MinBlockBytes;
+
+    public static CommandSpec[] Commands { get; } =
+    [
+        Of("reserve", -4, Grows | Fast, BloomCommands.Reserve,
+            "key error_rate capacity [EXPANSION expansion] [NONSCALING]", "Create a Bloom filter"),
+        Of("add", 3, Grows, BloomCommands.Add, OneItem, "Add an item to a Bloom filter"),
+        Of("madd", -3, Grows, BloomCommands.MultiAdd, Items, "Add items to a Bloom filter"),
+        Of("insert", -4, Grows, BloomCommands.Insert,
+            "key [CAPACITY capacity] [ERROR error] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item [item ...]",
+            "Add items to a Bloom filter, with options for creating it"),
+        Of("exists", 3, LooksUp, BloomCommands.Exists, OneItem, "Check whether a Bloom filter may have an item"),
+        Of("mexists", -3, LooksUp, BloomCommands.MultiExists, Items, "Check several items in a Bloom filter"),
+        Of("card", 2, ReadOnly | Fast, BloomCommands.Cardinality, "key", "Count the items in a Bloom filter"),
+        Of("info", -2, ReadOnly | Fast, BloomCommands.Info,
+            "key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]", "Describe a Bloom filter"),
+    ];
+
+    private static CommandSpec Of(
+        string name, int arity, CommandFlags flags, CommandMethod method, string syntax, string summary) =>
+        new("bloom", "bf." + name, arity, flags | Extension, KeyPositions.OneKey, method)
+        {
+            Syntax = syntax,
+            Summary = summary,
+            SinceProtocol = ProtocolVersion.PeerHealth,
+            MemberOverheadBytes = BytesPerItem,
+            Complexity = syntax.Contains("item", StringComparison.Ordinal) ? "O(L) an item, for L layers." : "O(1)",
+        };
+}

@@ -1,0 +1,69 @@
+using System.Buffers;
+using System.Text;
+using KvStore.Commands.Values.Rdb;
+
+namespace KvStore.Commands.Tests.Bloom;
+
+public sealed class BloomStorageTests : BloomSpec
+{
+    private const string HeaderName = "\u00ff\u0080\u0001k\u0001";
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(3_000)]
+    public void A_filter_is_restored_copied_and_moved_and_expires_whole(int items)
+    {
+        Positives("BF.MADD", 0, items);
+        Store.Resp("RESTORE", "restored", "100", Dump()).ShouldBe("+OK\r\n");
+        Ask("COPY restored copy; RENAME copy k; MOVE k 1; SELECT 1").ShouldBe(":1 +OK :1 +OK");
+        Positives("BF.MADD", items, items);
+
+        Positives("BF.MEXISTS", 0, 2 * items).ShouldBe(2 * items);
+        Store.Replica.Advance(TestStore.StartMs + 101);
+        Ask("EXISTS k; BF.ADD k new; PTTL k").ShouldBe(":0 :1 :-1");
+        Positives("BF.MEXISTS", 0, 2 * items).ShouldBe(0);
+    }
+
+    [Fact]
+    public void A_damaged_dump_is_refused_or_gives_a_working_filter()
+    {
+        Ask("BF.INSERT k CAPACITY 1 ITEMS a");
+        var sound = Encoding.Latin1.GetBytes(Dump())[1..^DumpPayload.FooterBytes];
+        foreach (var (at, value) in from at in Enumerable.Range(0, 70) from v in "\0\u007f\u00ff" select (at, (byte)v))
+        {
+            var output = DumpPayload.Begin(7);
+            output.Write<byte>([.. sound[..at], value, .. sound[(at + 1)..]]);
+            Store.Resp("RESTORE", "k", "0", Encoding.Latin1.GetString(DumpPayload.Seal(output)), "REPLACE");
+            Ask("BF.MADD k b c d; BF.INFO k; DEL k").ShouldEndWith(":1");
+        }
+        Store.ServerInfo.Failures.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_malformed_entry_of_a_backup_is_refused() =>
+        Ask($"KVDATA IMPORT {HeaderName} x 0").ShouldEndWith("malformed");
+
+    [Theory]
+    [InlineData("FORMAT")]
+    [InlineData("EXACT")]
+    public void Only_backup_format_8_has_filters(string kind)
+    {
+        Ask("BF.ADD k a");
+
+        Ask($"KVDATA EXPORT 0 {kind} 4").ShouldContain("needs backup format 8");
+        Ask($"KVDATA EXPORT 0 {kind} 8").ShouldContain(HeaderName, Case.Sensitive);
+    }
+
+    [Fact]
+    public void No_filter_is_stored_before_protocol_17()
+    {
+        Ask("BF.ADD k a");
+        using var old = new TestStore(settings: new() { ProtocolLimit = 16 });
+
+        old.Resp("BF.ADD", "k", "a").ShouldContain("protocol 17");
+        old.Resp("RESTORE", "k", "0", Dump()).ShouldContain("protocol 17");
+        old.Resp("KVDATA", "IMPORT", HeaderName, "x", "0").ShouldContain("protocol 17");
+    }
+
+    private string Dump() => Store.Resp("DUMP", "k").Split("\r\n", 2)[1][..^2];
+}
