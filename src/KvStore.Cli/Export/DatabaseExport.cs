@@ -1,5 +1,6 @@
 using KvStore.Cli.Connections;
 using KvStore.Client;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Json;
 
 namespace KvStore.Cli.Export;
@@ -68,6 +69,7 @@ internal sealed class DatabaseExport : IExport
     {
         var text = key is { Type: "string", Bytes: <= LongestWholeBytes } ? _reader.AskAsync("GET", key.Name)
             : key.Type == JsonType.TypeName ? _reader.AskAsync("JSON.GET", key.Name)
+            : key.Type == BloomType.TypeName ? _reader.AskAsync("DUMP", key.Name)
             : null;
         var page = key.Type is "hash" or "list" or "set" or "zset" ? _members.ReadAsync(key.Name, key.Type, "0") : null;
         var expiry = await _reader.AskAsync("PEXPIRETIME", key.Name);
@@ -112,6 +114,7 @@ internal sealed class DatabaseExport : IExport
         switch (key.Type)
         {
             case "string" when text is not null:
+            case BloomType.TypeName when text is not null && BloomDump.IsFilter(text.Bytes.Span):
                 _writer.Begin(key);
                 _writer.WriteBytes(text);
                 _writer.End(hasMore: false);
@@ -131,7 +134,8 @@ internal sealed class DatabaseExport : IExport
                 _writer.Json.WriteRawValue(text.Bytes.Span, skipInputValidation: true);
                 _writer.End(hasMore: false);
                 break;
-            case not ("string" or JsonType.TypeName or "none"):
+            case BloomType.TypeName when text is not null:
+            case not ("string" or JsonType.TypeName or BloomType.TypeName or "none"):
                 _unsupported++;
                 break;
         }

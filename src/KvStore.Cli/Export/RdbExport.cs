@@ -4,6 +4,7 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Client;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Json;
 
 namespace KvStore.Cli.Export;
@@ -41,6 +42,7 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
 {
     private readonly RdbWriter _writer = new(file, options.Dialect);
     private long _documents;
+    private long _filters;
 
     /// <summary>Takes each key, for a caller that finds repeats itself. The export then remembers none.</summary>
     public Action<ExportedKey>? OnWritten { get; init; }
@@ -53,6 +55,8 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         {
             if (_documents > 0)
                 yield return $"{_documents} JSON documents were left out; use --with-json if the server has JSON";
+            if (_filters > 0)
+                yield return $"{_filters} Bloom filters were left out, because no other server can read them";
             if (_writer.LostDeadlines is > 0 and var fields)
                 yield return $"{fields} hash fields lost their deadlines; use --for redis-7.4 or --for valkey-9";
         }
@@ -95,6 +99,11 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         // PEXPIRETIME answers -2 for a key that has gone since the scan.
         if (dump.Kind == ReplyKind.Null || key.ExpiresAtMs == -2)
             return;
+        if (BloomDump.IsFilter(dump.Bytes.Span))
+        {
+            _filters++;
+            return;
+        }
         if (dump.Bytes.Span[0] == JsonDump.ModuleType && !options.HasDocuments)
         {
             _documents++;

@@ -4,6 +4,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Json;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Text;
@@ -57,6 +58,7 @@ internal sealed class ConflictsCommand(CommandLine line, Terminal terminal)
         "list" => KeyType.List,
         "stream" => KeyType.Stream,
         "string" => KeyType.Chunks,
+        BloomType.TypeName => KeyType.Sketch,
         JsonType.TypeName => KeyType.Json,
         _ => KeyType.Hash,
     };

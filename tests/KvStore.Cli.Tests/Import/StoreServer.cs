@@ -3,6 +3,8 @@ using System.Net.Sockets;
 using System.Text;
 using KvStore.Client;
 using KvStore.Commands.Tests;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Cli.Tests.Import;
@@ -42,6 +44,9 @@ internal sealed class StoreServer : IDisposable
 
     /// <summary>Serves one more connection at a time. All of them share a session.</summary>
     public void AllowAnotherConnection() => _ = ServeAsync();
+
+    public void ActivateNewestProtocol() => _store.Replica.Persistence.Restore(
+        new ProtocolItem(ProtocolVersion.Newest, _store.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
 
     /// <summary>Runs <c>kv</c> against this server.</summary>
     public Task<int> RunAsync(params string[] words) =>

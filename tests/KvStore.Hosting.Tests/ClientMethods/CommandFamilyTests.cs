@@ -19,6 +19,21 @@ public sealed class CommandFamilyTests(ProtectedNode node)
     }
 
     [Fact]
+    public async Task A_Bloom_filter_takes_items_until_it_is_full()
+    {
+        await _kv.BloomReserveAsync("filter", 1e-6, capacity: 2, expansion: 0);
+        (await _kv.BloomAddAsync("filter", "a")).ShouldBeTrue();
+        (await _kv.BloomAddManyAsync("filter", ["a", "b"])).ShouldBe([false, true]);
+        await Should.ThrowAsync<KvErrorException>(_kv.BloomAddManyAsync("filter", ["c"]));
+
+        (await _kv.BloomContainsAsync("filter", "a")).ShouldBeTrue();
+        (await _kv.BloomContainsManyAsync("filter", ["b", "c"])).ShouldBe([true, false]);
+        (await _kv.BloomCountAsync("filter")).ShouldBe(2);
+        var info = await _kv.BloomInfoAsync("filter");
+        (info.Capacity, info.SizeBytes, info.Layers, info.Count, info.Expansion).ShouldBe((2, 297, 1, 2, 0));
+    }
+
+    [Fact]
     public async Task Keys_are_renamed_copied_and_restored()
     {
         await _kv.SetAsync("k1", "v");

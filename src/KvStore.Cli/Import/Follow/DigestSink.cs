@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Cli.Import.Writing;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.HyperLogLogs;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values.Json;
@@ -40,6 +41,7 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         LastId,
         Group,
         Pending,
+        Filter,
     }
 
     /// <summary>The keys that exist.</summary>
@@ -61,9 +63,14 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         End();
     }
 
-    // The readers of a server pass only documents as payloads.
+    // The readers of a server pass only documents and filters as payloads.
     public void Dump(RecordKey key, ReadOnlySpan<byte> payload)
     {
+        if (BloomDump.IsFilter(payload))
+        {
+            Open(key, InexactTypes.None).Sum = HashOf(Part.Filter, 0, payload);
+            return;
+        }
         var input = new ByteCursor(payload[1..]);
         var text = JsonDump.Read(RdbText.ReadLength(ref input), ref input, new DumpBudget(payload.Length));
         try

@@ -2,6 +2,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values;
@@ -43,6 +44,12 @@ internal sealed partial class PagedKeyReader(
             if (type == JsonType.TypeName)
             {
                 await ReadDocumentAsync();
+                return;
+            }
+            if (type == BloomType.TypeName && (await AskAsync("DUMP", name)).Bytes is var dump
+                && BloomDump.IsFilter(dump.Span))
+            {
+                sink.Dump(Key, dump.Span);
                 return;
             }
             var lengthCommand = LengthCommandOf(type)

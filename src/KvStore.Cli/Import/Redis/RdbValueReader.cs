@@ -1,4 +1,5 @@
 using KvStore.Cli.Import.Records;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Lists;
@@ -64,6 +65,11 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
     {
         if (payload.Length <= DumpPayload.FooterBytes || !DumpPayload.IsSound(payload))
             return false;
+        if (BloomDump.IsFilter(payload))
+        {
+            sink.Dump(key, payload);
+            return true;
+        }
         var format = new DumpFormat(payload[0], DumpPayload.VersionOf(payload));
         if (!CanRead(format))
             return false;

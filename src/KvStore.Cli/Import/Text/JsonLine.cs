@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Text.Json;
 using KvStore.Cli.Import.Records;
+using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values.Json;
+using KvStore.Commands.Values.Rdb;
 
 namespace KvStore.Cli.Import.Text;
 
@@ -41,11 +43,14 @@ internal sealed class JsonLine
 
     public RecordKey Key => new(_database, _key.WrittenSpan, _expiresAtMs);
 
-    /// <summary>The type; null for a string or a document.</summary>
+    /// <summary>The type; null for a string, a document or a filter.</summary>
     public CollectionKind? Kind { get; private set; }
 
     /// <summary>Whether <see cref="Value"/> is a JSON document.</summary>
     public bool IsDocument { get; private set; }
+
+    /// <summary>Whether <see cref="Text"/> is the dump of a Bloom filter.</summary>
+    public bool IsFilter { get; private set; }
 
     /// <summary>The value as JSON.</summary>
     public ReadOnlyMemory<byte> Value { get; private set; }
@@ -72,7 +77,7 @@ internal sealed class JsonLine
     public void Parse(ReadOnlyMemory<byte> line)
     {
         (_seen, _database, _expiresAtMs, _isDecoded) = (Property.None, 0, null, false);
-        (Kind, HasMore, IsDeleted, IsDocument) = (null, false, false, false);
+        (Kind, HasMore, IsDeleted, IsDocument, IsFilter) = (null, false, false, false, false);
         var reader = CompactJson.ReaderOf(line.Span);
         if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
             throw new FormatException("expected one JSON object on each line; jq -c '.[]' converts an array");
@@ -130,7 +135,8 @@ internal sealed class JsonLine
             return null;
         return isText && Array.IndexOf(TypeNames, reader.GetString()) is >= 0 and var index
             ? (CollectionKind)index
-            : throw new FormatException("\"type\" must be string, hash, list, set, zset, stream or ReJSON-RL");
+            : throw new FormatException(
+                "\"type\" must be string, hash, list, set, zset, stream, ReJSON-RL or MBbloom--");
     }
 
     private void ReadProperty(ref Utf8JsonReader reader, Property property, ReadOnlyMemory<byte> line)
@@ -151,7 +157,8 @@ internal sealed class JsonLine
                 break;
             case Property.Type:
                 IsDocument = reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(JsonType.TypeName);
-                Kind = IsDocument ? null : KindOf(ref reader);
+                IsFilter = reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(BloomType.TypeName);
+                Kind = IsDocument || IsFilter ? null : KindOf(ref reader);
                 break;
             case Property.ExpiresAt when reader.TokenType != JsonTokenType.Null:
                 _expiresAtMs = Integer(ref reader, long.MaxValue, "\"expiresAt\" must be Unix time in milliseconds");
@@ -191,5 +198,7 @@ internal sealed class JsonLine
             return;
         if (!IsDeleted && !_isDecoded && !JsonBytes.TryRead(Value.Span, _text))
             throw new FormatException($"\"value\" must be {JsonBytes.Forms}; a collection needs a \"type\"");
+        if (IsFilter && (HasMore || IsDeleted || !BloomDump.IsFilter(Text) || !DumpPayload.IsSound(Text)))
+            throw new FormatException("a Bloom filter must be on one line, with the value that kv export wrote");
     }
 }

@@ -4,7 +4,7 @@ using KvStore.Hosting.Web.Access;
 
 namespace KvStore.Hosting.Web.Api;
 
-/// <summary>A string, the text of a JSON document, or one page of a collection.</summary>
+/// <summary>A string, the text of a JSON document, the figures of a filter, or one page of a collection.</summary>
 /// <param name="Length">The bytes of a string, or the members of the whole collection.</param>
 /// <param name="Value">The string, or an array of members; null for a string that is too long.</param>
 /// <param name="Cursor">Where the next page starts; null after the last one.</param>
@@ -21,6 +21,7 @@ internal sealed record ValuePage(long Length, object? Value, string? Cursor)
         "zset" => await RangeAsync(store, ["ZCARD", key], ["ZRANGE", key], ["WITHSCORES"], cursor, count),
         "stream" => await StreamAsync(store, key, cursor, count),
         "ReJSON-RL" => Whole(await store.AskAsync("JSON.GET", key)),
+        "MBbloom--" => Filter(await store.AskAsync("BF.INFO", key)),
         _ => null,
     };
 
@@ -32,6 +33,9 @@ internal sealed record ValuePage(long Length, object? Value, string? Cursor)
             return new(length.Integer, Value: null, Cursor: null);
         return Whole(await store.AskAsync("GET", key));
     }
+
+    private static ValuePage Filter(Reply info) =>
+        new(info.Find("Number of items inserted")!.Integer, info.Items.Chunk(2), Cursor: null);
 
     private static ValuePage? Whole(Reply value) =>
         value.Kind == ReplyKind.Null ? null : new(value.Bytes.Length, value, Cursor: null);

@@ -98,6 +98,7 @@ function valueForm(place, { value, length }, type, afterEdit) {
 }
 
 function members(place, { value, start }, type, afterEdit) {
+  if (!type.remove) return table("Properties", type.columns, type.rows(value).map(type.cells));
   const [verb, open] = type.change ? ["Edit", changeMember] : ["View", copyMember];
   const rows = type.rows(value, start).map(row => {
     const cells = type.cells(row);

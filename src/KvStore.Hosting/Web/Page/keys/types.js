@@ -93,6 +93,16 @@ export const types = new Map(
       guard: ([value]) => [["JSON.GET"], value],
       change: (_, [value]) => [["JSON.SET", "$", value]],
     },
+    // A filter does not store its items, so the rows are its figures.
+    "MBbloom--": {
+      title: "Bloom filter",
+      noun: "item",
+      columns: ["Property", "Value"],
+      inputs: [{ label: "Item", isLong: true }],
+      rows: value => value,
+      cells: ([property, value]) => [property, `${value ?? "none"}`],
+      add: ([item]) => [["BF.ADD", item]],
+    },
   }),
 );
 
