@@ -34,7 +34,7 @@ internal static class Bitmaps
     }
 
     // Not redis-benchmark: it pads its random numbers with zeros, which an offset must not have.
-    private sealed record Load(string Name, Func<Random, string> Make, int Requests) : ILoad
+    internal sealed record Load(string Name, Func<Random, string> Make, int Requests) : ILoad
     {
         private const int Pipeline = 700;
         private const int ReplyBytes = 16;
