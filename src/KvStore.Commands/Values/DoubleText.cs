@@ -6,7 +6,7 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Values;
 
 /// <summary>
-/// Doubles as Redis 7.0 reads them (C's strtod, without NaN) and prints them (<c>%.17g</c>):
+/// Doubles as Redis reads them (C's strtod, without NaN):
 /// <code>
 /// number  = [ "+" | "-" ] ( "inf" | "infinity" | decimal | "0x" hex )        in any case
 /// decimal = digits with at most one point  [ "e" [ "+" | "-" ] digits ]      × 10^e
@@ -15,12 +15,6 @@ namespace KvStore.Commands.Values;
 /// </summary>
 internal static class DoubleText
 {
-    /// <summary>The longest output: <c>-1.2345678901234567e-308</c>.</summary>
-    public const int MaxLength = 24;
-
-    // From here on, %.17g prints an exponent.
-    private const double FirstWithExponent = 1e17;
-
     private const int SignificandBits = 53;
     private const int MinExponent = -1074;
 
@@ -52,20 +46,6 @@ internal static class DoubleText
         if (text.IndexOf((byte)0) is >= 0 and var end)
             text = text[..end];
         return TryParseNumber(text.TrimStart(" \t\n\v\f\r"u8), out value, out _) || text.IsEmpty;
-    }
-
-    /// <summary>Prints a number into <see cref="MaxLength"/> bytes, and returns the text.</summary>
-    public static ReadOnlySpan<byte> Print(Span<byte> buffer, double value)
-    {
-        var integer = double.ConvertToIntegerNative<long>(value);
-        // Comparing the bits excludes -0.
-        if (Math.Abs(value) < FirstWithExponent
-            && BitConverter.DoubleToInt64Bits(integer) == BitConverter.DoubleToInt64Bits(value))
-            return buffer[..AsciiInteger.Write(buffer, integer)];
-        if (double.IsInfinity(value))
-            return value > 0 ? "inf"u8 : "-inf"u8;
-        value.TryFormat(buffer, out var length, "g17", CultureInfo.InvariantCulture);
-        return buffer[..length];
     }
 
     private static bool TryParseNumber(ReadOnlySpan<byte> text, out double value, out bool isOutOfRange)

@@ -220,12 +220,8 @@ public sealed partial class ReplyWriter
     /// <summary>A floating point number.</summary>
     public void Double(double value)
     {
-        Span<byte> digits = stackalloc byte[32];
-        var text = double.IsPositiveInfinity(value) ? "inf"u8
-            : double.IsNegativeInfinity(value) ? "-inf"u8
-            : double.IsNaN(value) ? "nan"u8
-            : digits[..(value.TryFormat(digits, out var written, "G17") ? written : 0)];
-        Double(text);
+        Span<byte> digits = stackalloc byte[AsciiDouble.MaxLength];
+        Double(digits[..AsciiDouble.Write(digits, value)]);
     }
 
     /// <summary>A floating point number that is already printed.</summary>

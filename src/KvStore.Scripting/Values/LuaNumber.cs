@@ -1,10 +1,9 @@
 using System.Buffers.Text;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Scripting.Values;
 
-/// <summary>
-/// Numbers as C prints them with <c>%.14g</c> and <c>%.17g</c>, which is how Lua 5.1 and Redis write them.
-/// </summary>
+/// <summary>Numbers as C prints them with <c>%.14g</c>, which is how Lua 5.1 writes them.</summary>
 internal static class LuaNumber
 {
     /// <summary>The longest spelling.</summary>
@@ -13,7 +12,7 @@ internal static class LuaNumber
     /// <summary>The digits that Lua 5.1 gives a number as text.</summary>
     public const int TextDigits = 14;
 
-    /// <summary>The digits that no number needs more than; Redis writes them where a command gets a number.</summary>
+    /// <summary>As many digits as the number needs; Redis writes them where a command gets a number.</summary>
     public const int AllDigits = 17;
 
     /// <summary>Writes a number, and returns how many bytes it took.</summary>
@@ -27,7 +26,9 @@ internal static class LuaNumber
             Utf8Formatter.TryFormat((long)value, destination, out var length);
             return length;
         }
-        var format = digits switch { TextDigits => "G14", AllDigits => "G17", _ => $"G{digits}" };
+        if (digits == AllDigits)
+            return AsciiDouble.Write(destination, value);
+        var format = digits == TextDigits ? "G14" : $"G{digits}";
         value.TryFormat(destination, out var written, format);
         destination[..written].Replace((byte)'E', (byte)'e');
         return written;

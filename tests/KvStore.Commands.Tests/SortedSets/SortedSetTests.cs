@@ -117,7 +117,7 @@ public sealed class SortedSetTests
         using var store = new TestStore();
 
         Restore(store, payload).ShouldBe("+OK\r\n", encoding);
-        Lines(store, "ZRANGE z 0 -1 WITHSCORES").ShouldBe("a -inf b 0.10000000000000001 7 300");
+        Lines(store, "ZRANGE z 0 -1 WITHSCORES").ShouldBe("a -inf b 0.1 7 300");
     }
 
     [Theory]

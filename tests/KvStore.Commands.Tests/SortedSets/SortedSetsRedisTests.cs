@@ -1,6 +1,6 @@
 namespace KvStore.Commands.Tests.SortedSets;
 
-/// <summary>Replies recorded from redis-server 7.0.15.</summary>
+/// <summary>Replies recorded from redis-server 7.4.</summary>
 public sealed class SortedSetsRedisTests
 {
     [Fact]
@@ -76,7 +76,7 @@ public sealed class SortedSetsRedisTests
     public void Scores_are_read_and_printed_as_in_C() => new CommandScript().Run(
         """
         > ZINCRBY z 0.1 m0
-        $19\r\n0.10000000000000001\r\n
+        $3\r\n0.1\r\n
         > ZINCRBY z -0 m1
         $2\r\n-0\r\n
         > ZINCRBY z +5. m2
@@ -86,15 +86,15 @@ public sealed class SortedSetsRedisTests
         > ZINCRBY z 1e-4 m4
         $6\r\n0.0001\r\n
         > ZINCRBY z 1e-5 m5
-        $22\r\n1.0000000000000001e-05\r\n
+        $7\r\n0.00001\r\n
         > ZINCRBY z 99999999999999984 m6
         $17\r\n99999999999999984\r\n
         > ZINCRBY z 1e17 m7
-        $5\r\n1e+17\r\n
+        $18\r\n100000000000000000\r\n
         > ZINCRBY z -1.5e300 m8
-        $24\r\n-1.5000000000000001e+300\r\n
+        $9\r\n-1.5e+300\r\n
         > ZINCRBY z 4.9e-324 m9
-        $23\r\n4.9406564584124654e-324\r\n
+        $6\r\n5e-324\r\n
         > ZINCRBY z 1e-400 m10
         -ERR value is not a valid float\r\n
         > ZINCRBY z 0e-400 m11
@@ -118,7 +118,7 @@ public sealed class SortedSetsRedisTests
         > ZINCRBY z 0x1.00000000000008000001 m20
         $18\r\n1.0000000000000002\r\n
         > ZINCRBY z 0x1.8p-1074 m21
-        $23\r\n9.8813129168249309e-324\r\n
+        $6\r\n1e-323\r\n
         > ZINCRBY z 0x1p-1075 m22
         -ERR value is not a valid float\r\n
         > ZINCRBY z 0x1p1024 m23

@@ -85,7 +85,7 @@ internal static class AddCommand
         else if (outcome == Outcome.Skipped)
             context.Reply.Null();
         else
-            context.Reply.Score(score);
+            context.Reply.Double(score);
     }
 
     private static Outcome Apply(

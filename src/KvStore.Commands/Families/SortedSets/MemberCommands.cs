@@ -45,7 +45,7 @@ internal static class MemberCommands
     {
         var exists = context.Keyspace.SortedSets.TryGet(context[1], member, out var entry);
         if (exists)
-            context.Reply.Score(Score.Read(entry.Value));
+            context.Reply.Double(Score.Read(entry.Value));
         else
             context.Reply.Null();
         return exists;
@@ -79,6 +79,6 @@ internal static class MemberCommands
             context.Reply.Array(2);
         context.Reply.Integer(isReverse ? members.Count - 1 - rank : rank);
         if (withScore)
-            context.Reply.Score(Score.Read(entry.Value));
+            context.Reply.Double(Score.Read(entry.Value));
     }
 }

@@ -1,4 +1,3 @@
-using KvStore.Commands.Values;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.SortedSets;
@@ -16,7 +15,7 @@ internal enum MemberLayout
     Pairs,
 }
 
-/// <summary>Writes scores, and members with their scores.</summary>
+/// <summary>Writes members with their scores.</summary>
 internal static class ScoreReplies
 {
     extension(ReplyWriter reply)
@@ -26,9 +25,6 @@ internal static class ScoreReplies
             !withScores ? MemberLayout.Names
             : reply.Format == ReplyFormat.Resp3 ? MemberLayout.Pairs
             : MemberLayout.Flat;
-
-        public void Score(double score) =>
-            reply.Double(DoubleText.Print(stackalloc byte[DoubleText.MaxLength], score));
 
         public void BeginMembers(int count, MemberLayout layout) =>
             reply.Array(layout == MemberLayout.Flat ? 2 * count : count);
@@ -42,7 +38,7 @@ internal static class ScoreReplies
                 reply.Array(2);
             reply.Bulk(name);
             if (layout != MemberLayout.Names)
-                reply.Score(score);
+                reply.Double(score);
         }
     }
 }

@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Blocking;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
 
@@ -123,7 +122,6 @@ internal static partial class SortedSetTable
         },
         new(Group, "bzpopmin", -3, Waits | Fast, new(1, -2, 1), PopCommands.BlockingPop(highest: false))
         {
-            Difference = BlockingCommand.AllowedInScripts,
             Syntax = "key [key ...] timeout",
             Summary = "Remove and get the member with the lowest score, or wait for one",
             Since = "5.0.0",
@@ -131,7 +129,6 @@ internal static partial class SortedSetTable
         },
         new(Group, "bzpopmax", -3, Waits | Fast, new(1, -2, 1), PopCommands.BlockingPop(highest: true))
         {
-            Difference = BlockingCommand.AllowedInScripts,
             Syntax = "key [key ...] timeout",
             Summary = "Remove and get the member with the highest score, or wait for one",
             Since = "5.0.0",

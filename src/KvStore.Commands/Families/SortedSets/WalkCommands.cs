@@ -1,6 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Members;
-using KvStore.Commands.Values;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -21,10 +20,13 @@ internal static class WalkCommands
     private static void WriteScore(ReplyWriter reply, ref ReplyMeter meter, ReadOnlySpan<byte> value)
     {
         if (meter.Add(reply, bytes: 1))
-            reply.Score(Score.Read(value));
+            reply.Double(Score.Read(value));
     }
 
     // ZSCAN has no doubles, even in RESP3.
-    private static void WriteScoreAsString(ReplyWriter reply, ref ReplyMeter meter, ReadOnlySpan<byte> value) =>
-        meter.Bulk(reply, DoubleText.Print(stackalloc byte[DoubleText.MaxLength], Score.Read(value)));
+    private static void WriteScoreAsString(ReplyWriter reply, ref ReplyMeter meter, ReadOnlySpan<byte> value)
+    {
+        Span<byte> digits = stackalloc byte[AsciiDouble.MaxLength];
+        meter.Bulk(reply, digits[..AsciiDouble.Write(digits, Score.Read(value))]);
+    }
 }
