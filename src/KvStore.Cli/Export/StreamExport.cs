@@ -144,6 +144,8 @@ internal sealed class StreamExport(KeyReader reader, RecordWriter writer, Action
     {
         WriteBytes("name", consumer.Field("name"));
         Json.WriteNumber("seenAt"u8, consumer.Number("seen-time"));
+        if (consumer.Find("active-time") is { } active && active.Integer != consumer.Number("seen-time"))
+            Json.WriteNumber("activeAt"u8, active.Integer);
     }
 
     private void WritePending(Reply entry, long nowMs)

@@ -75,6 +75,10 @@ public ref struct CommandContext
     /// <inheritdoc cref="CommandParts.RedisVersion"/>
     public readonly string RedisVersion => _parts.RedisVersion;
 
+    /// <summary>False if it reports a version before 7.2, for clients that reject unknown fields in a reply.</summary>
+    internal readonly bool ShowsNewerFields =>
+        !Version.TryParse(RedisVersion, out var version) || version >= new Version(7, 2);
+
     /// <summary>All commands.</summary>
     public readonly CommandTable Table => _parts.Table;
 

@@ -39,9 +39,6 @@ internal sealed class ScriptCaller : IScriptCaller
     /// <inheritdoc/>
     public bool ServeOthers(long elapsedMs) => _longScripts.ServeOthers(_scope, elapsedMs);
 
-    /// <summary>Whether a script receives this reply, and has therefore called the command that writes it.</summary>
-    public bool Receives(ReplyWriter reply) => reply == _reply;
-
     /// <summary>Begins a run of a script, and returns its limits.</summary>
     public ScriptScope Begin(ClientSession client, bool isReadOnly, bool allowsOom)
     {

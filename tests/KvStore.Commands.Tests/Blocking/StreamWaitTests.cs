@@ -35,18 +35,19 @@ public sealed class StreamWaitTests : IDisposable
     }
 
     [Theory]
-    [InlineData("DEL s")]
-    [InlineData("SET s text")]
-    [InlineData("FLUSHALL")]
-    [InlineData("PEXPIRE s 50")]
-    public void The_end_of_a_stream_fails_XREADGROUP_and_leaves_XREAD_waiting(string command)
+    [InlineData("DEL s", "NOGROUP")]
+    [InlineData("SET s text", "WRONGTYPE")]
+    [InlineData("FLUSHALL", "NOGROUP")]
+    [InlineData("PEXPIRE s 50", "NOGROUP")]
+    public void The_end_of_a_stream_fails_XREADGROUP_and_leaves_XREAD_waiting(string command, string code)
     {
         var (member, reader) = (_cluster.Send(1, ReadGroup), _cluster.Send(1, "XREAD BLOCK 0 STREAMS s $"));
 
         _cluster.Send(2, command);
         _cluster.Pass(1_500);
 
-        (member.Replies, reader.Replies).ShouldBe(("ERR UNBLOCKED the stream key no longer exists", ""));
+        member.Replies.ShouldStartWith("ERR " + code);
+        reader.Replies.ShouldBeEmpty();
     }
 
     [Fact]

@@ -12,6 +12,6 @@ public sealed class ReleasedEntryTests
         store.Resp("RESTORE", "s", "0", store.Dump("t")).ShouldBe("+OK\r\n");
 
         store.Resp("XPENDING", "s", "g", "-", "+", "9").ShouldEndWith("1-0\r\n$0\r\n\r\n:-1\r\n:1\r\n");
-        store.Words("XINFO CONSUMERS s g").ShouldBe("name c pending 0 idle 0");
+        store.Words("XINFO CONSUMERS s g").ShouldBe("name c pending 0 idle 0 inactive 0");
     }
 }

@@ -67,7 +67,9 @@ public sealed class StreamReplicaTests : IDisposable
     [Theory]
     [InlineData("XPENDING s g", "2 1-0 1-0 c 1 d 1")]
     [InlineData("XPENDING s g - + 1", "1-0 c 10001 1 1-0 d 10000 1")]
-    [InlineData("XACK s g 1\nXINFO CONSUMERS s g", "1 name c pending 0 idle 10001 name d pending 0 idle 10000")]
+    [InlineData(
+        "XACK s g 1\nXINFO CONSUMERS s g",
+        "1 name c pending 0 idle 10001 inactive 10001 name d pending 0 idle 10000 inactive 10000")]
     [InlineData("XCLAIM s g c 0 1 JUSTID\nXPENDING s g", "1-0 1 1-0 1-0 c 1")]
     [InlineData("XGROUP DELCONSUMER s g c\nXPENDING s g", "1 1 1-0 1-0 d 1")]
     public void An_entry_that_both_sides_delivered_is_pending_for_both_consumers(string commands, string expected)

@@ -17,15 +17,16 @@ public sealed class StreamStorageTests : IDisposable
     [InlineData("XADD s MAXLEN ~ 2 * f v", 1)]
     [InlineData("XADD s MAXLEN 2 * f v", 2)]
     [InlineData("XREADGROUP GROUP g c STREAMS s >", 0)]
-    [InlineData("XREADGROUP GROUP g other STREAMS s >", 0)]
+    [InlineData("XREADGROUP GROUP g other STREAMS s >", 1)]
     [InlineData("XREADGROUP GROUP g c STREAMS s 2", 0)]
-    [InlineData("XAUTOCLAIM s g other 60000 -", 0)]
+    [InlineData("XAUTOCLAIM s g other 60000 -", 1)]
+    [InlineData("XAUTOCLAIM s g c 60000 -", 0)]
     [InlineData("XDEL s 7", 0)]
     [InlineData("XACK s g 1", 2)]
     public void A_command_writes_only_what_it_must(string command, int mutations)
     {
         _store.Words("XADD s 1 f v\nXADD s 2 f v\nXGROUP CREATE s g 0\nXREADGROUP GROUP g c STREAMS s >");
-        _store.Replica.Advance(TestStore.StartMs + 500);
+        _store.Replica.Advance(TestStore.StartMs + 99);
         var before = _store.Replica.Status.LastNumber;
 
         _store.Words(command).ShouldNotStartWith("ERR");
@@ -44,8 +45,10 @@ public sealed class StreamStorageTests : IDisposable
         _store.Words("XADD s * f v").ShouldBe($"{start + 2_000}-0");
         _store.Words("XPENDING s g IDLE 2000 - + 9").ShouldBe($"{start}-0 c 2000 1");
         _store.Words("XAUTOCLAIM s g d 2001 - JUSTID").ShouldBe("0-0");
-        _store.Words("XINFO CONSUMERS s g").ShouldBe("name c pending 1 idle 2000");
-        _store.Words($"XREADGROUP GROUP g c STREAMS s {start}\nXINFO CONSUMERS s g").ShouldEndWith("idle 0");
+        _store.Words("XINFO CONSUMERS s g")
+            .ShouldBe("name c pending 1 idle 2000 inactive 2000 name d pending 0 idle 0 inactive -1");
+        _store.Words($"XREADGROUP GROUP g c STREAMS s {start}\nXINFO CONSUMERS s g")
+            .ShouldContain("name c pending 1 idle 0 inactive 2000");
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 namespace KvStore.Commands.Tests.Streams;
 
-/// <summary>Replies recorded from redis-server 7.0.15.</summary>
+/// <summary>Replies recorded from redis-server 7.4.</summary>
 public sealed class StreamsRedisTests
 {
     [Fact]
@@ -81,7 +81,7 @@ public sealed class StreamsRedisTests
         > XREAD STREAMS s $
         *-1\r\n
         > XREAD STREAMS s t 0
-        -ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.\r\n
+        -ERR Unbalanced 'xread' list of streams: for each stream key an ID or '$' must be specified.\r\n
         > XREAD STREAMS s >
         -ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.\r\n
         > XREAD NOACK STREAMS s 0

@@ -59,8 +59,7 @@ public sealed partial class ErrorPageTests
         ("UNAVAILABLE", "Precedes `CLUSTERDOWN`, `TRYAGAIN` or `LOADING` where that code would make a client "
             + "[repeat a pipeline](../guide/clients.md#retries). The command did not run, but others of its pipeline "
             + "may have.", NotApplied + ", later, and only this command"),
-        ("UNBLOCKED", "CLIENT UNBLOCK with ERROR ended a waiting command, or the stream that XREADGROUP waited for "
-            + "was deleted. Earlier writes are not undone.", NotApplied),
+        ("UNBLOCKED", "CLIENT UNBLOCK with ERROR ended a waiting command. Earlier writes are not undone.", NotApplied),
         ("WRONGPASS", "The user name or password is wrong, or the user is disabled.", Permanent),
         ("WRONGTYPE", "The key has a type that the command does not work on.", Permanent),
     ];

@@ -140,7 +140,7 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         _digest.Sum += HashOf(Part.Group, lastDeliveredId.Order, name);
     }
 
-    public void Consumer(ReadOnlySpan<byte> name, long seenAtMs)
+    public void Consumer(ReadOnlySpan<byte> name, long seenAtMs, long activeAtMs)
     {
     }
 

@@ -40,7 +40,7 @@ internal sealed class CheckingSink(int maxValueBytes, Action onProgress) : IReco
     public void Group(ReadOnlySpan<byte> name, EntryId lastDeliveredId, long entriesRead) => onProgress();
 
     /// <inheritdoc/>
-    public void Consumer(ReadOnlySpan<byte> name, long seenAtMs) => onProgress();
+    public void Consumer(ReadOnlySpan<byte> name, long seenAtMs, long activeAtMs) => onProgress();
 
     /// <inheritdoc/>
     public void Pending(EntryId id, ReadOnlySpan<byte> consumer, long deliveredAtMs, long deliveries) => onProgress();

@@ -55,8 +55,8 @@ internal interface IRecordSink
     /// <summary>A consumer group. <paramref name="entriesRead"/> is -1 if it is unknown.</summary>
     void Group(ReadOnlySpan<byte> name, EntryId lastDeliveredId, long entriesRead);
 
-    /// <summary>A consumer of the last group.</summary>
-    void Consumer(ReadOnlySpan<byte> name, long seenAtMs);
+    /// <summary>A consumer of the last group. Its active time is -1 if it never had an entry.</summary>
+    void Consumer(ReadOnlySpan<byte> name, long seenAtMs, long activeAtMs);
 
     /// <summary>
     /// A pending entry of the last group, in any order, but after its consumer. The entry itself may have been deleted.

@@ -39,20 +39,25 @@ internal sealed partial class PagedKeyReader
         sink.Group(group.Span, IdOf(info.Field("last-delivered-id")), entriesRead);
         var consumers = new HashSet<byte[]>(BytesComparer.Instance);
         foreach (var consumer in listed.Items)
-            AddConsumer(consumer.Field("name").Bytes.ToArray(), TimeBefore(consumer.Number("idle")));
+        {
+            var idleMs = consumer.Number("idle");
+            var inactiveMs = consumer.Find("inactive")?.Integer ?? idleMs;
+            var activeAtMs = inactiveMs < 0 ? -1 : TimeBefore(inactiveMs);
+            AddConsumer(consumer.Field("name").Bytes.ToArray(), TimeBefore(idleMs), activeAtMs);
+        }
         // pending = ID, consumer, idle time, deliveries
         await ReadRangeAsync(lastId, from => ["XPENDING", name, group, from, $"{lastId}", MaxPageMembers], pending =>
         {
             var (consumer, deliveredAtMs) = (pending[1].Bytes.ToArray(), TimeBefore(pending[2].Integer));
             // The consumer may have appeared since they were listed.
-            AddConsumer(consumer, deliveredAtMs);
+            AddConsumer(consumer, deliveredAtMs, deliveredAtMs);
             sink.Pending(IdOf(pending[0]), consumer, deliveredAtMs, pending[3].Integer);
         });
 
-        void AddConsumer(byte[] consumer, long seenAtMs)
+        void AddConsumer(byte[] consumer, long seenAtMs, long activeAtMs)
         {
             if (consumers.Add(consumer))
-                sink.Consumer(consumer, seenAtMs);
+                sink.Consumer(consumer, seenAtMs, activeAtMs);
         }
     }
 

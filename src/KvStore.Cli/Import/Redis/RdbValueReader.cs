@@ -95,7 +95,8 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
     void IStreamVisitor.Group(byte[] name, GroupPosition position) =>
         sink.Group(name, IdOf(position.LastDelivered), position.EntriesRead);
 
-    void IStreamVisitor.Consumer(byte[] name, long seenAtMs) => sink.Consumer(name, seenAtMs);
+    void IStreamVisitor.Consumer(byte[] name, ConsumerTimes times) =>
+        sink.Consumer(name, times.SeenAtMs, times.ActiveAtMs);
 
     void IStreamVisitor.Pending(StreamId id, byte[] consumer, Delivery delivery) =>
         sink.Pending(IdOf(id), consumer, delivery.AtMs, delivery.Count);

@@ -13,7 +13,7 @@ namespace KvStore.Cli.Import.Text;
 /// list, set  = [ bytes, ... ]
 /// hash, zset = { name: value, ... } | [ [ name, value ], ... ]     a field may be [ name, value, deadline ]
 /// stream     = { entries: [ { id, fields: like a hash } ], lastId, entriesAdded, maxDeletedId, groups: [ group ] }
-/// group      = { name, lastDeliveredId, entriesRead, consumers: [ { name, seenAt } ],
+/// group      = { name, lastDeliveredId, entriesRead, consumers: [ { name, seenAt, activeAt } ],
 ///                pending: [ { id, consumer, deliveredAt, deliveries } ] }
 /// </code>
 /// A group continues if the next one has the same name.
@@ -190,8 +190,10 @@ internal sealed class JsonCollection(RecordKey key, CollectionKind kind, IRecord
         }
         foreach (var consumer in Items(group, "consumers"))
         {
-            CheckObject(consumer, "name", "seenAt");
-            sink.Consumer(JsonBytes.Read(Get(consumer, "name"), _name), Integer(consumer, "seenAt"));
+            CheckObject(consumer, "name", "seenAt", "activeAt");
+            var seenAtMs = Integer(consumer, "seenAt");
+            var activeAtMs = Integer(consumer, "activeAt", seenAtMs);
+            sink.Consumer(JsonBytes.Read(Get(consumer, "name"), _name), seenAtMs, activeAtMs);
         }
         foreach (var pending in Items(group, "pending"))
         {

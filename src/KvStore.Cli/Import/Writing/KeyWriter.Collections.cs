@@ -76,10 +76,10 @@ internal sealed partial class KeyWriter
     }
 
     /// <inheritdoc/>
-    public void Consumer(ReadOnlySpan<byte> name, long seenAtMs)
+    public void Consumer(ReadOnlySpan<byte> name, long seenAtMs, long activeAtMs)
     {
         if (Accepts(name.Length))
-            _stream!.AddConsumer(name.ToArray(), seenAtMs);
+            _stream!.AddConsumer(name.ToArray(), seenAtMs, activeAtMs);
     }
 
     /// <inheritdoc/>

@@ -55,15 +55,15 @@ internal sealed class StreamBuffer(ImportTarget target) : IDisposable
         _groupBytes += name.Length + PartOverhead;
     }
 
-    public void AddConsumer(byte[] name, long seenAtMs)
+    public void AddConsumer(byte[] name, long seenAtMs, long activeAtMs)
     {
-        if (_groups[^1].Consumers.TryAdd(name, seenAtMs))
+        if (_groups[^1].Consumers.TryAdd(name, (seenAtMs, activeAtMs)))
             _groupBytes += name.Length + PartOverhead;
     }
 
     public void AddPending(EntryId id, byte[] consumer, long deliveredAtMs, long deliveries)
     {
-        AddConsumer(consumer, deliveredAtMs);
+        AddConsumer(consumer, deliveredAtMs, deliveredAtMs);
         // The rest of the payload is left for later groups and consumers.
         if (_groupBytes < target.MaxPayloadBytes / 4 * 3)
         {

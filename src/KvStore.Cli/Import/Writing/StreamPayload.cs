@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using KvStore.Cli.Import.Records;
+using KvStore.Commands.Families.Streams;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Memory;
 
@@ -9,18 +10,17 @@ namespace KvStore.Cli.Import.Writing;
 /// <summary>The counters of a stream; see <see cref="IRecordSink.Counters"/>.</summary>
 internal sealed record StreamCounters(EntryId LastId, long EntriesAdded, EntryId MaxDeletedId);
 
-/// <summary>A consumer group, with each consumer's time of last activity and the pending entries.</summary>
+/// <summary>A consumer group, with each consumer's times and the pending entries.</summary>
 internal sealed record StreamGroup(byte[] Name, EntryId LastDeliveredId, long EntriesRead)
 {
-    public Dictionary<byte[], long> Consumers { get; } = new(BytesComparer.Instance);
+    public Dictionary<byte[], (long SeenAtMs, long ActiveAtMs)> Consumers { get; } = new(BytesComparer.Instance);
 
     public Dictionary<EntryId, (byte[] Consumer, long DeliveredAtMs, long Deliveries)> Pending { get; } = [];
 }
 
-/// <summary>Encodes a stream for RESTORE, as Redis 7.0 does. The grammar is in the node's StreamDumpReader.</summary>
+/// <summary>Encodes a stream for RESTORE, as Redis 7.2 does. The grammar is in the node's StreamDumpReader.</summary>
 internal static class StreamPayload
 {
-    private const byte RdbType = 19;
     private const int IdBytes = 16;
 
     /// <summary>The number of entries in a listpack that Redis uses by default.</summary>
@@ -29,7 +29,7 @@ internal static class StreamPayload
     public static ReadOnlySpan<byte> Of(
         IReadOnlyList<(EntryId Id, byte[][] Fields)> entries, StreamCounters counters, List<StreamGroup> groups)
     {
-        var output = DumpPayload.Begin(RdbType);
+        var output = DumpPayload.Begin(StreamDumpReader.WithActiveTime);
         RdbText.WriteLength(output, (entries.Count + NodeEntries - 1) / NodeEntries);
         foreach (var node in entries.Chunk(NodeEntries))
             WriteNode(output, node);
@@ -78,10 +78,11 @@ internal static class StreamPayload
         }
         var owned = group.Pending.ToLookup(static p => p.Value.Consumer, static p => p.Key, BytesComparer.Instance);
         RdbText.WriteLength(output, group.Consumers.Count);
-        foreach (var (name, seenAtMs) in group.Consumers)
+        foreach (var (name, (seenAtMs, activeAtMs)) in group.Consumers)
         {
             RdbText.Write(output, name);
             WriteTime(output, seenAtMs);
+            WriteTime(output, activeAtMs);
             RdbText.WriteLength(output, owned[name].Count());
             foreach (var id in owned[name])
                 WriteRaw(output, id);

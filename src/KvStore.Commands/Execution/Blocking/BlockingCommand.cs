@@ -7,9 +7,6 @@ namespace KvStore.Commands.Execution.Blocking;
 /// <summary>What the method of a blocking command calls.</summary>
 internal static class BlockingCommand
 {
-    /// <summary>How some of these commands differ from those of Redis 7.0.</summary>
-    public const string AllowedInScripts = "Also allowed in scripts, where it does not block.";
-
     /// <summary>Reads a timeout in seconds, as BLPOP takes it, or replies with an error and returns false.</summary>
     public static bool TryReadSeconds(ref CommandContext context, int index, out long timeoutMs)
     {
@@ -21,18 +18,17 @@ internal static class BlockingCommand
         timeoutMs = 0;
         if (!ExtendedFloat.TryParse(context[index], out var seconds))
             context.Reply.Error("ERR timeout is not a float or out of range"u8);
-        // Redis's conversion overflows to a negative number.
         else if (!seconds.TryCeiling(1000, out timeoutMs) || timeoutMs < 0)
-            context.Reply.Error("ERR timeout is negative"u8);
+            context.Reply.Error(context[index][0] == '-' ? "ERR timeout is negative" : "ERR timeout is out of range");
         else
             return true;
         return false;
     }
 
     /// <summary>
-    /// Call it when there is nothing to take and nothing was written. If it returns true, write no reply: the method
+    /// Call it when there is nothing to take. If it returns true, write no reply: the method
     /// runs again when one of the keys is written and has this type, and the client gets a null array when the time is
-    /// up. A write that waits for a stream gets an error when that is deleted. If it returns false, as in a transaction
+    /// up. A write that waits for a stream also runs when that is deleted. If it returns false, as in a transaction
     /// or script, reply at once.
     /// </summary>
     /// <param name="context">The command.</param>

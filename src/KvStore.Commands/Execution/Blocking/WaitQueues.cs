@@ -36,6 +36,12 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
 
     public bool HasOffers => Ready.HasOffers || ReadyForRound.HasOffers;
 
+    /// <summary>How many keys have waiters.</summary>
+    public int Keys => _queues.Count;
+
+    /// <summary>How many keys have a waiter with <see cref="Waiter.NeedsKey"/>.</summary>
+    public int NeededKeys => _queues.Values.Count(static queue => queue.NeedingKey > 0);
+
     /// <summary>All waiters; one with several keys comes once for each.</summary>
     public IEnumerable<Waiter> All => _queues.Values.SelectMany(static queue => queue.Waiters);
 

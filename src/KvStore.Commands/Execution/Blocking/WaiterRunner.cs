@@ -82,7 +82,7 @@ internal sealed class WaiterRunner(
             if (waiter.Session.IsGone || waiter.Session.Closing)
                 blocked.Check(waiter.Session);
             else if (type == waiter.Type || waiter.NeedsKey)
-                Try(waiter, name.Key, type);
+                Try(waiter, name.Key);
         }
         Ready.EndOffer(queue);
         return true;
@@ -100,7 +100,7 @@ internal sealed class WaiterRunner(
         return isAccepted is null;
     }
 
-    private void Try(Waiter waiter, ReadOnlySpan<byte> key, KeyType type)
+    private void Try(Waiter waiter, ReadOnlySpan<byte> key)
     {
         var spec = (CommandSpec)waiter.Command;
         // The destination of a BLMOVE may have moved away without the key that it waits on.
@@ -111,8 +111,7 @@ internal sealed class WaiterRunner(
         }
         var readyBefore = Ready.Count;
         Reply.Begin(waiter.Format);
-        var refusal = type != waiter.Type ? "UNBLOCKED the stream key no longer exists"
-            : admission.RefusalOfWaiter(spec, waiter.Arguments, waiter.Session);
+        var refusal = admission.RefusalOfWaiter(spec, waiter.Arguments, waiter.Session);
         if (refusal is null)
         {
             var context = executor.ContextFor(waiter.Session, Reply) with { Spec = spec };

@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Blocking;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
 
@@ -90,7 +89,6 @@ internal static class ListTable
             Summary = "Take the head of the first list that has one, or wait for it",
             Since = "2.0.0",
             Complexity = "O(1) for each key",
-            Difference = BlockingCommand.AllowedInScripts,
         },
         new(Group, "brpop", -3, Waiting, KeysAndTimeout, ListPopCommands.BlockingRightPop)
         {
@@ -98,7 +96,6 @@ internal static class ListTable
             Summary = "Take the tail of the first list that has one, or wait for it",
             Since = "2.0.0",
             Complexity = "O(1) for each key",
-            Difference = BlockingCommand.AllowedInScripts,
         },
         new(Group, "blmpop", -5, Waiting, NoKey, ListPopCommands.BlockingMultiPop)
         {
@@ -113,14 +110,12 @@ internal static class ListTable
             Syntax = "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout",
             Summary = "Move an element from one list to another, or wait for one",
             Since = "6.2.0",
-            Difference = BlockingCommand.AllowedInScripts,
         },
         new(Group, "brpoplpush", 4, Waiting | DenyOom, SourceAndDestination, ListPushCommands.BlockingRightPopLeftPush)
         {
             Syntax = "source destination timeout",
             Summary = "Move the last element of one list to the head of another, or wait for one",
             Since = "2.2.0",
-            Difference = BlockingCommand.AllowedInScripts,
         },
     ];
 

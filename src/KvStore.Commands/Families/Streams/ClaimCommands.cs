@@ -215,7 +215,7 @@ internal static class ClaimCommands
         {
             if (_isDryRun)
                 WriteLimit.Check(context[1].Length + group.Name.Length + context[3].Length, 2L * _claimed.Count);
-            else if (_claimed.Count > 0 && group.Touch(context[3], _nowMs))
+            else if (group.Touch(context[3], _nowMs, isActive: _claimed.Count > 0))
                 context.Notify(StreamType.ConsumerCreated, context[1]);
             if (WantsOnlyIds)
             {

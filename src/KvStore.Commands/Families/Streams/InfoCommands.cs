@@ -72,13 +72,15 @@ internal static class InfoCommands
             reply.Error(GroupCommands.NoSuchGroup(in context));
             return;
         }
-        var consumers = group.Consumers();
+        var (consumers, nowMs, showsActive) = (group.Consumers(), context.Keyspace.NowMs, context.ShowsNewerFields);
         reply.Array(consumers.Count);
-        foreach (var (name, seenAtMs) in consumers)
+        foreach (var (name, (seenAtMs, activeAtMs)) in consumers)
         {
-            BeginNamed(reply, 3, name);
+            BeginNamed(reply, showsActive ? 4 : 3, name);
             reply.Field("pending", group.PendingOf(name).Count);
-            reply.Field("idle", Math.Max(0, context.Keyspace.NowMs - seenAtMs));
+            reply.Field("idle", Math.Max(0, nowMs - seenAtMs));
+            if (showsActive)
+                reply.Field("inactive", activeAtMs == ConsumerTimes.Never ? -1 : Math.Max(0, nowMs - activeAtMs));
         }
     }
 
@@ -111,13 +113,15 @@ internal static class InfoCommands
         BeginNamed(reply, 7, group.Name);
         WritePosition(in context, group);
         WritePending(reply, group.Pending(), count, withConsumers: true);
-        var consumers = group.Consumers();
+        var (consumers, showsActive) = (group.Consumers(), context.ShowsNewerFields);
         reply.Bulk("consumers");
         reply.Array(consumers.Count);
-        foreach (var (name, seenAtMs) in consumers)
+        foreach (var (name, (seenAtMs, activeAtMs)) in consumers)
         {
-            BeginNamed(reply, 4, name);
+            BeginNamed(reply, showsActive ? 5 : 4, name);
             reply.Field("seen-time", seenAtMs);
+            if (showsActive)
+                reply.Field("active-time", activeAtMs);
             WritePending(reply, group.PendingOf(name), count, withConsumers: false);
         }
     }

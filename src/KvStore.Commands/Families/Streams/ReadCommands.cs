@@ -49,6 +49,11 @@ internal static class ReadCommands
         // The dry run throws if a limit is exceeded, so that no stream is consumed for a reply that is never sent.
         if (!TryDeliver(ref context, request, isDryRun: true))
         {
+            for (var key = request.Keys.First; key <= request.Keys.Last; key++)
+            {
+                ConsumerGroup.TryFind(new StoredStream(ref context, key), context[request.GroupAt], out var group);
+                Touch(ref context, request, group, isActive: false);
+            }
             Wait(ref context, request);
             return;
         }
@@ -78,7 +83,11 @@ internal static class ReadCommands
             var entries = stream.Entries;
             var late = isNew ? new LateEntries(in context, group, position, request.Count) : default;
             if (isNew && entries.LastId <= delivered && late.Count == 0)
+            {
+                if (!isDryRun)
+                    Touch(ref context, request, group, isActive: false);
                 continue;
+            }
             if (served++ == 0)
                 mark = context.Reply.BeginDeferred();
             BeginStream(ref context, key);
@@ -101,8 +110,7 @@ internal static class ReadCommands
                 DeliverNew(ref context, request, group, position, late, (entries.IndexOf(page), page.Count));
             else
                 DeliverAgain(ref context, request, stream, group, after.Next, count);
-            if (group.Touch(consumer, context.Keyspace.NowMs, isIdlePoll: count == 0))
-                context.Notify(StreamType.ConsumerCreated, context[key]);
+            Touch(ref context, request, group, isActive: isNew && !request.NeedsNoAck);
         }
         if (served == 0)
             return false;
@@ -111,6 +119,13 @@ internal static class ReadCommands
         else
             context.Reply.EndDeferredArray(mark, served);
         return true;
+    }
+
+    private static void Touch(
+        ref CommandContext context, ReadRequest request, scoped ConsumerGroup group, bool isActive)
+    {
+        if (group.Touch(context[request.GroupAt + 1], context.Keyspace.NowMs, isActive))
+            context.Notify(StreamType.ConsumerCreated, group.Stream.Key);
     }
 
     private static bool CheckStreams(ref CommandContext context, ReadRequest request)

@@ -58,8 +58,9 @@ internal struct ReadRequest
         Keys = KeysAfter(index, context.Count);
         if (Keys == KeyPositions.NoKey)
         {
-            return context.Refuse(
-                "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified."u8);
+            context.Reply.Error($"ERR Unbalanced '{context.Spec.Name}' list of streams: for each stream key an ID or "
+                + $"'{(isGroup ? '>' : '$')}' must be specified.");
+            return false;
         }
         return !isGroup || GroupAt > 0 || context.Refuse("ERR Missing GROUP option for XREADGROUP"u8);
     }
@@ -86,11 +87,6 @@ internal struct ReadRequest
         }
         if (context.IsOption(index, "BLOCK"u8))
         {
-            if (context.IsNested && context.ScriptCaller.Receives(context.Reply))
-            {
-                context.Reply.Error($"ERR {context.Text(0)} command is not allowed with BLOCK option from scripts");
-                return false;
-            }
             var isTimeout = context.TryTimeout(++index, out var timeoutMs);
             TimeoutMs = timeoutMs;
             return isTimeout;

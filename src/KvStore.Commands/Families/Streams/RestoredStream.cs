@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Types;
@@ -55,13 +54,10 @@ internal sealed class RestoredStream(DumpBudget budget) : IStreamVisitor
         Add(StreamNames.Group(name), definition);
     }
 
-    public void Consumer(byte[] name, long seenAtMs)
+    public void Consumer(byte[] name, ConsumerTimes times)
     {
-        if (!Accepts(name))
-            return;
-        var seen = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(seen, seenAtMs);
-        Add(StreamNames.Consumer(LastGroup, name), seen);
+        if (Accepts(name))
+            Add(StreamNames.Consumer(LastGroup, name), times.Write(stackalloc byte[ConsumerTimes.MaxSize]).ToArray());
     }
 
     public void Pending(StreamId id, byte[] consumer, Delivery delivery)

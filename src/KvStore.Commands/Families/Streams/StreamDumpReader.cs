@@ -24,8 +24,10 @@ internal ref struct StreamDumpReader
     /// <summary>The type of Redis 7.0.</summary>
     public const byte WithCounters = 19;
 
+    /// <summary>The type of Redis 7.2.</summary>
+    public const byte WithActiveTime = 21;
+
     private const byte Original = 15;
-    private const byte WithActiveTime = 21;
     private const byte WithProducers = 26;
     private const byte WithReleased = 27;
 
@@ -124,9 +126,8 @@ internal ref struct StreamDumpReader
         for (var left = Number(); HasMore(left); left--)
         {
             var consumer = Text().ToArray();
-            _visitor.Consumer(consumer, Time());
-            if (_type >= WithActiveTime)
-                Time();
+            var seenAtMs = Time();
+            _visitor.Consumer(consumer, new(seenAtMs, _type >= WithActiveTime ? Time() : seenAtMs));
             ReadOwned(consumer, unowned);
         }
         // Redis lists released entries under an empty name too. Any consumer can claim them.
@@ -208,7 +209,7 @@ internal interface IStreamVisitor
 
     void Group(byte[] name, GroupPosition position);
 
-    void Consumer(byte[] name, long seenAtMs);
+    void Consumer(byte[] name, ConsumerTimes times);
 
     /// <summary>A pending entry of the last group. The consumer's name is empty if XNACK released the entry.</summary>
     void Pending(StreamId id, byte[] consumer, Delivery delivery);

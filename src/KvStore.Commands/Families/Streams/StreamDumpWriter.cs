@@ -102,10 +102,10 @@ internal static class StreamDumpWriter
             WriteNumber(output, unchecked((ulong)delivery.Count));
         }
         RdbText.WriteLength(output, consumers.Count);
-        foreach (var ((name, seenAtMs), ids) in consumers.Zip(owned))
+        foreach (var ((name, times), ids) in consumers.Zip(owned))
         {
             RdbText.Write(output, name);
-            WriteTime(output, seenAtMs);
+            WriteTime(output, times.SeenAtMs);
             RdbText.WriteLength(output, ids.Count);
             foreach (var id in ids)
                 WriteRawId(output, id);

@@ -225,7 +225,7 @@ internal static class StreamTable
             Summary = "List the consumers of a group",
             Since = Since5,
             Complexity = "O(log N) for each consumer",
-            Difference = "Reading an empty history resets idle at most once a second.",
+            Difference = "idle can be up to a second too high, because not every poll is recorded.",
         },
         new(Group, "xinfo|groups", 3, ReadOnly, SecondArgument, InfoCommands.Groups)
         {

@@ -63,7 +63,8 @@ internal sealed class RecordedKeys : IRecordSink
     public void Group(ReadOnlySpan<byte> name, EntryId lastDeliveredId, long entriesRead) =>
         _members.Add($"group {Text(name)} at {lastDeliveredId} read {entriesRead}");
 
-    public void Consumer(ReadOnlySpan<byte> name, long seenAtMs) => _members.Add($"consumer {Text(name)}");
+    public void Consumer(ReadOnlySpan<byte> name, long seenAtMs, long activeAtMs) =>
+        _members.Add($"consumer {Text(name)}");
 
     public void Pending(EntryId id, ReadOnlySpan<byte> consumer, long deliveredAtMs, long deliveries) =>
         _members.Add($"pending {id} '{Text(consumer)}' x{deliveries} at {deliveredAtMs}");

@@ -11,9 +11,6 @@ internal readonly ref struct ConsumerGroup
 {
     public const int DefinitionSize = StreamNames.StampSize + GroupPosition.Size;
 
-    // A poll that finds nothing records that it was seen at most this often, since that is a replicated write.
-    private const int IdlePollResolutionMs = 1_000;
-
     private readonly StoredStream _stream;
     private readonly GroupKey _key;
     private readonly GroupPosition _initial;
@@ -85,24 +82,24 @@ internal readonly ref struct ConsumerGroup
     /// The consumers in the order of their names. After a merge, entries may be pending for a consumer that was
     /// deleted: it is listed too, so that they can be found.
     /// </summary>
-    public List<(byte[] Name, long SeenAtMs)> Consumers() =>
-        Owners().FindAll(static owner => owner is not ([], 0));
+    public List<(byte[] Name, ConsumerTimes Times)> Consumers() =>
+        Owners().FindAll(static owner => owner is not ([], { SeenAtMs: 0 }));
 
     /// <summary>As <see cref="Consumers"/>, with the nameless owner of the entries that XNACK has released.</summary>
-    public List<(byte[] Name, long SeenAtMs)> Owners()
+    public List<(byte[] Name, ConsumerTimes Times)> Owners()
     {
         var members = _stream.Members;
         var prefixLength = StreamNames.PartLength(_key);
-        var consumers = new List<(byte[] Name, long SeenAtMs)>();
+        var consumers = new List<(byte[] Name, ConsumerTimes Times)>();
         var (first, count) = StoredStream.RanksOf(members, StreamNames.Part(_key, GroupPart.Consumer));
         foreach (var member in members.Forward(first, count))
-            consumers.Add((member.Name[prefixLength..].ToArray(), member.Value.Int64At(0)));
+            consumers.Add((member.Name[prefixLength..].ToArray(), ConsumerTimes.Read(member.Value)));
         (first, count) = StoredStream.RanksOf(members, StreamNames.Part(_key, GroupPart.PendingByConsumer));
         var pending = new PendingList(members, first, first + count, prefixLength);
         for (var i = 0; i < count; i += Math.Max(1, PendingOf(pending[i].Consumer).Count))
         {
             if (!HasConsumer(pending[i].Consumer))
-                consumers.Add((pending[i].Consumer.ToArray(), pending[i].Delivery.AtMs));
+                consumers.Add((pending[i].Consumer.ToArray(), new(pending[i].Delivery.AtMs)));
         }
         consumers.Sort(static (a, b) => a.Name.AsSpan().SequenceCompareTo(b.Name));
         return consumers;
@@ -111,16 +108,15 @@ internal readonly ref struct ConsumerGroup
     public bool HasConsumer(scoped ReadOnlySpan<byte> consumer) =>
         _stream.TryGet(StreamNames.Consumer(_key, consumer), out _);
 
-    /// <summary>Records that a consumer was seen. True if that has created it.</summary>
-    public bool Touch(scoped ReadOnlySpan<byte> consumer, long nowMs, bool isIdlePoll = false)
+    /// <summary>Records that a consumer was seen, and whether it got pending entries. True if it is new.</summary>
+    public bool Touch(scoped ReadOnlySpan<byte> consumer, long nowMs, bool isActive)
     {
         var name = StreamNames.Consumer(_key, consumer);
-        var exists = _stream.TryGet(name, out var seen);
-        if (exists && (ulong)(nowMs - seen.Int64At(0)) < (isIdlePoll ? IdlePollResolutionMs : 1UL))
-            return false;
-        Span<byte> value = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(value, nowMs);
-        _stream.Set(name, value);
+        var exists = _stream.TryGet(name, out var value);
+        var stored = exists ? ConsumerTimes.Read(value) : new(ConsumerTimes.Never);
+        var times = new ConsumerTimes(nowMs, isActive ? nowMs : stored.ActiveAtMs);
+        if (!exists || (isActive ? times != stored : stored.IsStaleAt(nowMs)))
+            _stream.Set(name, times.Write(stackalloc byte[ConsumerTimes.MaxSize]));
         return !exists;
     }
 
