@@ -68,6 +68,12 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
     public long InterpreterBytes => _sandbox?.MemoryBytes ?? 0;
 
     /// <inheritdoc/>
+    public long Evicted { get; private set; }
+
+    /// <inheritdoc/>
+    long IFunctionEngine.MemoryBytes => _functions?.MemoryBytes ?? 0;
+
+    /// <inheritdoc/>
     public IEnumerable<IScript> All => _scripts.Values;
 
     /// <inheritdoc/>
@@ -217,6 +223,7 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
         while ((scripts.Count > count || _sizeBytes > sizeBytes) && scripts.First?.Value is { } script)
         {
             scripts.RemoveFirst();
+            Evicted++;
             _scripts.Remove(script.Digest);
             _byText.Remove(script.Text.Span);
             _sandbox!.Release(script.Function);

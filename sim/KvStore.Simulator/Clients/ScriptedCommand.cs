@@ -30,8 +30,9 @@ internal static class ScriptedCommand
     private static bool HasOneKey(string[] command) =>
         Find(command[0]) is { } spec && spec.Keys.Count(command.Length) == 1;
 
+    // WAIT does not wait in a script.
     private static bool IsForScripts(string name) =>
-        Find(name) is { Subcommands.Count: 0 } spec
+        Find(name) is { Subcommands.Count: 0, Name: not ("wait" or "waitaof") } spec
         && (spec.Flags & (CommandFlags.NoScript | CommandFlags.Loading)) == CommandFlags.None;
 
     private static CommandSpec? Find(string name) => StoreCommands.Table.Find(Encoding.UTF8.GetBytes(name));

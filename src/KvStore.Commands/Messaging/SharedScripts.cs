@@ -44,6 +44,9 @@ public sealed class SharedScripts : IScripts, ISharedState
     public long InterpreterBytes => _cache.InterpreterBytes;
 
     /// <inheritdoc/>
+    public long Evicted => _cache.Evicted;
+
+    /// <inheritdoc/>
     public IEnumerable<IScript> All => _cache.All;
 
     /// <inheritdoc/>

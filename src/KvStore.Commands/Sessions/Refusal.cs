@@ -30,6 +30,12 @@ public sealed record AccessLogEntry(Refusal Refusal, string Context, string User
     /// <summary>How often, while it went on.</summary>
     public int Count { get; internal set; } = 1;
 
+    /// <summary>Its number among the entries that this node has made.</summary>
+    internal long Id { get; init; }
+
+    /// <summary>When the first time was, in Unix milliseconds.</summary>
+    internal long CreatedAtMs { get; init; }
+
     /// <summary>When the last time was, in Unix milliseconds.</summary>
     public long AtMs { get; internal set; }
 

@@ -23,6 +23,9 @@ internal sealed class Watch
     /// <summary>The keys that remote sessions watch for the connection, within their limits.</summary>
     public HashSet<byte[]> RemoteKeys { get; } = new(BytesComparer.Instance);
 
+    /// <summary>The keys that it watches on any node.</summary>
+    public IEnumerable<byte[]> AllKeys => Keys.Union(RemoteKeys, BytesComparer.Instance);
+
     /// <summary>The number of the last request that had a remote session watch keys; 0 for none.</summary>
     public long RemoteNumber { get; set; }
 }

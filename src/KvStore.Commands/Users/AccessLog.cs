@@ -14,6 +14,7 @@ internal sealed class AccessLog
     private const int MaxNameLength = 256;
 
     private readonly List<AccessLogEntry> _entries = [];
+    private long _nextId;
 
     public IReadOnlyList<AccessLogEntry> Entries => _entries;
 
@@ -32,7 +33,7 @@ internal sealed class AccessLog
             && e.Refusal.Name.AsSpan().SequenceEqual(refusal.Name)
             && e.Context == context
             && e.User == user);
-        var entry = at < 0 ? new AccessLogEntry(refusal, context, user) : _entries[at];
+        var entry = at < 0 ? new(refusal, context, user) { Id = _nextId++, CreatedAtMs = nowMs } : _entries[at];
         if (at >= 0)
         {
             entry.Count++;

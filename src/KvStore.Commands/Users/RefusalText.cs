@@ -4,7 +4,7 @@ using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Users;
 
-/// <summary>What a client reads that may not do something, in the words of Redis 7.0.15.</summary>
+/// <summary>What a client reads that may not do something, in the words of Redis 7.4.</summary>
 internal static class RefusalText
 {
     private const string Changed =
@@ -12,31 +12,30 @@ internal static class RefusalText
             + "is no longer allowed for the following reason: ";
 
     /// <summary>The error line.</summary>
-    public static string Of(RefusalKind kind, CommandSpec spec, CommandOrigin origin) => (origin, kind) switch
+    public static string Of(RefusalKind kind, CommandSpec spec, CommandOrigin origin, string user)
     {
-        (CommandOrigin.Connection, RefusalKind.Command) =>
-            $"NOPERM this user has no permissions to run the '{spec.Name}' command",
-        (CommandOrigin.Connection, RefusalKind.Key) =>
-            "NOPERM this user has no permissions to access one of the keys used as arguments",
-        (CommandOrigin.Connection, _) =>
-            "NOPERM this user has no permissions to access one of the channels used as arguments",
-        (CommandOrigin.Transaction, RefusalKind.Command) =>
-            Changed + "no permission to execute the command or subcommand",
-        (CommandOrigin.Transaction, RefusalKind.Key) => Changed + "no permission to touch the specified keys",
-        (CommandOrigin.Transaction, _) =>
-            Changed + "no permission to access one of the channels used as arguments",
-        (_, RefusalKind.Command) => "ERR The user executing the script can't run this command or subcommand",
-        (_, RefusalKind.Key) =>
-            "ERR The user executing the script can't access at least one of the keys mentioned in the command "
-                + "arguments",
-        _ => "ERR The user executing the script can't publish to the channel mentioned in the command",
-    };
+        if (origin == CommandOrigin.Transaction)
+        {
+            return Changed + kind switch
+            {
+                RefusalKind.Command => "no permission to execute the command or subcommand",
+                RefusalKind.Key => "no permission to touch the specified keys",
+                _ => "no permission to access one of the channels used as arguments",
+            };
+        }
+        return (origin == CommandOrigin.Connection ? "NOPERM " : "ERR ACL failure in script: ") + kind switch
+        {
+            RefusalKind.Command => Naming(kind, spec.Name, user),
+            RefusalKind.Key => "No permissions to access a key",
+            _ => "No permissions to access a channel",
+        };
+    }
 
-    /// <summary>The same for ACL DRYRUN.</summary>
-    public static string OfDryRun(RefusalKind kind, string name) => kind switch
+    /// <summary>The reason with the name of what was refused, as ACL DRYRUN gives it.</summary>
+    public static string Naming(RefusalKind kind, string name, string user) => kind switch
     {
-        RefusalKind.Command => $"This user has no permissions to run the '{name}' command",
-        RefusalKind.Key => $"This user has no permissions to access the '{name}' key",
-        _ => $"This user has no permissions to access the '{name}' channel",
+        RefusalKind.Command => $"User {user} has no permissions to run the '{name}' command",
+        RefusalKind.Key => $"User {user} has no permissions to access the '{name}' key",
+        _ => $"User {user} has no permissions to access the '{name}' channel",
     };
 }

@@ -206,7 +206,7 @@ public sealed class UserAccounts : IUsers
             _ => session.Transaction is null ? "toplevel" : "multi",
         };
         Note(refusal, session, session.User.Name, context);
-        return RefusalText.Of(refusal.Kind, spec, origin);
+        return RefusalText.Of(refusal.Kind, spec, origin, session.User.Name);
     }
 
     private static string SetInConfiguration(string name) =>

@@ -18,6 +18,9 @@ public interface IFunctionEngine
     /// <summary>The time after which a series of compilations starts no further one.</summary>
     TimeSpan CompileLimit { get; }
 
+    /// <summary>The memory of the functions' interpreter.</summary>
+    long MemoryBytes { get; }
+
     /// <summary>Runs a library's code, and returns the functions that it registers; null if it fails.</summary>
     /// <param name="body">The code after its header.</param>
     /// <param name="isStored">True if a node has already accepted it. It then gets more time.</param>

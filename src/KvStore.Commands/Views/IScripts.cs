@@ -98,6 +98,9 @@ public interface IScripts
     /// <summary>Bytes of the interpreter: <c>used_memory_vm_eval</c>, once <c>used_memory_lua</c>.</summary>
     long InterpreterBytes { get; }
 
+    /// <summary>How many scripts have left the cache to make room.</summary>
+    long Evicted => 0;
+
     /// <summary>All scripts, in no order. Not valid after the next change.</summary>
     IEnumerable<IScript> All { get; }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Commands.Views.Settings;
 
 namespace KvStore.Commands.Views;
 
@@ -18,6 +19,13 @@ public sealed class InfoText
 
     /// <summary>Adds one field.</summary>
     public void Field(string name, long value) => _text.Append(name).Append(':').Append(value).Append("\r\n");
+
+    /// <summary>Adds a size in bytes, and the same with a unit as <c>name_human</c>.</summary>
+    public void Size(string name, long bytes)
+    {
+        Field(name, bytes);
+        Field(name + "_human", MemorySize.Human(bytes));
+    }
 
     /// <inheritdoc/>
     public override string ToString() => _text.ToString();

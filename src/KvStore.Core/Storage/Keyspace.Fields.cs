@@ -15,6 +15,13 @@ public sealed unsafe partial class Keyspace
     /// <summary>False until a hash has had more deadlines than one step should expire.</summary>
     internal bool UsesManyFieldDeadlines { get; private set; }
 
+    /// <summary>How many keys, and how many fields by their own deadlines, have ever expired here.</summary>
+    internal (long Keys, long Fields) Expired =>
+        (Sum(static p => p.Expirer.ExpiredKeys), Sum(static p => p.Expirer.ExpiredFields));
+
+    /// <inheritdoc cref="PartitionCounts.HashesWithDeadlines"/>
+    internal long HashesWithDeadlines(int database) => Sum(p => p.Counts.HashesWithDeadlines(database));
+
     /// <summary>Whether a key, or the key of a member, has deadline entries or their tombstones.</summary>
     internal bool HasFieldDeadlines(ReadOnlySpan<byte> name) =>
         UsesFieldDeadlines && FieldExpirer.HasDeadlines(MembersOfOwner(name).Key);

@@ -11,6 +11,7 @@ namespace KvStore.Core.Storage;
 internal sealed unsafe class PartitionCounts
 {
     private readonly DatabaseCounts[] _databases = new DatabaseCounts[StorageKey.Databases];
+    private readonly int[] _withDeadlines = new int[StorageKey.Databases];
     private PinTable _pins = PinTable.None;
     private DatabaseCounts[] _pinned = [];
 
@@ -102,9 +103,14 @@ internal sealed unsafe class PartitionCounts
         ExpiringKeys += isExpiring ? by : 0;
         database.Keys += by;
         database.Expiring += isExpiring ? by : 0;
+        if (key.Key->Form != RecordForm.Plain && key.First is { Exists: true, Type: KeyTypes.FieldDeadline, Live: > 0 })
+            _withDeadlines[StorageKey.DatabaseOf(Record.Key(key.Key))] += by;
         if (!_pins.IsEmpty)
             AddPinned(key.Key, by, isExpiring);
     }
+
+    /// <summary>The keys of a database that have an unexpired deadline entry of a field.</summary>
+    public int HashesWithDeadlines(int database) => _withDeadlines[database];
 
     /// <summary>Counts by another table. <see cref="AddPinned(in KeyMembers)"/> must follow for every key.</summary>
     public void UsePins(PinTable pins) => (_pins, _pinned) = (pins, new DatabaseCounts[pins.LastNumber + 1]);
@@ -148,6 +154,7 @@ internal sealed unsafe class PartitionCounts
         (Entries, Own, Paged, Rules, Keys, ExpiringKeys) = (0, 0, 0, 0, 0, 0);
         (Tombstones, PagedTombstones, TombstoneBytes, Missing, Expiring) = (0, 0, 0, 0, 0);
         Array.Clear(_databases);
+        Array.Clear(_withDeadlines);
         Array.Clear(_pinned);
     }
 

@@ -1,6 +1,7 @@
 using System.Reflection;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication;
 using KvStore.Engine;
 using KvStore.Engine.Seam;
@@ -29,6 +30,9 @@ internal sealed class NodeInfo(
 {
     private static readonly string ProductVersion =
         typeof(NodeInfo).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "0";
+
+    private readonly RateMeter _input = new();
+    private readonly RateMeter _output = new();
 
     public bool Loading => !replica.Ready && !IsWarmingUp;
 
@@ -102,10 +106,13 @@ internal sealed class NodeInfo(
 
     public void Disconnect(ClientSession client) => clients.Disconnect(client);
 
-    /// <summary>
-    /// Looks at how much memory is used, for <see cref="PeakMemoryBytes"/>; called with the store's timer.
-    /// </summary>
-    public void ObserveMemory() => PeakMemoryBytes = Math.Max(PeakMemoryBytes, UsedMemoryBytes);
+    /// <summary>Samples the memory and the traffic; called with the store's timer.</summary>
+    public void Sample(long elapsedMs)
+    {
+        PeakMemoryBytes = Math.Max(PeakMemoryBytes, UsedMemoryBytes);
+        _input.Sample(clients.ReceivedBytes, elapsedMs);
+        _output.Sample(clients.SentBytes, elapsedMs);
+    }
 
     public void AppendInfo(string section, InfoText info)
     {
@@ -137,10 +144,7 @@ internal sealed class NodeInfo(
                 info.Field("backup_last_error", backups.LastError);
                 break;
             case "stats":
-                info.Field("rejected_connections", clients.Rejected);
-                info.Field("total_net_input_bytes", clients.ReceivedBytes);
-                info.Field("total_net_output_bytes", clients.SentBytes);
-                info.Field("expired_keys", replica.Status.Counters.Expired);
+                AppendTraffic(info);
                 AppendRounds(info);
                 break;
             case "doctor":
@@ -170,10 +174,21 @@ internal sealed class NodeInfo(
 
     public void OnExecutorFailure(string command, Exception error) => operatorLog.ExecutorFailed(command, error);
 
+    private void AppendTraffic(InfoText info)
+    {
+        info.Field("rejected_connections", clients.Rejected);
+        info.Field("total_net_input_bytes", clients.ReceivedBytes);
+        info.Field("total_net_output_bytes", clients.SentBytes);
+        info.Field("instantaneous_input_kbps", $"{_input.PerSecond / 1024.0:F2}");
+        info.Field("instantaneous_output_kbps", $"{_output.PerSecond / 1024.0:F2}");
+        info.Field("client_query_buffer_limit_disconnections", clients.Ended(EndReason.Input));
+    }
+
     private void AppendRounds(InfoText info)
     {
         var rounds = PollLoop.Current?.Rounds ?? 0;
         info.Field("loop_rounds", rounds);
+        info.Field("eventloop_cycles", rounds);
         info.Field(
             "mutations_per_round", $"{(rounds == 0 ? 0 : replica.Status.Counters.Published / (double)rounds):F2}");
     }
@@ -181,9 +196,10 @@ internal sealed class NodeInfo(
     private void AppendSystemMemory(InfoText info)
     {
         var resident = Environment.WorkingSet;
-        info.Field("used_memory_rss", resident);
+        info.Size("used_memory_rss", resident);
         info.Field("mem_fragmentation_ratio", $"{resident / (double)UsedMemoryBytes:F2}");
-        info.Field("total_system_memory", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        info.Field("mem_fragmentation_bytes", resident - UsedMemoryBytes);
+        info.Size("total_system_memory", GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
         info.Field("buffers_used_bytes", clients.Memory.UsedBytes);
         info.Field("buffers_limit_bytes", clients.Memory.LimitBytes);
     }

@@ -141,7 +141,7 @@ internal sealed class NodeServices : IDisposable
         Commands.ObserveIndexes();
         _links.Refresh();
         Commands.Statistics.SampleRate(_cluster.ElapsedMs);
-        _info.ObserveMemory();
+        _info.Sample(_cluster.ElapsedMs);
         var endpoints = _node.Endpoints;
         (var last, endpoints.IsStatusWanted) = (endpoints.IsStatusWanted ? null : endpoints.Status, false);
         endpoints.Status = _reporter.Report(last);

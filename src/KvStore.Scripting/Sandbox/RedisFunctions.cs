@@ -76,7 +76,7 @@ internal sealed class RedisFunctions(Action<int, string> log, LuaMachine machine
             return Fail(stack, "First argument must be a number (log level).");
         var level = (int)stack.NumberAt(1);
         if (level is < 0 or > 3)
-            return Fail(stack, "Invalid debug level.");
+            return Fail(stack, "Invalid log level.");
         var text = new StringBuilder();
         Span<byte> digits = stackalloc byte[LuaNumber.MaxLength];
         for (var i = 2; i <= stack.Top; i++)

@@ -77,9 +77,10 @@ public sealed class StoreReplyTests
              "run_id:0123456789abcdef0123456789abcdef01234567", "uptime_in_seconds:90000", "uptime_in_days:1", "# Clients", "connected_clients:1",
              "used_memory:1000000", "used_memory_rss:2000000", "maxmemory:0", "loading:0", "total_connections_received:5",
              "total_commands_processed:5", "keyspace_hits:1", "keyspace_misses:1", "evicted_keys:0", "maxmemory_policy:noeviction", "role:master", "mutations_published:2",
-             "mutations_received:0", "mutations_applied:0", "digest_mismatches:0", "suspect_slots:0", "suspect_slots_repaired:0", "rotten_entries:0", "cluster_enabled:0", "db0:keys=2,expires=1,avg_ttl=0"])
+             "mutations_received:0", "mutations_applied:0", "digest_mismatches:0", "suspect_slots:0", "suspect_slots_repaired:0", "rotten_entries:0", "cluster_enabled:0", "db0:keys=2,expires=1,avg_ttl=0,subexpiry=0"])
             info.ShouldContain(field + "\r\n");
-        _store.Resp("INFO", "KEYSPACE").ShouldBe("$44\r\n# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=0\r\n\r\n");
+        _store.Resp("INFO", "KEYSPACE")
+            .ShouldBe("$56\r\n# Keyspace\r\ndb0:keys=2,expires=1,avg_ttl=0,subexpiry=0\r\n\r\n");
     }
 
     [Theory]
@@ -110,7 +111,8 @@ public sealed class StoreReplyTests
         _store.Resp("CLIENT", "SETINFO", "foo", "5").ShouldBe("-ERR Unrecognized option 'foo'\r\n");
         _store.Replica.Advance(TestStore.StartMs + 2000);
         _store.Send("CLIENT LIST ID 3\n").ShouldBe(
-            "id=3 addr=10.0.0.9:5000 laddr=10.0.0.1:6100 fd=-1 name= age=2 idle=0 flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 "
+            "id=3 addr=10.0.0.9:5000 laddr=10.0.0.1:6100 fd=-1 name= age=2 idle=0 flags=N db=0 sub=0 psub=0 ssub=0 "
+            + "multi=-1 watch=0 "
             + "qbuf=41 qbuf-free=0 argv-mem=13 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r "
             + "cmd=client|list user=default redir=-1 resp=2 lib-name=redis-py lib-ver=5.0\n\n");
     }

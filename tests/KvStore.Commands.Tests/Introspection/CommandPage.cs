@@ -108,8 +108,7 @@ internal static class CommandPage
             "CLIENT CAPA causes no REDIRECT, because a node forwards commands.",
             "CLIENT LIST and KILL take Valkey's filters, such as NAME, IDLE and NOT-DB. Of a repeated filter, the last "
             + "counts.",
-            "GEOSEARCH BYPOLYGON takes at most 4,096 vertices. Edges do not cross the date line.",
-            "XINFO, ACL LOG and CLIENT LIST lack newer fields, such as `inactive`, `entry-id` and `watch`.");
+            "GEOSEARCH BYPOLYGON takes at most 4,096 vertices. Edges do not cross the date line.");
         page.Table("Absent", "Use instead");
         page.Row("XREADGROUP CLAIM", "XAUTOCLAIM, then XREADGROUP");
         page.Row("XADD IDMP and IDMPAUTO, XCFGSET, XIDMPRECORD", "a script with SET NX and XADD");

@@ -9,10 +9,10 @@ public sealed class DescriptionTests
 {
     // Answered while the node loads: that is when an operator wants to know the members. And not in a transaction: what
     // writes a file waits for the disk, and a transaction does not wait. Blocking commands are allowed in scripts.
-    // ZRANK has the arity of Redis 7.2.
+    // ZRANK and COMMAND GETKEYS have the arity of Redis 7.2.
     private static readonly string[] OnPurpose =
     [
-        "acl|load", "acl|save", "cluster|info", "config|rewrite",
+        "acl|load", "acl|save", "cluster|info", "config|rewrite", "wait", "command|getkeys", "command|getkeysandflags",
         "blpop", "brpop", "blmove", "brpoplpush", "bzpopmin", "bzpopmax", "zrank", "zrevrank",
     ];
 

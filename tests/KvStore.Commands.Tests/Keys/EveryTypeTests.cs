@@ -83,7 +83,8 @@ public sealed class EveryTypeTests : IDisposable
 
     [Theory]
     [InlineData("hash", "hash-max-ziplist-entries", "listpack", "hashtable")]
-    [InlineData("set", "set-max-intset-entries", "intset", "hashtable")]
+    [InlineData("set", "set-max-intset-entries", "intset", "listpack")]
+    [InlineData("list", "list-max-listpack-size", "listpack", "quicklist")]
     [InlineData("zset", "zset-max-listpack-entries", "listpack", "skiplist")]
     [InlineData("zset", "zset-max-ziplist-value", "listpack", "skiplist")]
     public void OBJECT_ENCODING_follows_the_settings(string type, string setting, string small, string large)

@@ -1,6 +1,6 @@
 namespace KvStore.Commands.Tests.Lists;
 
-/// <summary>Replies recorded from redis-server 7.0.15.</summary>
+/// <summary>Replies recorded from redis-server 7.4, and from 7.0 for the lowest RANK of LPOS.</summary>
 public sealed class ListsRedisTests
 {
     [Fact]
@@ -25,7 +25,7 @@ public sealed class ListsRedisTests
         > TYPE l
         +list\r\n
         > OBJECT ENCODING l
-        $9\r\nquicklist\r\n
+        $8\r\nlistpack\r\n
         > LPOP l
         $1\r\n1\r\n
         > RPOP l

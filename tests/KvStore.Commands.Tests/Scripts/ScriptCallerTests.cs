@@ -32,10 +32,8 @@ public sealed class ScriptCallerTests
         store.Resp("ACL", "SETUSER", "alice", "on", "nopass", "~a*", "+@all", "-set").ShouldBe("+OK\r\n");
         store.Resp("AUTH", "alice", "x").ShouldBe("+OK\r\n");
         store.Resp("EVAL", "SET a v", "0")
-            .ShouldBe("+-ERR The user executing the script can't run this command or subcommand\r\n");
-        store.Resp("EVAL", "GET b", "0").ShouldBe(
-            "+-ERR The user executing the script can't access at least one of the keys mentioned in the command "
-                + "arguments\r\n");
+            .ShouldBe("+-ERR ACL failure in script: User alice has no permissions to run the 'set' command\r\n");
+        store.Resp("EVAL", "GET b", "0").ShouldBe("+-ERR ACL failure in script: No permissions to access a key\r\n");
     }
 
     [Fact]

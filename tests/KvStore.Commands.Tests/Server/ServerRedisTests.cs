@@ -84,7 +84,7 @@ public sealed class ServerRedisTests
         > COMMAND GETKEYSANDFLAGS EVAL_RO x 1 a b
         *1\r\n*2\r\n$1\r\na\r\n*2\r\n+RO\r\n+access\r\n
         > COMMAND GETKEYS foo
-        -ERR wrong number of arguments for 'command|getkeys' command\r\n
+        -ERR Invalid command specified\r\n
         > COMMAND GETKEYS foo a
         -ERR Invalid command specified\r\n
         > COMMAND GETKEYS ping a

@@ -24,7 +24,8 @@ public sealed class SetTests
     [Theory]
     [InlineData(512, "0", "intset")]
     [InlineData(513, "0", "hashtable")]
-    [InlineData(2, "01", "hashtable")]
+    [InlineData(2, "01", "listpack")]
+    [InlineData(128, "01", "hashtable")]
     public void The_encoding_is_intset_for_up_to_512_integers(int count, string extra, string encoding)
     {
         using var store = Filled(count, prefix: "");

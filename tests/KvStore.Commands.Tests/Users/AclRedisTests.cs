@@ -1,6 +1,6 @@
 namespace KvStore.Commands.Tests.Users;
 
-/// <summary>What redis-server 7.0.15 answered, byte for byte, is what this store answers.</summary>
+/// <summary>What redis-server 7.4 answered, byte for byte, without the flag sanitize-payload.</summary>
 public sealed class AclRedisTests
 {
     [Fact]
@@ -69,21 +69,21 @@ public sealed class AclRedisTests
         > SET app:1 w GET
         $1\r\nv\r\n
         > SET ro:1 x
-        -NOPERM this user has no permissions to access one of the keys used as arguments\r\n
+        -NOPERM No permissions to access a key\r\n
         > SET wo:1 x
         +OK\r\n
         > SET wo:1 x GET
-        -NOPERM this user has no permissions to access one of the keys used as arguments\r\n
+        -NOPERM No permissions to access a key\r\n
         > GET wo:1
-        -NOPERM this user has no permissions to access one of the keys used as arguments\r\n
+        -NOPERM No permissions to access a key\r\n
         > STRLEN other
-        -NOPERM this user has no permissions to access one of the keys used as arguments\r\n
+        -NOPERM No permissions to access a key\r\n
         > MGET app:1 other
-        -NOPERM this user has no permissions to access one of the keys used as arguments\r\n
+        -NOPERM No permissions to access a key\r\n
         > APPEND app:1 x
-        -NOPERM this user has no permissions to run the 'append' command\r\n
+        -NOPERM User alice has no permissions to run the 'append' command\r\n
         > CLIENT LIST
-        -NOPERM this user has no permissions to run the 'client|list' command\r\n
+        -NOPERM User alice has no permissions to run the 'client|list' command\r\n
         > CONFIG
         -ERR wrong number of arguments for 'config' command\r\n
         > STRLEN
@@ -91,17 +91,17 @@ public sealed class AclRedisTests
         > PUBLISH chan:1 x
         :0\r\n
         > PUBLISH x x
-        -NOPERM this user has no permissions to access one of the channels used as arguments\r\n
+        -NOPERM No permissions to access a channel\r\n
         > PSUBSCRIBE *
-        -NOPERM this user has no permissions to access one of the channels used as arguments\r\n
+        -NOPERM No permissions to access a channel\r\n
         > EVAL "return 1" 1 other
-        -NOPERM this user has no permissions to access one of the keys used as arguments\r\n
+        -NOPERM No permissions to access a key\r\n
         > ACL LIST
-        -NOPERM this user has no permissions to run the 'acl|list' command\r\n
+        -NOPERM User alice has no permissions to run the 'acl|list' command\r\n
         > MULTI
         +OK\r\n
         > STRLEN other
-        -NOPERM this user has no permissions to access one of the keys used as arguments\r\n
+        -NOPERM No permissions to access a key\r\n
         > EXEC
         -EXECABORT Transaction discarded because of previous errors.\r\n
         > DISCARD
@@ -151,7 +151,7 @@ public sealed class AclRedisTests
         > ACL SETUSER alice +@all -@dangerous +config|get ~a* %R~b resetchannels &c
         +OK\r\n
         > ACL DRYRUN alice get x
-        $50\r\nThis user has no permissions to access the 'x' key\r\n
+        $51\r\nUser alice has no permissions to access the 'x' key\r\n
         > ACL DRYRUN alice foo x
         -ERR Command 'foo' not found\r\n
         > ACL DRYRUN alice get
@@ -161,11 +161,11 @@ public sealed class AclRedisTests
         > ACL DRYRUN alice get a
         +OK\r\n
         > ACL DRYRUN alice set b c
-        $50\r\nThis user has no permissions to access the 'b' key\r\n
+        $51\r\nUser alice has no permissions to access the 'b' key\r\n
         > ACL DRYRUN alice keys *
-        $54\r\nThis user has no permissions to run the 'keys' command\r\n
+        $55\r\nUser alice has no permissions to run the 'keys' command\r\n
         > ACL DRYRUN alice publish x y
-        $54\r\nThis user has no permissions to access the 'x' channel\r\n
+        $55\r\nUser alice has no permissions to access the 'x' channel\r\n
         > ACL GENPASS 0
         -ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096\r
           \n
@@ -208,11 +208,11 @@ public sealed class AclRedisTests
         > ACL DRYRUN alice set b1 x
         +OK\r\n
         > ACL DRYRUN alice set a1 x
-        $51\r\nThis user has no permissions to access the 'a1' key\r\n
+        $52\r\nUser alice has no permissions to access the 'a1' key\r\n
         > ACL DRYRUN alice get b1
-        $51\r\nThis user has no permissions to access the 'b1' key\r\n
+        $52\r\nUser alice has no permissions to access the 'b1' key\r\n
         > ACL DRYRUN alice publish x x
-        $54\r\nThis user has no permissions to access the 'x' channel\r\n
+        $55\r\nUser alice has no permissions to access the 'x' channel\r\n
         > ACL DRYRUN alice publish ch x
         +OK\r\n
         > ACL SETUSER alice (+get
@@ -224,7 +224,7 @@ public sealed class AclRedisTests
         > ACL SETUSER alice clearselectors
         +OK\r\n
         > ACL DRYRUN alice set b1 x
-        $53\r\nThis user has no permissions to run the 'set' command\r\n
+        $54\r\nUser alice has no permissions to run the 'set' command\r\n
         """);
 
     [Fact]
@@ -249,8 +249,8 @@ public sealed class AclRedisTests
         > EXEC
         -EXECABORT Transaction discarded because of: NOAUTH Authentication required.\r\n
         > HELLO
-        -NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> o
-          ption can be used to authenticate the client and select the RESP protocol version at the same time\r\n
+        -NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pas
+        s> option can be used to authenticate the client and select the RESP protocol version at the same time\r\n
         > HELLO 9
         -NOPROTO unsupported protocol version\r\n
         > AUTH x

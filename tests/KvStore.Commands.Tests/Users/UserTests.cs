@@ -19,7 +19,8 @@ public sealed class UserTests : IDisposable
         var client = Enter("ACL SETUSER alice on nopass ~* &* +@all\n", "alice");
         _store.SendAs(client, "SET k v\nMULTI\nSET k w\n").ShouldBe("OK\nOK\nQUEUED\n");
         _store.Send("ACL SETUSER alice -set\n").ShouldBe("OK\n");
-        _store.SendAs(client, "SET k x\n").ShouldStartWith("ERR NOPERM this user has no permissions to run the 'set'");
+        _store.SendAs(client, "SET k x\n")
+            .ShouldStartWith("ERR NOPERM User alice has no permissions to run the 'set'");
         _store.SendAs(client, "DISCARD\nMULTI\nGET k\n").ShouldBe("OK\nOK\nQUEUED\n");
         _store.Send("ACL SETUSER alice resetkeys\n").ShouldBe("OK\n");
         _store.SendAs(client, "EXEC\n").ShouldContain("for the following reason: no permission to touch the specified "

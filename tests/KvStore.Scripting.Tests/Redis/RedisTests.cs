@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace KvStore.Scripting.Tests.Redis;
 
 /// <summary>
-/// What redis-server 7.0.15 answered, byte for byte, is what this store answers. The files beside this one have stories
+/// What redis-server 7.4 answered, byte for byte, is what this store answers. The files beside this one have stories
 /// of an empty store each: a title, then commands and replies as <see cref="CommandScript"/> reads them.
 /// </summary>
 public sealed class RedisTests

@@ -8,8 +8,9 @@ namespace KvStore.Commands.Families.Connection;
 internal static class HelloCommand
 {
     private static ReadOnlySpan<byte> NotLoggedIn =>
-        "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> "u8
-            + "option can be used to authenticate the client and select the RESP protocol version at the same time"u8;
+        "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH "u8
+            + "<user> <pass> option can be used to authenticate the client and select the RESP protocol version "u8
+            + "at the same time"u8;
 
     /// <summary><c>HELLO [2 | 3 [AUTH user password] [SETNAME name]]</c>: all of it happens, or nothing.</summary>
     public static void Hello(ref CommandContext context)

@@ -42,14 +42,14 @@ internal static class IntrospectionTable
             Complexity = "O(N) where N is the number of commands to look up",
             Difference = "Omits command history.",
         },
-        new(Group, "command|getkeys", -4, Always, NoKey, IntrospectionCommands.GetKeys)
+        new(Group, "command|getkeys", -3, Always, NoKey, IntrospectionCommands.GetKeys)
         {
             Syntax = "command [arg [arg ...]]",
             Summary = "Return the keys of a full command",
             Since = "2.8.13",
             Complexity = "O(N) where N is the number of arguments to the command",
         },
-        new(Group, "command|getkeysandflags", -4, Always, NoKey, IntrospectionCommands.GetKeysAndFlags)
+        new(Group, "command|getkeysandflags", -3, Always, NoKey, IntrospectionCommands.GetKeysAndFlags)
         {
             Syntax = "command [arg [arg ...]]",
             Summary = "Return the keys of a full command and their access flags",

@@ -42,7 +42,19 @@ internal sealed class ListType : CollectionType
 
     public static KeyEvent Popped(ListEnd end) => end == ListEnd.Head ? LeftPop : RightPop;
 
-    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "quicklist"u8;
+    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits)
+    {
+        // About what a listpack adds to an element.
+        const int overheadBytes = 2;
+        var bytes = 0L;
+        foreach (var member in members)
+        {
+            bytes += member.Value.Length + overheadBytes;
+            if (members.Count > limits.List.Entries || bytes > limits.List.Bytes)
+                return "quicklist"u8;
+        }
+        return "listpack"u8;
+    }
 
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply) =>
         ListDump.Write(collections.Members(key), reply);

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values;
 using KvStore.Commands.Views.Settings;
+using KvStore.Commands.Views.Statistics;
 
 namespace KvStore.Commands.Families.Server;
 
@@ -88,6 +89,7 @@ internal static class ConfigCommands
 
     public static void ResetStat(ref CommandContext context)
     {
+        context.Counters.RemovalsAtReset = RemovalCounts.Of(context.Replica, context.Scripts);
         context.Statistics.Reset();
         context.Reply.Ok();
     }

@@ -1,8 +1,10 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Shards;
+using KvStore.Core.Memory;
 
 namespace KvStore.Commands.Families.Server;
 
@@ -32,10 +34,21 @@ internal static class ServerSections
 
     public static void Clients(ref readonly CommandContext context, InfoText info)
     {
-        info.Field("connected_clients", context.Server.Clients.Count);
+        var clients = context.Server.Clients;
+        info.Field("connected_clients", clients.Count);
         info.Field("maxclients", context.Settings["maxclients"]);
-        info.Field("blocked_clients", context.Server.Clients.Count(static c => c.Waiting is { IsBlocked: true }));
+        info.Field("blocked_clients", clients.Count(static c => c.Waiting is { IsBlocked: true }));
         info.Field("tracking_clients", context.Tracking.Clients);
+        info.Field("pubsub_clients", clients.Count(static c => c.IsSubscribed));
+        info.Field("watching_clients", clients.Count(static c => c.Watch is not null));
+        info.Field(
+            "clients_in_timeout_table",
+            clients.Count(static c => c.Waiting is BlockedClient { DeadlineMs: > 0 and < long.MaxValue }));
+        info.Field(
+            "total_watched_keys",
+            clients.SelectMany(static c => c.Watch?.AllKeys ?? []).Distinct(BytesComparer.Instance).Count());
+        info.Field("total_blocking_keys", context.Waiters.Keys);
+        info.Field("total_blocking_keys_on_nokey", context.Waiters.NeededKeys);
     }
 
     public static void Memory(ref readonly CommandContext context, InfoText info)
@@ -44,16 +57,13 @@ internal static class ServerSections
         var peak = Math.Max(used, context.Server.PeakMemoryBytes);
         var data = context.Keyspace.MemoryBytes;
         var limit = context.Settings["maxmemory"];
-        info.Field("used_memory", used);
-        info.Field("used_memory_human", MemorySize.Human(used));
-        info.Field("used_memory_peak", peak);
-        info.Field("used_memory_peak_human", MemorySize.Human(peak));
+        info.Size("used_memory", used);
+        info.Size("used_memory_peak", peak);
         info.Field("used_memory_peak_perc", Percent(used, peak));
+        info.Field("used_memory_overhead", Math.Max(0, used - data));
         info.Field("used_memory_dataset", data);
         info.Field("used_memory_dataset_perc", Percent(data, used));
-        info.Field("used_memory_vm_eval", context.Scripts.InterpreterBytes);
-        info.Field("used_memory_scripts_eval", context.Scripts.TextBytes);
-        info.Field("number_of_cached_scripts", context.Scripts.Count);
+        ScriptMemory(in context, info);
         info.Field("maxmemory", limit);
         info.Field("maxmemory_human", MemorySize.Human(MemorySize.TryParse(limit, out var bytes) ? bytes : 0));
         info.Field("maxmemory_policy", context.Settings["maxmemory-policy"]);
@@ -77,7 +87,10 @@ internal static class ServerSections
         info.Field("aof_enabled", persistence.HasLog ? 1 : 0);
         info.Field("aof_rewrite_in_progress", snapshots.IsRunning ? 1 : 0);
         info.Field("aof_rewrite_scheduled", 0);
+        info.Field("aof_last_rewrite_time_sec", Seconds(persistence.LastSnapshotMs));
+        info.Field("aof_current_rewrite_time_sec", Seconds(persistence.RunningSnapshotMs));
         info.Field("aof_last_bgrewrite_status", status);
+        info.Field("aof_rewrites", snapshots.Completed);
         info.Field("aof_last_write_status", persistence.LogFailure is null ? "ok" : "err");
         if (persistence.HasLog)
             info.Field("aof_current_size", persistence.LogBytes);
@@ -116,9 +129,27 @@ internal static class ServerSections
             var own = context.Database(i);
             var keys = own.Count + others.Sum(group => group.CountsOf(i).Keys);
             var expiring = own.ExpiringCount + others.Sum(group => group.CountsOf(i).Expiring);
+            var hashes = context.Replica.Data.Live.HashesWithDeadlines(i);
             if (keys > 0)
-                info.Field($"db{i}", $"keys={keys},expires={expiring},avg_ttl=0");
+                info.Field($"db{i}", $"keys={keys},expires={expiring},avg_ttl=0,subexpiry={hashes}");
         }
+    }
+
+    private static void ScriptMemory(ref readonly CommandContext context, InfoText info)
+    {
+        var (scripts, libraries) = (context.Scripts, context.Libraries.All);
+        var functionBytes = scripts.Functions?.MemoryBytes ?? 0;
+        var codeBytes = libraries.Sum(static library => library.Code.Length);
+        info.Size("used_memory_lua", scripts.InterpreterBytes);
+        info.Field("used_memory_vm_eval", scripts.InterpreterBytes);
+        info.Field("used_memory_scripts_eval", scripts.TextBytes);
+        info.Field("number_of_cached_scripts", scripts.Count);
+        info.Field("number_of_functions", libraries.Sum(static library => library.Functions.Count));
+        info.Field("number_of_libraries", libraries.Count);
+        info.Field("used_memory_vm_functions", functionBytes);
+        info.Size("used_memory_vm_total", scripts.InterpreterBytes + functionBytes);
+        info.Field("used_memory_functions", codeBytes);
+        info.Size("used_memory_scripts", scripts.TextBytes + codeBytes);
     }
 
     private static string Percent(long part, long whole) =>

@@ -16,7 +16,7 @@ internal static class ServerTable
         {
             Syntax = "[section [section ...]]",
             Summary = "Get information about the server",
-            Difference = "Omits the fields for forks, the replication backlog and the allocator.",
+            Difference = "Omits the fields for the internals of Redis; see [INFO](protocol.md#info).",
         },
         .. Snapshots(),
         .. Replication(),

@@ -18,7 +18,11 @@ internal static class StatisticsSections
         info.Field("keyspace_misses", counters.Misses);
         info.Field("quorum_commands", counters.AtQuorum);
         info.Field("linearizable_commands", counters.Linearizable);
-        info.Field("evicted_keys", context.Replica.Status.Counters.Evicted);
+        var (removals, atReset) = (RemovalCounts.Of(context.Replica, context.Scripts), counters.RemovalsAtReset);
+        info.Field("expired_subkeys", removals.ExpiredFields - atReset.ExpiredFields);
+        info.Field("expired_keys", removals.ExpiredKeys - atReset.ExpiredKeys);
+        info.Field("evicted_keys", removals.EvictedKeys - atReset.EvictedKeys);
+        info.Field("evicted_scripts", removals.EvictedScripts - atReset.EvictedScripts);
         info.Field("evicted_clients", 0);
         info.Field("pubsub_channels", context.Subscriptions.Names(SubscriptionKind.Channel).Count);
         info.Field("pubsub_patterns", context.Subscriptions.Names(SubscriptionKind.Pattern).Count);

@@ -36,8 +36,17 @@ internal sealed class SetType : CollectionType
 
     public static (byte[] Name, byte[] Value) MemberOf(byte[] name) => (name, []);
 
-    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) =>
-        IntegerSet.Fits(members, limits.IntsetEntries) ? "intset"u8 : "hashtable"u8;
+    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits)
+    {
+        if (IntegerSet.Fits(members, limits.IntsetEntries))
+            return "intset"u8;
+        foreach (var member in members)
+        {
+            if (members.Count > limits.SetEntries || member.Name.Length > limits.SetValueBytes)
+                return "hashtable"u8;
+        }
+        return "listpack"u8;
+    }
 
     public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
     {

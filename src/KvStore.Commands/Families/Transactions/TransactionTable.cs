@@ -46,13 +46,13 @@ internal static class TransactionTable
             Summary = "Forget about all watched keys",
             Since = "2.2.0",
         },
-        new("generic", "wait", 3, NoScript, NoKey, WaitCommand.Wait)
+        new("generic", "wait", 3, None, NoKey, WaitCommand.Wait)
         {
             Syntax = "numreplicas timeout",
             Summary = "Wait until the given number of peers have received this connection's writes",
             Since = "3.0.0",
         },
-        new("generic", "waitaof", 4, NoScript, NoKey, WaitCommand.WaitForDisks)
+        new("generic", "waitaof", 4, None, NoKey, WaitCommand.WaitForDisks)
         {
             Syntax = "numlocal numreplicas timeout",
             Difference = "Peers report their fsync progress twice a second.",

@@ -100,7 +100,7 @@ internal static class AclChangeCommands
         else if (!spec.Accepts(arguments.Count))
             context.Reply.Error(Errors.WrongArity(spec));
         else if (context.Users.FindRefusal(spec, arguments, user) is { } refusal)
-            context.Reply.Bulk(RefusalText.OfDryRun(refusal.Kind, Encoding.Latin1.GetString(refusal.Name)));
+            context.Reply.Bulk(RefusalText.Naming(refusal.Kind, Encoding.Latin1.GetString(refusal.Name), user.Name));
         else
             context.Reply.Ok();
     }

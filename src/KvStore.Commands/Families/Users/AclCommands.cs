@@ -103,7 +103,7 @@ internal static class AclCommands
         var shown = (int)Math.Clamp(count, 0, entries.Count);
         context.Reply.Array(shown);
         foreach (var entry in entries.Take(shown))
-            Write(context.Reply, entry, context.Server.NowMicroseconds / 1000);
+            Write(context.Reply, entry, context.Server.NowMicroseconds / 1000, context.ShowsNewerFields);
     }
 
     private static void WritePermissions(ReplyWriter reply, UserRules rules)
@@ -115,9 +115,9 @@ internal static class AclCommands
         reply.Bulk(Encoding.Latin1.GetBytes(rules.ChannelText));
     }
 
-    private static void Write(ReplyWriter reply, AccessLogEntry entry, long nowMs)
+    private static void Write(ReplyWriter reply, AccessLogEntry entry, long nowMs, bool showsNewerFields)
     {
-        reply.Map(7);
+        reply.Map(showsNewerFields ? 10 : 7);
         reply.Field("count", entry.Count);
         reply.Field("reason", entry.Refusal.Kind switch
         {
@@ -134,5 +134,10 @@ internal static class AclCommands
         reply.Bulk("age-seconds"u8);
         reply.Double(Math.Max(0, nowMs - entry.AtMs) / 1000.0);
         reply.Field("client-info", entry.Client);
+        if (!showsNewerFields)
+            return;
+        reply.Field("entry-id", entry.Id);
+        reply.Field("timestamp-created", entry.CreatedAtMs);
+        reply.Field("timestamp-last-updated", entry.AtMs);
     }
 }

@@ -16,6 +16,14 @@ internal sealed class EncodingLimits
 
     public long IntsetEntries { get; private set; } = 512;
 
+    public long SetEntries { get; private set; } = 128;
+
+    public long SetValueBytes { get; private set; } = 64;
+
+    /// <summary>A positive setting limits the elements, and -1 to -5 stand for 4 to 64 KiB.</summary>
+    public (long Entries, int Bytes) List =>
+        _listSize >= 0 ? (Math.Max(1, _listSize), 8192) : (long.MaxValue, 2048 << (int)Math.Min(-_listSize, 5));
+
     public long SortedSetEntries { get; private set; } = 128;
 
     public long SortedSetValueBytes { get; private set; } = 64;
@@ -36,6 +44,8 @@ internal sealed class EncodingLimits
         .. OfPacking("ziplist"),
         Setting.Number("list-compress-depth", 0, int.MaxValue, () => _listCompressDepth, v => _listCompressDepth = v),
         Count("set-max-intset-entries", () => IntsetEntries, v => IntsetEntries = v),
+        Count("set-max-listpack-entries", () => SetEntries, v => SetEntries = v),
+        Count("set-max-listpack-value", () => SetValueBytes, v => SetValueBytes = v),
         Count("stream-node-max-entries", () => StreamNodeEntries, v => StreamNodeEntries = v),
         Setting.Memory("stream-node-max-bytes", () => StreamNodeBytes, v => StreamNodeBytes = v),
         Setting.Memory("hll-sparse-max-bytes", () => SparseHyperLogLogBytes, v => SparseHyperLogLogBytes = v),

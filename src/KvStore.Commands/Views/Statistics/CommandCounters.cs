@@ -29,6 +29,9 @@ public sealed class CommandCounters
     /// <summary>Commands executed at level linearizable.</summary>
     public long Linearizable { get; internal set; }
 
+    /// <summary>Their values at the last reset.</summary>
+    internal RemovalCounts RemovalsAtReset { get; set; }
+
     internal void Reset()
     {
         (Processed, Hits, Misses, Rejected, Failed) = (0, 0, 0, 0, 0);

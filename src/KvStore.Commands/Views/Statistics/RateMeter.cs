@@ -3,7 +3,7 @@ namespace KvStore.Commands.Views.Statistics;
 /// <summary>
 /// How fast a count grows, over the last one and a half seconds, from a look at it ten times a second.
 /// </summary>
-internal sealed class RateMeter
+public sealed class RateMeter
 {
     private const int Samples = 16;
 

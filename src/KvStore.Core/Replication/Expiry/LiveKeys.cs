@@ -20,6 +20,12 @@ public sealed class LiveKeys
     /// <inheritdoc cref="Keyspace.UsesManyFieldDeadlines"/>
     public bool UsesManyFieldDeadlines => _keyspace.UsesManyFieldDeadlines;
 
+    /// <inheritdoc cref="Keyspace.Expired"/>
+    public (long Keys, long Fields) Expired => _keyspace.Expired;
+
+    /// <inheritdoc cref="Keyspace.HashesWithDeadlines"/>
+    public long HashesWithDeadlines(int database) => _keyspace.HashesWithDeadlines(database);
+
     /// <summary>Whether a key has expired here and is not collected yet, so that a renewal may be in flight.</summary>
     public bool HasExpired(ReadOnlySpan<byte> key) =>
         (!Exists(key) && _keyspace.HasLapsed(key)) || _keyspace.HasMissingFields(key);

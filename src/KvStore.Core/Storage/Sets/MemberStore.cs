@@ -69,8 +69,9 @@ internal sealed unsafe class MemberStore(Partition partition)
         var set = place.Page != null || (place.Key != null && place.Key->IsPacked)
             ? place.Set
             : Open(ref place, name, member, mayPack: !options.WasPaged);
-        var isTallied = place.Type != KeyTypes.FieldDeadline
-            && MayChangeKey(place.Key, set, entry.ExpiresAtMs | old.ExpiresAtMs, entry.Kind != old.Kind);
+        var isTallied = place.Type == KeyTypes.FieldDeadline
+            ? entry.Kind != old.Kind
+            : MayChangeKey(place.Key, set, entry.ExpiresAtMs | old.ExpiresAtMs, entry.Kind != old.Kind);
         if (isTallied)
             partition.TallyKey(place.Key, -1);
         if (place.Exists)

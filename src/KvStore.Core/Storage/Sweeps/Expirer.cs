@@ -19,6 +19,12 @@ internal sealed unsafe class Expirer(Partition partition)
     /// <summary>How many tombstones were ever marked as missing.</summary>
     public long Missed { get; private set; }
 
+    /// <summary>How many keys have ever lost their last value to a deadline of the key.</summary>
+    public long ExpiredKeys { get; private set; }
+
+    /// <summary>How many fields of hashes have ever expired by their own deadlines.</summary>
+    public long ExpiredFields { get; private set; }
+
     /// <summary>No value has expired with a later deadline, unless it is marked as missing.</summary>
     public long LatestExpiredMs { get; set; }
 
@@ -64,7 +70,7 @@ internal sealed unsafe class Expirer(Partition partition)
         }
         if (place.Page != null && place.Set->Sums.Newest.Clock <= upToClock)
             TryRetire(place.Set, nowMs);
-        var isRetired = IsRetired(place);
+        var (isRetired, keys) = (IsRetired(place), partition.Counts.Keys);
         Lapse(ref place);
         // The key may have been renewed since its set was retired.
         if (isRetired)
@@ -72,6 +78,10 @@ internal sealed unsafe class Expirer(Partition partition)
             ReviewLapsed(ref place, nowMs);
             return;
         }
+        if (place.Type == KeyType.Hash && partition.Fields.HasPassed(place, nowMs))
+            ExpiredFields++;
+        else
+            ExpiredKeys += keys - partition.Counts.Keys;
         LatestExpiredMs = Math.Max(LatestExpiredMs, ExpiryOf(place).TimeMs);
         Report(ChangeKind.Expired, place);
     }
@@ -253,6 +263,7 @@ internal sealed unsafe class Expirer(Partition partition)
             return false;
         partition.TallyKey(set->Key, -1);
         set->IsRetired = true;
+        ExpiredKeys++;
         partition.TallyKey(set->Key, +1);
         LatestExpiredMs = Math.Max(LatestExpiredMs, nowMs);
         Changes?.Report(ChangeKind.Expired, name: Record.Key(set->Key));

@@ -4,8 +4,8 @@ local host = ...
 local select, tonumber, type, sub, whole = select, tonumber, type, string.sub, host.conversions.whole
 
 local redis = {
-  REDIS_VERSION = '7.0.15',
-  REDIS_VERSION_NUM = 0x0007000F,
+  REDIS_VERSION = '7.4.0',
+  REDIS_VERSION_NUM = 0x00070400,
   LOG_DEBUG = 0,
   LOG_VERBOSE = 1,
   LOG_NOTICE = 2,
@@ -48,7 +48,7 @@ end
 -- Every node gets the effects of a script, whatever it wishes.
 function redis.set_repl(...)
   if select('#', ...) ~= 1 then
-    fail('redis.set_repl() requires two arguments.')
+    fail('redis.set_repl() requires one argument.')
   end
   if (whole(tonumber((...))) or 0) & ~3 ~= 0 then
     fail('Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.')
