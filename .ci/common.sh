@@ -17,11 +17,14 @@ install_packages() {
       apt-get install -y -qq --no-install-recommends "${missing[@]}"
 }
 
-# install_redis8: Debian has Redis 7.0. Without Redis 8, the differential tests of newer commands are skipped.
-install_redis8() {
-  command -v redis8-server >/dev/null || ! command -v micromamba >/dev/null || {
-    quiet micromamba create -y -q -p "$work/redis8" -c conda-forge --override-channels redis-server=8.8 \
-      && mkdir "$work/bin" && ln -s "$work/redis8/bin/redis-server" "$work/bin/redis8-server"
+# install_newer_redis: Debian has Redis 7.0. Without Redis 7.4 and 8, the differential tests are skipped.
+install_newer_redis() { install_redis redis7.4 7.4 && install_redis redis8 8.8; }
+
+# install_redis NAME VERSION: puts NAME-server on the path.
+install_redis() {
+  command -v "$1-server" >/dev/null || ! command -v micromamba >/dev/null || {
+    quiet micromamba create -y -q -p "$work/$1" -c conda-forge --override-channels "redis-server=$2" \
+      && mkdir -p "$work/bin" && ln -s "$work/$1/bin/redis-server" "$work/bin/$1-server"
   }
 }
 PATH=$PATH:$work/bin

@@ -4,7 +4,7 @@ source .ci/seeded.sh
 step install "install the servers and tools that are missing"
 step_install() {
   install_packages etcd-server iproute2 libfaketime memcached netcat-openbsd openssl python3 redis-server redis-tools \
-    snowball-data && install_redis8
+    snowball-data && install_newer_redis
 }
 
 step build "build the solution with analyzers"

@@ -1,3 +1,4 @@
+using System.Globalization;
 using KvStore.Commands.Tests.Routing;
 
 namespace KvStore.Commands.Tests.Differential;
@@ -66,7 +67,14 @@ internal sealed class DifferentialRun(
     {
         if (step.OnlyIf?.Invoke(redis) == false)
             return;
+        // In a small list, Redis 7.4 cuts this index to 32 bits and overwrites another element.
+        if (step.Arguments is ["LSET", _, var index, _]
+            && long.TryParse(index, CultureInfo.InvariantCulture, out var at) && at is < int.MinValue or > int.MaxValue)
+            return;
         _sent.Add(step.Arguments);
+        var theirs = step.Replay is null ? Send(step, redis.Call) : null;
+        if (theirs is { IsError: true } && IsNewRefusal(step.Arguments, theirs.Text!))
+            return;
         var ours = Send(step, Call);
         if (!ours.IsError && step.Replay?.Invoke(step.Arguments, ours) is { } replay)
         {
@@ -76,7 +84,7 @@ internal sealed class DifferentialRun(
             _events?.Take();
             return;
         }
-        var theirs = Send(step, redis.Call);
+        theirs ??= Send(step, redis.Call);
         if (step.Arguments is ["XINFO", _, var key, ..])
             theirs = StreamCounters.WithTrueLag(theirs, key, redis);
         // Redis chooses one error of XADD by a stale errno, which a subscriber's traffic changes.
@@ -89,6 +97,18 @@ internal sealed class DifferentialRun(
         StreamCounters.CorrectEntriesRead(Call, redis);
         _events?.Take();
     }
+
+    // Redis 7.0 and earlier releases of the store accepted these, so the store still does.
+    private bool IsNewRefusal(string[] arguments, string error) => arguments switch
+    {
+        _ when error == "ERR timeout is out of range" => true,
+        ["XSETID", ..] => error.EndsWith("current max_deleted_entry_id", StringComparison.Ordinal),
+        ["LPOS", ..] => arguments.Contains("-9223372036854775808", StringComparer.Ordinal),
+        ["BITCOUNT", _, ['-', ..], ['-', ..], _] when error == "ERR syntax error" => true,
+        ["BITCOUNT" or "BITPOS", var key, ..] =>
+            error.StartsWith("ERR", StringComparison.Ordinal) && redis.Call("TYPE", key).Text != "string",
+        _ => false,
+    };
 
     private static RespValue Send(Step step, Func<string[], RespValue> call)
     {

@@ -3,7 +3,7 @@ using KvStore.Commands.Tests.Routing;
 namespace KvStore.Commands.Tests.Differential;
 
 /// <summary>
-/// Sends the same random commands to a store and to the installed Redis, which should be 7.0, and compares the replies.
+/// Sends the same random commands to a store and to Redis 7.4 or 8, and compares the replies.
 /// To repeat a failure, set <c>KV_SEED</c> to the seed that it prints.
 /// </summary>
 public sealed class DifferentialTests

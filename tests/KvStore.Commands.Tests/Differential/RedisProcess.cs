@@ -5,7 +5,8 @@ namespace KvStore.Commands.Tests.Differential;
 /// <summary>A <c>redis-server</c> in a temporary folder, and one connection to its Unix socket.</summary>
 internal sealed class RedisProcess : IDisposable
 {
-    public const string Program = "redis-server";
+    /// <summary>A link on the path to the <c>redis-server</c> of Redis 7.4, the version that a node reports.</summary>
+    public const string Program = "redis7.4-server";
 
     /// <summary>A link on the path to the <c>redis-server</c> of Redis 8.</summary>
     public const string Program8 = "redis8-server";

@@ -16,19 +16,20 @@ internal sealed class SortedSetGenerator(Random random) : CommandGenerator(rando
 
     public override Step ReadAll(string key) => Lenient(new("ZRANGE", key, "0", "-1", "WITHSCORES"));
 
-    // The way Redis prints two kinds of scores depends on its encoding: a skiplist keeps the sign of -0, and ZSCAN of a
-    // listpack prints integers from 1e17 to 2^62 without an exponent.
-    private static Step Lenient(Step step) =>
-        step with { Normalize = reply => step.Normalize(Reprint(reply, step.Arguments[0] == "ZSCAN")) };
+    // Whether Redis keeps the sign of -0 depends on its encoding.
+    private static Step Lenient(Step step) => step with { Normalize = reply => step.Normalize(Reprint(reply)) };
 
-    private static RespValue Reprint(RespValue reply, bool isScan) => reply with
+    private static RespValue Reprint(RespValue reply) => reply with
     {
-        Items = reply.Items?.Select(item => Reprint(item, isScan)).ToList(),
-        Text = reply.Text == "-0" ? "0"
-            : isScan && reply.Text?.Length > 17 && long.TryParse(reply.Text, CultureInfo.InvariantCulture, out var n)
-                ? ((double)n).ToString("g17", CultureInfo.InvariantCulture)
-                : reply.Text,
+        Items = reply.Items?.Select(Reprint).ToList(),
+        Text = reply.Text == "-0" ? "0" : ByValue(reply.Text),
     };
+
+    // Redis's Grisu2 does not always find the shortest or the closest digits of a long number.
+    private static string? ByValue(string? text) =>
+        text?.Length > 12 && double.TryParse(text, CultureInfo.InvariantCulture, out var number)
+            ? number.ToString("R", CultureInfo.InvariantCulture)
+            : text;
 
     private Step NextStep() => Random.Next(24) switch
     {

@@ -1,7 +1,7 @@
 namespace KvStore.Commands.Tests.Differential;
 
 /// <summary>
-/// Redis 7.0 miscounts for a group that skips trimmed or deleted entries. These corrections take the true numbers from
+/// Redis 7.4 miscounts for a group that skips trimmed or deleted entries. These corrections take the true numbers from
 /// the entries that Redis itself has.
 /// </summary>
 internal static class StreamCounters

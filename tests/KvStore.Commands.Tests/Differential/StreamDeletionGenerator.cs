@@ -21,11 +21,7 @@ internal sealed class StreamDeletionGenerator(Random random) : Redis8Generator(r
             "XNACK", Stream(), Group(), OneOf("SILENT", "fail", "FATAL"), .. Maybe("FORCE"), "IDS", "2", Id(), Id(),
             .. Maybe(Maybe("RETRYCOUNT", Number(-1, 3)))]),
         18 or 19 => Exact("XPENDING", Stream(), Group(), "IDLE", OnlyReleased, "-", "+", "99"),
-        20 => Exact("XCLAIM", Stream(), Group(), "d", OnlyReleased, Id(), Id()) with
-        {
-            // Redis 8 creates the consumer even if it claims nothing, so the events are not compared.
-            Replay = static (arguments, reply) => new(arguments, reply),
-        },
+        20 => Exact("XCLAIM", Stream(), Group(), "d", OnlyReleased, Id(), Id()),
         _ => ReadAll(Stream()),
     };
 

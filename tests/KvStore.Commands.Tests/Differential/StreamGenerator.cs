@@ -11,7 +11,7 @@ internal sealed class StreamGenerator(Random random) : CommandGenerator(random)
     private const string TwoDaysMs = "172800000";
 
     private static readonly RespValue Masked = new(':', "?");
-    private static readonly string?[] MaskedFields = ["idle", "radix-tree-keys", "radix-tree-nodes"];
+    private static readonly string?[] MaskedFields = ["idle", "inactive", "radix-tree-keys", "radix-tree-nodes"];
 
     // Rises slowly, so that most new ids are accepted and most other ids are near existing ones.
     private int _ms = 1;
@@ -38,7 +38,16 @@ internal sealed class StreamGenerator(Random random) : CommandGenerator(random)
         _ => Rare(),
     };
 
-    public override Step ReadAll(string key) => Info("STREAM", key, "FULL", "COUNT", "0");
+    public override Step ReadAll(string key) => Info("STREAM", key, "FULL", "COUNT", "0") with
+    {
+        Normalize = reply => MaskInfo(Keys.Contains(key, StringComparer.Ordinal) ? reply : MaskActive(reply)),
+    };
+
+    // For a restored copy: the store's DUMP has no active time.
+    private static RespValue MaskActive(RespValue reply) => reply.Items is not { } items ? reply : reply with
+    {
+        Items = [.. items.Select((item, i) => i > 0 && items[i - 1].Text == "active-time" ? Masked : MaskActive(item))],
+    };
 
     private static Step Info(params string[] arguments) => new(["XINFO", .. arguments]) { Normalize = MaskInfo };
 
@@ -46,7 +55,7 @@ internal sealed class StreamGenerator(Random random) : CommandGenerator(random)
     {
         Items =
         [
-            .. items.Select((item, i) => item.Type != ':' ? MaskInfo(item)
+            .. items.Select((item, i) => item.Type != ':' || item.Text == "-1" ? MaskInfo(item)
                 : item.Text!.Length > 9 || (i > 0 && MaskedFields.Contains(items[i - 1].Text)) ? Masked
                 : item),
         ],
