@@ -16,18 +16,19 @@ internal sealed class SortedSetGenerator(Random random) : CommandGenerator(rando
 
     public override Step ReadAll(string key) => Lenient(new("ZRANGE", key, "0", "-1", "WITHSCORES"));
 
-    // Whether Redis keeps the sign of -0 depends on its encoding.
-    private static Step Lenient(Step step) => step with { Normalize = reply => step.Normalize(Reprint(reply)) };
+    // Redis's output depends on its encoding: a skiplist keeps the sign of -0, and its ZSCAN prints 17 digits.
+    private static Step Lenient(Step step) =>
+        step with { Normalize = reply => step.Normalize(Reprint(reply, step.Arguments[0] == "ZSCAN")) };
 
-    private static RespValue Reprint(RespValue reply) => reply with
+    private static RespValue Reprint(RespValue reply, bool isScan) => reply with
     {
-        Items = reply.Items?.Select(Reprint).ToList(),
-        Text = reply.Text == "-0" ? "0" : ByValue(reply.Text),
+        Items = reply.Items?.Select(item => Reprint(item, isScan)).ToList(),
+        Text = reply.Text == "-0" ? "0" : isScan || reply.Text?.Length > 12 ? ByValue(reply.Text) : reply.Text,
     };
 
     // Redis's Grisu2 does not always find the shortest or the closest digits of a long number.
     private static string? ByValue(string? text) =>
-        text?.Length > 12 && double.TryParse(text, CultureInfo.InvariantCulture, out var number)
+        double.TryParse(text, CultureInfo.InvariantCulture, out var number)
             ? number.ToString("R", CultureInfo.InvariantCulture)
             : text;
 
