@@ -68,7 +68,7 @@ internal static class SettingsReport
         && ((path == "kv.metrics.otlp" && Text(value).AsSpan().ContainsAny('@', '?'))
             || path.EndsWith("password", StringComparison.Ordinal)
             || path.EndsWith("secret", StringComparison.Ordinal)
-            || path is "kv.clients.users" or "kv.clients.initial-users");
+            || path is "kv.clients.users");
 
     private static string Text(HoconNode value) => value switch
     {

@@ -39,13 +39,7 @@ public static class ClientAccess
         {
             Users = ReadUsers(config),
             UsersFile = config.GetString(UsersFile.PathSetting) is { Length: > 0 } file ? file : null,
-            InitialUsers = config.GetStringList(UsersFile.InlineSetting) is { Count: > 0 } lines ? [.. lines] : null,
         };
-        if (settings is { UsersFile: not null, InitialUsers: not null })
-        {
-            throw new NodeSettingsException(
-                $"{UsersFile.PathSetting} and {UsersFile.InlineSetting} are both set; set only one of them.");
-        }
         return Protect(config, gateway, settings);
     }
 

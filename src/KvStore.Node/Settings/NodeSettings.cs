@@ -40,9 +40,6 @@ public sealed record NodeSettings
     /// <summary>A new database's users, and the file of ACL SAVE; <c>kv.clients.acl-file</c>, null for none.</summary>
     public string? UsersFile { get; init; }
 
-    /// <summary>Lines in place of <see cref="UsersFile"/>; <c>kv.clients.initial-users</c>, null for none.</summary>
-    public IReadOnlyList<string>? InitialUsers { get; init; }
-
     /// <summary>The ACL file's default user, if protected mode relies on it; otherwise null.</summary>
     internal UserRules? ProtectedDefault { get; init; }
 

@@ -2,22 +2,18 @@ using KvStore.Commands.Sessions;
 
 namespace KvStore.Node;
 
-/// <summary>The file that <c>kv.clients.acl-file</c> names, or the lines of <c>kv.clients.initial-users</c>.</summary>
-internal sealed class UsersFile(string? path, IReadOnlyList<string>? inline = null) : IUsersFile
+/// <summary>The file that <c>kv.clients.acl-file</c> names.</summary>
+internal sealed class UsersFile(string path) : IUsersFile
 {
     public const string PathSetting = "kv.clients.acl-file";
-    public const string InlineSetting = "kv.clients.initial-users";
 
     /// <summary>Its name in messages.</summary>
-    public string Name => path is null ? InlineSetting : $"{PathSetting} '{path}'";
+    public string Name => $"{PathSetting} '{path}'";
 
-    /// <summary>Null if neither is set.</summary>
-    public static UsersFile? Of(NodeSettings settings) => settings is { UsersFile: null, InitialUsers: null }
-        ? null
-        : new(settings.UsersFile, settings.InitialUsers);
+    /// <summary>Null if none is set.</summary>
+    public static UsersFile? Of(NodeSettings settings) => settings.UsersFile is { } file ? new(file) : null;
 
-    public IReadOnlyList<string> Read() => path is null ? inline ?? [] : UserFile.ReadLines(path);
+    public IReadOnlyList<string> Read() => UserFile.ReadLines(path);
 
-    public void Write(IReadOnlyList<string> lines) =>
-        TextFile.Replace(path ?? throw new IOException($"{InlineSetting} is not a file; set {PathSetting}"), lines);
+    public void Write(IReadOnlyList<string> lines) => TextFile.Replace(path, lines);
 }

@@ -39,21 +39,22 @@ public sealed class InitialUsersTests : IDisposable
     {
         await using var first = await StartAsync();
         await Eventually.Holds(() => _log.Has("was not loaded: it does not exist"));
+        await File.WriteAllTextAsync(AclFile, "user default off\nuser eve on nopass +@all");
         await using var joining = await KvNode.StartAsync(new()
         {
             Name = "joining",
             InMemory = true,
             LoggerFactory = _log,
-            Hocon = """
+            Hocon = $"""
                 kv.cluster.start-alone = off
-                kv.clients.initial-users = ["user default off", "user eve on nopass +@all"]
+                kv.clients.acl-file = "{AclFile}"
                 """,
         });
 
         (await SendAsync(joining, "INFO", "AUTH eve x", $"KVCLUSTER JOIN {first.PeerAddress}"))
             .ShouldStartWith("-NOAUTH +OK +");
 
-        await Eventually.Holds(() => _log.Has("differ in kv.clients.initial-users: default, eve"));
+        await Eventually.Holds(() => _log.Has("users.acl': default, eve"));
         foreach (var node in (KvNode[])[first, joining])
             (await SendAsync(node, "SET x 1", "AUTH eve x")).ShouldBe("+OK -WRONGPASS");
     }
