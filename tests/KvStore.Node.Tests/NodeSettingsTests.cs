@@ -38,7 +38,7 @@ public sealed class NodeSettingsTests
     [InlineData("kv.notify-keyspace-events = KEq", "kv.notify-keyspace-events: Invalid event class character")]
     [InlineData("kv.gateway.host = 0.0.0.0", "kv.protected-mode = off")]
     [InlineData("kv.gateway.host = 0.0.0.0, kv.clients.users = [bob on]", "kv.protected-mode = off")]
-    [InlineData("kv.clients.users = [\"bob on +nothing\"]", "kv.clients.users: user 'bob', rule '+nothing'")]
+    [InlineData("kv.clients.users = [\"bob on +nothing\"]", "kv.clients.users: user 'bob', rule 2")]
     [InlineData("kv.clients.password-file = /none", "kv.clients.password-file: '/none' can't be read")]
     [InlineData("kv.clients { password = a, password-file = /none }", "set only one of them")]
     [InlineData("kv.gateway.tls.client-certificates = required", "kv.gateway.tls.certificate-path is missing")]

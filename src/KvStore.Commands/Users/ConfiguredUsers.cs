@@ -99,17 +99,15 @@ public static class ConfiguredUsers
     {
         modifiers = [.. RuleBuilder.Join([.. modifiers.Select(User.NameOf)], out var unmatched)];
         if (unmatched is not null)
-            throw new FormatException($"user '{name}': unterminated selector starting at '{unmatched}'");
+            throw new FormatException($"user '{name}': unterminated selector");
         var passwords = new Passwords(modifiers, known);
         passwords.Run();
         var builder = new RuleBuilder(table, UserRules.None);
-        foreach (var modifier in modifiers)
+        foreach (var (index, modifier) in modifiers.Index())
         {
+            // Any invalid rule may be a password that lacks its ">", so it is not quoted.
             if (builder.Apply(modifier, passwords) is { } why)
-            {
-                var shown = modifier[0] is '>' or '<' or '#' or '!' ? modifier[..1] + "…" : modifier;
-                throw new FormatException($"user '{name}', rule '{shown}': {why}");
-            }
+                throw new FormatException($"user '{name}', rule {index + 1}: {why}");
         }
         return builder.Build();
     }

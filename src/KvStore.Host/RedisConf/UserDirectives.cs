@@ -72,7 +72,7 @@ internal static class UserDirectives
         }).Prepend("user").ToList();
         try
         {
-            // Checked here because the node's error quotes the rule, which may be a password without its ">".
+            // Checked here to name the line. Passwords are left out because hashing them is slow.
             var rules = words.Where(static word => word is not ['>' or '<', ..]);
             _ = ConfiguredUsers.Read(StoreCommands.Table, "", [string.Join(' ', rules)]);
         }

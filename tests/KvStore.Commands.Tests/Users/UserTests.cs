@@ -162,8 +162,8 @@ public sealed class UserTests : IDisposable
 
     [Theory]
     [InlineData("", "a user without a name")]
-    [InlineData("bob on +nothing", "user 'bob', rule '+nothing': Unknown command or category name in ACL")]
-    [InlineData("bob on #secret", "user 'bob', rule '#…': The password hash must be")]
+    [InlineData("bob on +nothing", "user 'bob', rule 2: Unknown command or category name in ACL")]
+    [InlineData("bob on #secret", "user 'bob', rule 2: The password hash must be")]
     [InlineData("default on", "user 'default' is set twice")]
     public void A_configured_user_that_is_wrong_is_named_without_its_password(string line, string says) =>
         Should.Throw<FormatException>(() => ConfiguredUsers.Read(StoreCommands.Table, "pw", [line]))

@@ -75,9 +75,9 @@ public sealed class UsersFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("user carol db=0,1", "ERR ACL file: user 'carol', rule 'db=0,1': Users can't be limited to some")]
-    [InlineData("user carol +nothing", "ERR ACL file: user 'carol', rule '+nothing': Unknown command")]
-    [InlineData("user carol (+get", "ERR ACL file: user 'carol': unterminated selector starting at '(+get'")]
+    [InlineData("user carol db=0,1", "ERR ACL file: user 'carol', rule 1: Users can't be limited to some")]
+    [InlineData("user carol +nothing", "ERR ACL file: user 'carol', rule 1: Unknown command")]
+    [InlineData("user carol (+get", "ERR ACL file: user 'carol': unterminated selector")]
     [InlineData("user\u00A0carol on", "ERR ACL file: user 'carol': the line contains a no-break space (U+00A0)")]
     [InlineData("user carol ~a:*\u00A0+get", "ERR ACL file: user 'carol': the line contains a no-break space")]
     [InlineData("user carol on >pw\u00A0~* &* +@all", "ERR ACL file: user 'carol': the line contains a no-break")]

@@ -63,7 +63,7 @@ public sealed class InitialUsersTests : IDisposable
     public async Task An_invalid_file_stops_only_a_new_database()
     {
         await File.WriteAllTextAsync(AclFile, "user shop +nothing");
-        (await Should.ThrowAsync<KvNodeException>(StartAsync)).Message.ShouldContain("rule '+nothing'");
+        (await Should.ThrowAsync<KvNodeException>(StartAsync)).Message.ShouldContain("'shop', rule 1:");
         await File.WriteAllTextAsync(AclFile, "user default off");
         await (await StartAsync()).DisposeAsync();
         await File.WriteAllTextAsync(AclFile, "user shop +nothing");
