@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Cli;
 using KvStore.Hosting;
 using KvStore.Hosting.Startup;
+using KvStore.Node;
 using KvStore.Node.Disk;
 
 namespace KvStore.Host.Tests;
@@ -29,9 +30,32 @@ public sealed class RedisFilesTests : IDisposable
         transfer[1].ShouldEndWith(transfer[0]);
         File.WriteAllText($"{_folder}/rdb", transfer[1], Encoding.Latin1);
         File.Delete($"{_folder}/aof");
+        Directory.Delete($"{_folder}/a", recursive: true);
 
         (await RunAsync("b", "INCR n", "FLUSHALL")).ShouldContain(":3\r\n");
         (await RunAsync("b", "DBSIZE")).ShouldContain(":0\r\n");
+    }
+
+    [Theory]
+    [InlineData("earlier")]
+    [InlineData("data/earlier")]
+    public async Task A_new_name_or_data_folder_does_not_import_the_old_files_again(string earlier)
+    {
+        File.WriteAllText($"{_folder}/aof", Increment);
+        using (var disk = new FileDisk($"{_folder}/{earlier}"))
+            disk.Identify(new(1));
+
+        (await Should.ThrowAsync<DataFolderException>(() => RunAsync("a")))
+            .Message.ShouldContain("earlier already has a database");
+    }
+
+    [Fact]
+    public async Task A_node_without_durability_says_why_it_does_not_load_a_snapshot()
+    {
+        File.WriteAllText($"{_folder}/rdb", "");
+        var plan = Plan("a");
+        var warning = await FirstImport.RunAsync(plan, NodeSettings.From(plan.Config) with { Durability = null }, null);
+        warning.ShouldNotBeNull().ShouldContain("stores nothing on disk");
     }
 
     [Fact]

@@ -23,10 +23,22 @@ internal static class FirstImport
     {
         if (Array.Find([settings.Import.Aof, settings.Import.RdbFile], MayExist) is not { } path)
             return disk is null ? null : Hint(disk.Folder);
+        if (settings.Durability is null)
+        {
+            return $"{path} is not loaded, although Redis would load it, because this node stores nothing on disk "
+                + $"(save \"\" without an AOF, or kv.durability = off). To load it, run: kv import {path}";
+        }
         if (disk is null || plan.Import is null)
         {
             return $"{path} is not imported: only a server that starts a new database alone, in a data folder, "
                 + $"does that. If the data is missing, run: kv import {path}";
+        }
+        if (FindEarlierNode(disk.Folder, path) is { } earlier)
+        {
+            throw new DataFolderException(
+                $"{path} is not imported into {disk.Folder}, because {earlier} already has a database, which may have "
+                    + "later writes. Start with that node's --name and kv.data-folder. For a second database, copy "
+                    + "Redis's files to another folder, and use another data folder.");
         }
         try
         {
@@ -45,6 +57,17 @@ internal static class FirstImport
         {
             StagedFolder.Settle(disk);
         }
+    }
+
+    // After a change of name, the earlier folder is beside this one. After a change of kv.data-folder, it is in "data"
+    // under Redis's dir.
+    private static string? FindEarlierNode(string folder, string path)
+    {
+        var toDir = path.EndsWith(".manifest", StringComparison.Ordinal) ? "../.." : "..";
+        return new[] { Path.Combine(folder, ".."), Path.Combine(path, toDir, "data") }
+            .Select(Path.GetFullPath).Where(Directory.Exists)
+            .SelectMany(static place => Directory.GetDirectories(place, "*", new EnumerationOptions()))
+            .FirstOrDefault(FolderIdentity.Exists);
     }
 
     // Files in a folder that we may not read must fail the start, or the node would start empty and never import them.

@@ -36,6 +36,9 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
     /// <summary>The group whose data the folder stores.</summary>
     public string Group { get; init; } = SlotMap.DefaultGroup;
 
+    /// <summary>Whether a folder has an identity; false if this user cannot look into it.</summary>
+    public static bool Exists(string folder) => File.Exists(Path.Combine(folder, Name));
+
     /// <summary>Reads a folder's identity, and changes nothing; null if the folder has never been used.</summary>
     /// <exception cref="DataFolderException">It is unreadable, missing, damaged or of a later version.</exception>
     public static FolderIdentity? Find(string folder)
