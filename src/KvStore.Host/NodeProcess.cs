@@ -55,7 +55,7 @@ internal static class NodeProcess
             HostConfiguration.Load(arguments, Environment.GetEnvironmentVariables(), out var chosen));
         return new NodePlan(config)
         {
-            Admission = PeerAdmission.Of(chosen.Settings),
+            Admission = PeerAdmission.Of(chosen.Settings, chosen.IsRedis),
             Warnings = chosen.Warnings,
             LogsJson = LogFormat.IsJson(config),
             AllowsShutdown = true,

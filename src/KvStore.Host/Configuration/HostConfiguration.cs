@@ -56,7 +56,7 @@ internal static partial class HostConfiguration
     private static UserSettings Choose(NodeArguments arguments, IDictionary environment)
     {
         var directives = new DirectiveReader();
-        var hocon = arguments.ConfigFile is { } path ? ReadFile(path, directives) : null;
+        var hocon = arguments.ConfigFile is { } path ? ReadFile(path, arguments, directives) : null;
         foreach (var flag in arguments.RedisFlags)
             directives.Add(flag);
         var outside = HoconOverrides.FromEnvironment(Variables(environment), Reference)
@@ -66,15 +66,32 @@ internal static partial class HostConfiguration
             .GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false);
         var line = FromArguments(arguments.Overrides(isTls ? "akka.ssl.tcp" : "akka.tcp"));
         var isRedis = hocon is null && (arguments.ConfigFile is not null || arguments.RedisFlags.Count > 0);
+        if (isRedis)
+        {
+            var isLone = PeerAdmission.IsLone(line.WithFallback(outside).WithNumberedLists());
+            outside = HoconOverrides.FromEnvironment(
+                Variables(environment).Where(v => !IsUnwantedWildcard(v, directives, isLone)), Reference);
+        }
         var redis = RedisConfiguration.Translate(directives, line.WithFallback(outside).WithNumberedLists(), isRedis);
         var all = line.WithFallback(redis.OfFlags).WithFallback(outside).WithFallback(redis.OfFile);
         return new UserSettings(all.WithNumberedLists(), redis.Warnings, isRedis);
     }
 
+    // The image sets these variables for every container, so they are not the user's choice.
+    private static bool IsUnwantedWildcard(KeyValuePair<string, string> variable, DirectiveReader redis, bool isLone) =>
+        variable.Value is "0.0.0.0" or "::" && variable.Key switch
+        {
+            "KV__GATEWAY__HOST" => redis.Directives.Any(static d => d.Name == "bind"),
+            "AKKA__REMOTE__DOT_NETTY__TCP__HOSTNAME" => isLone,
+            _ => false,
+        };
+
     // A redis.conf goes to the directives, and gives null.
-    private static HoconObject? ReadFile(string path, DirectiveReader directives)
+    private static HoconObject? ReadFile(string path, NodeArguments arguments, DirectiveReader directives)
     {
         var text = DirectiveReader.ReadFile(path, new SourcePosition(path, 1, 1));
+        if (arguments.RedisFlags.Count > 0 && !DirectiveReader.Statements(text).Any())
+            return null;
         var hocon = ConfigSyntax.ParseHocon(path, text);
         if (hocon is null)
             directives.AddFile(path, text);

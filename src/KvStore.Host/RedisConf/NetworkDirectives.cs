@@ -8,15 +8,16 @@ internal static class NetworkDirectives
     private const int RedisPort = 6379;
     private const string Host = "kv.gateway.host";
     private const string Port = "kv.gateway.port";
+    private const string Protection = "kv.gateway.protected-mode";
     private const string Tls = "kv.gateway.tls";
 
-    public static void Translate(Translation conf, bool needsLogin)
+    public static void Translate(Translation conf, LoginSource login)
     {
         conf.Set("kv.gateway.resp-only", true, cause: null);
         conf.Map("unixsocket", "kv.gateway.unix-socket", conf.PathOf);
         var mode = conf.Take("unixsocketperm");
         conf.Set("kv.gateway.unix-socket-mode", mode?.Text ?? "0", mode);
-        TranslateAddresses(conf, needsLogin);
+        TranslateAddresses(conf, login);
 
         var port = conf.Take("port");
         var number = port?.Number(IPEndPoint.MaxPort) ?? RedisPort;
@@ -35,26 +36,34 @@ internal static class NetworkDirectives
         }
     }
 
-    private static void TranslateAddresses(Translation conf, bool needsLogin)
+    private static void TranslateAddresses(Translation conf, LoginSource login)
     {
         var (bind, protection) = (conf.Take("bind"), conf.Take("protected-mode"));
-        var isProtected = protection?.IsYes ?? conf.Native.GetBoolean("kv.protected-mode", true);
-        // Ours guards the peer port too, so it stays on unless clients need it off.
-        if (protection is not null && (isProtected || !needsLogin))
-            conf.Set("kv.protected-mode", isProtected, protection);
+        var isProtected = protection?.IsYes
+            ?? (conf.Native.GetBoolean("kv.protected-mode", true) && conf.Native.GetBoolean(Protection, true));
+        conf.Map("protected-mode", Protection, static d => d.IsYes);
         if (bind is not { IsFlag: true } && (conf.Native.Has(Host) || !conf.HasRedisDefaults))
+        {
+            if (bind is not null)
+                conf.Warn(bind, $"is ignored, because {Host} is set too");
             return;
-        var hosts = (bind?.Words ?? ["*", "-::*"])
+        }
+        var opensAll = login == LoginSource.Directive || protection is { IsYes: false };
+        var hosts = (bind?.Words ?? (opensAll ? ["*", "-::*"] : ["localhost", "-::1"]))
             .Select(word => (Address: AddressOf(word.TrimStart('-'), bind), IsOptional: word[0] == '-'))
             .ToList();
         if (hosts.Count == 0)
             throw bind!.Error("needs an address; \"port 0\" turns TCP off");
-        if (isProtected && !needsLogin && !hosts.TrueForAll(static host => IPAddress.IsLoopback(host.Address)))
+        var asksForLoopback = bind is not null && hosts.TrueForAll(static host => IPAddress.IsLoopback(host.Address));
+        if (isProtected && login == LoginSource.None && !asksForLoopback)
         {
             // Redis would listen there, and refuse every client.
             conf.Warnings.Add("protected mode without a password: only clients on this machine can connect");
             hosts = [(IPAddress.Loopback, false), (IPAddress.IPv6Loopback, true)];
         }
+        // A wildcard covers its family, whose other addresses could not be bound beside it.
+        foreach (var any in hosts.Select(static h => h.Address).Intersect([IPAddress.Any, IPAddress.IPv6Any]).ToList())
+            hosts.RemoveAll(host => host.Address.AddressFamily == any.AddressFamily && !host.Address.Equals(any));
         // The first is the one that clients are told. As kv.gateway.host, "::" would open IPv4 too.
         hosts = [.. hosts.DistinctBy(static host => host.Address).OrderBy(static host =>
             (host.Address.Equals(IPAddress.IPv6Any), host.IsOptional, IPAddress.IsLoopback(host.Address)))];

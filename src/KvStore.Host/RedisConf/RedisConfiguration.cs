@@ -12,7 +12,7 @@ internal static class RedisConfiguration
         if (source.Directives.Count == 0 && !hasRedisDefaults)
             return conf;
         UnsupportedDirectives.Check(conf);
-        NetworkDirectives.Translate(conf, needsLogin: UserDirectives.Translate(conf));
+        NetworkDirectives.Translate(conf, UserDirectives.Translate(conf));
         StorageDirectives.Translate(conf);
         TuningDirectives.Translate(conf);
         var ignored = conf.Remaining.Select(static d => d.Name).Distinct(StringComparer.Ordinal).ToList();

@@ -10,8 +10,8 @@ internal static class UserDirectives
 {
     private const string Users = "kv.clients.users";
 
-    /// <summary>Returns whether clients must log in. The node checks that again before it opens a port.</summary>
-    public static bool Translate(Translation conf)
+    /// <summary>Returns why clients must log in. The node checks that again before it opens a port.</summary>
+    public static LoginSource Translate(Translation conf)
     {
         var users = conf.TakeAll("user").ToList();
         var lines = users.ConvertAll(LineOf);
@@ -46,10 +46,12 @@ internal static class UserDirectives
         if (lines.Count > 0)
             conf.Set(Users, lines, users[^1]);
 
-        rules ??= DefaultRules(conf.Native.GetStringList(Users, []));
-        return conf.Native.GetString("kv.clients.password", "") != ""
+        if (rules is null ? password != "" : !IsOpen(rules))
+            return LoginSource.Directive;
+        var hasSetting = conf.Native.GetString("kv.clients.password", "") != ""
             || conf.Native.GetString("kv.clients.password-file", "") != ""
-            || (rules is null ? password != "" : !IsOpen(rules));
+            || (DefaultRules(conf.Native.GetStringList(Users, [])) is { } native && !IsOpen(native));
+        return hasSetting ? LoginSource.Setting : LoginSource.None;
     }
 
     private static IEnumerable<string> ReadAclFile(Translation conf)

@@ -112,7 +112,7 @@ internal static class NodeConfiguration
             "kv.cluster.start-alone", "kv.cluster.wait-for-majority", "kv.cluster.wait-for-seeds",
             "kv.consistency.votes", "kv.durability", "kv.rebalance.auto", "kv.replication.merge-on-return",
             "kv.log.accept-damage", "kv.backup.users", "kv.backup.settings",
-            "kv.protected-mode",
+            "kv.protected-mode", "kv.gateway.protected-mode",
             "kv.web.enabled",
             "kv.gateway.tls.user-by-common-name", "kv.gateway.tcp", "kv.gateway.resp-only",
         ];

@@ -21,18 +21,26 @@ internal sealed record PeerAdmission(bool HasCertificates, bool MayRequirePasswo
     /// <summary>An empty file: every start on this folder has required the password, so all members prove it.</summary>
     private const string Marker = "peers-need-password";
 
+    /// <summary>Release 0.4.0 could not start with Redis's configuration, so such a start makes no exception.</summary>
+    private bool IsRedis { get; init; }
+
     /// <summary>Reads the user's settings, without any defaults.</summary>
-    public static PeerAdmission Of(HoconObject chosen)
+    public static PeerAdmission Of(HoconObject chosen, bool isRedis = false)
     {
         var hasOwnTransport = ActorEngine.Transport(chosen) == TransportFeatures.Own;
-        var expectsPeers = chosen.GetStringList("akka.cluster.seed-nodes", []).Count > 0
-            || chosen.GetString(DiscoverySettings.NameSetting, "") != ""
-            || chosen.Has($"{Tcp}.port")
-            || !chosen.GetBoolean("kv.cluster.start-alone", true);
-        return new(
-            PeerPort.HasCertificates(chosen, hasOwnTransport),
-            hasOwnTransport && !expectsPeers && chosen.GetBoolean(PeerPort.ProtectedMode, true));
+        var mayRequire = hasOwnTransport && IsLone(chosen) && (isRedis || !chosen.Has($"{Tcp}.port"));
+        return new(PeerPort.HasCertificates(chosen, hasOwnTransport), mayRequire) { IsRedis = isRedis };
     }
+
+    /// <summary>Whether the user's settings neither look for peers nor invite any.</summary>
+    public static bool IsLone(HoconObject chosen) =>
+        chosen.GetStringList("akka.cluster.seed-nodes", []).Count == 0
+        && chosen.GetString(DiscoverySettings.NameSetting, "") == ""
+        && chosen.GetBoolean("kv.cluster.start-alone", true)
+        && chosen.GetBoolean(PeerPort.ProtectedMode, true)
+        && chosen.GetString(PeerPort.Secret, "") == ""
+        && chosen.GetString($"{PeerPort.Secret}-file", "") == ""
+        && !PeerPort.HasCertificates(chosen, ActorEngine.Transport(chosen) == TransportFeatures.Own);
 
     /// <summary>Returns the engine's configuration, and whether any process can then join.</summary>
     /// <param name="config">The node's complete configuration.</param>
@@ -42,12 +50,12 @@ internal sealed record PeerAdmission(bool HasCertificates, bool MayRequirePasswo
     {
         var isProtected = HasCertificates || config.GetString($"{Tcp}.secret", "") is { Length: > 0 };
         var password = ClientAccess.ReadPassword(config);
-        if (password.Length == 0 && MayRequirePassword && !hasGateway)
+        if (password.Length == 0 && MayRequirePassword && (IsRedis || !hasGateway))
             password = RandomNumberGenerator.GetHexString(64);
         var isRequired = MayRequirePassword && !isProtected && password.Length > 0;
         // Earlier members find a restarted node again only at a fixed port.
         if (config.ReadNumber($"{Tcp}.port") != 0)
-            isRequired = disk is not null && UpdateMarker(disk.Folder, isRequired);
+            isRequired = (disk is not null && UpdateMarker(disk.Folder, isRequired)) || (isRequired && IsRedis);
         if (isProtected || password.Length == 0)
             return (config, !isProtected);
         var added = ConfigurationFactory.ParseString($"""

@@ -43,6 +43,10 @@ public static class ClientAccess
         return Protect(config, gateway, settings);
     }
 
+    /// <summary>Whether protected mode applies to clients.</summary>
+    internal static bool IsProtected(Config config) =>
+        config.ReadSwitch("kv.protected-mode") && config.ReadSwitch("kv.gateway.protected-mode");
+
     /// <summary>The users of the configuration, by name.</summary>
     internal static IReadOnlyDictionary<string, UserRules> ReadUsers(Config config)
     {
@@ -67,7 +71,7 @@ public static class ClientAccess
         // Certificates that name users are no reason to leave the default one open: anybody could log in as it.
         var needsCertificate =
             gateway.Tls is { ClientCertificates: ClientCertificates.Required, Port: null, NamesUsers: false };
-        if (isLocal || needsPassword || needsCertificate || !config.ReadSwitch("kv.protected-mode"))
+        if (isLocal || needsPassword || needsCertificate || !IsProtected(config))
             return settings;
         if (open is null && UsersFile.Of(settings) is { } file && ReadDefault(file) is { IsOpen: false } closed)
             return settings with { ProtectedDefault = closed };

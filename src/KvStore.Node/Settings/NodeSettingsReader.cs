@@ -47,7 +47,7 @@ internal static class NodeSettingsReader
             SetAsideFolder = durability is null ? ReadSetAsideFolder(config) : null,
             Gateway = gateway,
             PeerCertificateEnds = CertificateEnds.OfPeers(config),
-            IsProtected = config.ReadSwitch("kv.protected-mode"),
+            IsProtected = ClientAccess.IsProtected(config),
             Backup = BackupSettings.From(config),
             Import = ImportSettings.From(config),
             KeyspaceEvents = KeyspaceEvents.TryParse(config.GetString("kv.notify-keyspace-events"), out var events)

@@ -41,7 +41,8 @@ public sealed class RedisConfTests : IDisposable
     [InlineData("requirepass a\nuser default on nopass", "127.0.0.1 -::1", true)]
     [InlineData("user default off", "0.0.0.0 -::", true)]
     [InlineData("protected-mode no", "0.0.0.0 -::", false)]
-    [InlineData("protected-mode no\nrequirepass a", "0.0.0.0 -::", true)]
+    [InlineData("protected-mode no\nrequirepass a", "0.0.0.0 -::", false)]
+    [InlineData("bind 127.0.0.1 * ::1 ::\nuser default off", "0.0.0.0 ::", true)]
     [InlineData("bind 127.0.0.1 192.0.2.1\nuser default off", "192.0.2.1 127.0.0.1", true)]
     [InlineData("bind ::\nuser default off", "127.0.0.1 ::", true)]
     public void Other_machines_are_admitted_only_where_Redis_admits_them(string text, string hosts, bool isProtected)
@@ -177,12 +178,21 @@ public sealed class RedisConfTests : IDisposable
             .ShouldAllBe(static option => !DirectiveNames.IsKnown(option.Name.TrimStart('-')));
 
     [Theory]
-    [InlineData("")]
+    [InlineData("{}")]
     [InlineData("port = 1\ndir : a\nuser { a = 1 }")]
     [InlineData("port number = 6100\nkv.gateway.port = ${port number}")]
     [InlineData("include \"missing\"")]
     public void A_HOCON_file_gets_none_of_Redis_s_defaults(string text) =>
         _conf.Settings(text, "--tracking-table-max-keys", "5").ShouldBe(new NodeSettings { TrackedKeys = 5 });
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("\uFEFF# port 1\r\n\r\n")]
+    public void An_empty_file_has_Redis_s_defaults_only_beside_its_flags(string text)
+    {
+        _conf.Settings(text).ShouldBe(new NodeSettings());
+        _conf.Settings(text, "--hz", "10").Gateway!.Port.ShouldBe(6379);
+    }
 
     [Fact]
     public void A_mistake_in_HOCON_is_reported_as_one() =>
