@@ -6,7 +6,6 @@ using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Leader;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
-using ProtocolVersion = KvStore.Core.Replication.Messages.ProtocolVersion;
 
 namespace KvStore.Commands.Execution;
 
@@ -65,9 +64,8 @@ internal sealed class LeaderPreference(CommandViews views)
 
     private bool ReplacesNumber(Assignments assigns, in RequestArguments arguments, ClientSession session)
     {
-        // An older caller would send a write that is handed back to the same replica again.
-        if (!MayAskLeader(session)
-            || (session.Remote is not null && views.Replica.Upgrades.Active < ProtocolVersion.PeerHealth))
+        // A write that is handed back could not fall back to this replica if the leader failed.
+        if (session.Remote is not null || !MayAskLeader(session))
             return false;
         for (var i = assigns.FirstValue; i < assigns.End(arguments.Count); i += 2)
         {

@@ -243,7 +243,7 @@ public sealed class ClientSession
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 
-    /// <summary>True once a replica has handed back a blind write of the current batch for its leader.</summary>
+    /// <summary>True once a replica has handed back a delete of the current batch for its leader.</summary>
     internal bool PrefersLeader { get; set; }
 
     /// <summary>The same for a query, because that replica is rebuilding its indexes.</summary>

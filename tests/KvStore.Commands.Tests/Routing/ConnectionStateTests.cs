@@ -15,7 +15,7 @@ public sealed class ConnectionStateTests : RoutingSpec
         foreach (var (group, key) in new[] { ("g1", Near), ("g2", Far) })
         {
             Groups.Delays = (to, message) => to.Groups.Name == group && message is Mutations or BackfillRequest;
-            Client.Lines($"SET {key} v", "WAIT 1 200").ShouldBe("OK 0");
+            Client.Lines($"SET {key} 2", "WAIT 1 200").ShouldBe("OK 0");
             Groups.Delays = static (_, _) => false;
             Client.Lines("WAIT 1 0").ShouldBe("1");
         }

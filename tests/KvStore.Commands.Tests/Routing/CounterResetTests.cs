@@ -55,26 +55,36 @@ public sealed class CounterResetTests
         (nodes.Net.NowMs - sinceMs).ShouldBeLessThan(3_000);
     }
 
-    [Fact]
-    public void A_reset_in_another_group_goes_to_that_groups_leader()
+    [Theory]
+    [InlineData("SET k 100", "INCR other")]
+    [InlineData("INCR other", "SET k 100")]
+    public void A_reset_does_not_fail_with_its_neighbour_in_a_pipeline(string first, string second)
     {
-        using var groups = new TestGroups(replicas: 2);
-        var (key, own, leader) = (groups.KeyOf("g2"), groups.KeyOf("g1"), groups.Connect("g2-1"));
-        groups.Connect("g2-2").Lines($"INCR {key}");
-        HoldWritesOf(groups, "g2-2");
+        using var nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+        var (client, cut) = (nodes.Connect("n3"), nodes["n3"].Replica.Incarnation);
+        client.Lines("INCR k");
+        nodes.Net.Loses = (from, to, _) => from == cut || to == cut;
 
-        // Connections take the replicas in turn.
-        foreach (var reset in new[] { "SET", "SET", $"MSET {own} 1", $"MSET {own} 2" })
-        {
-            groups.Connect("g1-2").Lines($"{reset} {key} 100").ShouldBe("OK");
-            leader.Lines($"INCR {key}").ShouldBe("101");
-        }
+        client.Lines(first, second);
+
+        client.Lines("GET k").ShouldBe("100");
     }
 
     [Fact]
-    public void A_reset_is_not_handed_back_while_its_caller_may_be_of_an_older_release()
+    public void A_split_reset_works_without_the_leader_of_its_own_group()
     {
-        using var groups = new TestGroups(replicas: 2, settings: new() { ProtocolLimit = 16 });
+        using var groups = new TestGroups(replicas: 2);
+        var (client, cut) = (groups.Connect("g1-2"), groups["g1-1"].Replica.Incarnation);
+        client.Lines($"INCR {groups.KeyOf("g1")}");
+        groups.Net.Loses = (from, to, _) => from == cut || to == cut;
+
+        client.Lines($"MSET {groups.KeyOf("g1")} 100 {groups.KeyOf("g2")} 100").ShouldBe("OK");
+    }
+
+    [Fact]
+    public void A_follower_of_another_group_runs_a_reset_itself()
+    {
+        using var groups = new TestGroups(replicas: 2);
         var key = groups.KeyOf("g2");
         groups.Connect("g2-2").Lines($"INCR {key}");
         var writers = new HashSet<Core.IncarnationId>();

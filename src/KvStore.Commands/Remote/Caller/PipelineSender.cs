@@ -100,12 +100,17 @@ internal sealed class PipelineSender(
         var (session, first) = (client.Session, _shares[0]);
         var only = StaysInGroup(context.Spec) || context.IsClusterClient ? first : null;
         _refusesWrites = context.Server.WriteRefusal is not null;
+        // The reset of a counter must not fail with the leader, so nothing that needs the leader shares its request.
+        var isReset = context.Spec.Assigns is not null && first.Target == Target.Leader
+            && admission.MayRunWithoutLeader(context.Spec, context.Arguments, session);
         for (var at = batch.Next; at < batch.Count && batch[at].IsText == batch[at - 1].IsText; at++)
         {
             if (client.HasAnswered(at))
                 continue;
             var arguments = batch.ArgumentsOf(in batch[at]);
             if (SpecOf(batch, at) is not { } spec || !admission.MaySendAhead(spec, arguments, session))
+                return;
+            if (isReset && !(IsSimple(spec) && admission.MayRunWithoutLeader(spec, arguments, session)))
                 return;
             if (spec.Role == TransactionRole.Begins)
             {
@@ -119,7 +124,7 @@ internal sealed class PipelineSender(
                 || (_groups.IsRouting ? ShareOf(spec, placement.Of(spec, arguments, session)) : first) is not { } share
                 || (only is not null && share != only))
                 return;
-            var level = targets.LevelIn(share.Group, spec, arguments, session);
+            var level = targets.LevelIn(share.Group, spec, arguments, session, canFallBack: isReset);
             share.IsClosed |= _count > 1 && HandsOver(spec) && FollowsOtherWrites(share, spec);
             share.Add(at, at, spec, Admit(share, level, spec.MayWrite, spec.Has(CommandFlags.Fast)));
             only = StaysInGroup(spec) ? share : only;

@@ -18,17 +18,19 @@ internal sealed class Targets(
     public ClientRoutes RoutesOf(ClientSession session) => (ClientRoutes)(session.Routes ??= createRoutes(session));
 
     /// <summary>A command's level in a group. Only a replica knows whether its data calls for the leader.</summary>
-    public ConsistencyLevel LevelIn(string group, CommandSpec spec, RequestArguments args, ClientSession session) =>
-        (session.PrefersLeader && LeaderPreference.MayApply(spec, args)
-            && CommandLevels.Of(spec, args, session) == ConsistencyLevel.One)
+    /// <remarks>The reset of a counter prefers the leader only in a request that can fall back to this node.</remarks>
+    public ConsistencyLevel LevelIn(
+        string group, CommandSpec spec, RequestArguments args, ClientSession session, bool canFallBack) =>
+        (spec.IsDelete && session.PrefersLeader && session.Levels.Write == ConsistencyLevel.One)
         || (session.QueriesOnLeader && spec.Has(CommandFlags.Query) && session.Levels.Read == ConsistencyLevel.One)
             ? ConsistencyLevel.Leader
-        : group == replica.Groups.Name ? admission.LevelOf(spec, args, session)
+        : group == replica.Groups.Name && (canFallBack || spec.Assigns is null) ? admission.LevelOf(spec, args, session)
         : CommandLevels.Of(spec, args, session);
 
     /// <summary>The target of a command, or of its part, in a group.</summary>
-    public Target Of(string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        LevelIn(group, spec, arguments, session) switch
+    public Target Of(
+        string group, CommandSpec spec, RequestArguments arguments, ClientSession session, bool canFallBack = true) =>
+        LevelIn(group, spec, arguments, session, canFallBack) switch
         {
             > ConsistencyLevel.Leader => Target.Round,
             ConsistencyLevel.Leader when !(group == replica.Groups.Name && replica.Leadership.IsLeading) =>

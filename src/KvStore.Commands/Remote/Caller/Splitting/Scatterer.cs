@@ -107,7 +107,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         var (handles, spec) = (new List<SessionHandle>(parts.Count), gather.PartSpec ?? context.Spec);
         foreach (var part in parts)
         {
-            var target = targets.Of(part.Group, spec, part.Arguments, context.Session);
+            var target = targets.Of(part.Group, spec, part.Arguments, context.Session, canFallBack: false);
             if (targets.SessionAt(part.Group, target, client) is not { } handle)
                 return retries.AwaitNode(part.Group, target, ref context);
             handles.Add(handle);
