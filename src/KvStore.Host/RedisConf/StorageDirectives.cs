@@ -1,3 +1,5 @@
+using KvStore.Hosting.Startup;
+
 namespace KvStore.Host.RedisConf;
 
 /// <summary>Decides whether and where the node stores data, and which of Redis's files it imports.</summary>
@@ -37,9 +39,11 @@ internal static class StorageDirectives
         var name = conf.Take("appendfilename")?.Text ?? "appendonly.aof";
         var folder = conf.Take("appenddirname")?.Text ?? "appendonlydir";
         var (manifest, single) = (conf.FullPath(Path.Combine(folder, name + ".manifest")), conf.FullPath(name));
-        var log = !File.Exists(manifest) && File.Exists(single) ? single : manifest;
+        var log = !FirstImport.MayExist(manifest) && File.Exists(single) ? single : manifest;
         conf.Set("kv.import.aof", log, appendOnly);
-        if (!File.Exists(log) && File.Exists(snapshot))
+        if (FirstImport.MayExist(log) && conf.Take("aof-load-truncated") is { IsYes: false } strict)
+            throw strict.Error("is not supported: check the AOF with redis-check-aof, then remove this directive");
+        if (!FirstImport.MayExist(log) && File.Exists(snapshot))
             conf.Warn(appendOnly, $"finds no AOF and, as in Redis, does not load {snapshot}; \"kv import\" reads it");
     }
 }

@@ -71,7 +71,7 @@ internal static class FirstImport
     }
 
     // Files in a folder that we may not read must fail the start, or the node would start empty and never import them.
-    private static bool MayExist(string path)
+    internal static bool MayExist(string path)
     {
         try
         {

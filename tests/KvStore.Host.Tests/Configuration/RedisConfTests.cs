@@ -81,6 +81,24 @@ public sealed class RedisConfTests : IDisposable
         Imports("").ShouldBe((snapshot, ""));
     }
 
+    [Fact]
+    public void A_leftover_AOF_does_not_replace_a_folder_that_cannot_be_read()
+    {
+        _conf.Write("appendonly.aof");
+        // Unlike permissions, a name that is too long also stops root.
+        _conf.Load($"{_conf.Dir}appendonly yes\nappenddirname {new string('a', 300)}")
+            .GetString("kv.import.aof").ShouldEndWith(".manifest");
+    }
+
+    [Fact]
+    public void Strict_loading_is_refused_if_there_is_an_AOF()
+    {
+        var text = _conf.Dir + "appendonly yes\naof-load-truncated no";
+        _conf.Load(text);
+        _conf.Write("appendonly.aof");
+        Should.Throw<HoconException>(() => _conf.Load(text)).Reason.ShouldContain("redis-check-aof");
+    }
+
     [Theory]
     [InlineData("rename-command CONFIG hidden", "-flushall")]
     [InlineData("slaveof hidden 6379", "--seed")]
