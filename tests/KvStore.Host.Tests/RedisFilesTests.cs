@@ -18,8 +18,8 @@ public sealed class RedisFilesTests : IDisposable
     [Fact]
     public async Task A_new_node_imports_all_or_nothing_once_and_another_imports_its_download()
     {
-        File.WriteAllText($"{_folder}/aof", Increment + "*1\r\n$4\r\nNOPE\r\n");
-        (await Should.ThrowAsync<DataFolderException>(() => RunAsync("a"))).Message.ShouldContain("NOPE");
+        File.WriteAllText($"{_folder}/aof", Increment + "*2\r\n$4\r\nLPOP\r\n$1\r\nn\r\n");
+        (await Should.ThrowAsync<DataFolderException>(() => RunAsync("a"))).Message.ShouldContain("WRONGTYPE");
         File.WriteAllText($"{_folder}/aof", Increment + Increment);
         var download = await RunAsync(
             "a", "SYNC", "REPLCONF rdb-only 1", "ACL SETUSER few on nopass +@all ~x*", "AUTH few x", "SYNC",
@@ -56,6 +56,26 @@ public sealed class RedisFilesTests : IDisposable
         var plan = Plan("a");
         var warning = await FirstImport.RunAsync(plan, NodeSettings.From(plan.Config) with { Durability = null }, null);
         warning.ShouldNotBeNull().ShouldContain("stores nothing on disk");
+    }
+
+    [Fact]
+    public async Task The_idle_timeout_spares_a_transfer()
+    {
+        var node = await NodeLife.StartAsync(Plan("a", "kv.gateway.idle-timeout = 1s"));
+        try
+        {
+            await Eventually.Holds(() => node.Store.Endpoints.Status is { IsLoading: false });
+            using var transfer = new StreamReader(node.Store.Endpoints.Local!.OpenForTransfer());
+            using var client = new StreamReader(node.Store.Endpoints.Local.OpenStream());
+            await client.ReadToEndAsync();
+
+            await transfer.BaseStream.WriteAsync("*1\r\n$4\r\nPING\r\n"u8.ToArray());
+            (await transfer.ReadLineAsync()).ShouldBe("+PONG");
+        }
+        finally
+        {
+            await node.StopAsync();
+        }
     }
 
     [Fact]

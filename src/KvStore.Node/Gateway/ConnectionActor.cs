@@ -134,7 +134,7 @@ internal sealed partial class ConnectionActor : ActorBase
         }
     }
 
-    /// <summary>Idle, but without a timeout: a subscriber may listen for ever.</summary>
+    /// <summary>Idle, but without a timeout: a subscriber may listen for ever, and the node's jobs may pause.</summary>
     private bool Subscribed(object message) => message is CheckTimeouts || Idle(message);
 
     /// <summary>Idle while the node stops. A busy client stays, to learn from an error that it must go.</summary>
@@ -314,7 +314,7 @@ internal sealed partial class ConnectionActor : ActorBase
     private void AwaitInput()
     {
         _waitingSince = _gateway.Time.GetTimestamp();
-        Become(_isDraining ? Draining : Session.IsListener ? Subscribed : _idle);
+        Become(_isDraining ? Draining : Session.IsListener || Session.Job != NodeJob.None ? Subscribed : _idle);
     }
 
     private void Execute()

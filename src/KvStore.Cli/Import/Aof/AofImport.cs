@@ -15,6 +15,10 @@ namespace KvStore.Cli.Import.Aof;
 /// </summary>
 internal sealed class AofImport(CommandLine line, Terminal terminal, Progress progress)
 {
+    /// <summary>More than any server has, so one of these is unknown.</summary>
+    private const int MaxCommandNames = 2048;
+
+    private readonly HashSet<string> _commandNames = new(StringComparer.Ordinal);
     private readonly HashSet<string> _warnings = new(StringComparer.Ordinal);
     private ImportReport _report = new();
 
@@ -50,12 +54,15 @@ internal sealed class AofImport(CommandLine line, Terminal terminal, Progress pr
         var options = line.Data!.Flags.Concat(line.Data.Options.Select(static option => option.Key));
         if (options.FirstOrDefault(static name => name is not ("--dry-run" or "--format")) is { } other)
             throw new UsageException($"{other} does not apply to an AOF, which is replayed into an empty target");
-        using var connection = await NodeConnection.OpenAsync(line);
-        var target = await FollowTarget.PrepareAsync(connection, line);
         var outcome = "nothing was imported";
         try
         {
-            await ReadAsync(parts, target, writes: false);
+            // The target's idle timeout may close this connection while the log is checked.
+            using (var first = await NodeConnection.OpenAsync(line))
+                await ReadAsync(parts, await FollowTarget.PrepareAsync(first, line), writes: false);
+            using var connection = await NodeConnection.OpenAsync(line);
+            var target = await FollowTarget.PrepareAsync(connection, line);
+            await RequireCommandsAsync(target);
             await target.RequireEmptyAsync("an AOF");
             if (line.Data.Flags.Contains("--dry-run"))
             {
@@ -63,8 +70,11 @@ internal sealed class AofImport(CommandLine line, Terminal terminal, Progress pr
                 return ExitCode.Ok;
             }
             outcome = $"the target is incomplete, and its keys do not expire; {FollowTarget.HowToEmpty}";
-            await ReadAsync(parts, target, writes: true);
+            await WriteAsync(parts, target);
             await HeldDeadlines.ReleaseAsync(target, keys => progress.Show($"setting expiry times: {keys} keys"));
+            outcome = "the import is complete";
+            _report.Imported = (await target.CountKeysAsync()).Sum();
+            _report.Libraries = (await target.AskAsync("FUNCTION", "LIST")).Items.Count;
         }
         catch (NoConnectionException error)
         {
@@ -74,10 +84,26 @@ internal sealed class AofImport(CommandLine line, Terminal terminal, Progress pr
         {
             throw new FailedException($"{error.Message}\n{outcome}");
         }
-        _report.Imported = (await target.CountKeysAsync()).Sum();
-        _report.Libraries = (await target.AskAsync("FUNCTION", "LIST")).Items.Count;
         Say(line.Json ? _report.ToJson(isDryRun: false) : _report.ToText(isDryRun: false));
         return ExitCode.Ok;
+    }
+
+    private async Task RequireCommandsAsync(FollowTarget target)
+    {
+        foreach (var name in _commandNames)
+        {
+            if ((await target.AskAsync("COMMAND", "INFO", name)).Items is [{ Items.Count: 0 }])
+                throw new FailedException($"the AOF uses the command {name}, which the target does not have");
+        }
+    }
+
+    // A later command would create an evicted key again, with only a part of its value.
+    private async Task WriteAsync(IReadOnlyList<(string Name, Stream File)> parts, FollowTarget target)
+    {
+        var before = await EvictionCounts.AskAsync(target);
+        await ReadAsync(parts, target, writes: true);
+        if ((await EvictionCounts.AskAsync(target)).Exceed(before))
+            throw new FailedException("the target evicted keys, so others may be wrong; raise kv.limits.memory");
     }
 
     private async Task ReadAsync(IReadOnlyList<(string Name, Stream File)> parts, FollowTarget target, bool writes)
@@ -94,6 +120,8 @@ internal sealed class AofImport(CommandLine line, Terminal terminal, Progress pr
                 {
                     if (writes)
                         await target.ReplayAsync([["SELECT", database], .. batch.Commands, ["SELECT", 0]]);
+                    else if (_commandNames.Count < MaxCommandNames)
+                        _commandNames.UnionWith(batch.Commands.Select(static words => words[0].ToString()));
                     database = batch.Next.Database;
                     Show();
                 }
@@ -112,12 +140,9 @@ internal sealed class AofImport(CommandLine line, Terminal terminal, Progress pr
         if (file.ReadByte() is not ('R' or 'V'))
             return 0;
         using var snapshot = new RdbFileSource(file, HeldDeadlines.Hold) { IsPreamble = true };
-        if (writes)
-            _report = await target.WriteAsync(snapshot.ReadAsync, onProgress);
-        else
-            await snapshot.ReadAsync(new CheckingSink(target.Limits.MaxValueBytes, onProgress));
+        _report = await target.WriteAsync(snapshot.ReadAsync, onProgress, isDryRun: !writes);
         // Later writes may depend on a key that was skipped.
-        return _report.HasLosses ? throw new FailedException(_report.ToText(isDryRun: false)) : snapshot.End;
+        return _report.HasLosses ? throw new FailedException(_report.ToText(isDryRun: !writes)) : snapshot.End;
     }
 
     private IEnumerable<WriteBatch> ReadLog(string name, Stream file, bool isLast)

@@ -92,12 +92,13 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
     }
 
     /// <summary>Overwrites whole keys. Their deadlines must be held already.</summary>
-    public async Task<ImportReport> WriteAsync(Func<IRecordSink, Task> read, Action? onProgress = null)
+    public async Task<ImportReport> WriteAsync(
+        Func<IRecordSink, Task> read, Action? onProgress = null, bool isDryRun = false)
     {
         using var writer = new KeyWriter(
             new CommandPipeline(connection, timeout),
             limits,
-            new WriteOptions(Replaces: true, IsDryRun: false, Database: null, NowMs: 0),
+            new WriteOptions(Replaces: true, isDryRun, Database: null, NowMs: 0),
             onProgress ?? (static () => { }));
         await read(writer);
         writer.Finish();

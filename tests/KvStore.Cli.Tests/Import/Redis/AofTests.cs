@@ -64,6 +64,7 @@ public sealed class AofTests : IDisposable
     [InlineData("*1\r\n$5\r\nMULTI\r\n", "is not the last")]
     [InlineData("*1\r\n$4\r\nPING\r\n\0\0", "byte 14: expected '*'")]
     [InlineData("*1\r\n$4\r\nEVAL\r\n", "cannot be repeated")]
+    [InlineData("*1\r\n$6\r\nTS.ADD\r\n", "uses the command TS.ADD")]
     [InlineData(null, "part 1 is missing")]
     public async Task A_faulty_part_is_found_before_anything_is_written(string? middle, string error)
     {
@@ -72,6 +73,54 @@ public sealed class AofTests : IDisposable
         (await _server.RunAsync("import", _folder)).ShouldBe(1);
         _server.Kv.Error.ShouldContain(error);
         _server.Contents().ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("--format", "aof")]
+    [InlineData("--dry-run")]
+    public async Task A_key_that_would_be_skipped_is_found_before_anything_is_written(params string[] options)
+    {
+        var log = Preamble.Replace("\u00FF", "\u00FE\u0020\0\u0001k\u0001v\u00FF", StringComparison.Ordinal);
+
+        (await _server.ImportAsync(Encoding.Latin1.GetBytes(log), options)).ShouldBe(1);
+        _server.Kv.Error.ShouldContain(SkipReason.NoDatabase);
+        _server.Contents().ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Only_an_eviction_during_the_import_fails_it(int evictions)
+    {
+        var (usual, evicted) = (_server.Intercept, 5);
+        _server.Intercept = words =>
+        {
+            evicted += words[0] == "INCR" ? evictions : 0;
+            return words switch
+            {
+                ["KVCLUSTER", "SHOW"] => "*2\r\n+members\r\n*1\r\n*2\r\n+name\r\n+n2\r\n",
+                ["KVCLUSTER", "ON", "n2", ..] => $"+evicted_keys:{evicted}\r\n",
+                _ => usual(words),
+            };
+        };
+
+        (await _server.ImportAsync(Log("INCR n"), "--format", "aof")).ShouldBe(evictions, _server.Kv.Error);
+    }
+
+    [Fact]
+    public async Task The_connection_that_was_idle_during_the_check_is_not_used_again()
+    {
+        var setups = 0;
+        _server.BeforeCommand = words => (setups += words[0] == "KVSHARDS" ? 1 : 0) > 1 || words[0] != "DBSIZE";
+
+        (await _server.ImportAsync(Log("INCR n"), "--format", "aof")).ShouldBe(0, _server.Kv.Error);
+    }
+
+    [Fact]
+    public async Task A_search_index_is_left_out_with_a_warning()
+    {
+        (await _server.ImportAsync(Log("FT.CREATE i SCHEMA f TAG"), "--format", "aof")).ShouldBe(0, _server.Kv.Error);
+        _server.Kv.Error.ShouldContain(SkipReason.SearchIndexes);
     }
 
     [Fact]
