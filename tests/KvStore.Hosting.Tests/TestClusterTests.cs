@@ -6,6 +6,17 @@ namespace KvStore.Hosting.Tests;
 
 public sealed class TestClusterTests
 {
+    // It needs the newest protocol, and unlike the plain command it is not retried.
+    private const string LookUp = "return redis.call('BF.CARD', 'filter')";
+
+    [Fact]
+    public async Task A_lone_node_has_the_newest_protocol_when_it_has_started()
+    {
+        await using var node = await KvNode.StartAsync(new() { InMemory = true });
+
+        (await node.Client.ExecuteAsync("EVAL_RO", LookUp, "0")).Integer.ShouldBe(0);
+    }
+
     [Fact]
     public async Task A_crashed_leader_is_replaced_and_returns_at_its_port()
     {
@@ -29,6 +40,7 @@ public sealed class TestClusterTests
     public async Task An_isolated_node_and_an_added_one_converge()
     {
         await using var cluster = await KvTestCluster.StartAsync(3);
+        (await cluster[2].Client.ExecuteAsync("EVAL_RO", LookUp, "0")).Integer.ShouldBe(0);
         cluster.Isolate(cluster[2]);
         await cluster[0].Client.SetAsync("majority", 1);
         await cluster[2].Client.SetAsync("minority", 1);

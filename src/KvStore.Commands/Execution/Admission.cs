@@ -286,10 +286,13 @@ internal sealed partial class Admission(
 
     private string? Denial(CommandSpec spec, RequestArguments arguments, ClientSession session, CommandOrigin origin) =>
         (session.User.MayDoAll ? null : views.Users.RefusalOf(spec, arguments, session, origin))
-        ?? (spec.SinceProtocol == 0 || spec.IsNeverForwarded ? null : RefusalByProtocol(spec));
+        ?? (spec.SinceProtocol == 0 || spec.IsNeverForwarded ? null : RefusalByProtocol(spec, origin));
 
-    private string? RefusalByProtocol(CommandSpec spec) => spec.SinceProtocol <= views.Replica.Upgrades.Active
-        ? null
+    // Clients retry after LOADING, which is safe only if no part of a script or transaction has run.
+    private string? RefusalByProtocol(CommandSpec spec, CommandOrigin origin) =>
+        spec.SinceProtocol <= views.Replica.Upgrades.Active ? null
+        : origin == CommandOrigin.Connection && spec.HasKeys
+            && (views.Server.Loading || spec.SinceProtocol <= views.Replica.Upgrades.Target) ? Errors.Loading
         : $"ERR '{spec.Name}' needs protocol {spec.SinceProtocol}, but the cluster uses "
             + $"{views.Replica.Upgrades.Active}; upgrade all nodes, and lift protocol-limit";
 

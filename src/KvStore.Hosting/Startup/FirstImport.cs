@@ -96,7 +96,7 @@ internal static class FirstImport
         try
         {
             var (endpoints, log) = (node.Store.Endpoints, node.Store.System.Log);
-            while (endpoints.Status is not { IsLoading: false })
+            while (endpoints.Status is not { IsLoading: false, IsRaisingProtocol: false })
             {
                 node.Store.RefreshStatus();
                 if (await Task.WhenAny(node.Ended, Task.Delay(PollInterval, plan.Time)) == node.Ended)

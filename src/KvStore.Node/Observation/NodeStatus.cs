@@ -28,6 +28,9 @@ public sealed record NodeStatus
     /// <summary>Its protocol versions.</summary>
     public ProtocolReport Protocol { get; init; }
 
+    /// <summary>True while a newer protocol is about to become active, as on every new node.</summary>
+    public bool IsRaisingProtocol { get; init; }
+
     /// <summary>The actor engine that it runs on: <c>embedded</c> or <c>akka</c>.</summary>
     public required string Engine { get; init; }
 

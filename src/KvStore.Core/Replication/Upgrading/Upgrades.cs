@@ -28,6 +28,9 @@ public sealed class Upgrades
     /// <inheritdoc cref="ReplicaContext.ActiveProtocol"/>
     public byte Active => _stored.Active;
 
+    /// <summary>The version that is active or soon will be, because all nodes offer it.</summary>
+    public byte Target => Active < Offered && Common() is { } common ? Math.Max(Active, common.Offered) : Active;
+
     /// <summary>This node's versions.</summary>
     public ProtocolReport Own => _stored.Report;
 
@@ -88,19 +91,27 @@ public sealed class Upgrades
     /// <summary>Takes the next step towards a newer version, if all nodes are ready for it.</summary>
     internal void Raise()
     {
-        if (!_context.Stage.IsServing || _stored.Written.ActiveIn(Cluster) >= Offered || !HearsAllNodes())
+        if (_stored.Written.ActiveIn(Cluster) >= Offered || Common() is not var (offered, required))
             return;
+        _stored.Activate(Cluster, required);
+        _stored.Require(offered);
+    }
+
+    // The lowest versions among the nodes; null unless all are heard.
+    private (byte Offered, byte Required)? Common()
+    {
+        if (!_context.Stage.IsServing || !HearsAllNodes())
+            return null;
         var (offered, required) = (Offered, Offered);
         var outsiders = _directory.Others.Where(node => node.Group != _context.Settings.Group.Name)
             .Select(static node => node.Protocol);
         foreach (var other in _peers.All.Select(static peer => peer.Protocol).Concat(outsiders))
         {
             if (other.Cluster != Cluster && other.Cluster != 0)
-                return;
+                return null;
             (offered, required) = (Math.Min(offered, other.Offered), Math.Min(required, other.Required));
         }
-        _stored.Activate(Cluster, required);
-        _stored.Require(offered);
+        return (offered, required);
     }
 
     // The version of another cluster, such as a new node that started alone, does not count here.
