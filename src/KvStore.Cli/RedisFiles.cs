@@ -36,7 +36,7 @@ public static class RedisFiles
         // A backup must not change which keys are evicted.
         await connection.AskAsync("CLIENT", "NO-TOUCH", "ON");
         using var repeats = new DuplicateCounter();
-        var options = new RdbOptions(RdbDialect.Redis74, HasDocuments: true, HasFunctions: true);
+        var options = new RdbOptions(RdbDialect.Redis74, HasDocuments: true, HasFunctions: true, HasFilters: true);
         var export = new RdbExport(connection, output, options, static _ => { })
         {
             OnWritten = key => repeats.Add(new RecordKey(key.Database, key.Name)),

@@ -23,7 +23,7 @@ public sealed class RedisFilesTests : IDisposable
         File.WriteAllText($"{_folder}/aof", Increment + Increment);
         var download = await RunAsync(
             "a", "SYNC", "REPLCONF rdb-only 1", "ACL SETUSER few on nopass +@all ~x*", "AUTH few x", "SYNC",
-            "AUTH secret", "SYNC");
+            "AUTH secret", "BF.INSERT f CAPACITY 1 ITEMS a b", "SYNC");
         download.ShouldContain("-ERR this server has no replicas");
         download.ShouldContain("-NOPERM");
         var transfer = download.Split("$EOF:")[1].Split("\r\n", 2);
@@ -32,7 +32,7 @@ public sealed class RedisFilesTests : IDisposable
         File.Delete($"{_folder}/aof");
         Directory.Delete($"{_folder}/a", recursive: true);
 
-        (await RunAsync("b", "INCR n", "FLUSHALL")).ShouldContain(":3\r\n");
+        (await RunAsync("b", "INCR n", "BF.MEXISTS f b c", "FLUSHALL")).ShouldContain(":3\r\n*2\r\n:1\r\n:0\r\n");
         (await RunAsync("b", "DBSIZE")).ShouldContain(":0\r\n");
     }
 
@@ -123,7 +123,7 @@ public sealed class RedisFilesTests : IDisposable
         var node = await NodeLife.StartAsync(Plan(name));
         try
         {
-            await Eventually.Holds(() => node.Store.Endpoints.Status is { IsLoading: false });
+            await Eventually.Holds(() => node.Store.Endpoints.Status is { IsLoading: false, IsRaisingProtocol: false });
             using var client = new StreamReader(node.Store.Endpoints.Local!.OpenStream(), Encoding.Latin1);
             var request = $"*2\r\n$4\r\nAUTH\r\n$6\r\nsecret\r\n{string.Join("\r\n", commands)}\r\nQUIT\r\n";
             await client.BaseStream.WriteAsync(Encoding.ASCII.GetBytes(request));

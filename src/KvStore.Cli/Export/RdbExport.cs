@@ -10,7 +10,7 @@ using KvStore.Commands.Families.Json;
 namespace KvStore.Cli.Export;
 
 /// <summary>The options of <c>kv export --format rdb</c>.</summary>
-internal sealed record RdbOptions(RdbDialect Dialect, bool HasDocuments, bool HasFunctions)
+internal sealed record RdbOptions(RdbDialect Dialect, bool HasDocuments, bool HasFunctions, bool HasFilters = false)
 {
     /// <summary>Reads them; null for JSON Lines.</summary>
     public static RdbOptions? Of(DataArguments data)
@@ -99,12 +99,13 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         // PEXPIRETIME answers -2 for a key that has gone since the scan.
         if (dump.Kind == ReplyKind.Null || key.ExpiresAtMs == -2)
             return;
-        if (BloomDump.IsFilter(dump.Bytes.Span))
+        var isFilter = BloomDump.IsFilter(dump.Bytes.Span);
+        if (isFilter && !options.HasFilters)
         {
             _filters++;
             return;
         }
-        if (dump.Bytes.Span[0] == JsonDump.ModuleType && !options.HasDocuments)
+        if (!isFilter && dump.Bytes.Span[0] == JsonDump.ModuleType && !options.HasDocuments)
         {
             _documents++;
             return;

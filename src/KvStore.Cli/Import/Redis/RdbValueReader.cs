@@ -117,16 +117,18 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
     private void ReadModule(scoped RecordKey key, ref ByteCursor input, DumpBudget budget)
     {
         var id = RdbText.ReadLength(ref input);
-        if (!JsonDump.CanRead(id))
+        if (id != BloomDump.ModuleId && !JsonDump.CanRead(id))
         {
             sink.Skip(key, $"{SkipReason.UnsupportedType} {ForeignValues.SkipModule(id, ref input)}");
             return;
         }
-        var text = JsonDump.Read(id, ref input, budget);
+        var payload = id == BloomDump.ModuleId
+            ? BloomDump.ReadPayload(ref input, budget)
+            : JsonDump.PayloadOf(JsonDump.Read(id, ref input, budget));
         if (budget.IsTooLong)
             sink.Skip(key, SkipReason.ValueTooLong);
         else
-            sink.Dump(key, JsonDump.PayloadOf(text));
+            sink.Dump(key, payload);
     }
 
     private void ReadMembers(CollectionKind kind, DumpFormat format, ref ByteCursor input, DumpBudget budget)

@@ -28,10 +28,7 @@ internal static class BloomDump
 
     public static ReadOnlySpan<byte> PayloadOf(MemberList members)
     {
-        var output = DumpPayload.Begin(ModuleType);
-        output.Write([LongLength]);
-        BinaryPrimitives.WriteUInt64BigEndian(output.GetSpan(sizeof(ulong)), ModuleId);
-        output.Advance(sizeof(ulong));
+        var output = Begin();
         foreach (var member in members)
         {
             output.Write([StringTag]);
@@ -60,5 +57,32 @@ internal static class BloomDump
         if (members.Count == 0 || !BloomMembers.Header.SequenceEqual(members[0].Name))
             input.Fail();
         return members;
+    }
+
+    /// <summary>Makes a payload of the rest of a value after its ID. It is cut short if too long.</summary>
+    public static ReadOnlySpan<byte> ReadPayload(scoped ref ByteCursor input, DumpBudget budget)
+    {
+        var output = Begin();
+        while (RdbText.ReadLength(ref input) is not EndTag and var tag && !input.HasFailed)
+        {
+            if (tag != StringTag)
+                input.Fail();
+            var text = RdbText.Read(ref input, budget);
+            if (!budget.Allows((ulong)output.WrittenCount + (ulong)text.Length))
+                continue;
+            output.Write([StringTag]);
+            RdbText.Write(output, text);
+        }
+        output.Write([EndTag]);
+        return DumpPayload.Seal(output);
+    }
+
+    private static ArrayBufferWriter<byte> Begin()
+    {
+        var output = DumpPayload.Begin(ModuleType);
+        output.Write([LongLength]);
+        BinaryPrimitives.WriteUInt64BigEndian(output.GetSpan(sizeof(ulong)), ModuleId);
+        output.Advance(sizeof(ulong));
+        return output;
     }
 }
