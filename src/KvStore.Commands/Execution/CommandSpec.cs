@@ -108,6 +108,9 @@ public sealed class CommandSpec : CommandShape
     /// <summary>Room for what its type adds to a member, such as a list position, a stream id or a score.</summary>
     internal int MemberOverheadBytes { get; init; } = 32;
 
+    /// <summary>The longest header that a write stores as one more member; 0 for none.</summary>
+    internal int HeaderBytes { get; init; }
+
     /// <inheritdoc/>
     public override bool IsOrderedRead => Has(CommandFlags.Leader) && Has(CommandFlags.ReadOnly);
 
@@ -131,6 +134,8 @@ public sealed class CommandSpec : CommandShape
 
     /// <summary>True for EVAL, FCALL and their variants.</summary>
     internal bool IsScript => Name is "eval" or "eval_ro" or "evalsha" or "evalsha_ro" or "fcall" or "fcall_ro";
+
+    internal bool IsReadOnlyScript => Has(CommandFlags.ReadOnly) && IsScript;
 
     /// <summary>For a write that depends on what it finds only with some options: whether it has one of them.</summary>
     internal Func<RequestArguments, bool>? IsConditional { get; init; }
@@ -197,6 +202,8 @@ public sealed class CommandSpec : CommandShape
         var takesMembers = keys == 1 && Has(CommandFlags.Leader) && !IsOrderedRead;
         var records = Math.Max(1, takesMembers ? arguments.Count - 2 : Math.Max(keys, (arguments.Count - 1) / 2));
         var bytes = (long)records * (RecordOverheadBytes + (takesMembers ? MemberOverheadBytes : 0));
+        if (takesMembers && HeaderBytes > 0)
+            (records, bytes) = (records + 1, bytes + RecordOverheadBytes + HeaderBytes);
         for (var i = 0; i < arguments.Count; i++)
             bytes += arguments[i].Length;
         return keys == 1 ? bytes + ((records - 1L) * arguments[Keys.First].Length) : bytes;
@@ -211,6 +218,7 @@ public sealed class CommandSpec : CommandShape
             | If(MayUseSeveralKeys, Checks.SeveralKeys)
             | If(IsDelete || Role != TransactionRole.Queued || Has(CommandFlags.Query | CommandFlags.OnlyLinearizable),
                 Checks.OwnLevel)
+            | If(IsReadOnlyScript, Checks.OwnLevel)
             | If(Has(CommandFlags.Blocking), Checks.Blocking)
             // EXEC and FLUSHALL, which have no keys, may change definitions too.
             | If(Has(CommandFlags.Defines) || !HasKeys, Checks.Definitions);

@@ -12,6 +12,7 @@ namespace KvStore.Commands.Execution;
 /// <summary>
 /// Finds the blind writes that go to the leader because of the data that they replace. A delete does, so that its reply
 /// is exact. So does the reset of a counter, which a concurrent increment of the old value would otherwise overwrite.
+/// A read-only script on a Bloom filter goes there too, or a follower that lags would give false negatives.
 /// </summary>
 /// <remarks>
 /// A key that is absent here stays local, or every new key and every cache invalidation that misses would need the
@@ -27,11 +28,11 @@ internal sealed class LeaderPreference(CommandViews views)
 
     /// <summary>Whether a call could prefer the leader, judged without the data.</summary>
     public static bool MayApply(CommandSpec spec, in RequestArguments arguments) =>
-        spec.IsDelete || (spec.Assigns is { } assigns && AssignsNumber(assigns, arguments));
+        spec.IsDelete || spec.IsReadOnlyScript || (spec.Assigns is { } assigns && AssignsNumber(assigns, arguments));
 
     /// <summary>Whether a call at level one goes to the leader now.</summary>
     public bool Applies(CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
-        !spec.IsDelete ? ResetsCounter(spec, arguments, session)
+        !spec.IsDelete ? ResetsCounter(spec, arguments, session) || ReadsFilter(spec, arguments, session)
         : MayAskLeader(session) ? Finds(spec, arguments, session, static type => type != KeyType.None)
         : IsRequired(spec, arguments, session);
 
@@ -46,6 +47,10 @@ internal sealed class LeaderPreference(CommandViews views)
     public bool ResetsCounter(CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
         spec.Assigns is { } assigns && AssignsNumber(assigns, arguments) && ReplacesNumber(assigns, arguments, session);
 
+    private bool ReadsFilter(CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
+        spec.IsReadOnlyScript && MayAskLeader(session)
+        && Finds(spec, arguments, session, static type => type == KeyType.Sketch);
+
     private bool UsesOtherLeader(ClientSession session) =>
         session.Levels.OfOrderedWrites == ConsistencyLevel.Leader && !_leadership.IsLeading;
 
@@ -54,7 +59,7 @@ internal sealed class LeaderPreference(CommandViews views)
 
     private bool Finds(CommandSpec spec, in RequestArguments arguments, ClientSession session, Predicate<KeyType> test)
     {
-        foreach (var i in spec.KeysIn(arguments))
+        foreach (var i in Admission.DeclaredKeys(spec, arguments))
         {
             if (test(views.Databases[session.Database].TypeOf(arguments[i])))
                 return true;

@@ -10,7 +10,13 @@ public sealed class BloomClusterTests : RoundSpec
     public void At_the_default_levels_a_follower_that_lags_gives_no_false_negative()
     {
         var (writer, reader) = (Nodes.Connect("n1"), Nodes.Connect("n2"));
-        (string, string)[] lookups = [("a", "BF.EXISTS k a"), ("b", "MULTI\nBF.EXISTS k b\nEXEC")];
+        const string script = "\"BF.EXISTS $1 $2\"";
+        var digest = reader.Lines($"SCRIPT LOAD {script}");
+        (string, string)[] lookups =
+        [
+            ("a", "BF.EXISTS k a"), ("b", "MULTI\nBF.EXISTS k b\nEXEC"), ("c", $"EVAL_RO {script} 1 k c"),
+            ("d", $"EVALSHA_RO {digest} 1 k d"),
+        ];
         foreach (var (item, lookup) in lookups)
         {
             Nodes.Delays = static (_, message) => message is Mutations;
@@ -21,6 +27,29 @@ public sealed class BloomClusterTests : RoundSpec
 
             reader.AwaitLines().ShouldEndWith("1");
         }
+    }
+
+    [Fact]
+    public void Without_a_leader_a_read_only_script_reads_its_own_copy()
+    {
+        Client.Lines("BF.ADD k a");
+        Nodes.Run(500);
+        Isolate("n3");
+
+        Nodes.Connect("n3").Begin("EVAL_RO \"BF.CARD $1\" 1 k").AwaitLines().ShouldBe(":1");
+    }
+
+    [Theory]
+    [InlineData("BF.CARD k")]
+    [InlineData("BF.INFO k ITEMS")]
+    public void At_the_default_levels_a_follower_that_lags_counts_every_item(string command)
+    {
+        Nodes.Delays = static (_, message) => message is Mutations;
+        Nodes.Connect("n1").Lines("BF.ADD k a");
+        var reader = Nodes.Connect("n2").Begin(command);
+        Nodes.Delays = static (_, _) => false;
+
+        reader.AwaitLines().ShouldBe("1");
     }
 
     [Fact]

@@ -24,4 +24,14 @@ public sealed class BloomMoveTests : RoutingSpec
 
         string Items() => string.Join(' ', Enumerable.Range(0, items));
     }
+
+    [Fact]
+    public void A_read_only_script_reads_a_filter_of_another_group()
+    {
+        Groups.Run(3_000);
+        Client.Resp($"BF.ADD {Far} a").ShouldBe(":1");
+        Groups.Run(500);
+
+        Client.Lines($"EVAL_RO \"BF.CARD $1\" 1 {Far}").ShouldBe(":1");
+    }
 }

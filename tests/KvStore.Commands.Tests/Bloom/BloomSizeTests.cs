@@ -8,6 +8,7 @@ public sealed class BloomSizeTests : BloomSpec
     [InlineData(0.25, "20000 NONSCALING")]
     [InlineData(0.01, "20000 NONSCALING")]
     [InlineData(0.01, "560")]
+    [InlineData(0.01, "260 EXPANSION 1")]
     [InlineData(0.01, "2000 EXPANSION 1")]
     public void A_full_filter_has_every_item_and_keeps_its_error_rate(double rate, string options)
     {
@@ -62,11 +63,25 @@ public sealed class BloomSizeTests : BloomSpec
     }
 
     [Fact]
-    public void A_filter_stops_growing_at_1024_layers()
+    public void With_an_expansion_of_1_layers_double_after_the_sixteenth()
     {
         Ask("BF.RESERVE k 0.01 1 EXPANSION 1");
-        Positives("BF.MADD", 0, 1_024).ShouldBe(1_024);
+        Positives("BF.MADD", 0, 2_000);
 
-        Ask("BF.MADD k a 0").ShouldBe("*2 -ERR problem inserting into filter :0");
+        Number("BF.INFO k FILTERS").ShouldBe(16 + 10);
+        Positives("BF.MEXISTS", 0, 2_000).ShouldBe(2_000);
+    }
+
+    [Theory]
+    [InlineData("BF.MADD")]
+    [InlineData("BF.MEXISTS")]
+    public void A_command_with_too_many_lookups_is_refused_whole(string command)
+    {
+        Ask("BF.RESERVE k 0.01 1 EXPANSION 1");
+        Positives("BF.MADD", 0, 2_000);
+
+        Store.Resp([command, "k", "new", .. Enumerable.Repeat("0", 160_000)]).ShouldStartWith("-ERR the items times");
+
+        Number("BF.EXISTS k new").ShouldBe(0);
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests.Bloom;
 
@@ -22,6 +23,48 @@ public sealed class BloomStorageTests : BloomSpec
         Store.Replica.Advance(TestStore.StartMs + 101);
         Ask("EXISTS k; BF.ADD k new; PTTL k").ShouldBe(":0 :1 :-1");
         Positives("BF.MEXISTS", 0, 2 * items).ShouldBe(0);
+    }
+
+    [Fact]
+    public void Eviction_removes_whole_filters()
+    {
+        var (empty, items) = (Store.Replica.Data.MemoryBytes, string.Join(' ', Enumerable.Range(0, 300)));
+        var keys = Enumerable.Range(0, 20).Select(static i => $"k{i}").ToList();
+        keys.ForEach(key => Ask($"BF.INSERT {key} CAPACITY 100000 ITEMS {items}"));
+
+        Store.Replica.Administration.ChangeMemoryLimit(
+            (empty + Store.Replica.Data.MemoryBytes) / 2, EvictionPolicy.AllKeysLru);
+        for (var slice = 0; slice < 1_000 && !Store.Replica.Data.Writes.MakeRoom(); slice++)
+            Store.Replica.Tick();
+        Ask("SET other v").ShouldBe("+OK");
+
+        keys.Select(key => Ask($"EXISTS {key}; BF.MEXISTS {key} {items}").AsSpan().Count(":1")).Distinct()
+            .ShouldBe([301, 0], ignoreOrder: true);
+    }
+
+    [Theory]
+    [InlineData(1, 1, 16_000)]
+    [InlineData(1, 1_000, 17)]
+    [InlineData(1_000, 1, 5_500)]
+    public void A_transaction_is_charged_for_the_largest_blocks_and_the_header(int keyBytes, int items, int commands)
+    {
+        var add = $"BF.MADD {new string('k', keyBytes)} {string.Join(' ', Enumerable.Range(0, items))}";
+        Ask("MULTI");
+
+        Enumerable.Range(0, commands).Select(_ => Ask(add)).First(static reply => reply != "+QUEUED")
+            .ShouldStartWith("-ERR transaction of");
+    }
+
+    [Fact]
+    public void A_node_that_is_about_to_activate_protocol_17_asks_for_a_retry()
+    {
+        using var fresh = new TestStore(settings: new() { ProtocolLimit = 16 });
+        fresh.Serve();
+        fresh.Resp("BF.ADD", "k", "a").ShouldContain("protocol 17");
+
+        fresh.Replica.Upgrades.Limit = 0;
+
+        fresh.Resp("BF.ADD", "k", "a").ShouldStartWith("-LOADING");
     }
 
     [Fact]

@@ -16,11 +16,14 @@ internal enum Addition
 /// </summary>
 internal ref struct BloomFilter
 {
-    /// <summary>Room for a block and a usual header, so that one addition allocates nothing.</summary>
-    public const int ScratchBytes = BloomLayer.MaxBlockBytes + 256;
+    /// <summary>Room for a block and the header, so that one addition allocates nothing.</summary>
+    public const int ScratchBytes = BloomLayer.MaxBlockBytes + BloomHeader.MaxBytes;
 
     /// <summary>Each short item may change a block of its own, and a command is one log item.</summary>
     private const int MaxChangedBytes = 32 * 1024 * 1024;
+
+    /// <summary>Items times layers. Other clients wait for a command, and this many take up to a second.</summary>
+    private const int MaxLookups = 4_000_000;
 
     private readonly Span<byte> _scratch;
     private readonly int _keyBytes;
@@ -30,6 +33,7 @@ internal ref struct BloomFilter
     private long _firstId;
     private Dictionary<long, byte[]>? _otherBlocks;
     private long _changedBytes;
+    private int _lookups;
 
     /// <summary>Opens a filter, which may not exist. Only additions need <paramref name="scratch"/>.</summary>
     /// <exception cref="WrongTypeException">The key has another type.</exception>
@@ -50,7 +54,7 @@ internal ref struct BloomFilter
 
     public bool Contains(ReadOnlySpan<byte> item) => Contains(ItemHash.Of(item), out _);
 
-    /// <exception cref="WriteTooLongException">The command changes too many blocks.</exception>
+    /// <exception cref="WriteTooLongException">The command reads or changes too many blocks.</exception>
     public Addition Add(ReadOnlySpan<byte> item)
     {
         var hash = ItemHash.Of(item);
@@ -88,6 +92,11 @@ internal ref struct BloomFilter
 
     private bool Contains(ItemHash hash, out ReadOnlySpan<byte> lastBlock)
     {
+        if ((_lookups += Header.Layers) > MaxLookups)
+        {
+            throw new WriteTooLongException(
+                $"the items times the filter's {Header.Layers} layers exceed {MaxLookups}; send fewer in one command");
+        }
         lastBlock = default;
         for (var layer = 0; layer < Header.Layers; layer++)
         {
@@ -142,8 +151,9 @@ internal ref struct BloomFilter
     {
         if (_changedHeader.IsEmpty)
         {
-            var room = _scratch[BloomLayer.MaxBlockBytes..];
-            SetHeader(Header.Bytes.TryCopyTo(room) ? room[..Header.Bytes.Length] : Header.Bytes.ToArray().AsSpan());
+            var room = _scratch.Slice(BloomLayer.MaxBlockBytes, Header.Bytes.Length);
+            Header.Bytes.CopyTo(room);
+            SetHeader(room);
         }
         return _changedHeader;
     }

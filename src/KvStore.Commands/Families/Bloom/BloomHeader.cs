@@ -11,8 +11,13 @@ namespace KvStore.Commands.Families.Bloom;
 /// </summary>
 internal readonly ref struct BloomHeader(ReadOnlySpan<byte> bytes)
 {
-    /// <summary>A lookup reads each layer. Only an expansion of 1 gets this far.</summary>
-    private const int MaxLayers = 1024;
+    public const int MaxBytes = LayersAt + (MaxLayers * LayerBytes);
+
+    /// <summary>A lookup reads each layer, so later ones double even with an expansion of 1.</summary>
+    private const int MaxEqualLayers = 16;
+
+    /// <summary>More than it takes to reach <see cref="MaxLayerCapacity"/>.</summary>
+    private const int MaxLayers = 64;
 
     /// <summary>More than the blocks of a layer can hold, and safe to multiply by any expansion.</summary>
     private const long MaxLayerCapacity = 1L << 44;
@@ -63,7 +68,9 @@ internal readonly ref struct BloomHeader(ReadOnlySpan<byte> bytes)
     public static void CountOne(Span<byte> header) => WriteInt64LittleEndian(header, new BloomHeader(header).Count + 1);
 
     /// <summary>The header with one more layer; null if the filter cannot grow.</summary>
-    public byte[]? Grow() => Expansion == 0 || Layers == MaxLayers ? null : WithLayer(LastCapacity * Expansion);
+    public byte[]? Grow() => Expansion == 0 || Layers == MaxLayers
+        ? null
+        : WithLayer(LastCapacity * Math.Max(Expansion, Layers < MaxEqualLayers ? 1 : 2));
 
     /// <summary>The bytes of the header and all blocks, written or not.</summary>
     public long FullBytes()

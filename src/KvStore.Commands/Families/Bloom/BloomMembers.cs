@@ -11,8 +11,9 @@ namespace KvStore.Commands.Families.Bloom;
 /// </summary>
 internal static class BloomMembers
 {
+    public const int BlockNameBytes = 7;
+
     private const byte Kind = 1;
-    private const int BlockNameBytes = 7;
 
     public static ReadOnlySpan<byte> Header => [Kind];
 

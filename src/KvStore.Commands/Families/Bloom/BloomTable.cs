@@ -14,9 +14,6 @@ internal static class BloomTable
     // A follower that lags would answer with a false negative.
     private const CommandFlags LooksUp = ReadOnly | Fast | Leader;
 
-    /// <summary>A usual block, and the record of a usual header.</summary>
-    private const int BytesPerItem = 2 * BloomLayer.MinBlockBytes;
-
     public static CommandSpec[] Commands { get; } =
     [
         Of("reserve", -4, Grows | Fast, BloomCommands.Reserve,
@@ -28,8 +25,8 @@ internal static class BloomTable
             "Add items to a Bloom filter, with options for creating it"),
         Of("exists", 3, LooksUp, BloomCommands.Exists, OneItem, "Check whether a Bloom filter may have an item"),
         Of("mexists", -3, LooksUp, BloomCommands.MultiExists, Items, "Check several items in a Bloom filter"),
-        Of("card", 2, ReadOnly | Fast, BloomCommands.Cardinality, "key", "Count the items in a Bloom filter"),
-        Of("info", -2, ReadOnly | Fast, BloomCommands.Info,
+        Of("card", 2, LooksUp, BloomCommands.Cardinality, "key", "Count the items in a Bloom filter"),
+        Of("info", -2, LooksUp, BloomCommands.Info,
             "key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]", "Describe a Bloom filter"),
     ];
 
@@ -40,7 +37,8 @@ internal static class BloomTable
             Syntax = syntax,
             Summary = summary,
             SinceProtocol = ProtocolVersion.PeerHealth,
-            MemberOverheadBytes = BytesPerItem,
+            MemberOverheadBytes = BloomMembers.BlockNameBytes + BloomLayer.MaxBlockBytes,
+            HeaderBytes = BloomMembers.Header.Length + BloomHeader.MaxBytes,
             Complexity = syntax.Contains("item", StringComparison.Ordinal) ? "O(L) an item, for L layers." : "O(1)",
         };
 }

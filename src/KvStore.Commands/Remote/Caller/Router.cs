@@ -102,6 +102,7 @@ internal sealed class Router(
             return Verdict.Run;
         var runsThere = transaction is null
             ? spec.MayWrite || spec.Has(CommandFlags.Watches) || ReadsExpiredKey(in context)
+                || (spec.IsReadOnlyScript && session.Levels.Read == ConsistencyLevel.One)
             : transaction.MayWrite || session.Watch is { RemoteNumber: > 0 };
         if (runsThere && context.Server.WriteRefusal is null)
             return _transfer.TryBegin(ref context) ? Verdict.Wait : Send(batch, own, Target.Leader, ref context);
