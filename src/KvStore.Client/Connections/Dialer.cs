@@ -48,7 +48,7 @@ internal static class Dialer
         SocketException { SocketErrorCode: SocketError.ConnectionRefused } =>
             "connection refused, nothing listens there",
         SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData } => "there is no such host",
-        IOException { InnerException: SocketException inner } => inner.Message,
+        IOException { InnerException: SocketException inner } and not FileNotFoundException => inner.Message,
         _ => error.Message,
     };
 
@@ -67,7 +67,7 @@ internal static class Dialer
                 throw new IOException("the path is too long for a Unix socket", error);
             // .NET's name for ENOENT.
             if (error is SocketException { SocketErrorCode: SocketError.AddressNotAvailable })
-                throw new IOException("there is no such socket");
+                throw new FileNotFoundException("there is no such socket", error);
             throw;
         }
     }

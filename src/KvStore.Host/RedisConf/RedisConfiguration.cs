@@ -5,6 +5,7 @@ namespace KvStore.Host.RedisConf;
 /// <summary>Translates Redis's directives to settings, as docs/reference/redis-conf.md describes.</summary>
 internal static class RedisConfiguration
 {
+    /// <summary>Translates the directives into settings.</summary>
     /// <exception cref="HoconException">A directive is invalid, or is a protection that would be lost.</exception>
     public static Translation Translate(DirectiveReader source, HoconObject native, bool hasRedisDefaults)
     {

@@ -63,7 +63,7 @@ internal static class RuntimeSettings
         Setting.Fixed("protected-mode", settings.IsProtected ? "yes" : "no"),
         Setting.Fixed("bind", settings.Gateway?.Host ?? ""),
         Setting.Fixed("unixsocket", settings.Gateway?.UnixSocket?.Path ?? ""),
-        Setting.Fixed("unixsocketperm", Convert.ToString((int)(settings.Gateway?.UnixSocket?.Mode ?? 0), 8)),
+        Setting.Fixed("unixsocketperm", Convert.ToString((int?)settings.Gateway?.UnixSocket?.Mode ?? 0, 8)),
         Setting.Fixed("aclfile", settings.UsersFile ?? ""),
         Setting.Number(
             "maxclients",

@@ -11,6 +11,7 @@ public sealed record UnixSocketSettings(string Path, UnixFileMode Mode)
     /// <exception cref="NodeSettingsException">One is wrong, or clients would have no way to connect.</exception>
     internal static UnixSocketSettings? Read(Config config)
     {
+        var mode = ReadMode(config);
         if (config.GetString("kv.gateway.unix-socket") is not { Length: > 0 } path)
         {
             return config.ReadSwitch("kv.gateway.tcp") ? null : throw new NodeSettingsException(
@@ -28,9 +29,14 @@ public sealed record UnixSocketSettings(string Path, UnixFileMode Mode)
             throw new NodeSettingsException(
                 $"kv.gateway.unix-socket is '{path}', but a socket's path is limited to about 100 bytes.", error);
         }
+        return new(path, mode);
+    }
+
+    private static UnixFileMode ReadMode(Config config)
+    {
         var mode = config.GetString("kv.gateway.unix-socket-mode") ?? "";
         return mode.Length > 0 && mode.TrimStart('0').Length <= 3 && !mode.AsSpan().ContainsAnyExceptInRange('0', '7')
-            ? new(path, (UnixFileMode)Convert.ToInt32(mode, 8))
+            ? (UnixFileMode)Convert.ToInt32(mode, 8)
             : throw new NodeSettingsException(
                 $"kv.gateway.unix-socket-mode is '{mode}'; it must be an octal number up to 777, such as 660.");
     }

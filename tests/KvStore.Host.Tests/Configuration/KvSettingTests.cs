@@ -60,7 +60,8 @@ public sealed class KvSettingTests
 
     private static (NodeSettings Node, string Web, bool StartsAlone) Read(params string[] settings)
     {
-        var config = SetOption.Load(settings);
+        // Two settings count only with a socket.
+        var config = SetOption.Load(["kv.gateway.unix-socket=kv.sock", .. settings]);
         var web = WebSettings.From(config);
         return (NodeSettings.From(config), $"{web?.EndPoint}", config.ReadSwitch("kv.cluster.start-alone"));
     }
@@ -70,6 +71,7 @@ public sealed class KvSettingTests
     {
         null => [],
         _ when path is "kv.limits.memory" or "kv.limits.buffers" => Spellings.OfSize(3L << 29),
+        _ when path is "kv.gateway.unix-socket-mode" => ["660", "0660", "\"660\""],
         var text when HoconUnits.ParseBoolean(text) is { } isOn => Spellings.OfSwitch(!isOn),
         var text when int.TryParse(text, provider: null, out var number) => Spellings.OfNumber(number + 1),
         [.., 's'] text when HoconUnits.ParseDuration(text) is { } time =>

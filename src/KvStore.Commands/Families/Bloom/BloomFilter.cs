@@ -54,6 +54,7 @@ internal ref struct BloomFilter
 
     public bool Contains(ReadOnlySpan<byte> item) => Contains(ItemHash.Of(item), out _);
 
+    /// <summary>Adds an item, unless the filter seems to contain it.</summary>
     /// <exception cref="WriteTooLongException">The command reads or changes too many blocks.</exception>
     public Addition Add(ReadOnlySpan<byte> item)
     {
