@@ -17,6 +17,7 @@ public sealed class GroupLagTests
     [InlineData("XDEL s 1 2 3", "entries-read 2 lag 5")]
     [InlineData("XSETID s 9 ENTRIESADDED 20", "entries-read 2 lag 6")]
     [InlineData("XGROUP SETID s g 5 ENTRIESREAD 1", "entries-read 1 lag 3")]
+    [InlineData($"XGROUP SETID s g 5 ENTRIESREAD 1\nXDEL s 5\n{ReadAll}", "entries-read 8 lag 0")]
     public void The_lag_is_the_number_of_entries_left_to_read(string commands, string expected)
     {
         using var store = new TestStore();

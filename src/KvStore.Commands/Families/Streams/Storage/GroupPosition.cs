@@ -55,7 +55,7 @@ internal readonly record struct ReadProgress(StreamState State, StreamId FirstId
     public GroupPosition Advance(GroupPosition position, StreamId id, int following)
     {
         // Entries that were trimmed or deleted before the group reached them count as read.
-        var mayHaveSkipped = position.LastDelivered < FirstId || State.MaxDeletedId > position.LastDelivered;
+        var mayHaveSkipped = position.LastDelivered < FirstId || State.MaxDeletedId >= position.LastDelivered;
         var read = !IsCountable(position, id) ? (State.EntriesAdded == 0 ? position.EntriesRead : CountUpTo(id))
             : mayHaveSkipped ? Math.Max(0, State.EntriesAdded - following)
             : position.EntriesRead + 1;
