@@ -39,6 +39,9 @@ public readonly ref struct Change(ChangeKind kind, ReadOnlySpan<byte> name = def
 
     /// <summary>True if any key may be gone.</summary>
     public bool AffectsAllKeys => Kind >= ChangeKind.Flushed;
+
+    /// <summary>True if it only records that a stream's consumer was seen, which does not modify the key.</summary>
+    public bool IsPoll => Entry.Kind == EntryKind.Value && StreamParts.NamesConsumer(Name);
 }
 
 /// <summary>Says whether the writes that are being made are final.</summary>

@@ -179,12 +179,15 @@ public sealed unsafe partial class Keyspace
         return new(members.Rule, ownClock, members.OldestClock);
     }
 
-    /// <summary>Whether a string, a member or a member of a collection has expired and awaits collection.</summary>
+    /// <summary>
+    /// Whether a string, a member or a member of a collection has expired and awaits collection, or the key has only
+    /// the remnant of a stream.
+    /// </summary>
     public bool HasLapsed(ReadOnlySpan<byte> name)
     {
         var place = Find(name, out var partition);
         return place.Type == KeyType.None
-            ? partition.MembersOf(place.Key).HasLapsed
+            ? partition.MembersOf(place.Key) is { HasLapsed: true } or { HasRemnant: true, HasValues: false }
             : place.Exists && Expirer.KindOf(place) >= EntryKind.Expired;
     }
 

@@ -98,6 +98,37 @@ public sealed class StreamReplicaTests : IDisposable
             groups.ShouldNotContain("name g");
     }
 
+    [Theory]
+    [InlineData("DEL s", "TYPE s\nDBSIZE\nKEYS *", "none 0")]
+    [InlineData("FLUSHALL", "EXISTS s\nDBSIZE", "0 0")]
+    [InlineData("SET s text", "GET s\nDBSIZE", "text 1")]
+    [InlineData("DEL s\nHSET s f v", "HGET s f\nHDEL s f\nDBSIZE", "v 1 0")]
+    [InlineData("DEL s", "RPUSH s a\nLRANGE s 0 -1\nDBSIZE", "1 a 1")]
+    [InlineData("DEL s", "XADD s 1 f v\nDBSIZE\nXINFO GROUPS s", "1-0 1")]
+    public void Polls_neither_revive_a_stream_nor_hide_its_successor(string removal, string commands, string expected)
+    {
+        foreach (var consumers in (int[])[1, 5, 300])
+        {
+            Send(_left, "DEL s\nXGROUP CREATE s g $ MKSTREAM");
+            Heal();
+            var polls = Enumerable.Range(0, consumers)
+                .Select(static n => n % 2 == 0 ? $"XREADGROUP GROUP g c{n} STREAMS s >" : $"XAUTOCLAIM s g c{n} 0 -");
+
+            Merge(removal, string.Join('\n', polls));
+
+            (Send(_left, commands), Send(_right, commands)).ShouldBe((expected, expected));
+            Heal();
+        }
+    }
+
+    [Fact]
+    public void A_stream_that_is_renamed_back_gets_no_consumers_from_its_remnant()
+    {
+        Merge("RENAME s t", "XAUTOCLAIM s g c 0 -");
+
+        Send(_left, "RENAMENX t s\nXINFO CONSUMERS s g").ShouldBe("1");
+    }
+
     [Fact]
     public void An_entry_that_is_pending_for_a_deleted_consumer_can_be_found_and_claimed()
     {

@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Entries;
 /// Concurrent writes: the later one wins, and the journal keeps what was lost. A mutation says what it replaced where
 /// it was stamped. What it replaces here beyond that, its author had not seen. And what loses to a write of this
 /// process, this process had not seen when it replaced something older. What loses to the write of a third is judged
-/// there. A lost expiry entry is no lost value, and is not recorded.
+/// there. A lost expiry entry or consumer's time is no lost value, and is not recorded.
 /// </summary>
 internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace, DisplacedEntry displaced)
 {
@@ -35,7 +35,7 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
             NoteTypeConflict(record, isPossible: false);
         if (record.Replaced == record.Version && record.Kind == RecordKind.Value)
             NoteRestored(record);
-        if (previous <= record.Replaced || IsDeadline(record.Key))
+        if (previous <= record.Replaced || IsTime(record.Key))
             return;
         context.Counters.Conflicts++;
         AddOverwrite(record, previous, isPossible: false);
@@ -65,7 +65,7 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
         // A loser that the own write's predecessor had replaced already is only late.
         if (winner.Incarnation != context.Identity.Incarnation
             || winner <= record.Version
-            || IsDeadline(record.Key)
+            || IsTime(record.Key)
             || record.Version.Incarnation == context.Identity.Incarnation)
             return;
         var runPrefix = record.Key[..^StorageKey.Parse(record.Key).Member.Length];
@@ -89,7 +89,7 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
             NoteTypeConflict(record, isPossible: true);
         if (!context.Stage.IsServing
             || previous.Incarnation != context.Identity.Incarnation
-            || IsDeadline(record.Key))
+            || IsTime(record.Key))
             return;
         context.Counters.PossibleConflicts++;
         AddOverwrite(record, previous, isPossible: true);
@@ -120,8 +120,9 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
         Journal.Add(StorageKey.Parse(record.Key).Owner.ToArray(), winner, loser, context.NowMs, isPossible);
     }
 
-    private static bool IsDeadline(ReadOnlySpan<byte> name) =>
-        StorageKey.Parse(name).Collection is KeyTypes.Expiry or KeyTypes.FieldDeadline;
+    private static bool IsTime(ReadOnlySpan<byte> name) =>
+        StorageKey.Parse(name).Collection is KeyTypes.Expiry or KeyTypes.FieldDeadline
+        || StreamParts.NamesConsumer(name);
 
     private ulong KeyHash(ReadOnlySpan<byte> key) => ByteHash.Of(key, context.HashSeed);
 }

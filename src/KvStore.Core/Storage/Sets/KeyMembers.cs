@@ -58,6 +58,9 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
         }
     }
 
+    /// <inheritdoc cref="MemberSet.IsRemnant"/>
+    public bool HasRemnant => OfType(KeyType.Stream).IsRemnant;
+
     /// <summary>A lower bound of the clocks of the members with a value; 0 if there are none.</summary>
     public ulong OldestClock
     {
@@ -117,7 +120,8 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     /// <summary>The set that clients see, if any member has a value that has not expired.</summary>
     public MemberSet VisibleAt(long nowMs)
     {
-        if (key != null && !key->HasHead && key->IsPacked && *Record.Packed(key) is { Live: > 0, Extended: 0 })
+        if (key != null && !key->HasHead && key->IsPacked
+            && *Record.Packed(key) is { Live: > 0, Extended: 0, Type: not KeyType.Stream })
             return new(key, null, packed);
         var set = First;
         while (set.Exists && !HasLiveMember(set, nowMs))
@@ -128,9 +132,10 @@ internal readonly unsafe struct KeyMembers(Record* key, PackedSets packed)
     /// <summary>The type that clients see; <see cref="KeyType.None"/> if there is no live member.</summary>
     public KeyType TypeAt(long nowMs) => VisibleAt(nowMs) is { Exists: true } set ? set.Type : KeyType.None;
 
-    /// <summary>Whether a string or a member has lost to members of a higher type.</summary>
+    /// <summary>Whether a string or a member has lost to members of a higher type, or is in a remnant.</summary>
     public bool Hides(EntryPlace place, long nowMs) =>
-        (!place.IsMember || First.Large != place.Set) && TypeAt(nowMs) > place.Type;
+        ((!place.IsMember || First.Large != place.Set) && TypeAt(nowMs) > place.Type)
+        || (place.Type == KeyType.Stream && HasRemnant);
 
     /// <summary>False if it is certain, without a walk, that no member with a value in a set has expired.</summary>
     public bool MayHaveExpired(in MemberSet set, long nowMs) =>

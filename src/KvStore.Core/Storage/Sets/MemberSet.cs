@@ -44,7 +44,15 @@ internal readonly unsafe struct MemberSet(
 
     /// <summary>Whether it has values that were not found to have expired. Deadline entries are none.</summary>
     public bool HasValues =>
-        (large == null ? !isPackedDeadlines : !large->IsRetired && large->Type != KeyTypes.FieldDeadline) && Live > 0;
+        (large == null ? !isPackedDeadlines : !large->IsRetired && large->Type != KeyTypes.FieldDeadline) && Live > 0
+        && !IsRemnant;
+
+    /// <summary>
+    /// Whether it has only <see cref="StreamParts"/>, which readers wrote while the stream was deleted elsewhere.
+    /// Clients do not see it.
+    /// </summary>
+    public bool IsRemnant =>
+        Exists && Type == KeyType.Stream && !IsRetired && Live > 0 && IsPartAt(0) && IsPartAt(Live - 1);
 
     /// <summary>Those of a packed set take a walk, and are valid until those of another are asked for.</summary>
     public ref readonly MemberSums Sums =>
@@ -74,5 +82,14 @@ internal readonly unsafe struct MemberSet(
         for (var walk = Values(); walk.MoveNext();)
             bounds.Include(walk.Header.Clock, walk.Header.ExpiresAtMs);
         large->Sums.Bounds = bounds;
+    }
+
+    // Not by a MemberWalk, which would move the page's hint between a lookup and its write.
+    private bool IsPartAt(int rank)
+    {
+        var page = large == null ? Record.Members(key) : large->Names.AtRank(ref rank)->View;
+        var member = page.SkipLive(page.Start, rank);
+        return member < page.End && !PackedName.IsEncoded(PageView.HeadOf(member, out _))
+            && StreamParts.KindOf(Codec.NameOf(page, member)) is not null;
     }
 }

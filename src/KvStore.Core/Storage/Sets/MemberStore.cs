@@ -72,6 +72,9 @@ internal sealed unsafe class MemberStore(Partition partition)
         var isTallied = place.Type == KeyTypes.FieldDeadline
             ? entry.Kind != old.Kind
             : MayChangeKey(place.Key, set, entry.ExpiresAtMs | old.ExpiresAtMs, entry.Kind != old.Kind);
+        // A stream may become a remnant, or cease to be one.
+        isTallied |= place.Type == KeyType.Stream && StreamParts.KindOf(own) is null
+            && (entry.Kind != EntryKind.Value || partition.MembersOf(place.Key).HasRemnant);
         if (isTallied)
             partition.TallyKey(place.Key, -1);
         if (place.Exists)

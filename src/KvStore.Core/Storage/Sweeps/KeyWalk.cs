@@ -42,7 +42,8 @@ internal readonly unsafe struct KeyWalk(Partition partition, int database, ulong
             return false;
         var key = partition.MembersOf(record);
         var collection = key.TypeAt(nowMs);
-        if (collection == KeyType.None && !key.HasLiveString(nowMs) && !(nowMs == Keyspace.Everything && key.HasLapsed))
+        if (collection == KeyType.None && !key.HasLiveString(nowMs)
+            && !(nowMs == Keyspace.Everything && (key.HasLapsed || key.HasRemnant)))
             return false;
         var type = collection == KeyType.None ? KeyType.String : collection;
         visitor.Visit(StorageKey.ClientKey(Record.Key(record)), type);

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using KvStore.Commands.Views.Types;
+using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Families.Streams.Storage;
@@ -7,12 +8,12 @@ namespace KvStore.Commands.Families.Streams.Storage;
 /// <summary>The kinds of members that belong to one generation of a consumer group.</summary>
 internal enum GroupPart : byte
 {
-    Position,
-    Consumer,
-    Pending,
-    PendingByConsumer,
-    Mark,
-    MarkOfEntry,
+    Position = 0,
+    Consumer = StreamParts.ConsumerKind,
+    Pending = 2,
+    PendingByConsumer = 3,
+    Mark = 4,
+    MarkOfEntry = 5,
 }
 
 /// <summary>Identifies a consumer group among all that ever had its name.</summary>
@@ -31,7 +32,7 @@ internal readonly ref struct GroupKey(ReadOnlySpan<byte> name, UInt128 generatio
 /// 00                                     last id, greatest deleted id, entries added (8)
 /// 01 group                               generation, position at creation
 /// 02 sized(group) generation 00          position, [floor id]
-/// 02 sized(group) generation 01 consumer time seen (8), [time active (8), if it differs]
+/// 02 sized(group) generation 01 consumer time seen (8), [time active (8), if it differs; since protocol 17]
 /// 02 sized(group) generation 02 id consumer          delivery
 /// 02 sized(group) generation 03 sized(consumer) id   delivery
 /// 02 sized(group) generation 04 writer reader        id, clock (8); see DeliveryMarks
@@ -62,8 +63,8 @@ internal static class StreamNames
     /// <summary>The longest name of a group or consumer. Each pending entry stores both names twice.</summary>
     public const int MaxNameBytes = 1024;
 
-    private const byte PartTag = 2;
-    private const int PartOverhead = 1 + sizeof(int) + StampSize + 1;
+    private const byte PartTag = StreamParts.Tag;
+    private const int PartOverhead = StreamParts.Overhead;
 
     // Longer names are allocated, so that no thread keeps a large buffer.
     private const int BufferBytes = 1024;
