@@ -23,8 +23,8 @@ internal sealed class Watch
     /// <summary>The keys that remote sessions watch for the connection, within their limits.</summary>
     public HashSet<byte[]> RemoteKeys { get; } = new(BytesComparer.Instance);
 
-    /// <summary>The keys that it watches on any node.</summary>
-    public IEnumerable<byte[]> AllKeys => Keys.Union(RemoteKeys, BytesComparer.Instance);
+    /// <summary>How many keys it watches here, plus those on other nodes.</summary>
+    public int Count => Keys.Count + RemoteKeys.Count;
 
     /// <summary>The number of the last request that had a remote session watch keys; 0 for none.</summary>
     public long RemoteNumber { get; set; }
@@ -43,6 +43,9 @@ internal sealed class WatchedKeys(ChangeFeed changes, RunningTransaction transac
     private readonly Dictionary<byte[], Dictionary<Watch, bool>> _watched = new(BytesComparer.Instance);
 
     private byte[] _name = [];
+
+    /// <summary>How many keys are watched on this node, also for the clients of others.</summary>
+    public int Count => _watched.Count;
 
     /// <summary>Has a change of a key break a watch.</summary>
     /// <param name="watch">The watch.</param>
@@ -96,7 +99,7 @@ internal sealed class WatchedKeys(ChangeFeed changes, RunningTransaction transac
             // An expiry is never undone, so it concerns every watch at once.
             if (change.Kind == ChangeKind.Expired)
                 Break(watches, isGone: true, WriteStage.Committed);
-            else if (change.Kind == ChangeKind.Written)
+            else if (change.Kind == ChangeKind.Written && !change.IsPoll)
                 BreakAtCommit(watches, isGone: change.Entry.Kind != EntryKind.Value, change.Stage);
         }
     }

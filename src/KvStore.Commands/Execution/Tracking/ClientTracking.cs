@@ -65,7 +65,7 @@ public sealed class ClientTracking : IChangeListener
     {
         if (change.Kind == ChangeKind.Expired)
             OnKeyChanged(change.Name, writer: null);
-        else if (change is { Kind: ChangeKind.Written, Stage: not WriteStage.Drafted })
+        else if (change is { Kind: ChangeKind.Written, Stage: not WriteStage.Drafted, IsPoll: false })
             OnKeyChanged(change.Name, _writer);
         else if (change is { AffectsAllKeys: true, Stage: not WriteStage.Drafted })
             InvalidateAll();

@@ -190,7 +190,7 @@ internal static class ClientCommands
             .Append($"psub={session.Subscriptions.Patterns} ")
             .Append($"ssub={session.Subscriptions.ShardChannels} ")
             .Append($"multi={session.Transaction?.Count ?? -1} ")
-            .Append(context.ShowsNewerFields ? $"watch={session.Watch?.AllKeys.Count() ?? 0} " : "")
+            .Append(context.ShowsNewerFields ? $"watch={session.Watch?.Count ?? 0} " : "")
             .Append($"qbuf={query} qbuf-free=0 argv-mem={arguments} multi-mem=0 ")
             .Append($"rbs=0 rbp=0 obl=0 oll=0 omem={session.Pushes?.Bytes ?? 0} tot-mem=0 events=r ")
             .Append($"cmd={session.LastCommand ?? "NULL"} user={UserOf(session)} ")

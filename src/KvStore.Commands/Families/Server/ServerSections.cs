@@ -4,7 +4,6 @@ using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Shards;
-using KvStore.Core.Memory;
 
 namespace KvStore.Commands.Families.Server;
 
@@ -44,9 +43,7 @@ internal static class ServerSections
         info.Field(
             "clients_in_timeout_table",
             clients.Count(static c => c.Waiting is BlockedClient { DeadlineMs: > 0 and < long.MaxValue }));
-        info.Field(
-            "total_watched_keys",
-            clients.SelectMany(static c => c.Watch?.AllKeys ?? []).Distinct(BytesComparer.Instance).Count());
+        info.Field("total_watched_keys", context.Watched.Count);
         info.Field("total_blocking_keys", context.Waiters.Keys);
         info.Field("total_blocking_keys_on_nokey", context.Waiters.NeededKeys);
     }
