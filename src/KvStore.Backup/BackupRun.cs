@@ -54,16 +54,16 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     public long Length => Encoder.Length;
 
     // The oldest format that can hold the contents, so that earlier releases read as many files as possible.
-    private uint Format => MayHaveSketches ? BackupFormat.SketchesVersion
+    private uint Format => MayNeedFormat8 ? BackupFormat.SketchesVersion
         : _sources.Indexes.Count > 0 ? BackupFormat.IndexesVersion
         : !_sources.Pins.IsEmpty ? BackupFormat.PinsVersion
         : IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion
         : BackupFormat.Version;
 
     // Without temporary files, the header is sent before any key is read.
-    private bool MayHaveSketches => _exact is null
-        ? _sources.MayHaveSketches
-        : _fuzzy!.HasSketches || _exact.Groups.Exists(static group => group.HasSketches);
+    private bool MayNeedFormat8 => _exact is null
+        ? _sources.MayNeedFormat8
+        : _fuzzy!.NeedsFormat8 || _exact.Groups.Exists(static group => group.NeedsFormat8);
 
     private BackupEncoder Encoder => field ??= new(_encoded, createdAtMs, Format);
 
@@ -173,7 +173,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
 
     private void Add(scoped in EntryRecord record)
     {
-        if (StorageKey.Parse(record.Key).Collection == KeyType.Sketch && !MayHaveSketches)
+        if (BackupFormat.NeedsFormat8(StorageKey.Parse(record.Key), record.Value) && !MayNeedFormat8)
             throw new BackupException("the cluster was upgraded during the backup; start it again");
         Encoder.Add(record);
         _keys.Add(record.Key);

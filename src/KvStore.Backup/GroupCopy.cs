@@ -14,7 +14,7 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
 
     public long Bytes => _entries.Length + _changes.Length;
 
-    public bool HasSketches => _entries.HasSketches || _changes.HasSketches;
+    public bool NeedsFormat8 => _entries.NeedsFormat8 || _changes.NeedsFormat8;
 
     public CopyState State { get; private set; }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Hashing;
 using KvStore.Core;
+using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
@@ -23,8 +24,8 @@ internal sealed class Spool(string folder) : IDisposable
     /// <summary>The size of the file.</summary>
     public long Length { get; private set; }
 
-    /// <summary>Whether a member of a Bloom filter was added.</summary>
-    public bool HasSketches { get; private set; }
+    /// <summary>Whether a member of a Bloom filter or a consumer's active time was added.</summary>
+    public bool NeedsFormat8 { get; private set; }
 
     /// <summary>Adds blocks of records without origin. Those of one range keep their order.</summary>
     /// <exception cref="FormatException">They are malformed.</exception>
@@ -73,7 +74,7 @@ internal sealed class Spool(string folder) : IDisposable
             var record = EntryRecord.Read(ref rest, IncarnationId.None);
             if (record.Kind >= RecordKind.Flush)
                 throw new FormatException($"a record is not an entry ({record.Kind})");
-            HasSketches |= StorageKey.Parse(record.Key).Collection == KeyType.Sketch;
+            NeedsFormat8 |= BackupFormat.NeedsFormat8(StorageKey.Parse(record.Key), record.Value);
             (_sorted[Slot.Of(record.Key) / RangeSet.SlotsPerRange] ??= new()).Write(before[..^rest.Length]);
         }
     }

@@ -41,7 +41,7 @@ public static class BackupFormat
     /// <summary>The format of a file with search indexes.</summary>
     public const uint IndexesVersion = 7;
 
-    /// <summary>The format of a file that may have Bloom filters, and the newest that is read.</summary>
+    /// <summary>The format of a file that may have Bloom filters or active times, and the newest read.</summary>
     public const uint SketchesVersion = 8;
 
     /// <summary>The last format without chunked strings and JSON. It has the same layout.</summary>
@@ -94,6 +94,10 @@ public static class BackupFormat
         KeyType.Sketch => SketchesVersion,
         _ => CollectionsVersion,
     };
+
+    /// <summary>Whether a file with this entry has <see cref="SketchesVersion"/>.</summary>
+    public static bool NeedsFormat8(StorageKey name, ReadOnlySpan<byte> value) =>
+        name.Collection == KeyType.Sketch || StreamParts.HasActiveTime(name, value);
 
     /// <summary>The checksum of the header's bytes before it.</summary>
     internal static uint HeaderChecksum(ReadOnlySpan<byte> header) => Crc32c.Of(header);

@@ -50,6 +50,24 @@ public sealed class BackupFixtureTests : IDisposable
         (await AskAsync("PEXPIRETIME", "precise")).ShouldEndWith("9000000000000");
     }
 
+    [Theory]
+    [InlineData(ProtocolVersion.LastingFaults, 4)]
+    [InlineData(ProtocolVersion.PeerHealth, 8)]
+    public async Task Active_times_are_restored_under_protocol_17_and_give_a_backup_format_8(byte protocol, byte format)
+    {
+        _node.Replica.Upgrades.Limit = protocol;
+        _node.Replica.Persistence.Restore(new ProtocolItem(protocol, _node.Replica.Upgrades.Own.Cluster, protocol));
+        var folder = Directory.CreateTempSubdirectory();
+
+        await RunAsync("restore", PathOf(8, "-consumers"));
+        await RunAsync("backup", folder.FullName);
+        var file = await File.ReadAllBytesAsync(folder.GetFiles().Single().FullName);
+        folder.Delete(recursive: true);
+
+        file[BackupFormat.Magic.Length].ShouldBe(format);
+        (await AskAsync("XINFO", "CONSUMERS", "s", "g")).EndsWith("-1", StringComparison.Ordinal).ShouldBe(format == 8);
+    }
+
     [Fact]
     public async Task A_merge_replaces_a_string_whole_although_the_backup_has_it_in_chunks()
     {
@@ -102,8 +120,8 @@ public sealed class BackupFixtureTests : IDisposable
         _node.Requests.ShouldBeEmpty();
     }
 
-    private static string PathOf(int format) =>
-        Path.Combine(Repository.Root, "tests", "KvStore.Cli.Tests", "Backup", "Fixtures", $"format{format}.kvb");
+    private static string PathOf(int format, string topic = "") =>
+        Path.Combine(Repository.Root, "tests", "KvStore.Cli.Tests", "Backup", "Fixtures", $"format{format}{topic}.kvb");
 
     private async Task<string> AskAsync(params string[] command)
     {

@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Text;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Tests.Routing;
+using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Tests.Streams;
 
@@ -8,6 +10,10 @@ public sealed class ConsumerTimeTests : IDisposable
 {
     private const string Poll = "XREADGROUP GROUP g ann STREAMS s >";
     private const string Wait = "XREADGROUP GROUP g ann BLOCK 0 STREAMS s >";
+
+    // From Redis 7.4: the group g with the consumer ann, which was never active.
+    private const string DumpOfIdleConsumer = "15000000000000000000010167000081FFFFFFFFFFFFFFFF00010361"
+        + "6E6E05D163CDA2010000FFFFFFFFFFFFFFFF000C004AE33CA12546D3C2";
 
     private readonly TestGroups _nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
     private readonly TestClient _worker;
@@ -58,6 +64,37 @@ public sealed class ConsumerTimeTests : IDisposable
         _nodes.Connect("n2").Lines("CONSISTENCY " + level, "XADD s 2 f v");
         if (poll == Wait)
             _worker.AwaitLines().ShouldBe("s 2-0 f v");
+    }
+
+    [Theory]
+    [MemberData(nameof(Polls))]
+    public void A_poll_breaks_no_watch_and_invalidates_nothing(string level, string poll)
+    {
+        var observer = _nodes.Connect("n2");
+        observer.Lines("HELLO 3", "CLIENT TRACKING ON", "XLEN s", "CONSISTENCY " + level, "WATCH s");
+        _worker.Lines("CONSISTENCY " + level);
+
+        _worker.Begin(poll);
+        _nodes.Run(500);
+
+        Ask("n2", "INFO stats").ShouldContain("tracking_total_keys:1");
+        observer.Lines("MULTI", "INCR n", "EXEC").ShouldBe("OK QUEUED 1");
+    }
+
+    [Fact]
+    public void No_active_time_is_stored_before_protocol_17()
+    {
+        using var old = new TestStore(settings: new() { ProtocolLimit = 16 });
+        old.ServerInfo.Data.Target = old.Replica;
+        old.Words("XGROUP CREATE s g $ MKSTREAM\n" + Poll);
+        old.Resp("RESTORE", "t", "0", Encoding.Latin1.GetString(Convert.FromHexString(DumpOfIdleConsumer)));
+        var member = StreamNames.Consumer(new("g"u8, generation: 0), "bob"u8);
+        var name = Encoding.Latin1.GetString(new StorageKey(0, "t"u8, KeyType.Stream, member).ToArray());
+        old.Resp("KVDATA", "IMPORT", name, new string('\0', 8) + new string('\xFF', 8), "0").ShouldBe("+OK\r\n");
+        old.Replica.Advance(TestStore.StartMs + 900);
+
+        old.Words(Poll + "\nXINFO CONSUMERS s g").ShouldEndWith("idle 900 inactive 900");
+        old.Words("XINFO CONSUMERS t g").ShouldMatch(@"^(name \w+ pending 0 idle (\d+) inactive \2 ?){2}$");
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Globalization;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Json;
+using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Writes;
@@ -236,7 +237,8 @@ public static class KvImportCommand
         RemoveOtherCollection(data, name, keepsKeyVersion: inBackup is not null);
         if (inBackup is { } version)
             expiresAtMs = LaterExpiry(data, name, version) ?? expiresAtMs;
-        context.Data.Import(name, context[3], expiresAtMs);
+        var value = ConsumerTimes.Storable(context.Replica, StorageKey.Parse(name), context[3]);
+        context.Data.Import(name, value, expiresAtMs);
         // A member takes its collection's deadline. That is extended if the backup's is later, and never shortened,
         // which would lose the other members early.
         if (StorageKey.NamesMember(name) && data.Live.TryGet(name, out var member) && member.ExpiresAtMs != 0

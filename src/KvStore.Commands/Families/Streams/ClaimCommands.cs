@@ -215,7 +215,7 @@ internal static class ClaimCommands
         {
             if (_isDryRun)
                 WriteLimit.Check(context[1].Length + group.Name.Length + context[3].Length, 2L * _claimed.Count);
-            else if (group.Touch(context[3], _nowMs, isActive: _claimed.Count > 0))
+            else if (group.Touch(context[3], _nowMs, isActive: _claimed.Count > 0, context.Replica))
                 context.Notify(StreamType.ConsumerCreated, context[1]);
             if (WantsOnlyIds)
             {

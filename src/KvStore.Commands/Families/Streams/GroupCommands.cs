@@ -69,7 +69,8 @@ internal static class GroupCommands
     {
         if (!TryFind(ref context, out var group) || !context.NamesFit(context[3], context[4]))
             return;
-        var isNew = !group.HasConsumer(context[4]) && group.Touch(context[4], context.Keyspace.NowMs, isActive: false);
+        var isNew = !group.HasConsumer(context[4])
+            && group.Touch(context[4], context.Keyspace.NowMs, isActive: false, context.Replica);
         context.Reply.Integer(isNew ? 1 : 0);
     }
 

@@ -124,7 +124,7 @@ internal static class ReadCommands
     private static void Touch(
         ref CommandContext context, ReadRequest request, scoped ConsumerGroup group, bool isActive)
     {
-        if (group.Touch(context[request.GroupAt + 1], context.Keyspace.NowMs, isActive))
+        if (group.Touch(context[request.GroupAt + 1], context.Keyspace.NowMs, isActive, context.Replica))
             context.Notify(StreamType.ConsumerCreated, group.Stream.Key);
     }
 

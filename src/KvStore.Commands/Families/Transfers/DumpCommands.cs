@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Bloom;
+using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
@@ -55,6 +56,8 @@ internal static class DumpCommands
         var value = new DumpedValue(context[3], context.Table.Types, budget);
         if (!MayStore(ref context, value, budget))
             return;
+        if (value.Type == KeyType.Stream && !ConsumerTimes.StoresActiveTime(context.Replica))
+            ConsumerTimes.DropActiveTimes(value.Members);
         var baseMs = timeToLive == 0 || isAbsolute ? 0 : context.Replica.Data.Live.StartOf(timeToLive);
         // A sum beyond all time is negative, and has passed, as in Redis.
         var expiresAtMs = unchecked(timeToLive + baseMs);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using KvStore.Core.Replication;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Streams.Storage;
@@ -109,13 +110,14 @@ internal readonly ref struct ConsumerGroup
         _stream.TryGet(StreamNames.Consumer(_key, consumer), out _);
 
     /// <summary>Records that a consumer was seen, and whether it got pending entries. True if it is new.</summary>
-    public bool Touch(scoped ReadOnlySpan<byte> consumer, long nowMs, bool isActive)
+    public bool Touch(scoped ReadOnlySpan<byte> consumer, long nowMs, bool isActive, Replica replica)
     {
         var name = StreamNames.Consumer(_key, consumer);
         var exists = _stream.TryGet(name, out var value);
         var stored = exists ? ConsumerTimes.Read(value) : new(ConsumerTimes.Never);
-        var times = new ConsumerTimes(nowMs, isActive ? nowMs : stored.ActiveAtMs);
-        if (!exists || (isActive ? times != stored : stored.IsStaleAt(nowMs)))
+        var hasActiveTime = ConsumerTimes.StoresActiveTime(replica);
+        var times = new ConsumerTimes(nowMs, isActive || !hasActiveTime ? nowMs : stored.ActiveAtMs);
+        if (!exists || (isActive ? times != stored : stored.IsStaleAt(nowMs, hasActiveTime)))
             _stream.Set(name, times.Write(stackalloc byte[ConsumerTimes.MaxSize]));
         return !exists;
     }
