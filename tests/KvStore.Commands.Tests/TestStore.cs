@@ -9,6 +9,8 @@ using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests;
@@ -186,6 +188,10 @@ internal sealed class TestStore : IDisposable
 
     public static string Encode(params string[] arguments) =>
         $"*{arguments.Length}\r\n" + string.Concat(arguments.Select(static a => $"${a.Length}\r\n{a}\r\n"));
+
+    /// <summary>Activates the newest protocol.</summary>
+    public void Upgrade() => Replica.Persistence.Restore(
+        new ProtocolItem(ProtocolVersion.Newest, Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
 
     public void Dispose() => Replica.Dispose();
 }

@@ -1,13 +1,9 @@
-using KvStore.Core.Replication.LogItems;
-using KvStore.Core.Replication.Messages;
-
 namespace KvStore.Commands.Tests.Bloom;
 
 /// <summary>One store whose protocol has Bloom filters.</summary>
 public abstract class BloomSpec : IDisposable
 {
-    protected BloomSpec() => Store.Replica.Persistence.Restore(
-        new ProtocolItem(ProtocolVersion.Newest, Store.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
+    protected BloomSpec() => Store.Upgrade();
 
     private protected TestStore Store { get; } = new();
 

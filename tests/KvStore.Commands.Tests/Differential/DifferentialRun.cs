@@ -22,6 +22,7 @@ internal sealed class DifferentialRun(
     {
         var family = (CommandGenerator)Activator.CreateInstance(generator, _random)!;
         var keys = new KeyGenerator(_random);
+        _store.Upgrade();
         redis.Call("FLUSHALL");
         redis.Call("FUNCTION", "FLUSH");
         redis.Call("HELLO", protocol);

@@ -39,6 +39,21 @@ public sealed class ReportedVersionTests
         client.Lines(call + "WAITAOF 0 9 0").ShouldMatch("^[01] [0-2]$");
     }
 
+    [Theory]
+    [InlineData("INFO clients\n")]
+    [InlineData("CLIENT LIST\n")]
+    public void Counting_watched_keys_does_not_copy_them(string command)
+    {
+        using var store = new TestStore();
+        store.Resp(["WATCH", .. Enumerable.Range(0, 5_000).Select(static n => $"k{n}")]);
+        store.Send(command).ShouldContain("5000");
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        store.Send(command);
+
+        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(40_000);
+    }
+
     [Fact]
     public void Info_counts_clients_that_subscribe_watch_and_block()
     {
