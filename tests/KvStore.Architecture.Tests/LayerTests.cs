@@ -8,7 +8,7 @@ public sealed class LayerTests
     private static readonly string[] BelowTheNode =
     [
         "KvStore.Commands", "KvStore.Core", "KvStore.Hocon", "KvStore.Loop", "KvStore.Protocol", "KvStore.Scripting",
-        "KvStore.Search",
+        "KvStore.Search", "KvStore.History",
     ];
 
     private static readonly Dictionary<string, string[]> AllowedReferences = new(StringComparer.Ordinal)
@@ -40,7 +40,8 @@ public sealed class LayerTests
         ["KvStore.Aspire"] = ["KvStore.Hosting"],
         ["KvStore.Simulator"] =
             ["KvStore.Engine.Embedded", "KvStore.Client", "KvStore.Core.TestKit", "KvStore.Node.Simulated"],
-        ["KvStore.Backup"] = ["KvStore.Client", "KvStore.Commands"],
+        ["KvStore.History"] = ["KvStore.Core"],
+        ["KvStore.Backup"] = ["KvStore.Client", "KvStore.Commands", "KvStore.History"],
         ["KvStore.Cli"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Commands", "KvStore.Protocol"],
     };
 

@@ -53,6 +53,9 @@ public sealed record ClockReservationItem(ulong Clock) : LogItem;
 /// <param name="UntilMs">No node follows it before this Unix time, counted without the step.</param>
 public sealed record ClockStepItem(long StepMs, long UntilMs) : LogItem;
 
+/// <summary>A time marker: the items up to the next one were logged from this time on. Since protocol 17.</summary>
+public sealed record TimeItem(long UnixMs) : LogItem;
+
 /// <summary>Everything before is void: the replica discarded its state.</summary>
 public sealed record RebuildItem : LogItem;
 

@@ -54,6 +54,8 @@ public static class LogItemCodec
         new ByteFormat<LogItem, RenewalsItem>(31, RenewalsItem.WriteFields, RenewalsItem.ReadFields),
         new ByteFormat<LogItem, IndexesItem>(
             32, Write, static (ref from) => new(IndexTree.Read(ref from), from.Flag())),
+        new ByteFormat<LogItem, TimeItem>(
+            33, static (to, item) => to.Int64(item.UnixMs), static (ref from) => new(from.Number())),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));

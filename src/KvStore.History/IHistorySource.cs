@@ -1,0 +1,20 @@
+namespace KvStore.History;
+
+/// <summary>The snapshots and log segments of one node: in its folder, behind a connection, or in an archive.</summary>
+public interface IHistorySource
+{
+    /// <summary>Its name in messages.</summary>
+    string Name { get; }
+
+    /// <summary>Lists the kept and the current files, in ordinal order.</summary>
+    Task<IReadOnlyList<HistoryFile>> ListAsync(CancellationToken cancellation);
+
+    /// <summary>Returns the number of bytes read, which is 0 only at the end of the file.</summary>
+    /// <exception cref="FileNotFoundException">The file has been pruned since it was listed.</exception>
+    ValueTask<int> ReadAsync(string file, long offset, Memory<byte> buffer, CancellationToken cancellation);
+}
+
+/// <summary>A snapshot or a log segment.</summary>
+/// <param name="Name">Its name in the node's folder.</param>
+/// <param name="Length">The bytes that will not change. A stopped node's last segment may have a torn end.</param>
+public sealed record HistoryFile(string Name, long Length);
