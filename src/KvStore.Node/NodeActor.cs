@@ -69,7 +69,10 @@ internal sealed class NodeActor(
         Context.Watch(store);
         if (settings.Gateway is not { } gateway)
             return;
-        var environment = new GatewayEnvironment(gateway, settings.Limits, store, clients, time);
+        var environment = new GatewayEnvironment(gateway, settings.Limits, store, clients, time)
+        {
+            SendRdb = output => endpoints.SendRdb!(output),
+        };
         _gateway = Context.ActorOf(Props.Create(() => new GatewayActor(environment, endpoints)), GatewayName);
         Context.Watch(_gateway);
     }

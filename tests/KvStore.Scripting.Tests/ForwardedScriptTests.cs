@@ -23,8 +23,8 @@ public sealed class ForwardedScriptTests : IDisposable
         _nodes.Lines(_nodes.Follower, "ACL SETUSER shop on >secret ~shop:* +@all -del", "AUTH shop secret");
 
         Eval("return redis.call('incr', 'shop:n')").ShouldBe(":1\r\n");
-        Eval("return redis.call('incr', 'bank')").ShouldContain("can't access at least one of the keys");
-        Eval("return redis.call('del', 'shop:n')").ShouldContain("can't run this command");
+        Eval("return redis.call('incr', 'bank')").ShouldContain("No permissions to access a key");
+        Eval("return redis.call('del', 'shop:n')").ShouldContain("no permissions to run the 'del' command");
         _nodes.Leader.Replica.Leadership.Forwards.Run.ShouldBe(3);
     }
 

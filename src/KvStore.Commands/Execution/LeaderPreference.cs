@@ -28,7 +28,10 @@ internal sealed class LeaderPreference(CommandViews views)
 
     /// <summary>Whether a call could prefer the leader, judged without the data.</summary>
     public static bool MayApply(CommandSpec spec, in RequestArguments arguments) =>
-        spec.IsDelete || spec.IsReadOnlyScript || (spec.Assigns is { } assigns && AssignsNumber(assigns, arguments));
+        MayBeHandedBack(spec) || (spec.Assigns is { } assigns && AssignsNumber(assigns, arguments));
+
+    /// <summary>Whether a replica of another group may hand a call back for its leader.</summary>
+    public static bool MayBeHandedBack(CommandSpec spec) => spec.IsDelete || spec.IsReadOnlyScript;
 
     /// <summary>Whether a call at level one goes to the leader now.</summary>
     public bool Applies(CommandSpec spec, in RequestArguments arguments, ClientSession session) =>

@@ -85,8 +85,8 @@ public sealed class ClientSession
     /// <summary>Set if the node itself is the client.</summary>
     public NodeJob Job { get; init; }
 
-    /// <summary>Set by SYNC: writes the reply that the connection sends before it closes.</summary>
-    public Func<Stream, Task>? Download { get; internal set; }
+    /// <summary>Set by SYNC: the connection sends an RDB file before it closes.</summary>
+    public bool AwaitsRdb { get; internal set; }
 
     /// <summary>True after <c>REPLCONF rdb-only 1</c>.</summary>
     internal bool WantsRdbOnly { get; set; }
@@ -243,7 +243,7 @@ public sealed class ClientSession
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 
-    /// <summary>True once a replica has handed back a delete of the current batch for its leader.</summary>
+    /// <summary>True once a replica has handed back a command of the current batch for its leader.</summary>
     internal bool PrefersLeader { get; set; }
 
     /// <summary>The same for a query, because that replica is rebuilding its indexes.</summary>

@@ -44,8 +44,8 @@ public interface IServerInfo
     /// <summary>Asks the node's owner to stop it, and returns at once. Null if the owner does not allow that.</summary>
     Action? RequestShutdown => null;
 
-    /// <summary>Writes the reply of SYNC, outside the store's turn. Null if the node's owner cannot.</summary>
-    Func<Stream, Task>? SendRdb => null;
+    /// <summary>Whether a connection can send the RDB file of SYNC.</summary>
+    bool CanSendRdb => false;
 
     /// <summary>Whether the node presents itself as a node of Redis Cluster; <c>kv.gateway.cluster-mode</c>.</summary>
     bool IsClusterMode => false;

@@ -45,7 +45,7 @@ internal sealed partial class ConnectionActor
         if (_download is null)
         {
             _download = new Pipe(new PipeOptions(useSynchronizationContext: false));
-            _ = WriteDownloadAsync(Session.Download!, _download.Writer);
+            _ = WriteDownloadAsync(_gateway.SendRdb!, _download.Writer);
         }
         Become(Downloading);
         _ = ReadDownloadAsync(_download.Reader, Self);

@@ -253,7 +253,7 @@ internal sealed partial class ConnectionActor : ActorBase
         var next = status switch
         {
             BatchStatus.OutputFull => Next.RestOfBatch,
-            BatchStatus.Close => Session.Download is null ? Next.Close : Next.Download,
+            BatchStatus.Close => Session.AwaitsRdb ? Next.Download : Next.Close,
             _ => Next.Pushes,
         };
         if (Commands.Output.Length > 0)

@@ -55,7 +55,7 @@ internal sealed class NodeInfo(
 
     public Action? RequestShutdown => endpoints.ShutdownRequested;
 
-    public Func<Stream, Task>? SendRdb => endpoints.SendRdb;
+    public bool CanSendRdb => endpoints.SendRdb is not null;
 
     public IUsersFile? UsersFile { get; } = KvStore.Node.UsersFile.Of(settings);
 

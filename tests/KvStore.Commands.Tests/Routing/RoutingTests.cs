@@ -79,7 +79,7 @@ public sealed class RoutingTests : RoutingSpec
     {
         Client.Lines("ACL SETUSER reader on nopass ~* +get +eval", "AUTH reader x").ShouldBe("OK OK");
         Client.Lines($"GET {Far}", $"SET {Far} 1", $"GET {Far}").ShouldMatch(@"^\(nil\) ERR NOPERM .* \(nil\)$");
-        Client.Lines($"EVAL \"SET $1 1\" 1 {Far}").ShouldContain("can't run this command");
+        Client.Lines($"EVAL \"SET $1 1\" 1 {Far}").ShouldContain("no permissions to run the 'set' command");
     }
 
     [Fact]

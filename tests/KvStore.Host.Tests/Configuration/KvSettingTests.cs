@@ -38,11 +38,13 @@ public sealed class KvSettingTests
     public void Every_spelling_of_a_value_gives_the_same_settings(string path)
     {
         var spellings = AnotherValue(path);
-        var expected = Read($"{path}={spellings[0]}");
+        // Two settings count only with a socket.
+        const string Socket = "kv.gateway.unix-socket=kv.sock";
+        var expected = Read(Socket, $"{path}={spellings[0]}");
         if (!NotInSettings.Contains(path))
-            expected.ShouldNotBe(Read());
+            expected.ShouldNotBe(Read(Socket));
         foreach (var spelling in spellings)
-            Read($"{path}={spelling}").ShouldBe(expected, spelling);
+            Read(Socket, $"{path}={spelling}").ShouldBe(expected, spelling);
     }
 
     [Theory]
@@ -60,8 +62,7 @@ public sealed class KvSettingTests
 
     private static (NodeSettings Node, string Web, bool StartsAlone) Read(params string[] settings)
     {
-        // Two settings count only with a socket.
-        var config = SetOption.Load(["kv.gateway.unix-socket=kv.sock", .. settings]);
+        var config = SetOption.Load(settings);
         var web = WebSettings.From(config);
         return (NodeSettings.From(config), $"{web?.EndPoint}", config.ReadSwitch("kv.cluster.start-alone"));
     }

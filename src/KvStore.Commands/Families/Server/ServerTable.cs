@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
 
@@ -106,12 +107,16 @@ internal static class ServerTable
             Summary = "Prepare the connection for SYNC",
             Since = "3.0.0",
             Difference = "Accepts only `capa` and `rdb-only 1`, for `redis-cli --rdb`.",
+            SinceProtocol = ProtocolVersion.PeerHealth,
+            IsNeverForwarded = true,
         },
         new(Group, "sync", 1, Admin | NoScript | NoAsyncLoading | NoMulti, NoKey, SyncCommands.Sync)
         {
             Summary = "Export all keys as an RDB file, and close the connection",
             Complexity = "O(N) where N is the total number of keys",
             Difference = "Only for `redis-cli --rdb`. The file is an export, not a snapshot of one moment.",
+            SinceProtocol = ProtocolVersion.PeerHealth,
+            IsNeverForwarded = true,
         },
     ];
 

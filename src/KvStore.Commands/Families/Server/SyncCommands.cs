@@ -27,9 +27,9 @@ internal static class SyncCommands
             context.Reply.Error(NoReplicas);
         else if (!context.Users.MayReadAnyKey(context.Spec, context.Arguments, session.User))
             context.Reply.Error("NOPERM SYNC needs permission to read all keys");
-        else if (context.Server.SendRdb is not { } send)
+        else if (!context.Server.CanSendRdb)
             context.Reply.Error("ERR an embedded node sends no RDB file; use kv export --format rdb");
         else
-            (session.Download, session.Closing) = (send, true);
+            session.AwaitsRdb = session.Closing = true;
     }
 }

@@ -89,7 +89,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         if (count > MaxRetries)
             return Refuse(needsLeader ? NoLeader(handle.Target) : Errors.SlotMoving, ref context);
 
-        session.PrefersLeader |= needsLeader && context.Spec.IsDelete;
+        session.PrefersLeader |= needsLeader && LeaderPreference.MayBeHandedBack(context.Spec);
         session.QueriesOnLeader |= needsLeader && context.Spec.Has(CommandFlags.Query);
         var epoch = handle.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : handle.Epoch;
         if (epoch > _groups.Map.Epoch)

@@ -21,7 +21,8 @@ internal sealed class Targets(
     /// <remarks>The reset of a counter prefers the leader only in a request that can fall back to this node.</remarks>
     public ConsistencyLevel LevelIn(
         string group, CommandSpec spec, RequestArguments args, ClientSession session, bool canFallBack) =>
-        (spec.IsDelete && session.PrefersLeader && session.Levels.Write == ConsistencyLevel.One)
+        (session.PrefersLeader && LeaderPreference.MayBeHandedBack(spec)
+            && CommandLevels.Of(spec, args, session) == ConsistencyLevel.One)
         || (session.QueriesOnLeader && spec.Has(CommandFlags.Query) && session.Levels.Read == ConsistencyLevel.One)
             ? ConsistencyLevel.Leader
         : group == replica.Groups.Name && (canFallBack || spec.Assigns is null) ? admission.LevelOf(spec, args, session)
