@@ -60,7 +60,7 @@ public static class SavedPlanTests
             ExcusesOf("all-nodes-lose-their-memory.plan").ShouldContain("a majority lost its data");
     }
 
-    [Trait("Category", "Gate")]
+    [Trait("Category", "Slow")]
     public sealed class Liveness
     {
         public static TheoryData<string> Plans => PlansIn("Liveness");
