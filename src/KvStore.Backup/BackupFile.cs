@@ -1,3 +1,4 @@
+using KvStore.Backup.Storage;
 using KvStore.Core.Backup;
 
 namespace KvStore.Backup;
@@ -11,20 +12,22 @@ public static class BackupFile
     /// <summary>Follows the name of a backup while it is written.</summary>
     public const string TemporarySuffix = ".tmp";
 
-    /// <summary>Reads the cluster and writes the file, whose folder is created if need be.</summary>
+    /// <summary>Reads the cluster and writes the file, to a bucket or to a folder that it may create.</summary>
     /// <exception cref="BackupException">The file exists, or does not read back.</exception>
     public static async Task WriteAsync(string path, BackupRun run, CancellationToken cancellation)
     {
+        if (ObjectStore.IsBucket(path))
+        {
+            await BucketBackup.WriteAsync(path, run, cancellation);
+            return;
+        }
         ThrowIfExists(path);
         await run.ReadAsync(Path.GetDirectoryName(Path.GetFullPath(path))!);
         var incomplete = path + TemporarySuffix;
         await using var file = Create(incomplete, excludesGroup: run.IncludesUsers);
         try
         {
-            await run.WriteAsync(file, cancellation);
-            await Task.Factory.StartNew(
-                () => SyncAndCheck(file, cancellation), cancellation, TaskCreationOptions.LongRunning,
-                TaskScheduler.Default);
+            await WriteCheckedAsync(file, run, cancellation);
             ThrowIfExists(path);
             File.Move(incomplete, path, overwrite: false);
             incomplete = path;
@@ -58,6 +61,14 @@ public static class BackupFile
         if (excludesGroup && !OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         return PrivateFiles.Open(path, options);
+    }
+
+    internal static async Task WriteCheckedAsync(FileStream file, BackupRun run, CancellationToken cancellation)
+    {
+        await run.WriteAsync(file, cancellation);
+        await Task.Factory.StartNew(
+            () => SyncAndCheck(file, cancellation), cancellation, TaskCreationOptions.LongRunning,
+            TaskScheduler.Default);
     }
 
     private static void SyncAndCheck(FileStream file, CancellationToken cancellation)

@@ -1,3 +1,4 @@
+using KvStore.Backup.Storage;
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
@@ -31,7 +32,9 @@ public sealed class BackupReader : IDisposable
         _file = new FileStream(FileName, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 1 << 16);
     }
 
-    /// <summary>The path of the file.</summary>
+    internal BackupReader(FileStream file, string name) => (_file, FileName) = (file, name);
+
+    /// <summary>The path or URL of the file.</summary>
     public string FileName { get; }
 
     /// <summary>The code of the function libraries that this pass has read.</summary>
@@ -54,6 +57,11 @@ public sealed class BackupReader : IDisposable
 
     /// <summary>When the backup was started, in Unix milliseconds; 0 before the first pass.</summary>
     public long CreatedAtMs => _decoder?.CreatedAtMs ?? 0;
+
+    /// <summary>Opens a backup. One in a bucket is downloaded first, with reports of the progress.</summary>
+    /// <exception cref="BackupException">There is none.</exception>
+    public static async Task<BackupReader> OpenAsync(string path, Action<string> report) =>
+        ObjectStore.IsBucket(path) ? await BucketBackup.OpenAsync(path, report, CancellationToken.None) : new(path);
 
     /// <summary>Starts a pass at the first record, and returns the file's format number.</summary>
     /// <exception cref="BackupException">It is not a backup, or has an unknown format.</exception>

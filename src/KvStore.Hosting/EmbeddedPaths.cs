@@ -1,3 +1,4 @@
+using KvStore.Backup.Storage;
 using KvStore.Core.Log;
 using KvStore.Hocon;
 using KvStore.Hosting.Configuration;
@@ -24,7 +25,9 @@ internal static class EmbeddedPaths
     ];
 
     public static string? Locate(string? path, string? contentRoot) =>
-        string.IsNullOrEmpty(path) || contentRoot is null || Path.Exists(path) ? path : Path.Combine(contentRoot, path);
+        string.IsNullOrEmpty(path) || contentRoot is null || Path.Exists(path) || ObjectStore.IsBucket(path)
+            ? path
+            : Path.Combine(contentRoot, path);
 
     /// <summary>The settings whose paths move to the content root, with their new values.</summary>
     public static IEnumerable<(string Setting, string Path)> Relocate(HoconObject chosen, string? contentRoot)

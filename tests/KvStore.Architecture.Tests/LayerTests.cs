@@ -32,7 +32,10 @@ public sealed class LayerTests
         ["KvStore.Node.Simulated"] = ["KvStore.Engine.Embedded", .. BelowTheNode],
         ["KvStore.Hosting"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Engine", "KvStore.Node"],
         ["KvStore.Host"] =
-            ["KvStore.Backup", "KvStore.Cli", "KvStore.Client", "KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
+        [
+            "KvStore.Backup", "KvStore.Cli", "KvStore.Client", "KvStore.Engine", "KvStore.Hosting", "KvStore.Node",
+            "KvStore.S3",
+        ],
         ["KvStore.Testing"] = ["KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
         ["KvStore.AkkaCoordination"] = ["KvStore.Client"],
         ["KvStore.AkkaHosting"] = ["KvStore.Hosting"],
@@ -42,7 +45,8 @@ public sealed class LayerTests
             ["KvStore.Engine.Embedded", "KvStore.Client", "KvStore.Core.TestKit", "KvStore.Node.Simulated"],
         ["KvStore.History"] = ["KvStore.Core"],
         ["KvStore.Backup"] = ["KvStore.Client", "KvStore.Commands", "KvStore.History"],
-        ["KvStore.Cli"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Commands", "KvStore.Protocol"],
+        ["KvStore.S3"] = ["KvStore.Backup"],
+        ["KvStore.Cli"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Commands", "KvStore.Protocol", "KvStore.S3"],
     };
 
     public static TheoryData<string> Projects() => [.. Project.All.Select(static project => project.Name)];

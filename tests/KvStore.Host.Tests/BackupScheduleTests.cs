@@ -1,4 +1,5 @@
 using KvStore.Backup;
+using KvStore.Backup.Storage;
 using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
@@ -92,22 +93,23 @@ public sealed class BackupScheduleTests : IDisposable
     }
 
     [Fact]
-    public void A_node_deletes_only_its_own_older_files_of_its_database()
+    public async Task A_node_deletes_only_its_own_older_files_of_its_database()
     {
-        var (own, now) = (new BackupFolder(_folder, "n1", database: 7), _time.GetUtcNow());
-        var (old, peers) = (own.PathAt(now - Hour), new BackupFolder(_folder, "n10", 7).PathAt(now - Hour));
+        using var store = ObjectStore.Open(_folder);
+        var (own, now) = (new BackupFolder(store, "n1", database: 7), _time.GetUtcNow());
+        var (old, peers) = (own.PathAt(now - Hour), new BackupFolder(store, "n10", 7).PathAt(now - Hour));
         string[] kept =
         [
             own.PathAt(now), own.PathAt(now + Hour), old + ".kvb", peers, peers + ".tmp",
-            new BackupFolder(_folder, "n1", 8).PathAt(now - Hour), Path.Combine(_folder, "kvstore-backup.kvb"),
+            new BackupFolder(store, "n1", 8).PathAt(now - Hour), Path.Combine(_folder, "kvstore-backup.kvb"),
         ];
         foreach (var path in (string[])[.. kept, old, old + ".tmp"])
             File.WriteAllText(path, "");
 
-        own.DeleteUnfinished();
-        own.Prune(keep: 1, now);
+        await own.DeleteUnfinishedAsync(default);
+        await own.PruneAsync(keep: 1, now, default);
 
         Directory.GetFiles(_folder).ShouldBe(kept, ignoreOrder: true);
-        own.Newest(now).ShouldBe(now);
+        (await own.ListAsync(now, default)).ShouldBe([now]);
     }
 }

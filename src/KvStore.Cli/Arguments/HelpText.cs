@@ -48,6 +48,7 @@ internal static class HelpText
           verify [ENDPOINT ...]            compare all nodes, or those given; list the first differing slots and keys
           repair                           run anti-entropy with all peers now, and show its progress
           backup DIR                       write each group's keys as of one moment to DIR/kvstore-backup.kvb
+                                           here and in restore, DIR may be s3://BUCKET/PREFIX
             --users, --settings            add the users, or the cluster's settings from CONFIG SET
             --exact                        fail instead of warning if the backup cannot be of one moment
           backup --check DIR|FILE.kvb      verify a backup, without a node

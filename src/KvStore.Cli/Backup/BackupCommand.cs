@@ -1,4 +1,5 @@
 using KvStore.Backup;
+using KvStore.Backup.Storage;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
@@ -18,7 +19,7 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
         using var progress = new Progress(terminal);
         try
         {
-            var summary = _data.Flags.Contains("--check") ? Check(progress) : await WriteAsync(progress);
+            var summary = _data.Flags.Contains("--check") ? await CheckAsync(progress) : await WriteAsync(progress);
             progress.Clear();
             terminal.WriteLine(summary);
             return ExitCode.Ok;
@@ -44,7 +45,7 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             MustBeExact = _data.Flags.Contains("--exact"),
             Report = progress.Show,
         };
-        var path = Path.Combine(_data.Words[0], BackupFormat.FileName);
+        var path = ObjectStore.Combine(_data.Words[0], BackupFormat.FileName);
         await BackupFile.WriteAsync(path, run, CancellationToken.None);
         progress.Clear();
         if (run.LibraryRefusal is { } refusal)
@@ -60,11 +61,11 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             : $"{run.Keys} {(run.Keys == 1 ? "key" : "keys")}, {run.Length} bytes: {path}";
     }
 
-    private string Check(Progress progress)
+    private async Task<string> CheckAsync(Progress progress)
     {
         if (_data.Flags.FirstOrDefault(static flag => flag != "--check") is { } other)
             throw new UsageException($"backup takes --check or {other}, not both");
-        using var file = new BackupReader(_data.Words[0]);
+        using var file = await BackupReader.OpenAsync(_data.Words[0], progress.Show);
         var keys = RestorePlan.Verify(file, hasPlainKeys: null, count => progress.Show($"{count} keys")).Keys;
         var (libraries, users, settings) = (file.Libraries.Count, file.Users.Count, file.Settings.Count);
         var (deletions, pins, indexes) = (file.Deletions.Count, file.Pins.All.Count, file.Indexes.Count);

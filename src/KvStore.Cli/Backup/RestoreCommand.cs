@@ -27,7 +27,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
     public async Task<int> RunAsync()
     {
         using var shown = _progress;
-        using var file = new BackupReader(line.Data!.Words[0]);
+        using var file = await BackupReader.OpenAsync(line.Data!.Words[0], _progress.Show);
         bool? hasPlainKeys = line.Data.Flags.Contains("--plain-keys") ? true
             : line.Data.Flags.Contains("--encoded-keys") ? false
             : null;

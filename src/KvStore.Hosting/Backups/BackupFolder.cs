@@ -1,52 +1,53 @@
 using System.Globalization;
 using KvStore.Backup;
+using KvStore.Backup.Storage;
 using KvStore.Core.Backup;
 
 namespace KvStore.Hosting.Backups;
 
 /// <summary>
-/// One node's files in a folder of backups, named <c>NODE-DATABASE-TIME.kvb</c>. The database is in the name so that
+/// One node's files in a folder or a bucket, named <c>NODE-DATABASE-TIME.kvb</c>. The database is in the name so that
 /// neither a namesake in another cluster nor a cluster that has lost data deletes these files.
 /// </summary>
-internal sealed class BackupFolder(string folder, string node, ulong database)
+internal sealed class BackupFolder(IObjectStore store, string node, ulong database)
 {
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
 
     private readonly string _prefix = $"{Uri.EscapeDataString(node)}-{database:x16}-";
 
-    public string PathAt(DateTimeOffset time) => Path.Combine(
-        folder, _prefix + time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture) + BackupFormat.Extension);
+    public string PathAt(DateTimeOffset time) => ObjectStore.Combine(store.Location, NameAt(time));
 
-    /// <summary>The time of the newest backup that is not from the future; null if there is none.</summary>
-    public DateTimeOffset? Newest(DateTimeOffset now) =>
-        List(BackupFormat.Extension).Where(time => time <= now).Max(static time => (DateTimeOffset?)time);
-
-    /// <summary>The number of backups that are not from the future.</summary>
-    public int Count(DateTimeOffset now) => List(BackupFormat.Extension).Count(time => time <= now);
+    /// <summary>The times of the backups, newest first. Those after now are from a wrong clock, and ignored.</summary>
+    public async Task<DateTimeOffset[]> ListAsync(DateTimeOffset now, CancellationToken cancellation) =>
+        [.. (await FindAsync(BackupFormat.Extension, cancellation)).Where(time => time <= now).OrderDescending()];
 
     /// <summary>Deletes the files that a crash has left unfinished.</summary>
-    public void DeleteUnfinished()
+    public async Task DeleteUnfinishedAsync(CancellationToken cancellation)
     {
-        foreach (var time in List(BackupFormat.Extension + BackupFile.TemporarySuffix))
-            File.Delete(PathAt(time) + BackupFile.TemporarySuffix);
+        foreach (var time in await FindAsync(BackupFormat.Extension + BackupFile.TemporarySuffix, cancellation))
+            await store.DeleteAsync(NameAt(time) + BackupFile.TemporarySuffix, cancellation);
     }
 
-    /// <summary>Keeps so many backups up to the one just taken. Later ones are from a wrong clock, and stay.</summary>
-    public void Prune(int keep, DateTimeOffset takenAt)
+    /// <summary>Keeps so many backups up to the one just taken.</summary>
+    public async Task PruneAsync(int keep, DateTimeOffset takenAt, CancellationToken cancellation)
     {
-        foreach (var time in List(BackupFormat.Extension).Where(time => time <= takenAt).OrderDescending().Skip(keep))
-            File.Delete(PathAt(time));
+        foreach (var time in (await ListAsync(takenAt, cancellation)).Skip(keep))
+            await store.DeleteAsync(NameAt(time), cancellation);
     }
 
-    private IEnumerable<DateTimeOffset> List(string suffix)
+    private string NameAt(DateTimeOffset time) =>
+        _prefix + time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture) + BackupFormat.Extension;
+
+    private async Task<List<DateTimeOffset>> FindAsync(string suffix, CancellationToken cancellation)
     {
-        foreach (var path in Directory.Exists(folder) ? Directory.GetFiles(folder) : [])
+        var times = new List<DateTimeOffset>();
+        foreach (var file in await store.ListAsync(_prefix, cancellation))
         {
-            var name = Path.GetFileName(path);
-            if (name.StartsWith(_prefix, StringComparison.Ordinal) && DateTimeOffset.TryParseExact(
-                name[_prefix.Length..], $"{TimeFormat}'{suffix}'", CultureInfo.InvariantCulture,
+            if (DateTimeOffset.TryParseExact(
+                file.Key[_prefix.Length..], $"{TimeFormat}'{suffix}'", CultureInfo.InvariantCulture,
                 DateTimeStyles.AssumeUniversal, out var time))
-                yield return time;
+                times.Add(time);
         }
+        return times;
     }
 }

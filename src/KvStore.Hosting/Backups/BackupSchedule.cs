@@ -1,4 +1,5 @@
 using KvStore.Backup;
+using KvStore.Backup.Storage;
 using KvStore.Hosting.Web.Access;
 using KvStore.Hosting.Web.Api;
 using KvStore.Node;
@@ -49,20 +50,25 @@ internal sealed class BackupSchedule : IAsyncDisposable
             return ShortestPause;
         if (BackupSource.Of(status) is not { Id: { } id } source)
             return ShortestPause;
-        var (folder, now) = (new BackupFolder(_settings.Folder, status.Name, id), _time.GetUtcNow());
+        var isListed = false;
         try
         {
-            _last = _last with { TakenAt = folder.Newest(now) };
+            using var store = ObjectStore.Open(_settings.Folder);
+            var (folder, now) = (new BackupFolder(store, status.Name, id), _time.GetUtcNow());
+            var taken = await folder.ListAsync(now, cancellation);
+            // A failed listing is over once one succeeds. Other errors stay until the next backup.
+            _last = new(taken.Length > 0 ? taken[0] : null, _last.IsListed ? _last.Error : "");
+            isListed = true;
             if (now - _last.TakenAt is { } age && age < _settings.Interval)
                 return _settings.Interval - age;
             // One file beyond the limit, because this node may have the last copy of the data.
-            if (source.Doubt is not null && folder.Count(now) > _settings.Keep)
+            if (source.Doubt is not null && taken.Length > _settings.Keep)
                 return ShortestPause;
-            folder.DeleteUnfinished();
+            await folder.DeleteUnfinishedAsync(cancellation);
             await TakeAsync(folder.PathAt(now), now, cancellation);
             _last = new(now, Error: "");
             if (source.Doubt is null && BackupSource.Of(ReadStatus()!) == source)
-                folder.Prune(_settings.Keep, now);
+                await folder.PruneAsync(_settings.Keep, now, cancellation);
             else
                 _log.Warning("no old backup was deleted: {0}", source.Doubt ?? "the cluster changed meanwhile");
             return TimeSpan.Zero;
@@ -70,7 +76,7 @@ internal sealed class BackupSchedule : IAsyncDisposable
         catch (Exception error) when (!cancellation.IsCancellationRequested)
         {
             // Whatever has failed, the schedule must go on and report it.
-            _last = _last with { Error = error.Message.ReplaceLineEndings(" ") };
+            _last = _last with { Error = error.Message.ReplaceLineEndings(" "), IsListed = isListed };
             if (!_node.IsStopping)
                 _log.Warning("the scheduled backup failed: {0}", _last.Error);
             return _settings.Interval;
@@ -87,7 +93,7 @@ internal sealed class BackupSchedule : IAsyncDisposable
 
     private BackupFigures Figures()
     {
-        var (takenAt, error) = _last;
+        var (takenAt, error, _) = _last;
         var ageSeconds = _time.GetUtcNow() - takenAt is { } age ? Math.Max((long)age.TotalSeconds, 0) : -1;
         var doubt = ReadStatus() is { IsLoading: false } status ? BackupSource.Of(status).Doubt : null;
         return new((long)_settings.Interval.TotalSeconds, ageSeconds, doubt ?? error);
@@ -119,5 +125,5 @@ internal sealed class BackupSchedule : IAsyncDisposable
             _log.Warning("that backup may be stale: {0}", doubt);
     }
 
-    private sealed record Outcome(DateTimeOffset? TakenAt, string Error);
+    private sealed record Outcome(DateTimeOffset? TakenAt, string Error, bool IsListed = true);
 }

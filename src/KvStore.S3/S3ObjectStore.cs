@@ -1,0 +1,158 @@
+using Amazon.Runtime;
+using Amazon.S3;
+using Amazon.S3.Model;
+using KvStore.Backup.Storage;
+
+namespace KvStore.S3;
+
+/// <summary>A prefix in a bucket. The AWS SDK finds the credentials, the region and any custom endpoint.</summary>
+/// <param name="bucket">The bucket's name.</param>
+/// <param name="root">Empty, or ends with a slash.</param>
+internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
+{
+    /// <summary>Larger objects are uploaded in parts, one at a time. S3 needs at least 5 MiB.</summary>
+    private const int PartBytes = 8 << 20;
+
+    /// <summary>S3's limit.</summary>
+    private const int MaxParts = 10_000;
+
+    /// <summary>Bounds a request with its retries. The SDK would wait for a silent server forever.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    // A failure is not cached, because credentials may appear later.
+    private readonly Lazy<AmazonS3Client> _client = new(CreateClient, LazyThreadSafetyMode.PublicationOnly);
+
+    public string Location => $"s3://{bucket}/{root}";
+
+    private AmazonS3Client Client => _client.Value;
+
+    public async Task<IReadOnlyList<StoredObject>> ListAsync(string prefix, CancellationToken cancellation)
+    {
+        var request = new ListObjectsV2Request { BucketName = bucket, Prefix = root + prefix };
+        var found = new List<StoredObject>();
+        do
+        {
+            var page = await SendAsync("list", prefix, stop => Client.ListObjectsV2Async(request, stop), cancellation);
+            foreach (var listed in page.S3Objects ?? [])
+                found.Add(new(listed.Key[root.Length..], listed.Size ?? 0));
+            request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
+        }
+        while (request.ContinuationToken is not null);
+        return found;
+    }
+
+    public Task PutAsync(string key, Stream content, CancellationToken cancellation)
+    {
+        content.Position = 0;
+        if (content.Length > PartBytes)
+            return PutInPartsAsync(key, content, cancellation);
+        var request = new PutObjectRequest
+        {
+            BucketName = bucket,
+            Key = root + key,
+            InputStream = content,
+            AutoCloseStream = false,
+            UseChunkEncoding = false,
+        };
+        return SendAsync("write", key, stop => Client.PutObjectAsync(request, stop), cancellation);
+    }
+
+    public Task ReadAsync(string key, long offset, Memory<byte> buffer, CancellationToken cancellation)
+    {
+        return SendAsync("read", key, FillAsync, cancellation);
+
+        async Task<int> FillAsync(CancellationToken stop)
+        {
+            var range = new ByteRange(offset, offset + buffer.Length - 1);
+            var request = new GetObjectRequest { BucketName = bucket, Key = root + key, ByteRange = range };
+            using var response = await Client.GetObjectAsync(request, stop);
+            return await response.ResponseStream.ReadAtLeastAsync(buffer, buffer.Length, cancellationToken: stop);
+        }
+    }
+
+    public Task DeleteAsync(string key, CancellationToken cancellation) =>
+        SendAsync("delete", key, stop => Client.DeleteObjectAsync(bucket, root + key, stop), cancellation);
+
+    public void Dispose()
+    {
+        if (_client.IsValueCreated)
+            Client.Dispose();
+    }
+
+    private static AmazonS3Client CreateClient()
+    {
+        // Many compatible servers lack the newer checksums. The signature still covers each upload's SHA-256.
+        var config = new AmazonS3Config
+        {
+            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
+            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
+        };
+        if (!string.IsNullOrEmpty(config.ServiceURL))
+        {
+            config.ForcePathStyle = true;
+            config.AuthenticationRegion = Environment.GetEnvironmentVariable("AWS_REGION");
+        }
+        return new(config);
+    }
+
+    private async Task PutInPartsAsync(string key, Stream content, CancellationToken cancellation)
+    {
+        var begun = await SendAsync(
+            "write", key, stop => Client.InitiateMultipartUploadAsync(bucket, root + key, stop), cancellation);
+        var upload = new CompleteMultipartUploadRequest
+        {
+            BucketName = bucket, Key = root + key, UploadId = begun.UploadId, PartETags = [],
+        };
+        try
+        {
+            var buffer = new byte[Math.Max(PartBytes, (content.Length / MaxParts) + 1)];
+            for (var number = 1; content.Position < content.Length; number++)
+            {
+                var length = (int)Math.Min(buffer.Length, content.Length - content.Position);
+                await content.ReadExactlyAsync(buffer.AsMemory(0, length), cancellation);
+                var part = new UploadPartRequest
+                {
+                    BucketName = bucket,
+                    Key = upload.Key,
+                    UploadId = upload.UploadId,
+                    PartNumber = number,
+                    InputStream = new MemoryStream(buffer, 0, length),
+                    UseChunkEncoding = false,
+                };
+                var sent = await SendAsync("write", key, stop => Client.UploadPartAsync(part, stop), cancellation);
+                upload.PartETags.Add(new(number, sent.ETag));
+            }
+            await SendAsync("write", key, stop => Client.CompleteMultipartUploadAsync(upload, stop), cancellation);
+        }
+        catch
+        {
+            // The parts are invisible, but are billed until the upload is aborted.
+            Task abort = SendAsync(
+                "abort", key, stop => Client.AbortMultipartUploadAsync(bucket, upload.Key, upload.UploadId, stop),
+                CancellationToken.None);
+            await abort.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    private async Task<T> SendAsync<T>(
+        string verb, string key, Func<CancellationToken, Task<T>> send, CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(Timeout);
+        try
+        {
+            return await send(deadline.Token);
+        }
+        catch (AmazonS3Exception error) when (error.ErrorCode == "NoSuchKey")
+        {
+            throw new FileNotFoundException($"there is no file {Location}{key}", error);
+        }
+        catch (Exception error) when (!cancellation.IsCancellationRequested)
+        {
+            // The SDK's errors of configuration, credentials and transport have no common type.
+            var reason = deadline.IsCancellationRequested ? "no answer within a minute" : error.Message;
+            throw new IOException($"cannot {verb} {Location}{key}: {reason}", error);
+        }
+    }
+}
