@@ -136,6 +136,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The scheduled backups of {{ $labels.instance }} fail."
+      - alert: KvStoreArchiveFailing
+        expr: kvstore_archive_failing > 0 or kvstore_archive_lag_seconds > 60
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} fails or lags."
+      - alert: KvStoreArchiveGap
+        expr: kvstore_archive_gaps > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} has a period that cannot be restored."
       - alert: KvStoreTwoDatabases
         expr: kvstore_other_database_nodes > 0
         for: 1m

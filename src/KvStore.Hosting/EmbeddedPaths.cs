@@ -21,7 +21,7 @@ internal static class EmbeddedPaths
         DataFolder, "kv.backup.folder", "kv.clients.password-file", "kv.clients.acl-file", "kv.cluster.secret-file",
         "kv.cluster.accepted-secret-file", "kv.gateway.tls.certificate-path", "kv.gateway.tls.key-path",
         "kv.gateway.tls.trusted-certificates-path", $"{PeerTls}.certificate.path", $"{PeerTls}.certificate.key-path",
-        $"{PeerTls}.trusted-certificates-path", "kv.gateway.unix-socket",
+        $"{PeerTls}.trusted-certificates-path", "kv.gateway.unix-socket", "kv.archive.folder",
     ];
 
     public static string? Locate(string? path, string? contentRoot) =>

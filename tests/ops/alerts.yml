@@ -2,6 +2,23 @@
 rule_files: [../../ops/alerts.yml]
 
 tests:
+  - name: The alerts on the archive name a lasting lag and a gap
+    interval: 1m
+    input_series:
+      - {series: 'kvstore_archive_lag_seconds{instance="late"}', values: 0+60x6}
+      - {series: 'kvstore_archive_lag_seconds{instance="none"}', values: -1x6}
+      - {series: 'kvstore_archive_gaps{instance="late"}', values: 1x6}
+    alert_rule_test:
+      - alertname: KvStoreArchiveFailing
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: late}
+            exp_annotations: {summary: The archive of late fails or lags.}
+      - alertname: KvStoreArchiveGap
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: late}
+            exp_annotations: {summary: The archive of late has a period that cannot be restored.}
   - name: The alerts on backups name only nodes with a schedule that they do not keep
     interval: 1m
     input_series:

@@ -45,7 +45,7 @@ internal static class NodeConfiguration
 
     private static IEnumerable<string> FolderWarnings(Config config)
     {
-        foreach (var setting in (string[])["kv.data-folder", "kv.backup.folder"])
+        foreach (var setting in (string[])["kv.data-folder", "kv.backup.folder", "kv.archive.folder"])
         {
             if (config.GetString(setting)?.Any(char.IsControl) == true)
             {
@@ -93,7 +93,7 @@ internal static class NodeConfiguration
             "kv.log.fsync-interval", "kv.log.scrub-interval", "kv.backup.interval",
             "kv.anti-entropy.interval",
             "kv.anti-entropy.pause",
-            "kv.clock.max-drift", "kv.clock.step-delay",
+            "kv.clock.max-drift", "kv.clock.step-delay", "kv.archive.keep",
             "kv.consistency.timeout", "kv.consistency.leader-timeout",
             "akka.cluster.split-brain-resolver.stable-after",
         ];
@@ -101,7 +101,7 @@ internal static class NodeConfiguration
             "kv.node.name", "kv.group", "kv.zone", "kv.discovery.name",
             "kv.gateway.host",
             "kv.web.host",
-            "kv.data-folder", "kv.backup.folder",
+            "kv.data-folder", "kv.backup.folder", "kv.archive.folder",
             "kv.log.fsync",
             "kv.consistency.level", "kv.consistency.read", "kv.consistency.write",
             "akka.remote.dot-netty.tcp.hostname",

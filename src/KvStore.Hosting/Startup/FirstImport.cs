@@ -143,6 +143,7 @@ internal static class FirstImport
         {
             Gateway = new() { Listens = false },
             Backup = new(),
+            Archive = new(),
             Durability = settings.Durability! with
             {
                 Folder = folder,

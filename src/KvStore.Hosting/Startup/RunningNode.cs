@@ -22,6 +22,7 @@ internal sealed class RunningNode : IAsyncDisposable
     private INodeRuntime? _runtime;
     private StoreNode? _store;
     private BackupSchedule? _backups;
+    private ArchiveSchedule? _archive;
 
     private RunningNode(NodePlan plan) => _plan = plan;
 
@@ -76,6 +77,7 @@ internal sealed class RunningNode : IAsyncDisposable
         {
             await (Web?.DisposeAsync() ?? default);
             await (_backups?.DisposeAsync() ?? default);
+            await (_archive?.DisposeAsync() ?? default);
             _recovery?.Dispose();
             _disk?.Dispose();
         }
@@ -97,6 +99,9 @@ internal sealed class RunningNode : IAsyncDisposable
         if (settings.Backup.Folder.Length > 0 && group != SlotMap.SpareGroup)
             _backups = new BackupSchedule(settings.Backup, store.Endpoints, store.System.Log, _plan.Time);
         _backups?.Start();
+        if (settings.Archive.Folder.Length > 0 && group != SlotMap.SpareGroup)
+            _archive = new ArchiveSchedule(settings.Archive, store.Endpoints, store.System.Log, _plan.Time);
+        _archive?.Start();
         await store.StartAsync().WaitAsync(abandoned);
         if (store.HasFailed)
             return;

@@ -135,6 +135,11 @@ internal sealed class NodeInstruments : IDisposable
             s.Backups.LastAgeSeconds, "s");
         Gauge("backup.failing", "1 if the last scheduled backup failed.", static s =>
             s.Backups.LastError.Length > 0 ? 1 : 0);
+        Gauge("archive.lag", "Age of the archive's latest moment; -1 without an archive.", static s =>
+            s.Archive.LagSeconds, "s");
+        Gauge("archive.gaps", "Periods within the archive that cannot be restored.", static s => s.Archive.Gaps);
+        Gauge("archive.failing", "1 if this node's last use of the archive failed.", static s =>
+            s.Archive.LastError.Length > 0 ? 1 : 0);
     }
 
     private void OfReplication()

@@ -99,6 +99,13 @@ public sealed class NodeEndpoints
         set => Volatile.Write(ref field, value);
     } = static () => BackupFigures.None;
 
+    /// <summary>Reads the state of the archive, on any thread. Set by whoever uploads it.</summary>
+    public Func<ArchiveFigures> Archive
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    } = static () => ArchiveFigures.None;
+
     /// <summary>Writes the reply of SYNC. Set by an owner that can export.</summary>
     public Func<Stream, Task>? SendRdb
     {

@@ -76,6 +76,9 @@ public sealed record NodeStatus
     /// <summary>The scheduled backups.</summary>
     public BackupFigures Backups { get; init; } = BackupFigures.None;
 
+    /// <summary>The archive.</summary>
+    public ArchiveFigures Archive { get; init; } = ArchiveFigures.None;
+
     /// <summary>Tells this database from one that was founded separately; 0 while the node has none.</summary>
     public ulong Generation { get; init; }
 

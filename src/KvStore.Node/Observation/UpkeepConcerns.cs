@@ -50,6 +50,8 @@ internal static class UpkeepConcerns
         if (upkeep.Backup is { } backup && BackupProblem(backup) is { } problem)
             yield return new("backup", problem,
                 "check the node's log and the backup folder; meanwhile, run kv backup DIR");
+        foreach (var archive in status.Archive.Concerns())
+            yield return archive;
     }
 
     private static string? BackupProblem(BackupAge backup)

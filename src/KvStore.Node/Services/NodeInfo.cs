@@ -142,6 +142,10 @@ internal sealed class NodeInfo(
                 info.Field("backup_interval_seconds", backups.IntervalSeconds);
                 info.Field("backup_last_age_seconds", backups.LastAgeSeconds);
                 info.Field("backup_last_error", backups.LastError);
+                var archive = endpoints.Archive();
+                info.Field("archive_lag_seconds", archive.LagSeconds);
+                info.Field("archive_gaps", archive.Gaps);
+                info.Field("archive_last_error", archive.LastError);
                 break;
             case "stats":
                 AppendTraffic(info);

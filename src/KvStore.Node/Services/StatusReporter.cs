@@ -55,6 +55,7 @@ internal sealed class StatusReporter(
             Log = views.Snapshots.Persistence,
             SnapshotFailure = views.Snapshots.Failure,
             Backups = endpoints.Backups(),
+            Archive = endpoints.Archive(),
             Generation = replica.Status.Registry.Generation,
             Replication = Replication(),
             Leader = Leader(),

@@ -46,6 +46,9 @@ public sealed record NodeSettings
     /// <summary>The schedule of backups, which the host carries out.</summary>
     public BackupSettings Backup { get; init; } = new();
 
+    /// <summary>The continuous backup of the log.</summary>
+    public ArchiveSettings Archive { get; init; } = new();
+
     /// <summary>The files of Redis that the server imports into a new database.</summary>
     public ImportSettings Import { get; init; } = new();
 

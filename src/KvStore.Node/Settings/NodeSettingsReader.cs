@@ -49,6 +49,7 @@ internal static class NodeSettingsReader
             PeerCertificateEnds = CertificateEnds.OfPeers(config),
             IsProtected = ClientAccess.IsProtected(config),
             Backup = BackupSettings.From(config),
+            Archive = ArchiveSettings.From(config),
             Import = ImportSettings.From(config),
             KeyspaceEvents = KeyspaceEvents.TryParse(config.GetString("kv.notify-keyspace-events"), out var events)
                 ? events

@@ -1,0 +1,114 @@
+using System.Security.Cryptography;
+using KvStore.Backup.Storage;
+using KvStore.History;
+
+namespace KvStore.Backup.Archive;
+
+/// <summary>
+/// One node's work on its group's archive. It adds only to chains that it has begun, so two uploaders need no lock.
+/// The node's files are its only backlog. One call runs at a time, and a failed one can be repeated.
+/// </summary>
+/// <param name="store">The archive.</param>
+/// <param name="owner">The node.</param>
+/// <param name="keep">How far back moments must stay restorable.</param>
+/// <param name="time">The clock.</param>
+public sealed class ArchiveUploader(IObjectStore store, ArchiveOwner owner, TimeSpan keep, TimeProvider time)
+{
+    /// <summary>Bounds the time for which deletions delay the log.</summary>
+    private const int DeletionsPerStep = 32;
+
+    /// <summary>Kept in addition, because the times of marks are those of files, not of the log.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromMinutes(1);
+
+    /// <summary>Pruning lists all objects of the group.</summary>
+    private static readonly TimeSpan PruneInterval = TimeSpan.FromMinutes(10);
+
+    /// <summary>Buckets charge for each listing.</summary>
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(20);
+
+    private readonly string _group = $"{owner.Cluster:x16}/{Uri.EscapeDataString(owner.Group)}/";
+    private readonly long _createdMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+    private ChainWriter? _writer;
+    private long? _prunedAt;
+    private long? _watchedAt;
+
+    /// <summary>The node.</summary>
+    public ArchiveOwner Owner => owner;
+
+    /// <summary>The group's archive as last seen.</summary>
+    public ArchiveCoverage Coverage { get; private set; } = new(EndMs: null, []);
+
+    /// <summary>Ends this node's chain, and follows the progress of the node that uploads.</summary>
+    public Task StandByAsync(CancellationToken cancellation)
+    {
+        _writer = null;
+        return IsDue(_watchedAt, WatchInterval) ? ReadMarksAsync(cancellation) : Task.CompletedTask;
+    }
+
+    /// <summary>Uploads what is new, and prunes. Returns true if a snapshot remains to be uploaded.</summary>
+    /// <param name="source">The node's files, as far as they are synced.</param>
+    /// <param name="writtenAtMs">When a snapshot was completed or, for null, when the log began.</param>
+    /// <param name="cancellation">Stops it.</param>
+    public async Task<bool> UploadAsync(
+        IHistorySource source, Func<string?, long> writtenAtMs, CancellationToken cancellation)
+    {
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        var log = new LocalLog(source, await source.ListAsync(cancellation), writtenAtMs);
+        if (_writer?.CanContinue(log) != true)
+        {
+            await ReadMarksAsync(cancellation);
+            var uploader = $"{Uri.EscapeDataString(owner.Node)}-{RandomNumberGenerator.GetHexString(8)}";
+            var chain = new ChainId(_group, uploader, nowMs);
+            if (await log.FindStartAsync(chain, Coverage.EndMs ?? _createdMs, cancellation) is not { } start)
+                return false;
+            (_writer, _prunedAt) = (new(store, start), null);
+        }
+        var writer = _writer;
+        await writer.StepAsync(log, nowMs, cancellation);
+        // Nothing is deleted before this chain can be restored.
+        if (writer.End is not null)
+        {
+            Coverage = Coverage with { EndMs = nowMs };
+            await PruneAsync(writer, nowMs - (long)(keep + Margin).TotalMilliseconds, cancellation);
+        }
+        return writer.IsUploadingSnapshot;
+    }
+
+    private bool IsDue(long? last, TimeSpan interval) => last is null || time.GetElapsedTime(last.Value) >= interval;
+
+    private async Task ReadMarksAsync(CancellationToken cancellation)
+    {
+        _watchedAt = null;
+        var marks = await ArchiveObject.ListAsync(store, $"{_group}{ArchiveObject.Marks}/", cancellation);
+        (Coverage, _watchedAt) = (ArchiveCoverage.Of(marks), time.GetTimestamp());
+    }
+
+    private async Task PruneAsync(ChainWriter writer, long cutoffMs, CancellationToken cancellation)
+    {
+        if (IsDue(_prunedAt, PruneInterval))
+        {
+            writer.Unneeded.Clear();
+            var objects = await ArchiveObject.ListAsync(store, _group, cancellation);
+            // Another cluster's location may be nested in this prefix.
+            objects.RemoveAll(found => found.Chain.Group != _group);
+            (Coverage, _prunedAt) = (ArchiveCoverage.Of(objects), time.GetTimestamp());
+            if (!objects.Exists(found => found is StartMark && found.Chain == writer.Chain))
+            {
+                _writer = null;
+                throw new IOException($"objects were removed from {store.Location}, so the upload starts again");
+            }
+            writer.Unneeded = new(ArchivePruning.Unneeded(objects, cutoffMs));
+        }
+        for (var count = 0; count < DeletionsPerStep && writer.Unneeded.TryPeek(out var next); count++)
+        {
+            await store.DeleteAsync(next.Key, cancellation);
+            writer.Unneeded.Dequeue();
+        }
+    }
+}
+
+/// <summary>A node's place in an archive.</summary>
+/// <param name="Cluster">Differs between clusters that were founded separately.</param>
+/// <param name="Group">Its group.</param>
+/// <param name="Node">Its name.</param>
+public sealed record ArchiveOwner(ulong Cluster, string Group, string Node);
