@@ -57,7 +57,12 @@ internal static class KvCommand
                 ? await RunOneAsync(line, terminal)
                 : await new Session(line, terminal).RunAsync();
         }
-        catch (Exception error) when (error is NoConnectionException or InvalidReplyException)
+        catch (BackupRefusedException error)
+        {
+            return ReplyOutput.Print(error.Reply, line, terminal);
+        }
+        catch (Exception error)
+            when (error is NoConnectionException or InvalidReplyException or BackupInterruptedException)
         {
             terminal.WriteError($"kv: {error.Message}");
             return ExitCode.NoConnection;
@@ -88,6 +93,8 @@ internal static class KvCommand
         "verify" => new VerifyCommand(line, terminal).RunAsync(),
         "repair" => new RepairCommand(line, terminal).RunAsync(),
         "backup" => new BackupCommand(line, terminal).RunAsync(),
+        "history" => new HistoryCommand(line, terminal).RunAsync(),
+        "restore" when line.Data.Options.Contains("--until") => new UndoCommand(line, terminal).RunAsync(),
         "restore" => new RestoreCommand(line, terminal).RunAsync(),
         "import" when FollowVerbs.AreMeant(line.Data) => FollowVerbs.RunAsync(line, terminal),
         "import" => new ImportCommand(line, terminal).RunAsync(),

@@ -7,5 +7,6 @@ import "./quick/members.mjs";
 import "./quick/search.mjs";
 import "./quick/commands.mjs";
 import "./quick/backup.mjs";
+import "./quick/history.mjs";
 import "./quick/access.mjs";
 import "./quick/accessibility.mjs";

@@ -141,10 +141,8 @@ internal sealed record CommandLine
         }
         if (line.Help || line.Version)
             return line;
-        var data = DataArguments.Create(verb, plain, flags) with
-        {
-            Options = options.ToLookup(static o => o.Name, static o => o.Value, StringComparer.Ordinal),
-        };
+        var data = DataArguments.Create(
+            verb, plain, flags, options.ToLookup(static o => o.Name, static o => o.Value, StringComparer.Ordinal));
         return line with { Data = data, Endpoint = line.Endpoint ?? ClusterArguments.DefaultEndpoint };
     }
 

@@ -18,8 +18,12 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["repair"] = new(0, 0, ""),
         ["backup"] = new(1, 1, "DIR", ["--check"], ["--exact"], ["--users"], ["--settings"]),
         ["restore"] = new(
-            1, 1, "DIR|FILE.kvb", ["--replace", "--merge", "--newer"], ["--plain-keys", "--encoded-keys"], ["--users"],
-            ["--settings"], ["--without-pins"]),
+            0, int.MaxValue, "DIR|FILE.kvb", ["--replace", "--merge", "--newer", "--missing"],
+            ["--plain-keys", "--encoded-keys"], ["--users"], ["--settings"], ["--without-pins"], ["--dry-run"])
+        {
+            Options = ["--until", "--match", "--db", "--output"],
+        },
+        ["history"] = new(0, int.MaxValue, "[FOLDER ...]", ["--purge"], ["--yes"]),
         ["import"] = new(
             1,
             1,
@@ -64,7 +68,8 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
     /// </summary>
     public static bool Begin(ReadOnlySpan<string> words) => Verbs.ContainsKey(words[0])
         // "doctor 6100" named a host before there was such a verb.
-        && words is not ["doctor" or "actor" or "remote" or "log", [>= '0' and <= '9', ..], ..];
+        && words is not ["doctor" or "actor" or "remote" or "log", [>= '0' and <= '9', ..], ..]
+        && !(words is ["history", var port, ..] && port.All(char.IsAsciiDigit));
 
     /// <summary>True when <paramref name="word"/> is a flag of the verb.</summary>
     public static bool IsFlag(string verb, string word) =>
@@ -91,9 +96,12 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
 
     /// <summary>Checks what was given to the verb.</summary>
     /// <exception cref="UsageException">It takes more or less.</exception>
-    public static DataArguments Create(string verb, IReadOnlyList<string> words, IReadOnlySet<string> flags)
+    public static DataArguments Create(
+        string verb, IReadOnlyList<string> words, IReadOnlySet<string> flags, ILookup<string, string> options)
     {
-        var syntax = Verbs[verb];
+        var syntax = verb == "restore"
+            ? RestoreForms.Choose(Verbs[verb], [.. flags, .. options.Select(static option => option.Key)])
+            : Verbs[verb];
         if (words.Count < syntax.Least)
             throw new UsageException($"{verb} takes {syntax.Takes}");
         if (words.Count > syntax.Most)
@@ -108,7 +116,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             if (choices.Where(flags.Contains).ToList() is [var first, var second, ..])
                 throw new UsageException($"{verb} takes {first} or {second}, not both");
         }
-        return new DataArguments(verb, words, flags);
+        return new DataArguments(verb, words, flags) { Options = options };
     }
 }
 

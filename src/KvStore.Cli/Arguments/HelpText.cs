@@ -58,6 +58,18 @@ internal static class HelpText
             --users, --settings            also restore the backup's users, or its settings
             --without-pins                 leave out the backup's pins
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
+          history [FOLDER ...]             list the times that can be restored, and the command that undoes each flush
+            --purge [--yes]                delete the history on all nodes; asks first
+          restore [FOLDER ...] --until TIME
+                                           go back to "10 minutes ago", 2026-05-04T13:30:00+02:00 or latest, from the
+                                           cluster's history or the folders of stopped nodes. Deleted keys come back.
+                                           If keys were changed since, it needs one of:
+            --missing                      keep the changed keys as they are
+            --merge                        overwrite them
+            --replace                      overwrite them, and delete the keys that were created since
+            --match PATTERN, --db N        touch only the keys that match, or only one database
+            --dry-run                      show what would change
+            --output FILE                  write a backup of that moment instead
           import FILE|URL                  add the keys of an RDB, JSON Lines or two-column CSV file (- for standard
                                            input), or of a server at redis://HOST:PORT; existing keys are kept;
                                            the server's password is in the URL or in KV_SOURCE_PASSWORD;

@@ -1,12 +1,8 @@
-using System.Text;
 using KvStore.Backup;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
-using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
-using KvStore.Core.Slots;
-using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Backup;
 
@@ -36,12 +32,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         configuration.Check();
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
-        var layout = await ClusterLayout.AskIfSeveralAsync(connection, line.Endpoint!);
-        var pins = new PinRestore(line.Data.Flags.Contains("--without-pins") ? PinTable.None : file.Pins, layout);
-        if (layout is null)
-            await CheckNodeAsync(connection, plan, nowMs);
-        else
-            await CheckGroupsAsync(connection, layout, pins.Result, plan, nowMs);
+        var pins = await new RestoreCheck(line, terminal, _progress, CheckMode).RunAsync(connection, plan, nowMs);
         var restorer = new Restorer(plan, nowMs, _onlyNewer);
         try
         {
@@ -67,56 +58,16 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
                 $"{error.Message}; {restorer.Restored} of {plan.Keys} keys were restored: {HowToResume}");
         }
         terminal.WriteLine(Summary(restorer, plan.Deletions.Count));
-        var exitCode = await LoadLibrariesAsync(connection, file.Libraries);
-        if (!await new IndexRestore(line, terminal, connection).RunAsync(file.Indexes, replaces: !_onlyNewer))
-            exitCode = ExitCode.ErrorReply;
-        return await configuration.RunAsync(connection) ? exitCode : ExitCode.ErrorReply;
+        var isComplete =
+            await Definitions(connection, line, terminal).RunAsync(file.Libraries, file.Indexes, replaces: !_onlyNewer);
+        return await configuration.RunAsync(connection) && isComplete ? ExitCode.Ok : ExitCode.ErrorReply;
     }
 
-    // After the keys, which a refused library must not keep from being restored.
-    private async Task<int> LoadLibrariesAsync(NodeConnection connection, IReadOnlyList<byte[]> libraries)
-    {
-        string[] load = _onlyNewer ? ["FUNCTION", "LOAD"] : ["FUNCTION", "LOAD", "REPLACE"];
-        var exitCode = ExitCode.Ok;
-        foreach (var code in libraries)
-        {
-            var reply = await connection.SendAsync([.. load.Select(Encoding.ASCII.GetBytes), code]);
-            if (reply.IsError && !LibraryReplies.SaysExists(reply))
-            {
-                terminal.WriteError($"kv: a function library was not restored: {reply}");
-                exitCode = ExitCode.ErrorReply;
-            }
-            else if (!reply.IsError && !line.Json)
-            {
-                terminal.WriteLine($"function library {reply} restored");
-            }
-        }
-        return exitCode;
-    }
-
-    // Each group has its own keys, limits and disks. The writes then go through the node that was asked.
-    private async Task CheckGroupsAsync(
-        NodeConnection asked, ClusterLayout layout, PinTable pins, RestorePlan plan, long nowMs)
-    {
-        if (_replaces && layout.IsRebalancing)
-        {
-            throw new FailedException(
-                "nothing was changed: a rebalance is running; wait for it, or stop it with kv rebalance --cancel");
-        }
-        var gateway = new RestoreTarget(await asked.AskAsync("KVDATA", "IMPORT", "CHECK"), RangeSet.None, Group: null);
-        plan.CheckFormat(gateway.Node);
-        var keys = 0L;
-        var targets = new List<RestoreTarget>();
-        foreach (var group in layout.Owners)
-        {
-            using var connection = await group.ConnectAsync(line);
-            keys += (await connection.AskAsync("KVDATA", "DIGEST")).Number("keys");
-            targets.Add(new(await connection.AskAsync("KVDATA", "IMPORT", "CHECK"), group.Ranges, group.Name));
-            plan.CheckFormat(targets[^1].Node);
-        }
-        CheckMode(keys);
-        Warn(plan.Warning, plan.CheckLimits(targets, nowMs, writesAll: !_onlyNewer, gateway, pins));
-    }
+    /// <summary>Restores libraries and indexes through a connection, and prints the results.</summary>
+    public static DefinitionRestore Definitions(NodeConnection connection, CommandLine line, Terminal terminal) => new(
+        connection.SendAsync,
+        line.Json ? static _ => { } : terminal.WriteLine,
+        text => terminal.WriteError($"kv: {text}"));
 
     private void CheckMode(long keys)
     {
@@ -126,30 +77,6 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
                 $"the store has {keys} keys: --replace removes them first, --merge writes the backup's keys over them "
                 + "and keeps the rest, --newer writes only those that are newer in the backup");
         }
-    }
-
-    private async Task CheckNodeAsync(NodeConnection connection, RestorePlan plan, long nowMs)
-    {
-        // Of all databases, as in the backup.
-        CheckMode((await connection.AskAsync("KVDATA", "DIGEST")).Number("keys"));
-        var limits = await connection.SendAsync("KVDATA", "IMPORT", "CHECK");
-        // A node of an earlier release. It has checked nothing, not even the user's permissions.
-        var isOld = limits.IsError && limits.ToString().StartsWith("ERR wrong number", StringComparison.Ordinal);
-        if (isOld && _onlyNewer)
-            throw new FailedException("the node's release does not support --newer");
-        if (isOld || !limits.IsError)
-            plan.CheckFormat(isOld ? null : limits);
-        var warning = isOld ? "the node's release does not report its limits, so entries are not checked against them"
-            : limits.IsError ? throw new RefusedException(limits)
-            : plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, writesAll: !_onlyNewer);
-        Warn(plan.Warning, warning);
-    }
-
-    private void Warn(params string?[] warnings)
-    {
-        _progress.Clear();
-        foreach (var text in warnings.OfType<string>())
-            terminal.WriteError($"kv: warning: {text}");
     }
 
     private async Task WriteAsync(NodeConnection connection, Restorer restorer, long keys)

@@ -81,6 +81,7 @@ internal sealed class WebServer : IAsyncDisposable
         KeyRoutes.MapTo(api);
         CommandRoutes.MapTo(api);
         BackupRoutes.MapTo(api, node, time);
+        new HistoryRoutes(api, node, time).Map();
         api.MapGet("/overview", WriteOverviewAsync);
         api.MapGet("/history", request => request.WriteAsync(_history.Since(request.Number("since", 0))));
         Routes = api.Routes;

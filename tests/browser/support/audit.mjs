@@ -109,6 +109,11 @@ async function tourCommands(page, { check, long }) {
 
 async function tourOperations(page, { check, checkDialog }) {
   await checkDialog(/^Disconnect/);
+  await link(page, "History").click();
+  await textbox(page, "Time").fill("latest");
+  await button(page, "Preview").click();
+  await button(page, "Restore").waitFor();
+  await check("history");
   await link(page, "Operations").click();
   await button(page, "Repair replicas").waitFor();
   await check("operations");

@@ -97,6 +97,10 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
     /// <summary>Answers with JSON.</summary>
     public Task WriteAsync<T>(T body) => http.Response.WriteAsJsonAsync(body, StoreJson.Options, http.RequestAborted);
 
+    /// <summary>Adds a line to an answer in JSON Lines.</summary>
+    public Task WriteLineAsync<T>(T line) =>
+        http.Response.WriteAsync(JsonSerializer.Serialize(line, StoreJson.Options) + "\n", http.RequestAborted);
+
     public ValueTask DisposeAsync()
     {
         _claim?.Dispose();

@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using KvStore.Backup;
 using KvStore.Client;
 using KvStore.Core.Slots;
@@ -51,11 +50,11 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
                     restorer.Deleted,
                     Deletions = plan.Deletions.Count,
                 };
-                await WriteLineAsync(request, new { Result = counts });
+                await request.WriteLineAsync(new { Result = counts });
             }
             catch (Exception error) when (error is BackupException or ApiException or IOException)
             {
-                await WriteLineAsync(request, new { Error = error.Message });
+                await request.WriteLineAsync(new { Error = error.Message });
             }
         });
     }
@@ -80,10 +79,6 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
         return plan;
     }
 
-    private static async Task WriteLineAsync<T>(ApiRequest request, T line) =>
-        await request.Http.Response.WriteAsync(
-            JsonSerializer.Serialize(line, StoreJson.Options) + "\n", request.Http.RequestAborted);
-
     private async Task RestoreAsync(ApiRequest request, Restorer restorer, long keys)
     {
         var store = await request.ConnectAsync();
@@ -92,13 +87,13 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
         {
             if (reportedAt is not { } last || time.GetElapsedTime(last) >= ProgressInterval)
             {
-                await WriteLineAsync(request, new { restorer.Done, Total = keys });
+                await request.WriteLineAsync(new { restorer.Done, Total = keys });
                 reportedAt = time.GetTimestamp();
             }
             foreach (var reply in await store.SendAsync([.. commands.Select(static KvValue[] (words) => [.. words])]))
                 restorer.Take(reply);
         }
-        await WriteLineAsync(request, new { Done = keys, Total = keys });
+        await request.WriteLineAsync(new { Done = keys, Total = keys });
     }
 
     // The permission comes first, so that other users cannot learn which files exist.

@@ -5,6 +5,7 @@ import { button, h, setText } from "./lib/dom.js";
 import { duration } from "./lib/format.js";
 import { activityView } from "./commands/activity.js";
 import { commandsView } from "./commands/view.js";
+import { historyView } from "./history/view.js";
 import { keysView } from "./keys/view.js";
 import { loginView, refusalView } from "./login.js";
 import { operationsView } from "./operations/view.js";
@@ -19,6 +20,7 @@ const views = new Map([
   ["commands", commandsView],
   ["activity", activityView],
   ["operations", operationsView],
+  ["history", historyView],
 ]);
 
 const byId = id => document.getElementById(id);

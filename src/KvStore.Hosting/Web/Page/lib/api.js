@@ -69,6 +69,16 @@ export async function call(path, options) {
   return JSON.parse(await (await send(path, options)).text(), exact);
 }
 
+/** Yields the values of a response in JSON Lines as they arrive. */
+export async function* jsonLines(response) {
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = "", chunk; !(chunk = await reader.read()).done;) {
+    const lines = (rest + chunk.value).split("\n");
+    rest = lines.pop();
+    yield* lines.map(line => JSON.parse(line));
+  }
+}
+
 /** Runs commands on one connection, and returns their replies, errors included. */
 export async function pipeline(commands, { db, consistency, signal } = {}) {
   return (await call("/commands", { json: { commands }, query: { db, consistency }, signal })).replies;

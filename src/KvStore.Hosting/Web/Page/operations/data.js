@@ -1,5 +1,5 @@
 // Operations on the data: repair, snapshot, backup, and the choice between two databases.
-import { ask, askNode, send } from "../lib/api.js";
+import { ask, askNode, jsonLines, send } from "../lib/api.js";
 import { cluster } from "../lib/cluster.js";
 import { form, h, save, submit, table } from "../lib/dom.js";
 import { count, size, whole } from "../lib/format.js";
@@ -135,13 +135,4 @@ function merged(file, { restored, skipped, expired, deleted, deletions }) {
     ),
     remove,
   ];
-}
-
-async function* jsonLines(response) {
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let rest = "", chunk; !(chunk = await reader.read()).done;) {
-    const lines = (rest + chunk.value).split("\n");
-    rest = lines.pop();
-    yield* lines.map(line => JSON.parse(line));
-  }
 }

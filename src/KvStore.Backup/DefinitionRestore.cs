@@ -1,26 +1,47 @@
 using System.Text;
-using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Core.Backup;
 
-namespace KvStore.Cli.Backup;
+namespace KvStore.Backup;
 
 /// <summary>
-/// Restores search indexes and aliases by repeating their commands. Those that only the cluster has are kept, as
-/// function libraries are.
+/// Restores function libraries, search indexes and aliases by repeating their commands. Those that only the cluster has
+/// are kept. Run it after the keys, which a refused library must not keep from being restored.
 /// </summary>
-internal sealed class IndexRestore(CommandLine line, Terminal terminal, NodeConnection connection)
+/// <param name="send">Runs a command. The reply may be an error.</param>
+/// <param name="onRestored">Gets a line for each that was restored.</param>
+/// <param name="onRefused">Gets a line for each that was refused.</param>
+public sealed class DefinitionRestore(
+    Func<IReadOnlyList<byte[]>, Task<Reply>> send, Action<string> onRestored, Action<string> onRefused)
 {
     /// <summary>Returns false if the node refused any.</summary>
-    /// <param name="saved">The definitions of a verified backup.</param>
+    /// <param name="libraries">The libraries of a verified backup.</param>
+    /// <param name="indexes">Its indexes and aliases.</param>
     /// <param name="replaces">Whether they replace others of the same name.</param>
-    public async Task<bool> RunAsync(IReadOnlyList<byte[]> saved, bool replaces)
+    public async Task<bool> RunAsync(IReadOnlyList<byte[]> libraries, IReadOnlyList<byte[]> indexes, bool replaces)
+    {
+        var hasLibraries = await LoadLibrariesAsync(libraries, replaces);
+        return await CreateIndexesAsync(indexes, replaces) && hasLibraries;
+    }
+
+    private async Task<bool> LoadLibrariesAsync(IReadOnlyList<byte[]> libraries, bool replaces)
+    {
+        string[] load = replaces ? ["FUNCTION", "LOAD", "REPLACE"] : ["FUNCTION", "LOAD"];
+        var isComplete = true;
+        foreach (var code in libraries)
+        {
+            var reply = await send([.. load.Select(Encoding.ASCII.GetBytes), code]);
+            if (!LibraryReplies.SaysExists(reply))
+                isComplete &= Report(reply.IsError ? "a function library" : $"function library {reply}", reply);
+        }
+        return isComplete;
+    }
+
+    private async Task<bool> CreateIndexesAsync(IReadOnlyList<byte[]> saved, bool replaces)
     {
         if (saved.Count == 0)
             return true;
-        var present = (await connection.SendAsync("KVDATA", "EXPORT", "0", "SOURCE")).Find("indexes")?.Items;
+        var present = (await SendAsync([["KVDATA", "EXPORT", "0", "SOURCE"]])).Find("indexes")?.Items;
         var known = present?.Select(static other => Encoding.Latin1.GetString(other.Bytes.Span))
             .ToHashSet(StringComparer.Ordinal);
         var isComplete = true;
@@ -51,10 +72,15 @@ internal sealed class IndexRestore(CommandLine line, Terminal terminal, NodeConn
             reply = await SendAsync([[isAlias ? "FT.ALIASDEL" : "FT.DROPINDEX", name], .. commands]);
 
         var what = $"{(isAlias ? "alias" : "index")} {Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(name))}";
+        return Report(what, reply);
+    }
+
+    private bool Report(string what, Reply reply)
+    {
         if (reply.IsError)
-            terminal.WriteError($"kv: {what} was not restored: {reply}");
-        else if (!line.Json)
-            terminal.WriteLine($"{what} restored");
+            onRefused($"{what} was not restored: {reply}");
+        else
+            onRestored($"{what} restored");
         return !reply.IsError;
     }
 
@@ -63,7 +89,7 @@ internal sealed class IndexRestore(CommandLine line, Terminal terminal, NodeConn
     {
         for (var i = 0; ; i++)
         {
-            var reply = await connection.SendAsync([.. commands[i].Select(Encoding.Latin1.GetBytes)]);
+            var reply = await send([.. commands[i].Select(Encoding.Latin1.GetBytes)]);
             if (reply.IsError || i == commands.Count - 1)
                 return reply;
         }

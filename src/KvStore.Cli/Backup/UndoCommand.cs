@@ -1,0 +1,110 @@
+using KvStore.Backup;
+using KvStore.Backup.Undo;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
+
+namespace KvStore.Cli.Backup;
+
+/// <summary>
+/// Runs <c>kv restore --until</c>: replays the history into a backup, compares that with the cluster, and only then
+/// writes the keys that differ.
+/// </summary>
+internal sealed class UndoCommand(CommandLine line, Terminal terminal)
+{
+    private readonly Progress _progress = new(terminal);
+    private readonly DataArguments _data = line.Data!;
+
+    private UndoMode Mode => _data.Flags.Contains("--replace") ? UndoMode.Replace
+        : _data.Flags.Contains("--merge") ? UndoMode.Merge
+        : UndoMode.Missing;
+
+    /// <summary>Returns the exit code.</summary>
+    public async Task<int> RunAsync()
+    {
+        using var shown = _progress;
+        var until = _data.Options["--until"].Last();
+        var output = _data.Options["--output"].LastOrDefault();
+        using var moment = new MomentCopy(ReadOptions(until), _progress.Show);
+        using var interrupt = terminal.OnInterrupt(moment.DeleteFiles);
+        if (Path.Exists(output))
+            throw new FailedException($"{output} already exists: choose another name, or remove it");
+        var now = output is not null && _data.Words.Count > 0 ? terminal.Time.GetUtcNow() : await AskTimeAsync();
+        using (var sources = await HistorySources.OpenAsync(line, terminal))
+            await moment.ReadAsync(sources.All, MomentText.Parse(until, now), output, CancellationToken.None);
+        var report = new UndoReport(line, terminal, MomentText.Of(moment.Time), Mode);
+        if (output is null)
+            return await RestoreAsync(moment, report);
+        _progress.Clear();
+        report.PrintFile(moment.Plan);
+        return ExitCode.Ok;
+    }
+
+    private KeyFilter ReadOptions(string until)
+    {
+        try
+        {
+            _ = MomentText.Parse(until, terminal.Time.GetUtcNow());
+            return new(_data.Options["--match"], _data.Number("--db"));
+        }
+        catch (FormatException error)
+        {
+            throw new UsageException(error.Message);
+        }
+    }
+
+    // The log has the node's times, and this machine's clock may differ.
+    private async Task<DateTimeOffset> AskTimeAsync()
+    {
+        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+        return DateTimeOffset.FromUnixTimeMilliseconds(await NodeClock.AskAsync(connection));
+    }
+
+    private async Task<int> RestoreAsync(MomentCopy moment, UndoReport report)
+    {
+        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+        var nowMs = await NodeClock.AskAsync(connection);
+        var check = new RestoreCheck(line, terminal, _progress, onKeys: static _ => { });
+        var pins = await check.RunAsync(connection, moment.Plan, nowMs);
+        using var cluster = new DialedCluster(line, terminal, connection);
+        using var plan = await UndoPlan.MakeAsync(moment, cluster, Mode, nowMs);
+        _progress.Clear();
+        var needsMode = plan.Keys.Changed.Count > 0 && Mode == UndoMode.Missing && !_data.Flags.Contains("--missing");
+        if (_data.Flags.Contains("--dry-run"))
+        {
+            report.PrintPreview(plan, needsMode);
+            return ExitCode.Ok;
+        }
+        if (needsMode)
+            throw new FailedException($"nothing was restored: {report.Choice(plan.Keys)}");
+        await pins.RunAsync(connection, line, terminal);
+        await WriteKeysAsync(connection, plan, moment.Time);
+        _progress.Clear();
+        report.PrintResult(plan);
+        var isComplete = await RestoreCommand.Definitions(connection, line, terminal)
+            .RunAsync(plan.Libraries, plan.Indexes, replaces: Mode != UndoMode.Missing);
+        return isComplete ? ExitCode.Ok : ExitCode.ErrorReply;
+    }
+
+    private async Task WriteKeysAsync(NodeConnection connection, UndoPlan plan, DateTimeOffset time)
+    {
+        // A collection that was written in part counts as changed the next time.
+        var advice = $"the restore is incomplete: run it again with --until {MomentText.Of(time)}"
+            + (Mode == UndoMode.Missing ? "; a key that was written in part needs --merge" : "");
+        try
+        {
+            await plan.WriteKeysAsync(
+                async commands => await Task.WhenAll(commands.Select(command => connection.SendAsync(command))),
+                _progress.Show);
+        }
+        catch (NoConnectionException error)
+        {
+            throw new NoConnectionException($"{error.Message}; {advice}");
+        }
+        catch (BackupException error)
+        {
+            throw new FailedException($"{error.Message}; {advice}");
+        }
+    }
+}

@@ -1,0 +1,32 @@
+// Shows the times that can be restored, and the flushes among them.
+import { call } from "../lib/api.js";
+import { button, empty, fill, h, panel, problem, table } from "../lib/dom.js";
+import { restorePanel } from "./restore.js";
+
+export function historyView(_, signal) {
+  const view = h("div", { class: "stack" }, panel("History", empty("Reading the history")));
+  call("/timeline", { signal }).then(
+    timeline => fill(view, panels(timeline, signal)),
+    error => fill(view, panel("History", problem(error))),
+  );
+  return view;
+}
+
+function panels({ spans, flushes, warnings }, signal) {
+  const notes = warnings.map(empty);
+  if (spans.length === 0)
+    return panel("History", empty("Nothing can be restored. History needs durable nodes; see kv.history."), notes);
+  const restore = restorePanel(signal);
+  const undo = ({ at, before }) =>
+    before ? button("Undo", () => restore.preview(before), "quiet", `Undo the flush at ${at}`) : "too old";
+  return [
+    panel("History", table("Restorable times", ["From", "To"], spans.map(({ from, to }) => [from, to])), notes),
+    restore.element,
+    panel(
+      "Flushes",
+      flushes.length === 0
+        ? empty("There was no flush in this time.")
+        : table("Times of flushes", ["Time", ""], flushes.toReversed().map(flush => [flush.at, undo(flush)])),
+    ),
+  ];
+}
