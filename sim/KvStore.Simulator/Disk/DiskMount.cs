@@ -6,7 +6,7 @@ namespace KvStore.Simulator.Disk;
 /// What one process has of a disk. Requests are carried out one after the other, each when its time has passed. When
 /// the process has been killed, nothing of it reaches the disk any more, and nothing is completed.
 /// </summary>
-internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk
+internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk, IHistoryDisk
 {
     private readonly Queue<DiskRequest> _waiting = [];
     private bool _isDue;
@@ -23,6 +23,9 @@ internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk
 
     /// <inheritdoc/>
     public IReadOnlyList<string> Files => disk.Files;
+
+    /// <inheritdoc/>
+    public IHistoryFolder History => new MountedHistory(this, disk);
 
     /// <inheritdoc/>
     public bool MayKeepDamaged => true;

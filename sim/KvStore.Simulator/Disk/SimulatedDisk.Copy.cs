@@ -26,6 +26,7 @@ internal sealed partial class SimulatedDisk
             Capacity = Capacity,
             Boot = Boot,
             Kept = Kept,
+            History = History,
             _folder = _folder.Clone(copies),
             _identity = _identity,
             _failingSync = _failingSync,
@@ -39,7 +40,7 @@ internal sealed partial class SimulatedDisk
     {
         Kill();
         copy.Kill();
-        (_folder, Kept) = (copy._folder, copy.Kept);
+        (_folder, Kept, History) = (copy._folder, copy.Kept, copy.History);
         Counters.Restores++;
     }
 

@@ -33,6 +33,7 @@ internal sealed partial class SimulatedDisk
         }
         if (request is FileCheck check)
             Check(mount, check);
+        (request as HistoryRequest)?.Run(mount.History);
         try
         {
             foreach (var step in StepsOf(request))
@@ -59,14 +60,14 @@ internal sealed partial class SimulatedDisk
 
     private IReadOnlyList<Action> StepsOf(DiskRequest request) => request switch
     {
-        FileCheck => [],
+        FileCheck or HistoryRequest => [],
         CreateFile create => StepsOf(create),
         SyncFile { File: MountedFile file } => [() => Sync(file)],
         TrimFile { File: MountedFile file, Length: var length } => [() => Cut(file, length), () => Sync(file)],
         PublishFile { File: MountedFile file, Name: var name } =>
             [() => Sync(file), () => Rename(file, name), _folder.Sync],
         DeleteFile { Name: var name } when name == Undeletable => throw new IOException("Input/output error"),
-        DeleteFile { Name: var name } => [() => _folder.Remove(name), _folder.Sync],
+        DeleteFile deletion => [() => Remove(deletion), _folder.Sync],
         KeepDamagedFiles => [KeepDamaged, _folder.Sync],
         _ => throw new NotSupportedException($"{request.GetType().Name} is no request of a disk."),
     };
@@ -86,6 +87,13 @@ internal sealed partial class SimulatedDisk
             () => Sync(content, create.Name),
             _folder.Sync,
         ];
+    }
+
+    private void Remove(DeleteFile deletion)
+    {
+        if (deletion.KeptAtMs is { } nowMs && _folder.Find(deletion.Name) is { } content)
+            History = History.SetItem(deletion.Name, (content, nowMs));
+        _folder.Remove(deletion.Name);
     }
 
     // As posix_fallocate: all of it or an error.

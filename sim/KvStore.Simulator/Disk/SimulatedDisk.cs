@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Node.Disk;
@@ -46,8 +47,14 @@ internal sealed partial class SimulatedDisk
     /// <summary>How many bytes all files together may have. What is there stays when it is set below that.</summary>
     public long Capacity { get; set; } = long.MaxValue;
 
-    /// <summary>The bytes of all files, reserved ones included.</summary>
+    /// <summary>The bytes of all current files, reserved ones included.</summary>
     public long UsedBytes => _folder.Bytes;
+
+    /// <summary>The files that are kept as history, each with its time. A change is durable at once.</summary>
+    public ImmutableSortedDictionary<string, (FileContent Content, long AtMs)> History { get; set; } =
+        ImmutableSortedDictionary.Create<string, (FileContent, long)>(StringComparer.Ordinal);
+
+    public long HistoryBytes => History.Values.Sum(static kept => kept.Content.Length);
 
     /// <summary>What is left of <see cref="Capacity"/>.</summary>
     public long FreeBytes => Capacity == long.MaxValue ? Capacity : Math.Max(Capacity - UsedBytes, 0);
@@ -95,7 +102,7 @@ internal sealed partial class SimulatedDisk
     public void Wipe()
     {
         Kill();
-        (_folder, Kept) = (new(), new());
+        (_folder, Kept, History) = (new(), new(), History.Clear());
         _identity = null;
     }
 
@@ -144,6 +151,8 @@ internal sealed partial class SimulatedDisk
         Counters.Writes++;
         Counters.BytesWritten += bytes.Length;
         content.Write(offset, bytes);
+        if (Capacity != long.MaxValue && HistoryBytes > FreeBytes)
+            History = History.Clear();
     }
 
     // What is reserved is there; only what makes the file longer needs space.

@@ -44,6 +44,12 @@ public sealed record PersistenceInfo
     /// <summary>Snapshots that failed since the start.</summary>
     public long FailedSnapshots { get; init; }
 
+    /// <summary>The size of the files that are kept as history.</summary>
+    public long HistoryBytes { get; init; }
+
+    /// <summary>The spans of history that were pruned early for space, since the start.</summary>
+    public long HistoryEvictions { get; init; }
+
     /// <summary>The background check of the files.</summary>
     public ScrubInfo Scrub { get; init; }
 
@@ -90,6 +96,9 @@ public interface ISnapshots
 
     /// <summary>For INFO.</summary>
     PersistenceInfo Persistence { get; }
+
+    /// <summary>The kept and current files; null without a data folder, and until that is read.</summary>
+    IHistoryFiles? History => null;
 
     /// <summary>
     /// Begins a snapshot, and answers null; otherwise the reason why not. Not called while one is being written.

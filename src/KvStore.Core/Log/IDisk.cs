@@ -111,7 +111,11 @@ public sealed record TrimFile(IDiskFile File, long Length) : DiskRequest;
 
 /// <summary>Removes a file, and syncs the folder. One that is not there is no error.</summary>
 /// <param name="Name">Its name in the folder.</param>
-public sealed record DeleteFile(string Name) : DiskRequest;
+public sealed record DeleteFile(string Name) : DiskRequest
+{
+    /// <summary>If set, an <see cref="IHistoryDisk"/> keeps the file, as replaced at this Unix time.</summary>
+    public long? KeptAtMs { get; init; }
+}
 
 /// <summary>The end of a request.</summary>
 /// <param name="Request">The very object that was submitted.</param>

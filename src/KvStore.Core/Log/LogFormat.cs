@@ -31,6 +31,9 @@ public static class LogFormat
     /// <summary>Suffix of a file that is not complete.</summary>
     public const string Unfinished = ".tmp";
 
+    /// <summary>The subfolder with the segments and snapshots that are kept as history.</summary>
+    public const string HistoryFolder = "history";
+
     private const string SegmentPrefix = "log-";
     private const string SegmentSuffix = ".kvl";
     private const string SnapshotPrefix = "snapshot-";
@@ -45,6 +48,9 @@ public static class LogFormat
 
     /// <summary>Whether a file is the marker that says how far the log has reached.</summary>
     public static bool IsMarker(string name) => SegmentMarker.Parse(name) is not null;
+
+    /// <summary>Whether a file is a segment or a complete snapshot.</summary>
+    public static bool HasRecords(string name) => TrySegment(name, out _) || TrySnapshot(name, out _);
 
     /// <summary>The number of a segment by its file name.</summary>
     public static bool TrySegment(string name, out long number) =>

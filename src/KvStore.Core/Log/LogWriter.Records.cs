@@ -36,6 +36,13 @@ public sealed partial class LogWriter
         ItemsAppended++;
     }
 
+    /// <summary>Encodes an item that accompanies another, and that no reply or sync waits for.</summary>
+    public void AppendUncounted(ILogItem item)
+    {
+        Append(item);
+        ItemsAppended--;
+    }
+
     /// <summary>Frees the buffer that a load has grown, once the load is over. Call it ten times a second.</summary>
     public void Tick()
     {

@@ -59,6 +59,9 @@ public sealed partial class LogWriter
     /// <summary>Segments in the folder, the spare one not counted.</summary>
     public int Segments => _segments.Count;
 
+    /// <summary>Gives <see cref="DeleteFile.KeptAtMs"/> for a file that a snapshot replaces now.</summary>
+    public Func<long?> KeptAtMs { get; set; } = static () => null;
+
     internal ReplicaId Replica => _tail.Replica;
 
     /// <summary>The least length of the current segment's file.</summary>
@@ -83,9 +86,18 @@ public sealed partial class LogWriter
         ArgumentOutOfRangeException.ThrowIfGreaterThan(replayFrom, Written);
         while (_segments.Count > 0 && _segments[0] < replayFrom.Segment)
         {
-            Delete(LogFormat.SegmentName(_segments[0]));
+            Delete(LogFormat.SegmentName(_segments[0]), KeptAtMs());
             _segments.RemoveAt(0);
         }
+    }
+
+    /// <summary>Moves on to the next segment as soon as that exists, if it <see cref="CanWrite"/>.</summary>
+    public void SealEarly()
+    {
+        if (!CanWrite)
+            return;
+        _retired = Written.Segment;
+        Rotate();
     }
 
     /// <summary>Has the current segment sealed early, and returns its number; null to try again later.</summary>
@@ -187,7 +199,7 @@ public sealed partial class LogWriter
             _tail.Sealed?.Dispose();
             TrimTail();
             foreach (var name in _tail.Leftovers)
-                Delete(name);
+                Delete(name, IsReplaced(name) ? KeptAtMs() : null);
             EnterSpare();
         }
         else
@@ -242,9 +254,15 @@ public sealed partial class LogWriter
         Sync(_current!, Written);
     }
 
-    private void Delete(string name)
+    // The last run may have ended between a snapshot and the removal of the segments before it.
+    private bool IsReplaced(string name) =>
+        LogFormat.TrySegment(name, out var number) && _segments is [var first, ..] && number < first;
+
+    private void Delete(string name) => Delete(name, keptAtMs: null);
+
+    private void Delete(string name, long? keptAtMs)
     {
-        var deletion = new DeleteFile(name);
+        var deletion = new DeleteFile(name) { KeptAtMs = keptAtMs };
         _deletions.Add(deletion);
         _disk.Submit(deletion);
     }

@@ -53,7 +53,7 @@ public sealed class SnapshotWriter : IDisposable
     }
 
     /// <summary>The newest snapshot, or 0; and the first segment that it needs, if this process wrote it.</summary>
-    internal (long Number, long FirstSegment) Published { get; private set; }
+    public (long Number, long FirstSegment) Published { get; private set; }
 
     /// <summary>True from <see cref="Begin"/> until the snapshot is published, has failed or was abandoned.</summary>
     public bool IsActive => _creation is not null || _file is not null;
@@ -197,7 +197,7 @@ public sealed class SnapshotWriter : IDisposable
         _log.HasSnapshot = false;
         _older.RemoveRange(0, older.Length);
         foreach (var name in older)
-            Delete(name);
+            Delete(name, _log.KeptAtMs());
         _log.Truncate(ReplayFrom);
         _log.Counters.Snapshots++;
         Published = (_number, ReplayFrom.Segment);
@@ -261,9 +261,9 @@ public sealed class SnapshotWriter : IDisposable
         Delete(UnfinishedName);
     }
 
-    private void Delete(string name)
+    private void Delete(string name, long? keptAtMs = null)
     {
-        var deletion = new DeleteFile(name);
+        var deletion = new DeleteFile(name) { KeptAtMs = keptAtMs };
         _deletions.Add(deletion);
         _disk.Submit(deletion);
     }

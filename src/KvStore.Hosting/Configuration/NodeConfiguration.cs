@@ -72,6 +72,7 @@ internal static class NodeConfiguration
             "kv.limits.key", "kv.limits.value", "kv.limits.request", "kv.limits.line", "kv.limits.reply",
             "kv.replication.backlog", "kv.limits.subscriber", "kv.limits.subscriber-soft", "kv.limits.input",
             "kv.limits.buffers", "kv.replication.message", "kv.log.segment", "kv.log.snapshot-after",
+            "kv.history.max-size",
             "akka.remote.dot-netty.tcp.maximum-frame-size", "akka.remote.dot-netty.tcp.maximum-message-size",
         ];
         string[] numbers =
@@ -92,7 +93,7 @@ internal static class NodeConfiguration
             "kv.limits.subscriber-soft-time",
             "kv.log.fsync-interval", "kv.log.scrub-interval", "kv.backup.interval",
             "kv.anti-entropy.interval",
-            "kv.anti-entropy.pause",
+            "kv.anti-entropy.pause", "kv.history.retention",
             "kv.clock.max-drift", "kv.clock.step-delay",
             "kv.consistency.timeout", "kv.consistency.leader-timeout",
             "akka.cluster.split-brain-resolver.stable-after",

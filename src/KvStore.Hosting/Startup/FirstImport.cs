@@ -148,6 +148,7 @@ internal static class FirstImport
                 Folder = folder,
                 Fsync = FsyncPolicy.Interval,
                 SnapshotAfterBytes = long.MaxValue / 2,
+                HistoryRetention = TimeSpan.Zero,
             },
         },
     };

@@ -124,6 +124,8 @@ internal sealed class NodeInstruments : IDisposable
             "Total time spent in log fsync calls.");
         Counter("snapshots", "Snapshots completed.", static s => s.Log.Snapshots);
         Counter("snapshot.failures", "Snapshots that failed.", static s => s.Log.FailedSnapshots);
+        Gauge("history", "Size of the files kept as history.", static s => s.Log.HistoryBytes, "By");
+        Counter("history.evictions", "Spans of history pruned early for space.", static s => s.Log.HistoryEvictions);
         Counter("scrub.passes", "Background checks of the data files.", static s => s.Log.Scrub.Passes);
         Counter("scrub.checked", "Bytes verified by background checks.", static s => s.Log.Scrub.CheckedBytes, "By");
         Counter("scrub.findings", "Background checks that found damage.", static s => s.Log.Scrub.Findings);

@@ -38,6 +38,12 @@ public sealed record DurabilitySettings
     /// <summary>How often the files are checked in the background; zero for never.</summary>
     public TimeSpan ScrubInterval { get; init; } = TimeSpan.FromHours(12);
 
+    /// <summary>How long replaced files are kept; zero for no history. <c>kv.history.retention</c>.</summary>
+    public TimeSpan HistoryRetention { get; init; } = TimeSpan.FromHours(1);
+
+    /// <summary>The most that they may take; 0 for automatic. <c>kv.history.max-size</c>.</summary>
+    public long HistoryBytes { get; init; }
+
     /// <summary>Start from a damaged log by dropping what is damaged and everything behind it.</summary>
     public bool AcceptDamage { get; init; }
 }

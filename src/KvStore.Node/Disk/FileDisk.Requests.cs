@@ -6,6 +6,22 @@ namespace KvStore.Node.Disk;
 /// <content>Carries out each kind of request on the files.</content>
 public sealed partial class FileDisk
 {
+    // Only these requests begin with new files. A failed sync must never be repeated.
+    private OpenFile? CarryOutWithRoom(DiskRequest request)
+    {
+        try
+        {
+            return CarryOut(request);
+        }
+        // .NET reports a failed preallocation without its error number.
+        catch (IOException error) when (request is CreateFile or KeepDamagedFiles
+            && (HistoryFolder.IsDiskFull(error) || (request as CreateFile)?.ReserveBytes > FreeBytes - _history.Bytes))
+        {
+            _history.MakeRoom();
+            return CarryOut(request);
+        }
+    }
+
     private OpenFile? CarryOut(DiskRequest request)
     {
         switch (request)
@@ -15,6 +31,9 @@ public sealed partial class FileDisk
                 return null;
             case FileCheck check:
                 check.Step(name => OpenFile.ForCheck(check, OpenHandle(name, FileMode.Open)));
+                return null;
+            case HistoryRequest work:
+                work.Run(_history);
                 return null;
             case CreateFile create:
                 return Create(create);
@@ -36,7 +55,9 @@ public sealed partial class FileDisk
                 File.Move(PathOf(file.Name), PathOf(name), overwrite: true);
                 file.Name = name;
                 break;
-            case DeleteFile { Name: var name }:
+            case DeleteFile { Name: var name } deletion:
+                if (deletion.KeptAtMs is { } nowMs)
+                    _history.Keep(name, nowMs);
                 File.Delete(PathOf(name));
                 break;
             default:
@@ -59,7 +80,7 @@ public sealed partial class FileDisk
             RandomAccess.Write(handle, create.Head.Span, 0);
             FileSync.SyncFile(handle, create.Name);
             FileSync.SyncFolder(_folderHandle, Folder);
-            return new OpenFile(create.Name, handle, (create.Head.Length, create.ReserveBytes));
+            return new OpenFile(create.Name, handle, (create.Head.Length, create.ReserveBytes)) { History = _history };
         }
         catch
         {

@@ -11,7 +11,7 @@ namespace KvStore.Node.Disk;
 /// thread of its own carries requests out, in order, and gives the folder back. A short sync that the owner waits for
 /// is done at once while the disk is quick: to wake the thread, and to be woken by it, takes longer than that.
 /// </summary>
-public sealed partial class FileDisk : IRepairableDisk
+public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
 {
     /// <summary>Up to this duration, syncing on the caller's thread costs less than switching threads.</summary>
     private static readonly TimeSpan QuickSync = TimeSpan.FromMicroseconds(300);
@@ -20,6 +20,7 @@ public sealed partial class FileDisk : IRepairableDisk
     private readonly SafeFileHandle _lock;
     private readonly SafeFileHandle? _folderHandle;
     private readonly Thread _thread;
+    private readonly HistoryFolder _history;
     private readonly Doorbell _doorbell;
 
     // Filled by the owner, emptied by the thread, both under its monitor. Bounded by its owner: LogWriter and
@@ -41,6 +42,7 @@ public sealed partial class FileDisk : IRepairableDisk
         _time = time ?? TimeProvider.System;
         Folder = Path.GetFullPath(folder);
         _lock = FolderLock.Take(Folder);
+        _history = new(Folder);
         WasUsed = File.Exists(PathOf(FolderIdentity.Name));
         try
         {
@@ -75,7 +77,7 @@ public sealed partial class FileDisk : IRepairableDisk
         {
             try
             {
-                return new DriveInfo(Folder).AvailableFreeSpace;
+                return new DriveInfo(Folder).AvailableFreeSpace + _history.Bytes;
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
             {
@@ -99,7 +101,10 @@ public sealed partial class FileDisk : IRepairableDisk
     }
 
     /// <inheritdoc/>
-    public IDiskFile Open(string name) => new OpenFile(name, OpenHandle(name, FileMode.Open));
+    IHistoryFolder IHistoryDisk.History => _history;
+
+    /// <inheritdoc/>
+    public IDiskFile Open(string name) => new OpenFile(name, OpenHandle(name, FileMode.Open)) { History = _history };
 
     /// <inheritdoc/>
     public void Submit(DiskRequest request)
@@ -166,6 +171,19 @@ public sealed partial class FileDisk : IRepairableDisk
     /// </summary>
     internal void WriteAtomically(string name, ReadOnlySpan<byte> bytes)
     {
+        try
+        {
+            Replace(name, bytes);
+        }
+        catch (IOException error) when (HistoryFolder.IsDiskFull(error))
+        {
+            _history.MakeRoom();
+            Replace(name, bytes);
+        }
+    }
+
+    private void Replace(string name, ReadOnlySpan<byte> bytes)
+    {
         var temporary = name + LogFormat.Unfinished;
         using (var handle = OpenHandle(temporary, FileMode.Create))
         {
@@ -209,7 +227,7 @@ public sealed partial class FileDisk : IRepairableDisk
         Exception? failure = null;
         try
         {
-            file = CarryOut(request);
+            file = CarryOutWithRoom(request);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {

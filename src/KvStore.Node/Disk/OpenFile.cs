@@ -55,6 +55,9 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
     /// <inheritdoc/>
     public long Length => RandomAccess.GetLength(handle);
 
+    /// <summary>The files to delete when a write finds the disk full.</summary>
+    public HistoryFolder? History { get; init; }
+
     private bool IsSyncedOften => Math.Max(_bytesOfLastSync, _bytesSinceSync) <= SmallSyncBytes;
 
     /// <summary>Has the check's next slice come from the device. The pages that the log still writes stay.</summary>
@@ -91,7 +94,7 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
             if (IsSyncedOften && _unwrittenFrom < reserved.To)
                 WriteZerosAhead();
         }
-        RandomAccess.Write(handle, bytes, offset);
+        WriteWithRoom(bytes, offset);
     }
 
     /// <summary>Notes that the owner has asked for a sync; called on its thread.</summary>
@@ -115,10 +118,23 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
     /// <inheritdoc/>
     public void Dispose() => handle.Dispose();
 
+    private void WriteWithRoom(ReadOnlySpan<byte> bytes, long offset)
+    {
+        try
+        {
+            RandomAccess.Write(handle, bytes, offset);
+        }
+        catch (IOException error) when (History is not null && HistoryFolder.IsDiskFull(error))
+        {
+            History.MakeRoom();
+            RandomAccess.Write(handle, bytes, offset);
+        }
+    }
+
     private void WriteZerosAhead()
     {
         var count = (int)Math.Min(ZeroBytes, reserved.To - _unwrittenFrom);
-        RandomAccess.Write(handle, Zeros.AsSpan(0, count), _unwrittenFrom);
+        WriteWithRoom(Zeros.AsSpan(0, count), _unwrittenFrom);
         _unwrittenFrom += count;
     }
 }

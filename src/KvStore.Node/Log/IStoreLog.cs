@@ -49,6 +49,9 @@ internal interface IStoreLog
     /// <summary>What INFO tells of the log in fields that other servers have too.</summary>
     PersistenceInfo Info { get; }
 
+    /// <inheritdoc cref="ISnapshots.History"/>
+    IHistoryFiles? History => null;
+
     /// <summary>Begins to recover; the replica waits until it is done.</summary>
     void Start(ITimerScheduler timers);
 

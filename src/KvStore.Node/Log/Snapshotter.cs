@@ -61,6 +61,12 @@ internal sealed class Snapshotter(
     /// <summary>Times the calls of the disk. The owner has begun one around <see cref="Step"/>.</summary>
     public DiskCalls? Calls { get; init; }
 
+    /// <summary>Dates the end of each snapshot.</summary>
+    public TimeMarkers? Markers { get; init; }
+
+    /// <summary>The first segment that the last snapshot of this process needs; 0 without one.</summary>
+    public long FirstSegment => file.Published.FirstSegment;
+
     /// <summary>Is told how long each chunk takes.</summary>
     public LatencyMonitor? Latency { get; init; }
 
@@ -140,7 +146,7 @@ internal sealed class Snapshotter(
         if (took > LongestChunk)
             LongestChunk = took;
         if (running.HasAllChunks)
-            file.Complete(running.Claims);
+            file.Complete(running.Claims.Concat(Markers?.Trailer ?? []));
     }
 
     // The disk is not slow for the time that a large value takes to be copied and written.

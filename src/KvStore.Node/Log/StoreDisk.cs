@@ -32,6 +32,8 @@ internal sealed class StoreDisk : IStoreLog
     // Null until recovery has finished.
     private Snapshotter? _snapshots;
     private BackgroundScrub? _scrub;
+    private HistoryRetention? _retention;
+    private HistoryFiles? _history;
 
     private StoreDisk(
         IDisk disk,
@@ -83,7 +85,10 @@ internal sealed class StoreDisk : IStoreLog
 
     public long LastSnapshotMs => _snapshots?.PublishedAtMs ?? 0;
 
-    public PersistenceInfo Info => DiskInfo.Summarize(Log, _snapshots, _scrub, _setAside, _replica.Status.Changes);
+    public PersistenceInfo Info => DiskInfo.Summarize(Log, _snapshots, _scrub, _setAside, _replica.Status.Changes)
+        with { HistoryBytes = _retention?.Bytes ?? 0, HistoryEvictions = _retention?.Evictions ?? 0 };
+
+    public IHistoryFiles? History => _history;
 
     /// <summary>
     /// Returns the log on a disk, or <see cref="NoLog"/> if there is no disk. Recovery reports its progress from 0
@@ -132,6 +137,8 @@ internal sealed class StoreDisk : IStoreLog
         _setAside.Tick();
         Log.Writer?.Tick();
         _scrub?.Tick();
+        _retention?.Advance();
+        _history?.ListSynced();
         if (Log.TakeReading() is { } reading)
             _replica.Disks.Observe(reading with { HasUnreadSync = Volatile.Read(ref _unreadSyncs) > 0 });
     }
@@ -160,9 +167,15 @@ internal sealed class StoreDisk : IStoreLog
         {
             case DiskCompleted { Done: { Request: KeepDamagedFiles } kept }:
                 OpenLog(_repair.OnKept(kept.Error));
+                // The log before the cut lacks writes that clients have seen.
+                _retention?.BeginPurge();
+                return true;
+            case DiskCompleted { Done: { Request: HistoryRequest } done }:
+                _retention!.Queue.OnDone(done.Error);
                 return true;
             case DiskCompleted completed:
                 OnDone(completed.Done);
+                _history?.ListSynced();
                 return true;
             case RecoverStep:
                 OnRecoverStep();
@@ -188,6 +201,10 @@ internal sealed class StoreDisk : IStoreLog
             DiskInfo.AppendLog(info, writer, _snapshots!);
         info.Field("replies_held", repliesHeld);
         _scrub?.AppendInfo(info);
+        info.Field("history_enabled", _history is { Refusal: null } ? 1 : 0);
+        info.Field("history_bytes", _retention?.Bytes ?? 0);
+        info.Field("history_evictions", _retention?.Evictions ?? 0);
+        info.Field("history_purging", _retention is { IsPurging: true } ? 1 : 0);
         _setAside.AppendInfo(info);
         DiskInfo.AppendRecovery(info, Recovery);
     }
@@ -228,13 +245,27 @@ internal sealed class StoreDisk : IStoreLog
         {
             Latency = Log.Latency,
             Calls = Log.Calls,
+            Markers = Log.Markers,
         };
         var scrubIntervalMs = (long)_settings.ScrubInterval.TotalMilliseconds;
         _scrub = new(new(_disk, writer, file, scrubIntervalMs), _snapshots, _replica, _operatorLog);
         // A snapshot removes the skipped damage from the folder before anything builds on what is left.
         if (report.AcceptedDamage)
             _snapshots.Request();
+        if (_disk is IHistoryDisk disk)
+            OpenHistory(disk, writer);
         _replica.Persistence.IsRecovering = false;
+    }
+
+    private void OpenHistory(IHistoryDisk disk, LogWriter writer)
+    {
+        _retention = new(disk, _settings, _replica, Log, _snapshots!);
+        _history = new(_settings, Log, _retention);
+        writer.KeptAtMs = () =>
+            Log.Markers.IsActive && !_retention.IsPurging && !_scrub!.Info.IsDamaged ? _replica.NowMs : null;
+        // History was turned off.
+        if (_replica.Persistence.HasTimeMarkers && !Log.Markers.IsActive)
+            _retention.BeginPurge();
     }
 
     private void OnDone(DiskDone done)

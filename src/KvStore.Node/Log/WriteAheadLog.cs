@@ -49,6 +49,10 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     private long _lastSyncAt;
     private long _lastAttemptAt;
 
+    // No item after the synced ones, and none after those of the sync in flight, has this time or an earlier one.
+    private long _syncedUntilMs;
+    private long _syncingUntilMs;
+
     /// <summary>Null until recovery has finished.</summary>
     public LogWriter? Writer { get; private set; }
 
@@ -57,6 +61,14 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
 
     /// <summary>Their total duration.</summary>
     public TimeSpan SyncTime { get; private set; }
+
+    public TimeMarkers Markers { get; } = new(replica, settings.HistoryRetention > TimeSpan.Zero);
+
+    /// <summary>How often the replica has discarded its state.</summary>
+    public long Rebuilds { get; private set; }
+
+    /// <summary>The synced log has every item up to this Unix time.</summary>
+    public long CompleteUntilMs => Writer!.ItemsSynced == Writer.ItemsAppended ? replica.NowMs - 1 : _syncedUntilMs;
 
     public DiskCalls Calls { get; } = new(time);
 
@@ -159,6 +171,9 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         };
     }
 
+    /// <summary>Has the written items synced, whatever the policy.</summary>
+    public void RequestSync() => _isSyncAwaited |= Writer!.ItemsSynced < Writer.ItemsWritten;
+
     /// <inheritdoc cref="IStoreLog.SyncIfDue"/>
     public void SyncIfDue(bool mayBlock)
     {
@@ -168,6 +183,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         _isSyncAwaited = false;
         _lastSyncAt = time.GetTimestamp();
         _syncing = writer.ItemsWritten;
+        _syncingUntilMs = replica.NowMs - 1;
         Calls.Begin();
         if (!SyncsAlways)
             writer.WriteClaim();
@@ -212,7 +228,10 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
 
     private void Append(LogWriter writer, LogItem item)
     {
-        writer.Append(item);
+        _syncedUntilMs = CompleteUntilMs;
+        Markers.Append(writer, item);
+        if (item is RebuildItem)
+            Rebuilds++;
         if (item is MutationsItem or EntriesItem or FlushVersionItem or RebuildItem)
             _dataItems = writer.ItemsAppended;
         if (item is not TailItem && (item as MutationsItem)?.Message.Origin != replica.Quorum.Sequencer.Origin)
@@ -250,6 +269,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         }
         (_syncing, _synced) = (null, items);
         Syncs++;
+        _syncedUntilMs = _syncingUntilMs;
         var took = time.GetElapsedTime(_lastSyncAt);
         SyncTime += took;
         Latency?.Record(LatencyMonitor.Fsync, took.TotalMilliseconds);

@@ -16,5 +16,7 @@ internal sealed class StoreSnapshots(NodeInfo nodeInfo, IStoreLog log) : ISnapsh
 
     public PersistenceInfo Persistence => log.Info;
 
+    public IHistoryFiles? History => log.History;
+
     public string? Start() => log.StartSnapshot();
 }

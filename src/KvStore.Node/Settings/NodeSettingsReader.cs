@@ -201,6 +201,10 @@ internal static class NodeSettingsReader
         SegmentBytes = Bytes(config, "kv.log.segment", 1 << 20, 1 << 30),
         SnapshotAfterBytes = Bytes(config, "kv.log.snapshot-after", 1 << 20, int.MaxValue),
         ScrubInterval = TimeSpan.FromMilliseconds(Milliseconds(config, "kv.log.scrub-interval", 0, int.MaxValue)),
+        HistoryRetention = TimeSpan.FromMilliseconds(Milliseconds(config, "kv.history.retention", 0, int.MaxValue)),
+        HistoryBytes = config.ReadSize("kv.history.max-size") is >= 0 and var bytes
+            ? bytes
+            : throw new NodeSettingsException("kv.history.max-size must not be negative."),
         AcceptDamage = config.ReadSwitch("kv.log.accept-damage"),
     };
 

@@ -26,6 +26,36 @@ internal static class AdministrationTable
             Since = "0.1.0",
             Subcommands = KvDataSubcommands(),
         },
+        new(Group, "kvhistory", -2, Extension, NoKey, ContainerCommands.Container)
+        {
+            Summary = "A container for commands on a node's history",
+            Since = "0.5.0",
+            Subcommands = KvHistorySubcommands(),
+        },
+    ];
+
+    private static CommandSpec[] KvHistorySubcommands() =>
+    [
+        new(Group, "kvhistory|files", 2, OnData | NoMulti, NoKey, KvHistoryCommands.Files)
+        {
+            Summary = "Sync the log, and list this node's kept and current segments and snapshots",
+            Since = "0.5.0",
+            Complexity = "O(N) where N is the number of files",
+        },
+        new(Group, "kvhistory|read", 5, OnData | NoMulti, NoKey, KvHistoryCommands.Read)
+        {
+            Syntax = "file offset count",
+            Summary = "Return up to 1 MiB of a segment or snapshot",
+            Since = "0.5.0",
+            Complexity = "O(N) where N is the number of bytes",
+        },
+        new(Group, "kvhistory|purge", 2, OnData | NoMulti, NoKey, KvHistoryCommands.Purge)
+        {
+            Summary = "Replace this node's history and log by a new snapshot",
+            Since = "0.5.0",
+            Complexity = "O(N) where N is the size of the data set",
+        },
+        ContainerCommands.HelpOf(Group, "kvhistory", "0.5.0", ForOperators),
     ];
 
     private static CommandSpec[] KvDataSubcommands() =>

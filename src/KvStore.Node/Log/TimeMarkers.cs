@@ -1,0 +1,49 @@
+using KvStore.Core;
+using KvStore.Core.Log;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Node.Log;
+
+/// <summary>
+/// Puts a <see cref="TimeItem"/> before the first item of each millisecond, and before a flush. A marker is never
+/// written alone, so it causes no write or sync.
+/// </summary>
+internal sealed class TimeMarkers(Replica replica, bool isEnabled)
+{
+    private VersionStamp? _flush;
+    private long _clockMs;
+    private long _markedMs;
+
+    /// <summary>Stays true once a marker is written, since unmarked items would seem to be of its time.</summary>
+    public bool IsActive => isEnabled
+        && (_markedMs > 0 || replica.Persistence.HasTimeMarkers
+            || replica.Upgrades.Active >= ProtocolVersion.PeerHealth);
+
+    /// <summary>The marker that ends a snapshot.</summary>
+    public IEnumerable<LogItem> Trailer => IsActive ? [new TimeItem(Math.Max(replica.NowMs, _markedMs))] : [];
+
+    /// <summary>Appends an item, and its marker if it needs one.</summary>
+    public void Append(LogWriter writer, LogItem item)
+    {
+        if (IsActive)
+            Mark(writer, item);
+        writer.Append(item);
+        // The history begins here. An older build must meet this item before any marker.
+        if (isEnabled && item is ProtocolItem { Active: >= ProtocolVersion.PeerHealth })
+            Mark(writer, item);
+    }
+
+    private void Mark(LogWriter writer, LogItem item)
+    {
+        var (nowMs, flush) = (replica.NowMs, replica.Data.FlushVersion);
+        var isFlush = flush != (_flush ??= flush) && item is MutationsItem or FlushVersionItem;
+        if (nowMs == _clockMs && !isFlush)
+            return;
+        // A flush gets a later time than the items before it, so that there is a moment between them.
+        _markedMs = nowMs < _clockMs ? nowMs : Math.Max(nowMs, _markedMs + (isFlush ? 1 : 0));
+        (_clockMs, _flush) = (nowMs, isFlush ? flush : _flush);
+        writer.AppendUncounted(new TimeItem(_markedMs));
+    }
+}
