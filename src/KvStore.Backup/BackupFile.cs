@@ -17,11 +17,17 @@ public static class BackupFile
     {
         ThrowIfExists(path);
         await run.ReadAsync(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        await WriteAsync(path, run.WriteAsync, excludesGroup: run.IncludesUsers, cancellation);
+    }
+
+    internal static async Task WriteAsync(
+        string path, Func<Stream, CancellationToken, Task> write, bool excludesGroup, CancellationToken cancellation)
+    {
         var incomplete = path + TemporarySuffix;
-        await using var file = Create(incomplete, excludesGroup: run.IncludesUsers);
+        await using var file = Create(incomplete, excludesGroup);
         try
         {
-            await run.WriteAsync(file, cancellation);
+            await write(file, cancellation);
             await Task.Factory.StartNew(
                 () => SyncAndCheck(file, cancellation), cancellation, TaskCreationOptions.LongRunning,
                 TaskScheduler.Default);
@@ -76,7 +82,7 @@ public static class BackupFile
         }
     }
 
-    private static void ThrowIfExists(string path)
+    internal static void ThrowIfExists(string path)
     {
         if (File.Exists(path))
             throw new BackupException($"{path} already exists: choose another folder, or remove it");

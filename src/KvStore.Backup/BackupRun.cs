@@ -137,8 +137,15 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     private async Task ReplayAsync(Stream output, CancellationToken cancellation)
     {
         using var replay = new CopyReplay(this, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
+        await RunStepsAsync(range => StepsOf(range, replay), () => FlushAsync(output, cancellation), cancellation);
+    }
+
+    /// <summary>Runs the steps of all ranges, and gives up the thread between slices.</summary>
+    internal static async Task RunStepsAsync(
+        Func<int, IEnumerable<int>> stepsOf, Func<Task> afterStep, CancellationToken cancellation)
+    {
         var entries = 0;
-        foreach (var cost in Enumerable.Range(0, RangeSet.Ranges).SelectMany(range => StepsOf(range, replay)))
+        foreach (var cost in Enumerable.Range(0, RangeSet.Ranges).SelectMany(stepsOf))
         {
             cancellation.ThrowIfCancellationRequested();
             if ((entries += cost) >= EntriesPerSlice)
@@ -146,7 +153,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
                 entries = 0;
                 await Task.Yield();
             }
-            await FlushAsync(output, cancellation);
+            await afterStep();
         }
     }
 

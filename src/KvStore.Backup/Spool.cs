@@ -21,6 +21,9 @@ internal sealed class Spool(string folder) : IDisposable
     private readonly ArrayBufferWriter<byte>?[] _sorted = new ArrayBufferWriter<byte>?[RangeSet.Ranges];
     private FileStream? _file;
 
+    /// <summary>Whether it also takes patches, and flushes, which go to every range.</summary>
+    public bool IsOfLog { get; init; }
+
     /// <summary>The size of the file.</summary>
     public long Length { get; private set; }
 
@@ -72,7 +75,13 @@ internal sealed class Spool(string folder) : IDisposable
         {
             var before = rest;
             var record = EntryRecord.Read(ref rest, IncarnationId.None);
-            if (record.Kind >= RecordKind.Flush)
+            if (IsOfLog && record.Kind == RecordKind.Flush)
+            {
+                foreach (ref var records in _sorted.AsSpan())
+                    (records ??= new()).Write(before[..^rest.Length]);
+                continue;
+            }
+            if (record.Kind >= RecordKind.Flush && !IsOfLog)
                 throw new FormatException($"a record is not an entry ({record.Kind})");
             NeedsFormat8 |= BackupFormat.NeedsFormat8(StorageKey.Parse(record.Key), record.Value);
             (_sorted[Slot.Of(record.Key) / RangeSet.SlotsPerRange] ??= new()).Write(before[..^rest.Length]);

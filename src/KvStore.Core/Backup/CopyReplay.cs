@@ -1,5 +1,6 @@
 using KvStore.Core.Replication;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Backup;
 
@@ -11,6 +12,9 @@ namespace KvStore.Core.Backup;
 /// <param name="hashSeed">Secret from clients.</param>
 public sealed class CopyReplay(IEntryVisitor output, ulong hashSeed) : IDisposable
 {
+    /// <summary>As the replaced version, marks a logged write whose tombstone may have been collected.</summary>
+    internal static readonly VersionStamp OnlyIfPresent = new(ulong.MaxValue, IncarnationId.None);
+
     private readonly Replica _scratch = new(new ReplicaSettings(), new(1), hashSeed, "backup");
 
     /// <summary>Replays a range. It yields the cost of each step, in entries, so that the caller can pause.</summary>
@@ -45,9 +49,24 @@ public sealed class CopyReplay(IEntryVisitor output, ulong hashSeed) : IDisposab
         for (; !records.IsEmpty; count++)
         {
             var record = EntryRecord.Read(ref records, IncarnationId.None);
-            if (cut.Owned.Contains(cut.Pins.PlaceOf(record.Key)))
-                _scratch.Data.Keyspace.Apply(record.Key, record.Entry, out _, out _);
+            if (record.Kind == RecordKind.Flush)
+                _scratch.Data.Keyspace.RaiseFlushVersion(record.Version);
+            else if (cut.Owned.Contains(cut.Pins.PlaceOf(record.Key)))
+                Apply(record, _scratch.Data.Keyspace);
         }
+        // A log may fill and delete a collection many times.
+        _scratch.Data.Keyspace.Reclaim(count);
         return count;
+    }
+
+    private static void Apply(in EntryRecord record, Keyspace keyspace)
+    {
+        if (record.Replaced == OnlyIfPresent
+            && (!keyspace.TryGet(record.Key, out var entry) || entry.WrittenClock > entry.Version.Clock))
+            return;
+        if (record.Kind != RecordKind.Patch)
+            keyspace.Apply(record.Key, record.Entry, out _, out _);
+        else if (keyspace.Documents.VersionOf(record.Key) < record.Version && PatchChain.PatchOf(record) is { } patch)
+            keyspace.Documents.TryPatch(record.Key, record.Version, record.ExpiresAtMs, patch);
     }
 }

@@ -99,6 +99,10 @@ internal readonly record struct LogRecord(int Length, uint Crc, LogRecordKind Ki
         return true;
     }
 
+    /// <summary>Whether the bytes that begin with this head have its checksum.</summary>
+    public bool Matches(ReadOnlySpan<byte> bytes, long number, long offset) =>
+        Crc32c.End(Crc32c.Add(CrcStart(number, offset, Length), bytes[FrameBytes..Size])) == Crc;
+
     /// <summary>The running checksum before the first byte behind the crc32c.</summary>
     public static uint CrcStart(long number, long offset, int length) =>
         Crc32c.Add(Crc32c.Add(Crc32c.Add(Crc32c.Start, (ulong)number), (ulong)offset), (uint)length);

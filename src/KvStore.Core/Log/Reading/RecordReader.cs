@@ -46,9 +46,7 @@ internal sealed class RecordReader(IDiskFile file, long number, long offset)
             || !LogRecord.TryReadHead(Chunk, number, Offset, out record)
             || !Ensure(record.Size))
             return ReadOutcome.Damage;
-        var crc = Crc32c.Add(
-            LogRecord.CrcStart(number, Offset, record.Length), Chunk[LogRecord.FrameBytes..record.Size]);
-        if (Crc32c.End(crc) != record.Crc)
+        if (!record.Matches(Chunk, number, Offset))
             return ReadOutcome.Damage;
         payload = _chunk.AsMemory(_at + LogRecord.HeadBytes, record.Size - LogRecord.HeadBytes);
         _at += record.Size;

@@ -115,7 +115,7 @@ internal sealed class PatchBases(Outbox log, Keyspace keyspace) : IDocumentWatch
         }
     }
 
-    private static bool IsAlias(ReadOnlySpan<byte> name) => StorageKey.IsMarked(name)
+    internal static bool IsAlias(ReadOnlySpan<byte> name) => StorageKey.IsMarked(name)
         && StorageKey.Parse(name) is { Collection: KeyType.Json, Member.Length: AliasBytes };
 
     private static byte[] AliasOf(Mutations entry, byte[] name, VersionStamp version)

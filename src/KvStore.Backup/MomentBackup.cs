@@ -1,0 +1,146 @@
+using System.Buffers;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using KvStore.Core.Backup;
+using KvStore.Core.Binary;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Backups;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
+using KvStore.History;
+using KvStore.History.Replay;
+
+namespace KvStore.Backup;
+
+/// <summary>Writes an ordinary backup of a past moment from nodes' histories; see docs/internals/restore.md.</summary>
+public sealed class MomentBackup : IEntryVisitor, IDisposable
+{
+    /// <summary>Keeps an error to a few lines.</summary>
+    private const int MaxListed = 3;
+
+    private readonly List<(CopyCut Cut, Spool Records)> _groups = [];
+    private readonly ArrayBufferWriter<byte> _encoded = new();
+    private readonly KeyCounter _keys = new();
+    private readonly long _momentMs;
+    private readonly Action<string>? _progress;
+    private DefinitionSet? _definitions;
+
+    private MomentBackup(long momentMs, Action<string>? progress) => (_momentMs, _progress) = (momentMs, progress);
+
+    private BackupEncoder Encoder => field ??= Begin();
+
+    /// <summary>Writes the backup, and returns the number of its keys.</summary>
+    /// <param name="sources">The histories of any nodes of one cluster.</param>
+    /// <param name="moment">The time. One of <see cref="Timeline.Flushes"/> means just before that flush.</param>
+    /// <param name="path">The new file. Its folder also gets the temporary files.</param>
+    /// <param name="progress">Is told the progress, in words.</param>
+    /// <param name="cancellation">Stops the work, and leaves no file.</param>
+    /// <exception cref="BackupException">No intact history covers the moment, or the file exists.</exception>
+    public static async Task<long> WriteAsync(
+        IEnumerable<IHistorySource> sources, DateTimeOffset moment, string path, Action<string>? progress = null,
+        CancellationToken cancellation = default)
+    {
+        BackupFile.ThrowIfExists(path);
+        using var backup = new MomentBackup(moment.ToUnixTimeMilliseconds(), progress);
+        var timeline = await Timeline.ReadAsync(sources, backup._momentMs, progress, cancellation);
+        var nodes = timeline.CutsAt(backup._momentMs);
+        while (true)
+        {
+            var cuts = CutChoice.Make(nodes, out var obstacle) ?? throw Refusal(moment, obstacle, timeline);
+            if (await backup.SpoolAsync(cuts, Path.GetDirectoryName(Path.GetFullPath(path))!) is not { } failed)
+                break;
+            nodes.RemoveAll(node => node.Cuts.Exists(cut => cut.Log == failed));
+        }
+        await BackupFile.WriteAsync(path, backup.ReplayAsync, excludesGroup: false, cancellation);
+        return backup._keys.Count;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => Discard();
+
+    void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)
+    {
+        Encoder.Add(EntryRecord.Of(key, entry));
+        _keys.Add(key);
+    }
+
+    private static BackupException Refusal(DateTimeOffset moment, string obstacle, Timeline timeline)
+    {
+        var spans = timeline.Spans.TakeLast(MaxListed).Select(static s => $"from {Text(s.From)} to {Text(s.To)}");
+        string[] parts =
+        [
+            $"cannot restore {Text(moment)}: {obstacle}",
+            .. timeline.Problems.Take(MaxListed),
+            timeline.Spans.Count == 0 ? "no moment can be restored" : $"there is history {string.Join(", ", spans)}",
+        ];
+        return new(string.Join("; ", parts));
+
+        static string Text(DateTimeOffset time) =>
+            time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+    }
+
+    private void Discard()
+    {
+        _groups.ForEach(static group => group.Records.Dispose());
+        _groups.Clear();
+        _definitions = null;
+    }
+
+    // Returns null, or the log that could not be read.
+    private async Task<SourceLog?> SpoolAsync(Dictionary<string, LogCut> cuts, string folder)
+    {
+        Discard();
+        foreach (var (group, cut) in cuts)
+        {
+            var spool = new Spool(folder) { IsOfLog = true };
+            var partBytes = new ReplicaSettings().FramedValueBytes();
+            _groups.Add((new(_momentMs, VersionStamp.None, partBytes, cut.Map.Pins, cut.Map[group].Owned), spool));
+            var reader = new CutReader(block => spool.Add(block), () => spool.Discard(range: null));
+            if (!await reader.TryReadAsync(cut))
+                return cut.Log;
+            _definitions = _definitions?.Split().Merge(reader.Definitions.Split()) ?? reader.Definitions;
+        }
+        return null;
+    }
+
+    private BackupEncoder Begin()
+    {
+        // A pin without a group was being removed.
+        var pins = new PinTable(_groups[0].Cut.Pins.All.Where(static pin => pin.Group.Length > 0));
+        var format = _groups.Exists(static group => group.Records.NeedsFormat8) ? BackupFormat.SketchesVersion
+            : _definitions!.HasIndexes ? BackupFormat.IndexesVersion
+            : pins.IsEmpty ? BackupFormat.Version : BackupFormat.PinsVersion;
+        var (encoder, table) = (new BackupEncoder(_encoded, _momentMs, format), new ByteWriter());
+        table.Pins(pins);
+        if (!pins.IsEmpty)
+            encoder.AddPins(table.Bytes);
+        foreach (var (_, commands) in _definitions!.Indexes)
+            encoder.AddIndex(Encoding.Latin1.GetBytes(commands));
+        foreach (var (_, code) in _definitions.Libraries)
+            encoder.AddLibrary(Encoding.Latin1.GetBytes(code));
+        return encoder;
+    }
+
+    private async Task ReplayAsync(Stream output, CancellationToken cancellation)
+    {
+        using var replay = new CopyReplay(this, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
+        await BackupRun.RunStepsAsync(StepsOf, FlushAsync, cancellation);
+        Encoder.Complete();
+        await FlushAsync();
+
+        IEnumerable<int> StepsOf(int range) => _groups.Where(group => group.Records.Has(range))
+            .SelectMany(group => replay.Steps(group.Cut, range, group.Records.Read(range)));
+
+        async Task FlushAsync()
+        {
+            if (_encoded.WrittenCount > 0)
+            {
+                _progress?.Invoke($"{_keys.Count} keys");
+                await output.WriteAsync(_encoded.WrittenMemory, cancellation);
+                _encoded.ResetWrittenCount();
+            }
+        }
+    }
+}

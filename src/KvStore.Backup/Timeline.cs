@@ -1,0 +1,97 @@
+using KvStore.Core.Versioning;
+using KvStore.History;
+using KvStore.History.Replay;
+
+namespace KvStore.Backup;
+
+/// <summary>A period in which every moment can be restored, both ends included.</summary>
+public sealed record RestorableSpan(DateTimeOffset From, DateTimeOffset To);
+
+/// <summary>The moments that the histories of some nodes can restore; see docs/internals/restore.md.</summary>
+public sealed class Timeline
+{
+    /// <summary>Progress is reported once for this many bytes.</summary>
+    private const int ReportBytes = 1 << 20;
+
+    private readonly List<SourceSurvey> _nodes;
+    private readonly List<(long TimeMs, Dictionary<string, VersionStamp> ByGroup)> _flushes = [];
+
+    private Timeline(List<SourceSurvey> nodes)
+    {
+        _nodes = nodes;
+        Spans = FindSpans();
+        FindFlushes();
+        Flushes = [.. _flushes.Select(static flush => TimeOf(flush.TimeMs)).Distinct()];
+    }
+
+    /// <summary>The periods that every group covers, oldest first.</summary>
+    public IReadOnlyList<RestorableSpan> Spans { get; }
+
+    /// <summary>The times of FLUSHALL, oldest first. As a moment, each means exactly "before that flush".</summary>
+    public IReadOnlyList<DateTimeOffset> Flushes { get; }
+
+    /// <summary>The missing, damaged or unreachable files that were noticed, each with its source.</summary>
+    public IEnumerable<string> Problems =>
+        _nodes.SelectMany(static node => node.Log.Problems).Distinct(StringComparer.Ordinal);
+
+    /// <summary>Reads the oldest snapshot and the log of each source.</summary>
+    public static Task<Timeline> ReadAsync(
+        IEnumerable<IHistorySource> sources, CancellationToken cancellation = default) =>
+        ReadAsync(sources, momentMs: null, progress: null, cancellation);
+
+    internal static async Task<Timeline> ReadAsync(
+        IEnumerable<IHistorySource> sources, long? momentMs, Action<string>? progress, CancellationToken cancellation)
+    {
+        var total = 0L;
+        var nodes = sources.Select(source => new SourceSurvey(new(source, OnRead, cancellation), momentMs)).ToList();
+        foreach (var node in nodes)
+            await node.ReadAsync();
+        return new(nodes);
+
+        void OnRead(int bytes)
+        {
+            total += bytes;
+            if (total % ReportBytes < bytes)
+                progress?.Invoke($"{total} bytes of history read");
+        }
+    }
+
+    /// <summary>Each node's cuts up to the moment for which this was read.</summary>
+    internal List<(string Group, List<LogCut> Cuts)> CutsAt(long momentMs)
+    {
+        var flushes = _flushes.Where(f => f.TimeMs == momentMs).SelectMany(static f => f.ByGroup.Values).ToList();
+        return [.. _nodes.Where(static n => n.Group is not null).Select(n => (n.Group!, n.CutsBefore(flushes)))];
+    }
+
+    private static DateTimeOffset TimeOf(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(unixMs);
+
+    private List<RestorableSpan> FindSpans()
+    {
+        var all = _nodes.SelectMany(static node => node.Spans.Select(span => (node.Group, Span: span))).ToList();
+        var edges = all.SelectMany(static s => (long[])[s.Span.FromMs, s.Span.ToMs + 1]).Distinct().Order().ToList();
+        List<RestorableSpan> spans = [];
+        foreach (var (fromMs, untilMs) in edges.Zip(edges.Skip(1)))
+        {
+            var covering = all.FindAll(s => s.Span.FromMs <= fromMs && fromMs <= s.Span.ToMs);
+            if (!covering.Exists(s => s.Span.Owners.All(owner => covering.Exists(other => other.Group == owner))))
+                continue;
+            if (spans is [.., var last] && last.To == TimeOf(fromMs - 1))
+                spans[^1] = last with { To = TimeOf(untilMs - 1) };
+            else
+                spans.Add(new(TimeOf(fromMs), TimeOf(untilMs - 1)));
+        }
+        return spans;
+    }
+
+    // One FLUSHALL reaches each node at its own time, and has a version in each group.
+    private void FindFlushes()
+    {
+        var all = _nodes.SelectMany(static node => node.Flushes.Select(f => (f.TimeMs, f.Version, node.Group ?? "")));
+        foreach (var (timeMs, version, group) in all.OrderBy(static f => f.TimeMs).DistinctBy(static f => f.Version))
+        {
+            if (_flushes is not [.., var last] || timeMs - last.TimeMs > SourceSurvey.ToleranceMs
+                || !last.ByGroup.TryAdd(group, version))
+                _flushes.Add((timeMs, new(StringComparer.Ordinal) { [group] = version }));
+        }
+    }
+}

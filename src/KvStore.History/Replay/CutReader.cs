@@ -1,0 +1,111 @@
+using System.Buffers;
+using KvStore.Core;
+using KvStore.Core.Backup;
+using KvStore.Core.Replication.Expiry;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
+
+namespace KvStore.History.Replay;
+
+/// <summary>Turns a snapshot and the log up to a cut into the records that <see cref="CopyReplay"/> takes.</summary>
+/// <param name="add">Gets blocks of records.</param>
+/// <param name="discard">Forgets the blocks so far.</param>
+internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard)
+{
+    /// <summary>A block is sorted into 64 ranges, each of which is one write.</summary>
+    private const int BlockBytes = 1 << 20;
+
+    private readonly ArrayBufferWriter<byte> _block = new();
+    private LoggedState _state = new();
+
+    public DefinitionSet Definitions => _state.Definitions;
+
+    /// <summary>Reads from the newest usable snapshot. Returns false if there is none.</summary>
+    public async Task<bool> TryReadAsync(LogCut cut)
+    {
+        foreach (var from in cut.Log.Bases.Where(from => from.Position <= cut.Last.Record).Reverse())
+        {
+            var isRead = false;
+            if (await cut.Log.TryAsync(async () => isRead = await ReadAsync(from, cut)) && isRead)
+                return true;
+        }
+        return false;
+    }
+
+    private async Task<bool> ReadAsync(ReplayBase from, LogCut cut)
+    {
+        Discard();
+        _state = new();
+        await cut.Log.ReadSnapshotAsync(from, item =>
+        {
+            _state.ApplyFromSnapshot(item);
+            Add(item);
+        });
+        // A snapshot is fuzzy: it may show any write up to its end.
+        if (_state.SnapshotEndMs >= cut.UntilMs)
+            return false;
+        var hasArrived = false;
+        await cut.Log.ReadAsync(
+            from,
+            (item, record, index) =>
+            {
+                _state.Apply(item);
+                Add(item);
+                hasArrived = (record, index) == cut.Last;
+                return !hasArrived;
+            },
+            static () => { });
+        Emit();
+        return hasArrived && _state.HasOnlyWholeTransactions;
+    }
+
+    // A TailItem is not committed. If it ever is, it is logged again as mutations.
+    private void Add(LogItem item)
+    {
+        switch (item)
+        {
+            case MutationsItem { Message: var message }:
+                foreach (var record in new SingleRecords(message.Records.Span, message.Origin))
+                    Add(record, mayBeCollected: record.WrittenClock <= _state.CollectedClock);
+                break;
+            case EntriesItem entries:
+                foreach (var record in new SingleRecords(entries.Records.Span, IncarnationId.None))
+                    Add(record, mayBeCollected: false);
+                break;
+            case FlushVersionItem { Version.Clock: > 0 } flush:
+                Add(new(RecordKind.Flush, flush.Version, VersionStamp.None, 0, [], []), mayBeCollected: false);
+                break;
+            case RebuildItem:
+                Discard();
+                break;
+        }
+    }
+
+    private void Add(scoped EntryRecord record, bool mayBeCollected)
+    {
+        if (record.Kind == RecordKind.Receipt || record.WrittenClock >= HybridClock.Limit
+            || PatchBases.IsAlias(record.Key))
+            return;
+        if (FirstFormat.IsUnconverted(record.Key))
+            record = FirstFormat.Convert(record);
+        var replaced = mayBeCollected ? CopyReplay.OnlyIfPresent : VersionStamp.None;
+        var room = _block.GetSpan(EntryRecord.MaxSize(record.Key.Length, record.Value.Length));
+        var copy = new EntryRecord(record.Kind, record.Version, replaced, record.ExpiresAtMs, record.Key, record.Value);
+        _block.Advance(copy.Write(room, IncarnationId.None));
+        if (_block.WrittenCount >= BlockBytes)
+            Emit();
+    }
+
+    private void Emit()
+    {
+        add(_block.WrittenMemory);
+        _block.ResetWrittenCount();
+    }
+
+    private void Discard()
+    {
+        _block.ResetWrittenCount();
+        discard();
+    }
+}

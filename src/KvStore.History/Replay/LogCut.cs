@@ -1,0 +1,17 @@
+using KvStore.Core.Log;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
+
+namespace KvStore.History.Replay;
+
+/// <summary>A place in one node's log at which it had only whole transactions.</summary>
+/// <param name="Log">The log.</param>
+/// <param name="Last">The last item before the cut.</param>
+/// <param name="FromMs">The last time marker before it.</param>
+/// <param name="UntilMs">No item after it was logged before this time.</param>
+/// <param name="Map">The node's slot map.</param>
+/// <param name="Applied">Its version vector.</param>
+/// <param name="NextFlush">The flush in the next item, or None.</param>
+internal sealed record LogCut(
+    SourceLog Log, (LogPosition Record, int Index) Last, long FromMs, long UntilMs, SlotMap Map, VersionVector Applied,
+    VersionStamp NextFlush);

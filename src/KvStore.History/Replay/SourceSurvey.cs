@@ -1,0 +1,130 @@
+using KvStore.Core.Log;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
+
+namespace KvStore.History.Replay;
+
+/// <summary>Times that a node covers, both inclusive, and the groups that then owned keys.</summary>
+internal sealed record CoveredSpan(long FromMs, long ToMs, string[] Owners);
+
+/// <summary>One pass over a node's log, for the times that it covers, its flushes, and its cuts near a moment.</summary>
+internal sealed class SourceSurvey(SourceLog log, long? momentMs)
+{
+    /// <summary>How far a cut may be from its moment: enough for a backfill, or for a slot map to spread.</summary>
+    public const long ToleranceMs = 2_000;
+
+    /// <summary>The newest are kept. A test suite may flush all day.</summary>
+    private const int MaxFlushes = 10_000;
+
+    private readonly List<LogCut> _cuts = [];
+    private LoggedState _state = new();
+    private (LogPosition Record, int Index) _last;
+    private (SlotMap? Map, string[] Names) _owners = (null, []);
+    private string? _group;
+
+    // 0 until the process has logged a marker.
+    private long _markerMs;
+    private long _wholeUntilMs;
+
+    public SourceLog Log => log;
+
+    /// <summary>A folder never changes its group, so any map of its log may name it. Null if it has no keys.</summary>
+    public string? Group => _group ?? (_state.Map.Epoch == 0 ? SlotMap.DefaultGroup : null);
+
+    public List<CoveredSpan> Spans { get; } = [];
+
+    public Queue<(long TimeMs, VersionStamp Version)> Flushes { get; } = [];
+
+    public async Task ReadAsync()
+    {
+        await log.TryAsync(log.ListAsync);
+        // After a missing or damaged file, the history begins again with the next snapshot.
+        foreach (var from in log.Bases)
+        {
+            if (from.Position > _last.Record)
+                await log.TryAsync(() => ReadAsync(from));
+        }
+    }
+
+    /// <summary>The cuts up to the moment, or up to one of its flushes; none if the node does not cover it.</summary>
+    public List<LogCut> CutsBefore(IReadOnlyCollection<VersionStamp> flushes)
+    {
+        var last = _cuts.FindIndex(cut => flushes.Contains(cut.NextFlush));
+        if (last >= 0)
+            return _cuts[..(last + 1)];
+        var untilMs = Flushes.Any(f => f.TimeMs == momentMs) ? momentMs - 1 : momentMs;
+        return Spans.Exists(span => span.FromMs <= momentMs && momentMs <= span.ToMs)
+            ? _cuts.FindAll(cut => cut.FromMs <= untilMs)
+            : [];
+    }
+
+    private async Task ReadAsync(ReplayBase from)
+    {
+        var state = new LoggedState();
+        await log.ReadSnapshotAsync(from, state.ApplyFromSnapshot);
+        (_state, _markerMs, _wholeUntilMs, _group) = (state, 0, 0, state.Group ?? _group);
+        await log.ReadAsync(from, OnItem, OnProcessEnd);
+    }
+
+    private bool OnItem(LogItem item, LogPosition record, int index)
+    {
+        if (item is TimeItem time)
+        {
+            // The clock may have been set back.
+            EndInterval(Math.Max(time.UnixMs, _markerMs));
+            _markerMs = time.UnixMs;
+        }
+        else if (item is SlotMapItem)
+        {
+            TryCut(_markerMs, VersionStamp.None);
+        }
+        else if (_state.IsLoaded && _markerMs != 0 && LoggedState.FlushIn(item) is { Clock: > 0 } flush)
+        {
+            OnFlush(flush);
+        }
+        _state.Apply(item);
+        if (item is SlotMapItem or RegistryItem)
+            _group = _state.Group ?? _group;
+        _last = (record, index);
+        return true;
+    }
+
+    private void OnFlush(VersionStamp version)
+    {
+        TryCut(_markerMs, version);
+        Flushes.Enqueue((_markerMs, version));
+        if (Flushes.Count > MaxFlushes)
+            Flushes.Dequeue();
+    }
+
+    private void OnProcessEnd()
+    {
+        EndInterval(_markerMs + 1);
+        (_markerMs, _wholeUntilMs) = (0, 0);
+    }
+
+    private void EndInterval(long untilMs)
+    {
+        TryCut(untilMs, VersionStamp.None);
+        var fromMs = Math.Max(_markerMs, _state.SnapshotEndMs);
+        var toMs = Math.Min(untilMs, _wholeUntilMs + ToleranceMs) - 1;
+        if (_markerMs == 0 || _wholeUntilMs == 0 || !_state.IsLoaded || fromMs > toMs)
+            return;
+        if (!ReferenceEquals(_owners.Map, _state.Map))
+            _owners = (_state.Map, [.. _state.Map.Groups.Where(static g => !g.Owned.IsEmpty).Select(static g => g.Name)]);
+        if (Spans is [.., var span] && span.ToMs + 1 == fromMs && span.Owners.AsSpan().SequenceEqual(_owners.Names))
+            Spans[^1] = span with { ToMs = toMs };
+        else
+            Spans.Add(new(fromMs, toMs, _owners.Names));
+    }
+
+    private void TryCut(long untilMs, VersionStamp nextFlush)
+    {
+        if (_markerMs == 0 || untilMs <= _state.SnapshotEndMs || !_state.HasOnlyWholeTransactions)
+            return;
+        _wholeUntilMs = untilMs;
+        if (untilMs + ToleranceMs > momentMs && _markerMs - ToleranceMs <= momentMs)
+            _cuts.Add(new(log, _last, _markerMs, untilMs, _state.Map, _state.Applied, nextFlush));
+    }
+}
