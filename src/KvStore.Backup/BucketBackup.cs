@@ -14,7 +14,7 @@ internal static class BucketBackup
         await ThrowIfExistsAsync();
         await run.ReadAsync(Path.GetTempPath());
         await using var file = CreateTemporary();
-        await BackupFile.WriteCheckedAsync(file, run, cancellation);
+        await BackupFile.WriteCheckedAsync(file, run.WriteAsync, cancellation);
         await ThrowIfExistsAsync();
         await store.PutAsync(key, file, cancellation);
 
