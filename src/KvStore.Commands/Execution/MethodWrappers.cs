@@ -101,6 +101,7 @@ internal static class Audit
         "flushall", "flushdb", "kvcluster|down", "kvcluster|heal", "kvcluster|join", "kvcluster|leader",
         "kvcluster|leave", "kvdata|forget", "kvdata|repair", "kvdata|voters", "kvshards|cancel", "kvshards|start",
         "kvshards|throttle", "monitor", "shutdown", "swapdb", "kvcluster|down-unreachable", "kvcluster|remove", "sync",
+        "kvhistory|purge",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     /// <summary>Wraps the method of an audited command so that it is logged after it runs.</summary>

@@ -3,6 +3,7 @@ using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Node.Log;
 

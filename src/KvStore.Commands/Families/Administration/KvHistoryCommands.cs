@@ -1,7 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Families.Administration;
@@ -69,7 +68,7 @@ internal static class KvHistoryCommands
 
     private static IHistoryFiles? Open(ref CommandContext context, bool needsMarkers = true)
     {
-        if (!context.Users.MayReadAnyKey(context.Spec, context.Arguments, session.User))
+        if (!context.Users.MayReadAnyKey(context.Spec, context.Arguments, context.Session.User))
             context.Reply.Error("NOPERM KVHISTORY needs permission to read all keys");
         else if (context.Snapshots.History is not { } history)
             context.Reply.Error("ERR this node keeps no history: kv.durability is off");

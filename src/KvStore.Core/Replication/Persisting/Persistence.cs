@@ -90,10 +90,19 @@ public sealed class Persistence
     /// <summary>True while a replica with a damaged log has not caught up. It cannot be the first to serve.</summary>
     public bool NeedsDonor => _context.Stage.NeedsDonor;
 
+    /// <summary>Whether the replayed files were written with history turned on.</summary>
+    public bool HasTimeMarkers { get; private set; }
+
     private bool HasPendingItems => _origins.Pending.Length > 0 || _context.Outbox.HasUnwritten;
 
     /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>
-    public void Restore(LogItem item) => _recovery.Restore(item);
+    public void Restore(LogItem item)
+    {
+        if (item is TimeItem)
+            HasTimeMarkers = true;
+        else
+            _recovery.Restore(item);
+    }
 
     /// <summary>Reports a loss that an operator has accepted. The replica votes once it has caught up.</summary>
     public void ForgetVote()
