@@ -15,22 +15,28 @@ public sealed class ArchiveHistory : IHistorySource
         (_store, Name) = (store, ObjectStore.Combine(store.Location, chain.Key.Pieces));
         var snapshots = chain.OfType<StartMark>().Select(static mark => mark.Snapshot).ToHashSet();
         var firstSegment = chain.OfType<StartMark>().Min(static mark => mark.Segment);
-        // An empty piece at the marked end makes the loss of the last pieces an error.
-        var ends = chain.OfType<EndMark>().Select(static mark =>
-            new Piece(mark.Chain, IsSnapshot: false, mark.Position.Segment, mark.Position.Offset, Length: 0));
-        _pieces = chain.OfType<Piece>().Concat(ends)
-            .Where(piece => piece.IsSnapshot ? snapshots.Contains(piece.Number) : piece.Number >= firstSegment)
+        var mark = chain.OfType<EndMark>().MaxBy(static mark => (mark.Position, mark.TimeMs))!;
+        CompleteUntilMs = mark.TimeMs;
+        // The log ends at the mark: later pieces may have half a record, and a lost piece must be an error.
+        var end = new Piece(chain.Key, IsSnapshot: false, mark.Position.Segment, mark.Position.Offset, Length: 0);
+        _pieces = chain.OfType<Piece>().Append(end)
+            .Where(piece => piece.IsSnapshot
+                ? snapshots.Contains(piece.Number)
+                : piece.Number >= firstSegment && piece.Number <= end.Number)
             .GroupBy(static piece => piece.File, StringComparer.Ordinal)
             .ToDictionary(static file => file.Key, static file => file.ToList(), StringComparer.Ordinal);
         _files =
         [
-            .. _pieces.Select(static file => new HistoryFile(file.Key, file.Value.Max(static piece => piece.End)))
-                .OrderBy(static file => file.Name, StringComparer.Ordinal),
+            .. from file in _pieces.Keys.Order(StringComparer.Ordinal)
+               select new HistoryFile(file, file == end.File ? end.End : _pieces[file].Max(static piece => piece.End)),
         ];
     }
 
     /// <inheritdoc/>
     public string Name { get; }
+
+    /// <summary>The files have all that the node logged up to this Unix time.</summary>
+    public long? CompleteUntilMs { get; }
 
     /// <summary>Opens the chains in an archive, or in one cluster's folder of it. Empty if it is neither.</summary>
     /// <exception cref="BackupException">It has several clusters.</exception>
@@ -39,7 +45,7 @@ public sealed class ArchiveHistory : IHistorySource
     {
         var objects = await ArchiveObject.ListAsync(store, "", cancellation);
         var chains = objects.GroupBy(static found => found.Chain)
-            .Where(static chain => chain.OfType<StartMark>().Any())
+            .Where(static chain => chain.OfType<StartMark>().Any() && chain.OfType<EndMark>().Any())
             .OrderByDescending(static chain => chain.Key.CreatedMs).ToList();
         var clusters = chains.ToLookup(
             static chain => string.Join('/', chain.Key.Group.Split('/')[..^2]), StringComparer.Ordinal);
@@ -48,7 +54,7 @@ public sealed class ArchiveHistory : IHistorySource
         var choices =
             from cluster in clusters
             let endMs = ArchiveCoverage.Of(cluster.SelectMany(static chain => chain)).EndMs
-            let end = DateTimeOffset.FromUnixTimeMilliseconds(endMs ?? cluster.First().Key.CreatedMs)
+            let end = DateTimeOffset.FromUnixTimeMilliseconds(endMs ?? 0)
             select $"\n  {ObjectStore.Combine(store.Location, cluster.Key)}  until {end:u}";
         throw new BackupException($"{store.Location} has several clusters; name one:{string.Concat(choices)}");
     }

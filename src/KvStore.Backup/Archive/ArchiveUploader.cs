@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using KvStore.Backup.Storage;
-using KvStore.History;
 
 namespace KvStore.Backup.Archive;
 
@@ -17,7 +16,7 @@ public sealed class ArchiveUploader(IObjectStore store, ArchiveOwner owner, Time
     /// <summary>Bounds the time for which deletions delay the log.</summary>
     private const int DeletionsPerStep = 32;
 
-    /// <summary>Kept in addition, because the times of marks are those of files, not of the log.</summary>
+    /// <summary>Kept in addition, because a restore may cut the log shortly before its moment.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromMinutes(1);
 
     /// <summary>Pruning lists all objects of the group.</summary>
@@ -46,14 +45,12 @@ public sealed class ArchiveUploader(IObjectStore store, ArchiveOwner owner, Time
     }
 
     /// <summary>Uploads what is new, and prunes. Returns true if a snapshot remains to be uploaded.</summary>
-    /// <param name="source">The node's files, as far as they are synced.</param>
-    /// <param name="writtenAtMs">When a snapshot was completed or, for null, when the log began.</param>
-    /// <param name="cancellation">Stops it.</param>
-    public async Task<bool> UploadAsync(
-        IHistorySource source, Func<string?, long> writtenAtMs, CancellationToken cancellation)
+    public async Task<bool> UploadAsync(NodeHistory source, CancellationToken cancellation)
     {
-        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var log = new LocalLog(source, await source.ListAsync(cancellation), writtenAtMs);
+        var files = await source.ListAsync(cancellation);
+        // The log's time, because the node does not follow a sudden step of its wall clock.
+        var nowMs = source.CompleteUntilMs!.Value;
+        var log = new LocalLog(source, files, nowMs);
         if (_writer?.CanContinue(log) != true)
         {
             await ReadMarksAsync(cancellation);
@@ -64,7 +61,7 @@ public sealed class ArchiveUploader(IObjectStore store, ArchiveOwner owner, Time
             (_writer, _prunedAt) = (new(store, start), null);
         }
         var writer = _writer;
-        await writer.StepAsync(log, nowMs, cancellation);
+        await writer.StepAsync(log, cancellation);
         // Nothing is deleted before this chain can be restored.
         if (writer.End is not null)
         {

@@ -36,8 +36,8 @@ internal sealed class ChainWriter(IObjectStore store, StartMark first)
     public bool CanContinue(LocalLog log) =>
         log.Segments.ContainsKey(_position.Segment) && (_hasStart || HasSnapshot(log));
 
-    /// <summary>Uploads the log as it was listed at a time, and a part of a snapshot.</summary>
-    public async Task StepAsync(LocalLog log, long listedAtMs, CancellationToken cancellation)
+    /// <summary>Uploads the listed log, and a part of a snapshot.</summary>
+    public async Task StepAsync(LocalLog log, CancellationToken cancellation)
     {
         foreach (var (segment, length) in log.Segments.Where(file => file.Key >= _position.Segment))
         {
@@ -59,7 +59,7 @@ internal sealed class ChainWriter(IObjectStore store, StartMark first)
             await ContinueSnapshotAsync(log, cancellation);
         if (!_hasStart)
             return;
-        var end = new EndMark(Chain, listedAtMs, _position);
+        var end = new EndMark(Chain, log.UntilMs, _position);
         await store.PutAsync(end.Key, new MemoryStream(), cancellation);
         if (End is not null && End != end)
             Unneeded.Enqueue(End);

@@ -15,7 +15,8 @@ public sealed class UserAccounts : IUsers
 {
     private const string OpenRules = "on nopass ~* &* +@all";
 
-    private const string BackupRules = "on ~* +kvdata +kvcluster|on +function|list +acl|list";
+    private const string BackupRules =
+        "on ~* +kvdata +kvcluster|on +function|list +acl|list +kvhistory|files +kvhistory|read";
 
     private readonly CommandTable _table;
     private readonly IReadOnlyDictionary<string, UserRules> _configured;

@@ -91,7 +91,9 @@ public readonly record struct LogHeader(
             kind,
             BinaryPrimitives.ReadInt64LittleEndian(bytes[12..]),
             new ReplicaId(BinaryPrimitives.ReadUInt64LittleEndian(bytes[20..])),
-            ReadBefore(bytes),
+            new LogPosition(
+                BinaryPrimitives.ReadInt64LittleEndian(bytes[28..]),
+                BinaryPrimitives.ReadInt64LittleEndian(bytes[36..])),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[44..])) { Version = version };
         if (header.Replica != replica)
         {
@@ -119,13 +121,6 @@ public readonly record struct LogHeader(
             ? new ReplicaId(BinaryPrimitives.ReadUInt64LittleEndian(bytes[20..]))
             : null;
     }
-
-    /// <summary>The <see cref="Before"/> in a header's bytes; null if they are damaged.</summary>
-    public static LogPosition? BeforeOf(ReadOnlySpan<byte> bytes) =>
-        BinaryPrimitives.ReadUInt32LittleEndian(bytes[CrcAt..]) == Crc(bytes) ? ReadBefore(bytes) : null;
-
-    private static LogPosition ReadBefore(ReadOnlySpan<byte> bytes) =>
-        new(BinaryPrimitives.ReadInt64LittleEndian(bytes[28..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[36..]));
 
     private static ReadOnlySpan<byte> Magic(LogFileKind kind) =>
         kind == LogFileKind.Segment ? "KVLOG\0\r\n"u8 : "KVSNAP\r\n"u8;
