@@ -93,6 +93,7 @@ internal static class KvCommand
         "verify" => new VerifyCommand(line, terminal).RunAsync(),
         "repair" => new RepairCommand(line, terminal).RunAsync(),
         "backup" => new BackupCommand(line, terminal).RunAsync(),
+        "history" when line.Data.Flags.Contains("--purge") => new PurgeCommand(line, terminal).RunAsync(),
         "history" => new HistoryCommand(line, terminal).RunAsync(),
         "restore" when line.Data.Options.Contains("--until") => new UndoCommand(line, terminal).RunAsync(),
         "restore" => new RestoreCommand(line, terminal).RunAsync(),

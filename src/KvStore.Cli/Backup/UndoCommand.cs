@@ -28,11 +28,16 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         var output = _data.Options["--output"].LastOrDefault();
         using var moment = new MomentCopy(ReadOptions(until), _progress.Show);
         using var interrupt = terminal.OnInterrupt(moment.DeleteFiles);
+        if (output?.Contains("://", StringComparison.Ordinal) == true)
+            throw new UsageException("--output takes a local file");
         if (Path.Exists(output))
             throw new FailedException($"{output} already exists: choose another name, or remove it");
         var now = output is not null && _data.Words.Count > 0 ? terminal.Time.GetUtcNow() : await AskTimeAsync();
-        using (var sources = await HistorySources.OpenAsync(line, terminal))
+        using (var sources = new HistorySources())
+        {
+            await sources.OpenAsync(line);
             await moment.ReadAsync(sources.All, MomentText.Parse(until, now), output, CancellationToken.None);
+        }
         var report = new UndoReport(line, terminal, MomentText.Of(moment.Time), Mode);
         if (output is null)
             return await RestoreAsync(moment, report);

@@ -16,7 +16,7 @@ internal sealed class NodeConnection : IDisposable
     private const int MostMessages = 1000;
 
     private readonly Channel<Reply> _messages = Channel.CreateBounded<Reply>(MostMessages);
-    private readonly TimeSpan _timeout;
+    private TimeSpan _timeout;
     private KvConnection? _connection;
     private volatile bool _takesMessages;
 
@@ -66,6 +66,9 @@ internal sealed class NodeConnection : IDisposable
             throw;
         }
     }
+
+    /// <summary>Waits longer for each later reply.</summary>
+    public void ExtendTimeout(TimeSpan more) => _timeout += more;
 
     /// <summary>Sends one command and returns its reply. Others may be sent before it has come.</summary>
     /// <exception cref="NoConnectionException">The connection broke, or no reply came in time.</exception>

@@ -56,6 +56,14 @@ internal sealed class ClusterLayout
         return isPartial ? throw new RefusedException(status) : null;
     }
 
+    /// <summary>Lists the nodes of all groups.</summary>
+    public static async Task<IReadOnlyList<GroupNode>> AskForNodesAsync(CommandLine line)
+    {
+        using var asked = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+        var layout = new ClusterLayout(await asked.AskAsync("KVSHARDS", "STATUS"), line.Endpoint!, asked.Address);
+        return [.. layout.Groups.SelectMany(static group => group.Nodes)];
+    }
+
     /// <summary>The parts that together have all keys of a range.</summary>
     public IEnumerable<RangePart> PartsOf(int range)
     {

@@ -29,6 +29,13 @@ internal sealed record GroupNode(
             : gateway;
     }
 
+    /// <summary>Connects, but does not wait for a node that the cluster cannot reach either.</summary>
+    /// <exception cref="NoConnectionException">It is unreachable, or its address leads elsewhere.</exception>
+    public Task<NodeConnection> ConnectIfReachableAsync(CommandLine line) =>
+        State == "unreachable" || Gateway.Length == 0
+            ? throw new NoConnectionException("it is unreachable")
+            : ConnectAsync(line.Access, line.Timeout);
+
     /// <summary>Connects, and checks that it is this node that answers.</summary>
     /// <exception cref="NoConnectionException">It does not answer, or its address leads elsewhere.</exception>
     public async Task<NodeConnection> ConnectAsync(AccessOptions access, TimeSpan timeout)

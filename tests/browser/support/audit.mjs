@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { require } from "./modules.mjs";
 import { password, securedNode } from "./nodes.mjs";
-import { answer, button, dialog, enter, link, logIn, openConsole, openKey, see, seeAlert, select } from "./pages.mjs";
+import {
+  answer, button, dialog, enter, link, logIn, openConsole, openKey, see, seeAlert, select, textbox,
+} from "./pages.mjs";
 
 const { AxeBuilder } = require("@axe-core/playwright");
 

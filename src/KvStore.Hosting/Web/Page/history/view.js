@@ -17,8 +17,8 @@ function panels({ spans, flushes, warnings }, signal) {
   if (spans.length === 0)
     return panel("History", empty("Nothing can be restored. History needs durable nodes; see kv.history."), notes);
   const restore = restorePanel(signal);
-  const undo = ({ at, before }) =>
-    before ? button("Undo", () => restore.preview(before), "quiet", `Undo the flush at ${at}`) : "too old";
+  const undo = ({ at, restorable }) =>
+    restorable ? button("Undo", () => restore.preview(at), "quiet", `Undo the flush at ${at}`) : "not restorable";
   return [
     panel("History", table("Restorable times", ["From", "To"], spans.map(({ from, to }) => [from, to])), notes),
     restore.element,

@@ -1,0 +1,48 @@
+using System.Text.Json;
+using KvStore.Backup.Undo;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Printing;
+
+namespace KvStore.Cli.Backup;
+
+/// <summary>Runs <c>kv history</c>, which lists what can be restored.</summary>
+internal sealed class HistoryCommand(CommandLine line, Terminal terminal)
+{
+    /// <summary>Returns the exit code.</summary>
+    public async Task<int> RunAsync()
+    {
+        using var progress = new Progress(terminal);
+        using var sources = new HistorySources();
+        await sources.OpenAsync(line);
+        var outline = await HistoryOutline.ReadAsync(sources.All, progress.Show, CancellationToken.None);
+        progress.Clear();
+        if (line.Json)
+            terminal.WriteLine(JsonSerializer.Serialize(outline, JsonSerializerOptions.Web));
+        else
+            Print(outline);
+        return outline.Spans.Count > 0 ? ExitCode.Ok : throw new FailedException("no moment can be restored");
+    }
+
+    private static string Quoted(string word) =>
+        word.All(static c => char.IsLetterOrDigit(c) || c is '/' or '.' or ':' or '-' or '_') ? word
+        : OperatingSystem.IsWindows() ? $"\"{word}\""
+        : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    private void Print(HistoryOutline outline)
+    {
+        foreach (var warning in outline.Warnings)
+            terminal.WriteError($"kv: warning: {warning}");
+        foreach (var span in outline.Spans)
+            terminal.WriteLine($"restorable from {span.From} to {span.To}");
+        foreach (var (at, isRestorable) in outline.Flushes)
+            terminal.WriteLine($"FLUSHALL at {at}; {(isRestorable ? $"undo it with: {Undo(at)}" : "not restorable")}");
+    }
+
+    private string Undo(string moment)
+    {
+        string[] at = $"{line.Endpoint}" == $"{ClusterArguments.DefaultEndpoint}" ? [] : ["--at", $"{line.Endpoint}"];
+        string[] words = ["kv", "restore", .. line.Data!.Words, "--until", moment, .. at];
+        return string.Join(' ', words.Select(Quoted));
+    }
+}
