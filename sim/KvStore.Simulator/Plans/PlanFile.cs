@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using KvStore.Node.Disk;
 
 namespace KvStore.Simulator.Plans;
 
@@ -16,6 +18,7 @@ internal static class PlanFile
         Converters = { new JsonStringEnumConverter() },
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         RespectNullableAnnotations = true,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { DefaultToNoHistory } },
     };
 
     /// <summary>Writes it, over what is there.</summary>
@@ -44,4 +47,11 @@ internal static class PlanFile
     /// <exception cref="JsonException">It is no plan.</exception>
     public static RunPlan Parse(string text) =>
         JsonSerializer.Deserialize<RunPlan>(text, s_options) ?? throw new JsonException("It is null.");
+
+    // History changes the log's bytes and the disk's requests, so a plan that was saved without it would run otherwise.
+    private static void DefaultToNoHistory(JsonTypeInfo type)
+    {
+        if (type.Type == typeof(DurabilitySettings))
+            type.CreateObject = static () => new DurabilitySettings { HistoryRetention = TimeSpan.Zero };
+    }
 }

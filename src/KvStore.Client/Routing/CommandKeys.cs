@@ -16,6 +16,7 @@ internal readonly record struct CommandKeys(int First, int Step = 0, bool UsesAl
     private static readonly FrozenDictionary<string, CommandKeys> Exceptions = new (CommandKeys Keys, string Names)[]
     {
         (new(0), "ACL BGREWRITEAOF BGSAVE CLIENT CLUSTER COMMAND CONFIG CONFLICTS DEBUG ECHO INFO KVCLUSTER KVDATA"),
+        (new(0), "KVHISTORY"),
         (new(0), "KVNODE KVSHARDS LATENCY LOLWUT PING PUBLISH PUBSUB REPLCONF SCRIPT SHUTDOWN SLOWLOG SPUBLISH"),
         (new(0), "FT._LIST FT.ALIASADD FT.ALIASDEL FT.ALIASUPDATE FT.ALTER FT.CREATE FT.CURSOR"),
         (new(0, UsesAllGroups: true), "FT.AGGREGATE FT.DROP FT.DROPINDEX FT.INFO FT.SEARCH FT.TAGVALS"),

@@ -167,8 +167,7 @@ internal sealed class StoreDisk : IStoreLog
         {
             case DiskCompleted { Done: { Request: KeepDamagedFiles } kept }:
                 OpenLog(_repair.OnKept(kept.Error));
-                // The log before the cut lacks writes that clients have seen.
-                _retention?.BeginPurge();
+                PurgeForRepair();
                 return true;
             case DiskCompleted { Done: { Request: HistoryRequest } done }:
                 _retention!.Queue.OnDone(done.Error);
@@ -268,8 +267,17 @@ internal sealed class StoreDisk : IStoreLog
             _retention.BeginPurge();
     }
 
+    // From the damage until the end of the repair, the log lacks writes that clients have seen.
+    private void PurgeForRepair()
+    {
+        if (_settings.HistoryRetention > TimeSpan.Zero)
+            _retention?.BeginPurge();
+    }
+
     private void OnDone(DiskDone done)
     {
+        if (done is { Request: DeleteFile { Name: KeepDamagedFiles.Marker }, Error: null })
+            PurgeForRepair();
         Interlocked.Add(ref _unreadSyncs, done.Request is SyncFile ? -1 : 0);
         if (_repair.OnDone(done) || _setAside.OnDone(done) || Log.Writer is not { } writer || _scrub!.OnDone(done))
             return;

@@ -39,6 +39,7 @@ public sealed class LogItemTests
         new AcknowledgedItem(new(5), Vector, NeedsValues: true, Tail: null),
         new RenewalsItem(Vector, [new(1, new(2, new(3)), new(4, new(5)), 6)]),
         new IndexesItem(DefinitionSet.Empty.With(DefinitionKind.Index, 0, ("i", "x")).IndexTree, IsWhole: true),
+        new TimeItem(1_234),
     ];
 
     [Theory]
@@ -65,6 +66,7 @@ public sealed class LogItemTests
         Convert.ToHexString(Encode(items[20])).ShouldBe("1CD2040000000000006300000000000000", "since protocol 16");
         Convert.ToHexString(SHA256.HashData(Encode(items[24])))[..16].ShouldBe("FDA1E3BB30ED3854", "protocol 17");
         Convert.ToHexString(Encode(items[25])).ShouldBe("200100000001000000000000000169010000007801", "protocol 17");
+        Convert.ToHexString(Encode(items[26])).ShouldBe("21D204000000000000", "protocol 17");
     }
 
     [Theory]

@@ -36,6 +36,7 @@ public sealed partial class ErrorPageTests
             + "this node is loading or stopping. The message names the slot and a node.",
             NotApplied + ", on that node"),
         ("NOAUTH", "The connection has not authenticated.", NotApplied + ", after AUTH or HELLO"),
+        ("NOFILE", "KVHISTORY READ named a file that the node has pruned or never had.", Permanent),
         ("NOGROUP", "The stream or its consumer group does not exist.", Permanent),
         ("NOLEADER", "At level `leader`, no leader was ready for the command in time. The command did not run.",
             NotApplied + ", later or on another node"),

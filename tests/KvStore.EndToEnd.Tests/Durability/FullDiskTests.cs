@@ -71,6 +71,30 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     }
 
     [MountFact]
+    public async Task History_is_deleted_before_a_snapshot_or_a_write_fails()
+    {
+        await using var mount = await MountedFolder.CreateAsync("size=48m");
+        await using var node = await NodeUnderTest.StartAsync("n1", dataFolder: mount.Path, more: Settings);
+        await node.WaitUntilReadyAsync(1);
+        await Eventually.AreTrueAsync(
+            async () => (await node.TalkAsync("INFO\n")).Contains("history_enabled:1", StringComparison.Ordinal),
+            () => node.Output);
+        var writes = Enumerable.Repeat($"SET key {new string('x', 60_000)}", 50).ToArray();
+        foreach (var commands in (string[][])[["SAVE"], writes])
+        {
+            await node.AskAllAsync([.. writes, .. writes, .. writes, "SAVE"]);
+            await node.TalkAsync("KVHISTORY FILES\n");
+            (await node.TalkAsync("INFO\n")).ShouldMatch(@"history_bytes:\d{7}");
+            var ballast = FillWithBallast(mount.Path);
+
+            (await node.AskAllAsync(commands)).ShouldAllBe(static reply => reply == "OK");
+
+            File.Delete(ballast);
+        }
+        (await node.TalkAsync("INFO\n")).ShouldMatch("(?s)log_failed_writes:0.*snapshots_failed:0");
+    }
+
+    [MountFact]
     public async Task A_small_disk_holds_what_is_overwritten_all_day_and_after_it_was_full_the_log_makes_its_own_room()
     {
         await using var mount = await MountedFolder.CreateAsync("size=64m");

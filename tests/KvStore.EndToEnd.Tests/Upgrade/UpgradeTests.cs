@@ -138,6 +138,21 @@ public sealed class UpgradeTests : FixtureSpec
     }
 
     [Fact]
+    public async Task A_folder_with_time_markers_has_its_keys_and_none_from_its_history()
+    {
+        using var disk = new FileDisk(Path.Combine(await ExtractAsync("protocol17-history"), "data", "n1"));
+        var id = FolderIdentity.Find(disk.Folder)!.Replica;
+        using var replica = new Replica(new() { Name = "n1", Durable = true }, new(1), hashSeed: 1, member: "", id);
+        using var recovery = new Recovery(disk, id);
+
+        recovery.Step(int.MaxValue, new ReplicaSink(replica)).ShouldBeTrue();
+
+        replica.Persistence.HasTimeMarkers.ShouldBeTrue();
+        replica.Data.Live.TryGet("after"u8, out _).ShouldBeTrue();
+        replica.Data.Live.TryGet("before"u8, out _).ShouldBeFalse();
+    }
+
+    [Fact]
     public async Task A_folder_with_Bloom_filters_has_their_items()
     {
         var data = Path.Combine(await ExtractAsync("protocol17-bloom"), "data");

@@ -11,13 +11,13 @@ namespace KvStore.Commands.Families.Cluster;
 /// </summary>
 internal static class OnNodeCommand
 {
-    // Each is about one node, never waits, and leaves no state in its connection.
+    // Each is about one node, and leaves no state in its connection. Only KVHISTORY waits.
     private static readonly FrozenSet<string> Allowed = new[]
     {
         "client|kill", "client|list", "conflicts", "info", "kvcluster|leader", "kvdata|export", "kvdata|forget",
         "kvdata|keep", "kvdata|repair", "kvdata|replicas", "kvdata|version", "slowlog|get", "slowlog|help",
         "slowlog|len", "slowlog|reset", "commandlog|get", "commandlog|help", "commandlog|len", "commandlog|reset",
-        "kvcluster|remove",
+        "kvcluster|remove", "kvhistory|files", "kvhistory|read", "kvhistory|purge",
     }.ToFrozenSet(StringComparer.Ordinal);
 
     public static void On(ref CommandContext context)
@@ -30,11 +30,19 @@ internal static class OnNodeCommand
         {
             context.Reply.Error(
                 "ERR KVCLUSTER ON runs only INFO, SLOWLOG, CONFLICTS, CLIENT LIST|KILL, KVCLUSTER LEADER|REMOVE"
-                + " and KVDATA VERSION|REPAIR|REPLICAS|KEEP|FORGET|EXPORT");
+                + ", KVHISTORY and KVDATA VERSION|REPAIR|REPLICAS|KEEP|FORGET|EXPORT");
         }
         else if (RefusalOf(spec, arguments, in context) is { } refusal)
         {
             context.Executor.RefuseNested(spec, refusal, context.Reply);
+        }
+        else if (spec.Name.StartsWith("kvhistory|", StringComparison.Ordinal))
+        {
+            // A nested command cannot wait.
+            var inner = context with { Spec = spec };
+            inner.Point(arguments);
+            spec.Method(ref inner);
+            context.IsSuspended = inner.IsSuspended;
         }
         else
         {

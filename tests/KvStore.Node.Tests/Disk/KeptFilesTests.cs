@@ -1,0 +1,137 @@
+using KvStore.Backup;
+using KvStore.Client;
+using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
+using KvStore.Core.Replication.LogItems;
+using KvStore.History;
+using KvStore.Node.Disk;
+
+namespace KvStore.Node.Tests.Disk;
+
+/// <summary>KVHISTORY and the sources of history, on a real folder.</summary>
+public sealed class KeptFilesTests : NodeSpec
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("kv-kept-").FullName;
+
+    protected override void AfterAll()
+    {
+        base.AfterAll();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task Another_node_relays_the_bytes_of_kept_and_current_files()
+    {
+        await using var node = await StartAsync("kv.node.name = keeper");
+        await using var relay = await StartNodeAsync("kv.node.name = relay", join: node);
+        await node.TalkAsync("SET key secret\nSAVE\nFLUSHALL\nSAVE\n");
+        await using var client = new KvClient($"{relay.Node.Endpoints.Gateway}");
+        var sources = await NodeHistory.OfClusterAsync(
+            async (command, _) => await client.ExecuteAsync([.. command.Select(static word => (KvValue)word)]),
+            reach: null,
+            CancellationToken.None);
+        var source = sources.Single(static source => source.Name == "keeper");
+
+        var files = await source.ListAsync(CancellationToken.None);
+
+        files.Select(static file => file.Name)
+            .ShouldBe([LogFormat.SegmentName(1), LogFormat.SnapshotName(1), LogFormat.SnapshotName(2)]);
+        foreach (var file in files)
+            (await ReadAsync(source, file)).ShouldBe(await ReadAsync(new FolderHistory(_folder), file));
+        (await relay.TalkAsync("KVHISTORY FILES\n")).ShouldContain("kv.durability is off");
+    }
+
+    [Fact]
+    public async Task Other_files_and_other_users_are_refused()
+    {
+        await using var node = await StartAsync();
+        foreach (var name in (string[])["identity", "history", LogFormat.SegmentName(2), LogFormat.SnapshotName(9)])
+            (await node.TalkAsync($"KVHISTORY READ {name} 0 10\n")).ShouldContain("NOFILE");
+        await node.TalkAsync("ACL SETUSER some on nopass ~a* +@all\nACL SETUSER app on nopass ~* +@all -@admin\n");
+        foreach (var command in (string[])["FILES", $"READ {LogFormat.SegmentName(1)} 0 10", "PURGE"])
+        {
+            (await node.TalkAsync($"AUTH some x\nKVHISTORY {command}\n")).ShouldContain("NOPERM");
+            (await node.TalkAsync($"AUTH app x\nKVHISTORY {command}\n")).ShouldContain("NOPERM");
+        }
+    }
+
+    [Theory]
+    [InlineData("DEL key list")]
+    [InlineData("FLUSHALL")]
+    public async Task A_purge_removes_deleted_values_from_every_file(string deletion)
+    {
+        await using var node = await StartAsync();
+        await node.TalkAsync($"SET key secret\nRPUSH list secret\nSAVE\n{deletion}\nSAVE\n");
+        CountFilesWithSecret().ShouldBe(2);
+
+        (await node.TalkAsync("KVHISTORY PURGE\n")).ShouldBe("OK\n");
+
+        CountFilesWithSecret().ShouldBe(0);
+    }
+
+    [Fact]
+    public async Task Turning_history_off_purges_it()
+    {
+        await using (var before = await StartAsync())
+            await before.TalkAsync("MSET key secret other 1\nSAVE\nDEL key\nSAVE\n");
+
+        await using var node = await StartAsync("kv.history.retention = 0s", isOn: false);
+
+        await AwaitAssertAsync(() => CountFilesWithSecret().ShouldBe(0));
+        (await node.TalkAsync("GET other\nKVHISTORY FILES\n")).ShouldMatch("^1\n.*retention is 0");
+    }
+
+    [Theory]
+    [InlineData(16)]
+    [InlineData(17)]
+    public async Task From_protocol_17_a_flush_has_a_later_marker_than_the_write_before_it(int protocol)
+    {
+        await using (var node = await StartAsync($"kv.cluster.protocol-limit = {protocol}", isOn: protocol == 17))
+        {
+            await node.TalkAsync("SET key 1\n");
+            for (var i = 0; i < 20; i++)
+                await node.TalkAsync("FLUSHALL\n");
+        }
+        using var disk = new FileDisk(_folder);
+        using var recovery = new Recovery(disk, new(1));
+        var writes = new WriteTimes();
+        recovery.Step(int.MaxValue, writes).ShouldBeTrue();
+
+        writes.Times.Distinct().Count(static time => time > 0).ShouldBe(protocol == 17 ? 21 : 0);
+    }
+
+    private static async Task<byte[]> ReadAsync(IHistorySource source, HistoryFile file)
+    {
+        var bytes = new byte[file.Length];
+        (await source.ReadAsync(file.Name, 0, bytes, CancellationToken.None)).ShouldBe(bytes.Length);
+        return bytes;
+    }
+
+    private int CountFilesWithSecret() => Directory.GetFiles(_folder, "*.kv*", SearchOption.AllDirectories)
+        .Count(static path => File.ReadAllBytes(path).AsSpan().IndexOf("secret"u8) >= 0);
+
+    private async Task<NodeFixture> StartAsync(string settings = "", bool isOn = true)
+    {
+        var disk = new FileDisk(_folder);
+        var node = await StartNodeAsync(
+            $"kv.durability = on, kv.data-folder = \"{_folder}\"\n{settings}",
+            disk: (disk, disk.Identify(new(1)).Replica));
+        await AwaitReplyContainingAsync(node, "INFO persistence\n", isOn ? "history_enabled:1" : "history_enabled:0");
+        return node;
+    }
+
+    private sealed class WriteTimes : LogItemSink
+    {
+        private long _markedMs;
+
+        public List<long> Times { get; } = [];
+
+        public override void Apply(LogItem item)
+        {
+            if (item is TimeItem time)
+                _markedMs = time.UnixMs;
+            else if (item is MutationsItem)
+                Times.Add(_markedMs);
+        }
+    }
+}
