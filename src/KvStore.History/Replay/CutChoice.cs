@@ -46,7 +46,7 @@ internal static class CutChoice
         one.Pins.Equals(other.Pins) && one[group].Owned == other[group].Owned;
 
     // Counts only the mutations of open origins, since a snapshot may have dropped the others.
-    private static LogCut MostComplete(List<LogCut> cuts) => cuts.MaxBy(cut => cut.Applied
+    private static LogCut MostComplete(List<LogCut> cuts) => cuts.MaxBy(cut => cut.Applied.Marks.ToArray()
         .Where(origin => !cuts.Exists(other => other.Applied[origin.Key].IsClosed))
         .Sum(static origin => origin.Value.Number))!;
 }
