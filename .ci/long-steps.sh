@@ -223,6 +223,9 @@ step_indexes() { tests/chaos/search && tests/chaos/search --nodes 3 eviction cac
 step moves "a rebalance ends while a large key is renewed or rewritten"
 step_moves() { tests/chaos/moves; }
 
+step moments "random past moments restore with the right total, on three nodes and during a rebalance"
+step_moments() { tests/chaos/moments; }
+
 step resize "a cluster grows to five nodes and shrinks to one, without an error at the nodes that stay"
 step_resize() { tests/chaos/resize; }
 

@@ -97,7 +97,11 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
             var spool = new Spool(folder) { IsOfLog = true };
             var partBytes = new ReplicaSettings().FramedValueBytes();
             _groups.Add((new(_momentMs, VersionStamp.None, partBytes, cut.Map.Pins, cut.Map[group].Owned), spool));
-            var reader = new CutReader(block => spool.Add(block), () => spool.Discard(range: null));
+            var reader = new CutReader(block => spool.Add(block), () => spool.Discard(range: null))
+            {
+                MomentMs = _momentMs,
+                UndoneClock = cuts.Values.Min(static c => c.NextFlush.Clock > 0 ? c.NextFlush.Clock : (ulong?)null),
+            };
             if (!await reader.TryReadAsync(cut))
                 return cut.Log;
             _definitions = _definitions?.Split().Merge(reader.Definitions.Split()) ?? reader.Definitions;

@@ -22,7 +22,7 @@ internal static class CutChoice
         foreach (var map in maps)
         {
             var chosen = new Dictionary<string, LogCut>(StringComparer.Ordinal);
-            var owners = map.Groups.Where(static g => !g.Owned.IsEmpty).Select(static g => g.Name).ToList();
+            var owners = OwnersIn(map);
             foreach (var group in owners)
             {
                 var cuts = nodes.Where(node => node.Group == group)
@@ -32,7 +32,7 @@ internal static class CutChoice
                 else if (ReferenceEquals(map, maps[0]))
                     obstacle = $"no history of group {group} covers it";
             }
-            if (chosen.Count == owners.Count)
+            if (chosen.Count == owners.Length)
                 return chosen;
             // A node that was cut off keeps an old map, under which it must not stand in for a missing group.
             if (!nodes.Exists(node => node.Cuts.Exists(cut => cut.Map.Epoch < map.Epoch)
@@ -41,6 +41,9 @@ internal static class CutChoice
         }
         return null;
     }
+
+    public static string[] OwnersIn(SlotMap map) =>
+        [.. map.Groups.Where(static group => !group.Owned.IsEmpty).Select(static group => group.Name)];
 
     private static bool Agree(SlotMap one, SlotMap other, string group) =>
         one.Pins.Equals(other.Pins) && one[group].Owned == other[group].Owned;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using KvStore.Core;
 using KvStore.Core.Backup;
+using KvStore.Core.Log;
 using KvStore.Core.Replication.Expiry;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
@@ -18,6 +19,12 @@ internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard
 
     private readonly ArrayBufferWriter<byte> _block = new();
     private LoggedState _state = new();
+    private bool _isEmitting;
+
+    public long MomentMs { get; init; }
+
+    /// <inheritdoc cref="LoggedState.UndoneClock"/>
+    public ulong? UndoneClock { get; init; }
 
     public DefinitionSet Definitions => _state.Definitions;
 
@@ -27,7 +34,7 @@ internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard
         foreach (var from in cut.Log.Bases.Where(from => from.Position <= cut.Last.Record).Reverse())
         {
             var isRead = false;
-            if (await cut.Log.TryAsync(async () => isRead = await ReadAsync(from, cut)) && isRead)
+            if (await cut.Log.TryAsync(async () => isRead = await ReadAsync(from, cut), () => _isEmitting) && isRead)
                 return true;
         }
         return false;
@@ -36,28 +43,28 @@ internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard
     private async Task<bool> ReadAsync(ReplayBase from, LogCut cut)
     {
         Discard();
-        _state = new();
+        _state = new() { UndoneClock = UndoneClock };
         await cut.Log.ReadSnapshotAsync(from, item =>
         {
             _state.ApplyFromSnapshot(item);
             Add(item);
         });
         // A snapshot is fuzzy: it may show any write up to its end.
-        if (_state.SnapshotEndMs >= cut.UntilMs)
+        if (_state.SnapshotEndMs >= cut.UntilMs || _state.SnapshotEndMs > MomentMs)
             return false;
-        var hasArrived = false;
-        await cut.Log.ReadAsync(
-            from,
-            (item, record, index) =>
-            {
-                _state.Apply(item);
-                Add(item);
-                hasArrived = (record, index) == cut.Last;
-                return !hasArrived;
-            },
-            static () => { });
+        var hasArrived = (from.Position, -1) == cut.Last;
+        if (!hasArrived)
+            await cut.Log.ReadAsync(from, Take, static _ => { });
         Emit();
         return hasArrived && _state.HasOnlyWholeTransactions;
+
+        bool Take(LogItem item, LogPosition record, int index)
+        {
+            _state.Apply(item);
+            Add(item);
+            hasArrived = (record, index) == cut.Last;
+            return !hasArrived;
+        }
     }
 
     // A TailItem is not committed. If it ever is, it is logged again as mutations.
@@ -99,7 +106,9 @@ internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard
 
     private void Emit()
     {
+        _isEmitting = true;
         add(_block.WrittenMemory);
+        _isEmitting = false;
         _block.ResetWrittenCount();
     }
 

@@ -6,7 +6,7 @@ namespace KvStore.History.Replay;
 
 /// <summary>A place in one node's log at which it had only whole transactions.</summary>
 /// <param name="Log">The log.</param>
-/// <param name="Last">The last item before the cut.</param>
+/// <param name="Last">The last item before the cut. An index of -1 is the place before a record.</param>
 /// <param name="FromMs">The last time marker before it.</param>
 /// <param name="UntilMs">No item after it was logged before this time.</param>
 /// <param name="Map">The node's slot map.</param>

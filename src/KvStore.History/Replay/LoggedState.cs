@@ -12,6 +12,9 @@ internal sealed class LoggedState
     private readonly Dictionary<IncarnationId, OriginProgress> _origins = [];
     private ulong _generation;
 
+    /// <summary>The clock of a flush that is left out. Its drop of the indexes may be logged before it.</summary>
+    public ulong? UndoneClock { get; init; }
+
     /// <summary>False while the replica was loading.</summary>
     public bool IsLoaded { get; private set; }
 
@@ -78,13 +81,17 @@ internal sealed class LoggedState
                 Definitions = new UsersItem(users.State.ToArray()).ApplyTo(Definitions);
                 break;
             case IndexesItem indexes:
-                Definitions = indexes.ApplyTo(Definitions);
+                var after = indexes.ApplyTo(Definitions);
+                Definitions = IsUndoneDrop(after) ? Definitions : after;
                 break;
             default:
                 ApplyProgress(item);
                 break;
         }
     }
+
+    private bool IsUndoneDrop(DefinitionSet after) => !after.HasIndexes
+        && Definitions.Indexes.Any(index => after.Find(DefinitionKind.Index, index.Name)?.Clock >= UndoneClock);
 
     private void ApplyProgress(LogItem item)
     {

@@ -17,6 +17,8 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
 
     // By the number of the previous segment. A restart's segment replaces the spare one.
     private readonly Dictionary<long, LogHeader> _successors = [];
+    private long _completeUntilMs;
+    private bool _lacksLastHeader;
 
     public string Name => source.Name;
 
@@ -27,14 +29,15 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
     public List<string> Problems { get; } = [];
 
     /// <summary>Runs a read. If the source is at fault, this notes the problem and returns false.</summary>
-    public async Task<bool> TryAsync(Func<Task> read)
+    public async Task<bool> TryAsync(Func<Task> read, Func<bool>? isCallersFault = null)
     {
         try
         {
             await read();
             return true;
         }
-        catch (Exception error) when (error is IOException or FormatException or CorruptLogException)
+        catch (Exception error)
+            when (error is IOException or FormatException or CorruptLogException && isCallersFault?.Invoke() != true)
         {
             Problems.Add($"{Name}: {error.Message.TrimEnd('.')}");
             return false;
@@ -43,8 +46,14 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
 
     public async Task ListAsync()
     {
-        foreach (var file in await source.ListAsync(cancellation))
-            await TryAsync(() => AddAsync(file));
+        var files = await source.ListAsync(cancellation);
+        _completeUntilMs = source.CompleteUntilMs ?? 0;
+        foreach (var file in files)
+        {
+            var isRead = await TryAsync(() => AddAsync(file));
+            if (LogFormat.TrySegment(file.Name, out _))
+                _lacksLastHeader = !isRead;
+        }
         if (Bases.Count == 0 && _segments.Count > 0)
             throw new IOException($"the snapshot or the segment before {_segments.First().Value.File.Name} is missing");
     }
@@ -66,15 +75,15 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
     /// <summary>Reads the log after a base.</summary>
     /// <param name="from">The base.</param>
     /// <param name="take">Gets the items.</param>
-    /// <param name="onEnd">Is called after the last item of each process.</param>
-    public async Task ReadAsync(ReplayBase from, ItemHandler take, Action onEnd)
+    /// <param name="onEnd">Is called after the last item of each process, with a time that it lived to, or 0.</param>
+    public async Task ReadAsync(ReplayBase from, ItemHandler take, Action<long> onEnd)
     {
         for (var at = from.Position; at.Segment != 0;)
             at = new(await ReadSegmentAsync(at, from, take, onEnd), LogHeader.Size);
     }
 
     // Returns the number of the next segment, or 0.
-    private async Task<long> ReadSegmentAsync(LogPosition at, ReplayBase from, ItemHandler take, Action onEnd)
+    private async Task<long> ReadSegmentAsync(LogPosition at, ReplayBase from, ItemHandler take, Action<long> onEnd)
     {
         if (!_segments.TryGetValue(at.Segment, out var segment) || segment.Header.Replica != from.Header.Replica)
             throw Missing(at.Segment);
@@ -87,8 +96,8 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
             {
                 if (restarts || await HasRecordsAsync(next.Number))
                     throw file.Damage();
-                onEnd();
                 var later = _segments.Keys.Where(n => n > Math.Max(at.Segment, next.Number)).DefaultIfEmpty().Min();
+                onEnd(later == 0 && !_lacksLastHeader ? _completeUntilMs : 0);
                 return later == 0 ? 0 : throw Missing(_segments[later].Header.Before.Segment);
             }
             if (kind == LogRecordKind.Seal)
@@ -101,7 +110,7 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
                     return 0;
             }
         }
-        onEnd();
+        onEnd(0);
         return next.Number;
     }
 

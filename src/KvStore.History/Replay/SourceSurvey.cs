@@ -42,8 +42,8 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
         // After a missing or damaged file, the history begins again with the next snapshot.
         foreach (var from in log.Bases)
         {
-            if (from.Position > _last.Record)
-                await log.TryAsync(() => ReadAsync(from));
+            if (from.Position > _last.Record && await log.TryAsync(() => ReadAsync(from)))
+                return;
         }
     }
 
@@ -63,7 +63,8 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
     {
         var state = new LoggedState();
         await log.ReadSnapshotAsync(from, state.ApplyFromSnapshot);
-        (_state, _markerMs, _wholeUntilMs, _group) = (state, 0, 0, state.Group ?? _group);
+        (_state, _markerMs, _wholeUntilMs, _group) = (state, state.SnapshotEndMs, 0, state.Group ?? _group);
+        _last = (from.Position, -1);
         await log.ReadAsync(from, OnItem, OnProcessEnd);
     }
 
@@ -98,9 +99,9 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
             Flushes.Dequeue();
     }
 
-    private void OnProcessEnd()
+    private void OnProcessEnd(long aliveMs)
     {
-        EndInterval(_markerMs + 1);
+        EndInterval(Math.Max(_markerMs, aliveMs) + 1);
         (_markerMs, _wholeUntilMs) = (0, 0);
     }
 
@@ -112,7 +113,7 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
         if (_markerMs == 0 || _wholeUntilMs == 0 || !_state.IsLoaded || fromMs > toMs)
             return;
         if (!ReferenceEquals(_owners.Map, _state.Map))
-            _owners = (_state.Map, [.. _state.Map.Groups.Where(static g => !g.Owned.IsEmpty).Select(static g => g.Name)]);
+            _owners = (_state.Map, CutChoice.OwnersIn(_state.Map));
         if (Spans is [.., var span] && span.ToMs + 1 == fromMs && span.Owners.AsSpan().SequenceEqual(_owners.Names))
             Spans[^1] = span with { ToMs = toMs };
         else
