@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { require } from "./modules.mjs";
 import { password, securedNode } from "./nodes.mjs";
-import { answer, button, dialog, enter, link, logIn, openConsole, openKey, see, seeAlert, select } from "./pages.mjs";
+import {
+  answer, button, dialog, enter, link, logIn, openConsole, openKey, see, seeAlert, select, textbox,
+} from "./pages.mjs";
 
 const { AxeBuilder } = require("@axe-core/playwright");
 
@@ -109,6 +111,11 @@ async function tourCommands(page, { check, long }) {
 
 async function tourOperations(page, { check, checkDialog }) {
   await checkDialog(/^Disconnect/);
+  await link(page, "History").click();
+  await textbox(page, "Time").fill("latest");
+  await button(page, "Preview").click();
+  await button(page, "Restore").waitFor();
+  await check("history");
   await link(page, "Operations").click();
   await button(page, "Repair replicas").waitFor();
   await check("operations");
