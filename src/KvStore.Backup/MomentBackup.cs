@@ -46,10 +46,11 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
         using var backup = new MomentBackup(moment.ToUnixTimeMilliseconds(), progress);
         var timeline = await Timeline.ReadAsync(sources, backup._momentMs, progress, cancellation);
         var nodes = timeline.CutsAt(backup._momentMs);
+        var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
         while (true)
         {
             var cuts = CutChoice.Make(nodes, out var obstacle) ?? throw Refusal(moment, obstacle, timeline);
-            if (await backup.SpoolAsync(cuts, Path.GetDirectoryName(Path.GetFullPath(path))!) is not { } failed)
+            if (await backup.SpoolAsync(cuts, timeline.Flushes.Contains(moment), folder) is not { } failed)
                 break;
             nodes.RemoveAll(node => node.Cuts.Exists(cut => cut.Log == failed));
         }
@@ -89,7 +90,7 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
     }
 
     // Returns null, or the log that could not be read.
-    private async Task<SourceLog?> SpoolAsync(Dictionary<string, LogCut> cuts, string folder)
+    private async Task<SourceLog?> SpoolAsync(Dictionary<string, LogCut> cuts, bool isFlush, string folder)
     {
         Discard();
         foreach (var (group, cut) in cuts)
@@ -97,11 +98,7 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
             var spool = new Spool(folder) { IsOfLog = true };
             var partBytes = new ReplicaSettings().FramedValueBytes();
             _groups.Add((new(_momentMs, VersionStamp.None, partBytes, cut.Map.Pins, cut.Map[group].Owned), spool));
-            var reader = new CutReader(block => spool.Add(block), () => spool.Discard(range: null))
-            {
-                MomentMs = _momentMs,
-                UndoneClock = cuts.Values.Min(static c => c.NextFlush.Clock > 0 ? c.NextFlush.Clock : (ulong?)null),
-            };
+            var reader = new CutReader(_momentMs, isFlush, block => spool.Add(block), () => spool.Discard(null));
             if (!await reader.TryReadAsync(cut))
                 return cut.Log;
             _definitions = _definitions?.Split().Merge(reader.Definitions.Split()) ?? reader.Definitions;

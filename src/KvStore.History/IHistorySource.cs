@@ -6,6 +6,9 @@ public interface IHistorySource
     /// <summary>Its name in messages.</summary>
     string Name { get; }
 
+    /// <summary>The last listing has all that the node logged up to this Unix time; null if unknown.</summary>
+    long? CompleteUntilMs => null;
+
     /// <summary>Lists the kept and the current files, in ordinal order.</summary>
     Task<IReadOnlyList<HistoryFile>> ListAsync(CancellationToken cancellation);
 

@@ -10,9 +10,11 @@ using KvStore.Core.Versioning;
 namespace KvStore.History.Replay;
 
 /// <summary>Turns a snapshot and the log up to a cut into the records that <see cref="CopyReplay"/> takes.</summary>
+/// <param name="momentMs">The moment.</param>
+/// <param name="isBeforeFlush">Whether it names a flush.</param>
 /// <param name="add">Gets blocks of records.</param>
 /// <param name="discard">Forgets the blocks so far.</param>
-internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard)
+internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOnlyMemory<byte>> add, Action discard)
 {
     /// <summary>A block is sorted into 64 ranges, each of which is one write.</summary>
     private const int BlockBytes = 1 << 20;
@@ -20,11 +22,6 @@ internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard
     private readonly ArrayBufferWriter<byte> _block = new();
     private LoggedState _state = new();
     private bool _isEmitting;
-
-    public long MomentMs { get; init; }
-
-    /// <inheritdoc cref="LoggedState.UndoneClock"/>
-    public ulong? UndoneClock { get; init; }
 
     public DefinitionSet Definitions => _state.Definitions;
 
@@ -43,14 +40,14 @@ internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard
     private async Task<bool> ReadAsync(ReplayBase from, LogCut cut)
     {
         Discard();
-        _state = new() { UndoneClock = UndoneClock };
+        _state = new() { UndoneFlushMs = isBeforeFlush ? momentMs : null };
         await cut.Log.ReadSnapshotAsync(from, item =>
         {
             _state.ApplyFromSnapshot(item);
             Add(item);
         });
         // A snapshot is fuzzy: it may show any write up to its end.
-        if (_state.SnapshotEndMs >= cut.UntilMs || _state.SnapshotEndMs > MomentMs)
+        if (_state.SnapshotEndMs >= cut.UntilMs || _state.SnapshotEndMs > momentMs)
             return false;
         var hasArrived = (from.Position, -1) == cut.Last;
         if (!hasArrived)

@@ -9,11 +9,15 @@ namespace KvStore.History.Replay;
 /// <summary>The state of a replica apart from its keys, as far as its snapshot and log have been read.</summary>
 internal sealed class LoggedState
 {
+    /// <summary>A flush's drop of the indexes is logged first, and reaches a peer in a message of its own.</summary>
+    private const long DropLeadMs = 250;
+
     private readonly Dictionary<IncarnationId, OriginProgress> _origins = [];
     private ulong _generation;
+    private long _markerMs;
 
-    /// <summary>The clock of a flush that is left out. Its drop of the indexes may be logged before it.</summary>
-    public ulong? UndoneClock { get; init; }
+    /// <summary>The time of a flush that is left out, along with its drop of the indexes.</summary>
+    public long? UndoneFlushMs { get; init; }
 
     /// <summary>False while the replica was loading.</summary>
     public bool IsLoaded { get; private set; }
@@ -64,6 +68,9 @@ internal sealed class LoggedState
     {
         switch (item)
         {
+            case TimeItem time:
+                _markerMs = time.UnixMs;
+                break;
             case ReadyItem:
                 IsLoaded = true;
                 break;
@@ -90,8 +97,8 @@ internal sealed class LoggedState
         }
     }
 
-    private bool IsUndoneDrop(DefinitionSet after) => !after.HasIndexes
-        && Definitions.Indexes.Any(index => after.Find(DefinitionKind.Index, index.Name)?.Clock >= UndoneClock);
+    private bool IsUndoneDrop(DefinitionSet after) =>
+        Definitions.HasIndexes && !after.HasIndexes && _markerMs + DropLeadMs >= UndoneFlushMs;
 
     private void ApplyProgress(LogItem item)
     {
