@@ -9,8 +9,15 @@ namespace KvStore.History.Replay;
 /// <summary>The state of a replica apart from its keys, as far as its snapshot and log have been read.</summary>
 internal sealed class LoggedState
 {
+    /// <summary>A flush's drop of the indexes is logged first, and reaches a peer in a message of its own.</summary>
+    private const long DropLeadMs = 250;
+
     private readonly Dictionary<IncarnationId, OriginProgress> _origins = [];
     private ulong _generation;
+    private long _markerMs;
+
+    /// <summary>The time of a flush that is left out, along with its drop of the indexes.</summary>
+    public long? UndoneFlushMs { get; init; }
 
     /// <summary>False while the replica was loading.</summary>
     public bool IsLoaded { get; private set; }
@@ -61,6 +68,9 @@ internal sealed class LoggedState
     {
         switch (item)
         {
+            case TimeItem time:
+                _markerMs = time.UnixMs;
+                break;
             case ReadyItem:
                 IsLoaded = true;
                 break;
@@ -78,13 +88,17 @@ internal sealed class LoggedState
                 Definitions = new UsersItem(users.State.ToArray()).ApplyTo(Definitions);
                 break;
             case IndexesItem indexes:
-                Definitions = indexes.ApplyTo(Definitions);
+                var after = indexes.ApplyTo(Definitions);
+                Definitions = IsUndoneDrop(after) ? Definitions : after;
                 break;
             default:
                 ApplyProgress(item);
                 break;
         }
     }
+
+    private bool IsUndoneDrop(DefinitionSet after) =>
+        Definitions.HasIndexes && !after.HasIndexes && _markerMs + DropLeadMs >= UndoneFlushMs;
 
     private void ApplyProgress(LogItem item)
     {
