@@ -229,6 +229,13 @@ step_moments() { tests/chaos/moments; }
 step resize "a cluster grows to five nodes and shrinks to one, without an error at the nodes that stay"
 step_resize() { tests/chaos/resize; }
 
+step s3 "backups and the archive in SeaweedFS, through outages and a total loss; skipped without micromamba"
+step_s3() {
+  command -v micromamba >/dev/null || { echo "skipped: micromamba is not installed"; return 0; }
+  quiet micromamba create -y -p "$work/seaweed" -c conda-forge --override-channels seaweedfs=4.18 \
+    && tests/chaos/s3 --weed "$work/seaweed/bin/weed"
+}
+
 step soak "two groups replace dead nodes and take backups under load, after an upgrade from the last release"
 step_soak() {
   local previous

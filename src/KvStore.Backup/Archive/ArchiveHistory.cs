@@ -35,7 +35,7 @@ public sealed class ArchiveHistory : IHistorySource
     /// <inheritdoc/>
     public string Name { get; }
 
-    /// <summary>The files have all that the node logged up to this Unix time.</summary>
+    /// <inheritdoc/>
     public long? CompleteUntilMs { get; }
 
     /// <summary>Opens the chains in an archive, or in one cluster's folder of it. Empty if it is neither.</summary>

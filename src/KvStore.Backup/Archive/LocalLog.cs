@@ -1,5 +1,4 @@
 using KvStore.Core.Log;
-using KvStore.Core.Replication.LogItems;
 using KvStore.History;
 using KvStore.History.Replay;
 
@@ -47,25 +46,19 @@ internal sealed class LocalLog
         return latest;
     }
 
+    /// <summary>A file from before the history began counts from now, which only makes pruning keep more.</summary>
     public async Task<StartMark> StartAtAsync(ChainId chain, long snapshot, CancellationToken cancellation)
     {
         if (snapshot == 0)
-            return new(chain, await FirstTimeAsync(1, cancellation), Snapshot: 0, Segment: 1);
+        {
+            var first = new HistoryFile(LogFormat.SegmentName(1), Segments.GetValueOrDefault(1));
+            var beginMs = await StartTimes.OfSegmentAsync(_source, first, 1, cancellation) ?? UntilMs;
+            return new(chain, beginMs, Snapshot: 0, Segment: 1);
+        }
         var file = new HistoryFile(LogFormat.SnapshotName(snapshot), Snapshots[snapshot]);
         var header = await RecordFile.ReadHeaderAsync(_source, file, LogFileKind.Snapshot, snapshot, cancellation)
             ?? throw new IOException($"the header of {file.Name} is damaged");
-        // The last block has the time of the snapshot's end.
-        var (head, lastBlock) = (new byte[LogRecord.HeadBytes], (long)LogHeader.Size);
-        for (var offset = lastBlock; ;)
-        {
-            await ReadAsync(file.Name, offset, head, cancellation);
-            if (!LogRecord.TryReadHead(head, snapshot, offset, out var record))
-                throw new IOException($"{file.Name} is damaged at offset {offset}");
-            if (record.Kind != LogRecordKind.Block)
-                break;
-            (lastBlock, offset) = (offset, offset + record.Size);
-        }
-        var endMs = await TimeInAsync(new(_source, file, snapshot, lastBlock), LogRecordKind.Block, cancellation);
+        var endMs = await StartTimes.OfSnapshotAsync(_source, file, snapshot, cancellation) ?? UntilMs;
         return new(chain, endMs, snapshot, header.Before.Segment);
     }
 
@@ -76,22 +69,5 @@ internal sealed class LocalLog
             var read = await _source.ReadAsync(file, offset + done, buffer[done..], cancellation);
             done += read > 0 ? read : throw new IOException($"{file} of {_source.Name} is truncated");
         }
-    }
-
-    private Task<long> FirstTimeAsync(long segment, CancellationToken cancellation)
-    {
-        var file = new HistoryFile(LogFormat.SegmentName(segment), Segments.GetValueOrDefault(segment));
-        return TimeInAsync(new(_source, file, segment, LogHeader.Size), LogRecordKind.Batch, cancellation);
-    }
-
-    // Files from before the history began have no marker. A later time is safe: it only makes pruning keep more.
-    private async Task<long> TimeInAsync(RecordFile file, LogRecordKind kind, CancellationToken cancellation)
-    {
-        while (await file.ReadAsync(cancellation) is { } record && record.Kind == kind)
-        {
-            if (LogItemCodec.ReadAll(record.Payload).OfType<TimeItem>().FirstOrDefault() is { } marker)
-                return marker.UnixMs;
-        }
-        return UntilMs;
     }
 }

@@ -63,7 +63,7 @@ internal static class HelpText
             --purge [--yes]                delete the history on all nodes; asks first
           restore [FOLDER ...] --until TIME
                                            go back to "10 minutes ago", 2026-05-04T13:30:00+02:00 or latest, from the
-                                           cluster's history or the folders of stopped nodes. Deleted keys come back.
+                                           cluster's history, stopped nodes or an archive. Deleted keys come back.
                                            If keys were changed since, it needs one of:
             --missing                      keep the changed keys as they are
             --merge                        overwrite them

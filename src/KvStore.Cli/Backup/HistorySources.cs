@@ -1,4 +1,6 @@
 using KvStore.Backup;
+using KvStore.Backup.Archive;
+using KvStore.Backup.Storage;
 using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
@@ -19,7 +21,7 @@ internal sealed class HistorySources : IDisposable
     public async Task OpenAsync(CommandLine line)
     {
         foreach (var word in line.Data!.Words)
-            await AddFolderAsync(word);
+            await (ObjectStore.IsBucket(word) ? AddArchiveAsync(word) : AddFolderAsync(word));
         if (line.Data.Words.Count > 0)
             return;
         foreach (var node in await ClusterLayout.AskForNodesAsync(line))
@@ -39,7 +41,17 @@ internal sealed class HistorySources : IDisposable
         foreach (var inner in Directory.GetDirectories(folder).Order(StringComparer.Ordinal))
             hasAny |= await TryAddAsync(inner);
         if (!hasAny)
-            throw new FailedException($"{folder} has no node's log; a backup is restored without --until");
+            await AddArchiveAsync(folder);
+    }
+
+    private async Task AddArchiveAsync(string location)
+    {
+        var store = ObjectStore.Open(location);
+        _opened.Add(store);
+        var chains = await ArchiveHistory.OpenAsync(store, CancellationToken.None);
+        if (chains.Count == 0)
+            throw new FailedException($"{location} has no node's log; a backup is restored without --until");
+        _all.AddRange(chains);
     }
 
     private async Task<bool> TryAddAsync(string folder)

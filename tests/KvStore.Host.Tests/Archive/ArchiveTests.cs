@@ -138,7 +138,7 @@ public sealed class ArchiveTests : IAsyncLifetime, IDisposable
         var moment = await WriteAsync();
         await schedule.StepAsync(default);
         store.Endpoints.Archive().LastError.ShouldContain(folder);
-        (await _connection.AskAsync("INFO", "health")).ToString().ShouldContain("archiving fails");
+        (await _connection.AskAsync("INFO", "doctor")).ToString().ShouldContain("archiving fails");
 
         File.Delete(folder);
         await schedule.StepAsync(default);

@@ -1,0 +1,93 @@
+"""SeaweedFS on loopback for ./s3, behind a relay that injects faults."""
+
+import contextlib
+import http.client
+import http.server
+import json
+import os
+import re
+import subprocess
+import threading
+
+from soak_cluster import ENVIRONMENT, LOOPBACK
+
+KEY, SECRET = "made-up-key", "made-up-secret"
+
+
+def isolate(port, work):
+    """Keeps all child processes away from real credentials, proxies and instance metadata."""
+    for name in list(ENVIRONMENT):
+        if name.upper().startswith("AWS_") or name.upper().endswith("_PROXY"):
+            del ENVIRONMENT[name]
+    absent = os.path.join(work, "absent")
+    # By name, because the SDK uses path-style URLs for an address without being asked.
+    ENVIRONMENT.update(AWS_ACCESS_KEY_ID=KEY, AWS_SECRET_ACCESS_KEY=SECRET, AWS_REGION="eu-west-1",
+                       AWS_ENDPOINT_URL_S3=f"http://localhost:{port}", AWS_EC2_METADATA_DISABLED="true",
+                       AWS_CONFIG_FILE=absent, AWS_SHARED_CREDENTIALS_FILE=absent, HOME=work, TMPDIR=work)
+
+
+class Relay(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def handle(self):
+        with contextlib.suppress(OSError):
+            super().handle()
+
+    def relay(self):
+        bucket = self.server
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        bucket.requests.append(self.path)
+        bucket.answers.wait()
+        if bucket.refuses is not None and bucket.refuses in self.path:
+            status, headers, body = 500, {}, b"<Error><Code>InternalError</Code><Message>injected</Message></Error>"
+        else:
+            status, headers, body = bucket.send(self.command, self.path, body, dict(self.headers))
+        self.send_response_only(status)
+        headers.pop("Transfer-Encoding", None)
+        for name, value in {**headers, "Content-Length": len(body)}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_GET = do_PUT = do_POST = do_DELETE = relay
+
+
+class Bucket(http.server.ThreadingHTTPServer):
+    """Takes nine ports. The test's own requests are anonymous, and go directly to SeaweedFS."""
+
+    def __init__(self, weed, port, work):
+        super().__init__((LOOPBACK, port), Relay)
+        isolate(port, work)
+        self.requests, self.refuses, self.answers = [], None, threading.Event()
+        self.answers.set()
+        config = os.path.join(work, "s3.json")
+        with open(config, "w", encoding="utf-8") as file:
+            json.dump({"identities": [
+                {"name": "anonymous", "actions": ["Admin"]},
+                {"name": "kv", "actions": ["Admin"], "credentials": [{"accessKey": KEY, "secretKey": SECRET}]}]}, file)
+        command = [weed, "server", f"-dir={work}", f"-ip={LOOPBACK}", f"-ip.bind={LOOPBACK}", "-master.telemetry=false",
+                   "-master.volumeSizeLimitMB=256", "-volume.max=30", "-s3", f"-s3.ip.bind={LOOPBACK}",
+                   f"-s3.config={config}", "-s3.port.iceberg=0", f"-s3.localSocket={work}/s3.sock",
+                   f"-filer.localSocket={work}/filer.sock"]
+        for at, part in enumerate(("s3", "master", "volume", "filer")):
+            command += [f"-{part}.port={port + 1 + at}", f"-{part}.port.grpc={port + 5 + at}"]
+        with open(os.path.join(work, "weed.log"), "w", encoding="utf-8") as log:
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, cwd=work, env=ENVIRONMENT)
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def send(self, method, path, body=None, headers=None):
+        with contextlib.closing(http.client.HTTPConnection(LOOPBACK, self.server_port + 1, timeout=60)) as connection:
+            connection.request(method, path, body, headers or {})
+            response = connection.getresponse()
+            return response.status, dict(response.getheaders()), response.read()
+
+    def keys(self, query):
+        status, _, body = self.send("GET", f"/bucket?{query}")
+        if status != 200:
+            raise OSError(f"listing {query} failed: {body}")
+        return re.findall("<Key>(.*?)</Key>", body.decode())
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
