@@ -14,6 +14,9 @@ namespace KvStore.Backup;
 public sealed class DefinitionRestore(
     Func<IReadOnlyList<byte[]>, Task<Reply>> send, Action<string> onRestored, Action<string> onRefused)
 {
+    /// <summary>The number that were written.</summary>
+    public int Restored { get; private set; }
+
     /// <summary>Returns false if the node refused any.</summary>
     /// <param name="libraries">The libraries of a verified backup.</param>
     /// <param name="indexes">Its indexes and aliases.</param>
@@ -81,6 +84,7 @@ public sealed class DefinitionRestore(
             onRefused($"{what} was not restored: {reply}");
         else
             onRestored($"{what} restored");
+        Restored += reply.IsError ? 0 : 1;
         return !reply.IsError;
     }
 

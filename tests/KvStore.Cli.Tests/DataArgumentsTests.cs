@@ -30,6 +30,12 @@ public sealed class DataArgumentsTests
     [InlineData("backup a --merge", "unknown option '--merge'")]
     [InlineData("restore a --merge --replace", "restore takes --replace or --merge, not both")]
     [InlineData("restore a --newer --plain-keys --merge", "restore takes --merge or --newer, not both")]
+    [InlineData("restore", "restore takes DIR|FILE.kvb, or --until TIME")]
+    [InlineData("restore a b", "restore does not take 'b'")]
+    [InlineData("restore a --replace --dry-run", "--dry-run only with --until")]
+    [InlineData("restore a --replace --match k*", "--match only with --until")]
+    [InlineData("restore --until latest --newer", "--newer or --until, not both")]
+    [InlineData("restore --until latest --output f --dry-run", "--dry-run or --output, not both")]
     [InlineData("forget", "forget takes NODE")]
     [InlineData("repair now", "repair does not take 'now'")]
     [InlineData("verify --at", "--at takes an endpoint")]
@@ -40,6 +46,7 @@ public sealed class DataArgumentsTests
     public void A_host_of_such_a_name_is_still_reached()
     {
         CommandLine.Parse(["verify:6100", "GET", "a"]).Data.ShouldBeNull();
+        CommandLine.Parse(["history", "6100", "GET", "a"]).Data.ShouldBeNull();
         CommandLine.Parse(["doctor", "6100", "GET", "a"]).Data.ShouldBeNull();
     }
 

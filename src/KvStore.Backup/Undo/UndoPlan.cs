@@ -34,7 +34,7 @@ public sealed class UndoPlan : IDisposable
     public static async Task<UndoPlan> MakeAsync(MomentCopy moment, BackupCluster cluster, UndoMode mode, long nowMs)
     {
         ArgumentNullException.ThrowIfNull(moment);
-        var path = Path.Combine(moment.Folder, "present.kvb");
+        var path = Path.Combine(moment.Folder, Path.GetRandomFileName());
         using (var run = new BackupRun(cluster, nowMs) { Report = text => moment.Report($"reading the keys: {text}") })
         {
             await BackupFile.WriteAsync(path, run, CancellationToken.None);

@@ -22,7 +22,7 @@ internal sealed class HistorySources : IDisposable
             await AddFolderAsync(word);
         if (line.Data.Words.Count > 0)
             return;
-        foreach (var node in await ClusterLayout.AskForNodesAsync(line))
+        foreach (var node in (await ClusterLayout.AskAsync(line)).Nodes)
             _all.Add(OptionalNode.Of(node.Name, SenderTo(node, line)));
     }
 

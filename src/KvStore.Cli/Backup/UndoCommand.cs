@@ -87,9 +87,12 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         await WriteKeysAsync(connection, plan, moment.Time);
         _progress.Clear();
         report.PrintResult(plan);
-        var isComplete = await RestoreCommand.Definitions(connection, line, terminal)
-            .RunAsync(plan.Libraries, plan.Indexes, replaces: Mode != UndoMode.Missing);
-        return isComplete ? ExitCode.Ok : ExitCode.ErrorReply;
+        var definitions = RestoreCommand.Definitions(connection, line, terminal);
+        if (!await definitions.RunAsync(plan.Libraries, plan.Indexes, replaces: Mode != UndoMode.Missing))
+            return ExitCode.ErrorReply;
+        if (Mode == UndoMode.Missing && definitions.Restored < plan.Libraries.Count + plan.Indexes.Count)
+            terminal.WriteError("kv: warning: changed libraries, indexes or aliases were kept; --merge replaces them");
+        return ExitCode.Ok;
     }
 
     private async Task WriteKeysAsync(NodeConnection connection, UndoPlan plan, DateTimeOffset time)

@@ -28,6 +28,8 @@ internal sealed class ClusterLayout
 
     public IReadOnlyList<NodeGroup> Groups { get; }
 
+    public IEnumerable<GroupNode> Nodes => Groups.SelectMany(static group => group.Nodes);
+
     public bool IsRebalancing { get; }
 
     /// <summary>The pins, with numbers of this table's own.</summary>
@@ -56,12 +58,11 @@ internal sealed class ClusterLayout
         return isPartial ? throw new RefusedException(status) : null;
     }
 
-    /// <summary>Lists the nodes of all groups.</summary>
-    public static async Task<IReadOnlyList<GroupNode>> AskForNodesAsync(CommandLine line)
+    /// <summary>Asks the node of a command line, even if there is only one group.</summary>
+    public static async Task<ClusterLayout> AskAsync(CommandLine line)
     {
         using var asked = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
-        var layout = new ClusterLayout(await asked.AskAsync("KVSHARDS", "STATUS"), line.Endpoint!, asked.Address);
-        return [.. layout.Groups.SelectMany(static group => group.Nodes)];
+        return new(await asked.AskAsync("KVSHARDS", "STATUS"), line.Endpoint!, asked.Address);
     }
 
     /// <summary>The parts that together have all keys of a range.</summary>

@@ -25,10 +25,12 @@ internal sealed class PurgeCommand(CommandLine line, Terminal terminal)
             throw new UsageException("history --purge takes no folder: it purges the running cluster");
         var questions = new DiscardCommands(line, terminal);
         questions.RequireConfirmable("history --purge");
-        var nodes = await ClusterLayout.AskForNodesAsync(line);
+        var layout = await ClusterLayout.AskAsync(line);
         if (!await questions.ConfirmAsync(Warning, "purge", "to continue"))
             return ExitCode.ErrorReply;
-        foreach (var node in nodes)
+        foreach (var group in layout.Owners.Where(static group => group.Nodes.Count == 0))
+            _failed[$"group {group.Name}"] = "none of its nodes is running";
+        foreach (var node in layout.Nodes)
             await PurgeAsync(node);
         _purged.ForEach(name => _failed.Remove(name));
         if (line.Json)

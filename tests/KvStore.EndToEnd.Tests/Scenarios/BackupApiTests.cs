@@ -93,7 +93,7 @@ public sealed class BackupApiTests : IDisposable
         File.Exists(PathOf(node, Good)).ShouldBeTrue();
     }
 
-    private static Uri UriOf(NodeUnderTest node, string path) => new($"http://{node.Web}/api/v1/{path}");
+    internal static Uri UriOf(NodeUnderTest node, string path) => new($"http://{node.Web}/api/v1/{path}");
 
     private static string PathOf(NodeUnderTest node, string file) => Path.Combine(node.DataFolder, node.Name, file);
 

@@ -1,17 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually, openNode, securedNode } from "../support/nodes.mjs";
+import { openNode, securedNode } from "../support/nodes.mjs";
 import {
   button, cell, complete, logIn, openConsole, operate, region, seeAlert, select, textbox,
 } from "../support/pages.mjs";
 
 test("A flush is undone after a preview and a confirmation, and later writes go only on request", async t => {
   const node = await openNode();
-  const clock = async () => (await node.redis.time()).reduce((seconds, micros) => seconds * 1000 + micros / 1000);
   await node.redis.pipeline().hset("cart:1", "f", "v").set("cart:2", "old").exec();
-  // The times of the history are exact to 10 ms.
-  const written = await clock();
-  await eventually(async () => await clock() > written + 20);
   await node.redis.pipeline().flushall().mset("cart:2", "later", "cart:3", "new", "other", "new").exec();
   const values = () => node.redis.mget("cart:2", "cart:3", "other");
   const page = await openConsole(t, node, "history");

@@ -27,7 +27,14 @@ export function restorePanel(signal) {
       // A relative time would have moved on by the confirmation.
       fill(outcome, planView({ ...request, until: plan.moment }, plan, clear));
     },
-    h("div", { class: "toolbar", oninput: clear }, field("Time", until), field("Keys", match), field("Mode", mode), submit("Preview")),
+    h(
+      "div",
+      { class: "toolbar", oninput: clear },
+      field("Time", until),
+      field("Keys", match),
+      field("Mode", mode),
+      submit("Preview"),
+    ),
   );
   return {
     element: panel("Restore to a moment", h("div", { class: "stack" }, inputs, outcome)),
@@ -42,16 +49,24 @@ export function restorePanel(signal) {
 function planView(request, plan, onStart) {
   const row = (name, keys, fate) => [name, whole(keys.count), fate, keys.examples.join(", ")];
   return [
-    table("Preview", ["Since then", "#Keys", "Will be", "Examples"], [
-      row("Deleted", plan.missing, "restored"),
-      row("Changed", plan.changed, request.mode === "missing" ? "kept" : "overwritten"),
-      row("Created", plan.created, request.mode === "replace" ? "deleted" : "kept"),
-    ]),
+    table(
+      "Preview",
+      ["Since then", "#Keys", "Will be", "Examples"],
+      [
+        row("Deleted", plan.missing, "restored"),
+        row("Changed", plan.changed, request.mode === "missing" ? "kept" : "overwritten"),
+        row("Created", plan.created, request.mode === "replace" ? "deleted" : "kept"),
+      ],
+    ),
     empty(
       `${count(plan.unchanged, "key")} unchanged since ${plan.moment}, and ${whole(plan.expired)} expired. ` +
         `Libraries, indexes and aliases that differ: ${whole(plan.definitions)}.`,
     ),
-    h("div", { class: "buttons" }, button("Restore", () => confirmRestore(request, plan, onStart), "danger")),
+    h(
+      "div",
+      { class: "buttons" },
+      button("Restore", () => confirmRestore(request, plan, onStart), "danger"),
+    ),
   ];
 }
 

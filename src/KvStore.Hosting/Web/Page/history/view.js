@@ -20,13 +20,25 @@ function panels({ spans, flushes, warnings }, signal) {
   const undo = ({ at, restorable }) =>
     restorable ? button("Undo", () => restore.preview(at), "quiet", `Undo the flush at ${at}`) : "not restorable";
   return [
-    panel("History", table("Restorable times", ["From", "To"], spans.map(({ from, to }) => [from, to])), notes),
+    panel(
+      "History",
+      table(
+        "Restorable times",
+        ["From", "To"],
+        spans.map(({ from, to }) => [from, to]),
+      ),
+      notes,
+    ),
     restore.element,
     panel(
       "Flushes",
       flushes.length === 0
         ? empty("There was no flush in this time.")
-        : table("Times of flushes", ["Time", ""], flushes.toReversed().map(flush => [flush.at, undo(flush)])),
+        : table(
+            "Times of flushes",
+            ["Time", ""],
+            flushes.toReversed().map(flush => [flush.at, undo(flush)]),
+          ),
     ),
   ];
 }

@@ -1,0 +1,140 @@
+using KvStore.Backup;
+using KvStore.Backup.Undo;
+using KvStore.Cli.Arguments;
+using KvStore.Cli.Backup;
+using KvStore.Cli.Connections;
+using KvStore.Cli.Printing;
+using KvStore.Client;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Cli.Tests.Backup;
+
+/// <summary>Takes a node back to an ordinary backup, which is what a history is replayed into.</summary>
+public sealed class UndoPlanTests : IAsyncLifetime
+{
+    private const int Keys = 200;
+
+    private static readonly string[] Writes =
+    [
+        "SET K N", "SET K N EX 100N", "HSET K N v", "SADD K N", "RPUSH K N", "LPOP K", "ZADD K N m", "XADD K N-1 f v",
+        "SETRANGE K 7000N x", "JSON.SET K $ [N]", "EXPIRE K 100N", "HEXPIRE K 100N FIELDS 1 1", "PERSIST K", "DEL K",
+        "DEL K",
+    ];
+
+    private static readonly string[] Reads =
+    [
+        "TYPE K", "PEXPIRETIME K", "GET K", "HMGET K 0 1 2", "HPEXPIRETIME K FIELDS 1 1", "SMISMEMBER K 0 1 2",
+        "LRANGE K 0 -1", "ZSCORE K m", "XRANGE K - +", "JSON.GET K",
+    ];
+
+    private readonly FakeNode _node = new("node-1", new(7));
+    private NodeConnection _connection = null!;
+    private DialedCluster _cluster = null!;
+
+    public async Task InitializeAsync()
+    {
+        _node.Replica.Persistence.Restore(
+            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
+        var line = CommandLine.Parse([_node.Gateway]);
+        _connection = await NodeConnection.OpenAsync(line);
+        _cluster = new(line, new Terminal(Stream.Null, Stream.Null, Stream.Null), _connection);
+    }
+
+    public Task DisposeAsync()
+    {
+        _cluster.Dispose();
+        _connection.Dispose();
+        _node.Dispose();
+        return Task.CompletedTask;
+    }
+
+    [Theory]
+    [InlineData(UndoMode.Missing, "k")]
+    [InlineData(UndoMode.Merge, "k")]
+    [InlineData(UndoMode.Replace, "k")]
+    [InlineData(UndoMode.Replace, "k1")]
+    public async Task Each_key_ends_wholly_as_it_was_or_as_it_is_and_a_second_run_writes_nothing(
+        UndoMode mode, string prefix)
+    {
+        var random = new Random((int)mode + prefix.Length);
+        var absent = (await ReadAsync())[0];
+        await WriteAsync(random);
+        var then = await ReadAsync();
+        using var moment = await CopyAsync(new([prefix + "*"]));
+        await WriteAsync(random);
+        var now = await ReadAsync();
+
+        using var plan = await PlanAsync(moment, mode);
+        (await ReadAsync()).ShouldBe(now);
+        await ApplyAsync(plan);
+
+        (await ReadAsync()).ShouldBe(now.Select((present, i) => $"k{i}".StartsWith(prefix, StringComparison.Ordinal)
+            && mode >= (present == absent ? UndoMode.Missing : then[i] == absent ? UndoMode.Replace : UndoMode.Merge)
+                ? then[i]
+                : present));
+        new[] { plan.Keys.Missing, plan.Keys.Changed, plan.Keys.Created }.ShouldAllBe(static keys => keys.Count > 0);
+        using var second = await PlanAsync(moment, mode);
+        (second.Keys.Restored, second.Keys.Deleted).ShouldBe((0, 0));
+    }
+
+    [Fact]
+    public async Task What_has_expired_stays_absent_and_removes_no_renewed_key()
+    {
+        await SendAsync(
+            "SET gone v EX 1", "HSET renewed f v", "EXPIRE renewed 1", "HSET h f v", "HEXPIRE h 1 FIELDS 1 f");
+        using var moment = await CopyAsync(new([]));
+        await SendAsync("PERSIST renewed", "HPERSIST h FIELDS 1 f");
+        _node.Replica.Advance(FakeNode.StartMs + 1000);
+
+        using var plan = await PlanAsync(moment, UndoMode.Merge);
+        await ApplyAsync(plan);
+
+        (plan.Keys.Expired, plan.Keys.Created.Count, plan.Keys.Restored).ShouldBe((1, 2, 0));
+        (await SendAsync("EXISTS gone", "EXISTS renewed h")).ShouldBe(["0", "2"]);
+    }
+
+    [Fact]
+    public async Task Other_databases_are_not_touched()
+    {
+        await SendAsync("SET k old", "SELECT 1", "SET k old");
+        using var moment = await CopyAsync(new([], database: 1));
+        await SendAsync("FLUSHALL", "SET new v", "SELECT 0", "SET new v");
+
+        using var plan = await PlanAsync(moment, UndoMode.Replace);
+        await ApplyAsync(plan);
+
+        (await SendAsync("KEYS *", "SELECT 1", "KEYS *")).ShouldBe(["new", "OK", "k"]);
+    }
+
+    private static string Text(Reply reply) =>
+        reply.Items.Count > 0 ? string.Join(',', reply.Items.Select(Text)) : reply.ToString();
+
+    private static string Fill(string command, int key, int number = 0) => string.Join(' ', command.Split(' ').Select(
+        (word, at) => at == 0 ? word : at == 1 ? $"k{key}" : word.Replace("N", $"{number}", StringComparison.Ordinal)));
+
+    private Task<string[]> SendAsync(params IEnumerable<string> commands) =>
+        Task.WhenAll(commands.Select(async command => Text(await _connection.SendAsync(command.Split(' ')))));
+
+    private Task<string[]> WriteAsync(Random random) => SendAsync(Enumerable.Range(0, 8 * Keys)
+        .Select(_ => Fill(Writes[random.Next(Writes.Length)], random.Next(Keys), random.Next(3))));
+
+    private Task<string[]> ReadAsync() => Task.WhenAll(Enumerable.Range(0, Keys)
+        .Select(async key => string.Join('|', await SendAsync(Reads.Select(read => Fill(read, key))))));
+
+    private async Task<MomentCopy> CopyAsync(KeyFilter filter)
+    {
+        using var run = new BackupRun(_cluster, FakeNode.StartMs);
+        var moment = new MomentCopy(filter, static _ => { });
+        await moment.ReadAsync(
+            path => BackupFile.WriteAsync(path, run, CancellationToken.None), output: null, CancellationToken.None);
+        return moment;
+    }
+
+    private Task<UndoPlan> PlanAsync(MomentCopy moment, UndoMode mode) =>
+        UndoPlan.MakeAsync(moment, _cluster, mode, _node.Replica.NowMs);
+
+    private Task ApplyAsync(UndoPlan plan) => plan.WriteKeysAsync(
+        async commands => await Task.WhenAll(commands.Select(command => _connection.SendAsync(command))),
+        static _ => { });
+}

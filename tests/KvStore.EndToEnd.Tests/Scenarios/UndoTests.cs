@@ -1,0 +1,58 @@
+using System.Net.Http.Json;
+using KvStore.EndToEnd.Tests.Sharding;
+
+namespace KvStore.EndToEnd.Tests.Scenarios;
+
+/// <summary><c>kv history</c> and <c>kv restore --until</c> against real nodes.</summary>
+[Trait("Category", "Slow")]
+public sealed class UndoTests
+{
+    private const string Library = "#!lua name=lib\nredis.register_function('one', function() return 1 end)";
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task The_command_that_history_prints_undoes_a_flush_until_the_history_is_purged(int groups)
+    {
+        await using var cluster = new ShardedCluster(groupSize: 1);
+        for (var group = 0; group < groups; group++)
+            await cluster.AddGroupAsync();
+        await cluster.RunKvAsync("rebalance", "--yes");
+        var node = cluster["n1"];
+        await cluster.AskAsync("FUNCTION", "LOAD", Library);
+        await node.AskAllAsync(["FT.CREATE idx SCHEMA f TAG", "SET a old", "SET b old", "HSET h f v"]);
+        await node.AskAllAsync(["FLUSHALL", "FUNCTION FLUSH", "SET new v"]);
+        var undo = (await KvAsync(cluster, 0, "history")).Split("undo it with: kv ")[1].Trim().Split(' ');
+
+        (await KvAsync(cluster, 0, [.. undo, "--dry-run"])).ShouldContain("3 keys deleted: would be restored");
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var preview = await http.PostAsJsonAsync(
+            BackupApiTests.UriOf(node, "restore"), new { until = undo[2], mode = "replace", dryRun = true });
+        (await preview.Content.ReadAsStringAsync()).ShouldContain("\"restored\":3,\"deleted\":1");
+        (await node.AskAsync("DBSIZE")).ShouldBe("1");
+        (await KvAsync(cluster, 0, undo)).ShouldContain("index idx restored");
+        (await node.AskAllAsync(["GET a", "GET b", "DBSIZE", "FCALL one 0"])).ShouldBe(["old", "old", "4", "1"]);
+
+        await node.AskAllAsync(["SET a later", "DEL b"]);
+        (await KvAsync(cluster, 1, undo)).ShouldContain("nothing was restored: 1 key changed");
+        (await node.AskAllAsync(["GET a", "EXISTS b"])).ShouldBe(["later", "0"]);
+        await cluster.RunKvAsync([.. undo, "--replace"]);
+        (await node.AskAllAsync(["GET a", "GET b", "DBSIZE"])).ShouldBe(["old", "old", "3"]);
+
+        var file = Path.Combine(node.DataFolder, "moment.kvb");
+        await cluster.RunKvAsync(
+            [.. undo, .. cluster.Running.Select(static n => n.DataFolder), "--match", "[ab]", "--output", file]);
+        (await KvAsync(cluster, 0, "backup", "--check", file)).ShouldContain("keys: 2, function libraries: 0");
+
+        (await KvAsync(cluster, 0, "history", "--purge", "--yes")).ShouldContain($"n{groups}: purged");
+        (await KvAsync(cluster, 1, [.. undo, "--replace"])).ShouldContain("cannot restore");
+        (await node.AskAsync("DBSIZE")).ShouldBe("3");
+    }
+
+    private static async Task<string> KvAsync(ShardedCluster cluster, int exitCode, params string[] words)
+    {
+        await using var kv = cluster.StartKv(words);
+        (await kv.WaitForExitAsync()).ShouldBe(exitCode, kv.Output);
+        return kv.Output;
+    }
+}
