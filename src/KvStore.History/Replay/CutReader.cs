@@ -1,6 +1,7 @@
 using System.Buffers;
 using KvStore.Core;
 using KvStore.Core.Backup;
+using KvStore.Core.Log;
 using KvStore.Core.Replication.Expiry;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
@@ -9,15 +10,18 @@ using KvStore.Core.Versioning;
 namespace KvStore.History.Replay;
 
 /// <summary>Turns a snapshot and the log up to a cut into the records that <see cref="CopyReplay"/> takes.</summary>
+/// <param name="momentMs">The moment.</param>
+/// <param name="isBeforeFlush">Whether it names a flush.</param>
 /// <param name="add">Gets blocks of records.</param>
 /// <param name="discard">Forgets the blocks so far.</param>
-internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard)
+internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOnlyMemory<byte>> add, Action discard)
 {
     /// <summary>A block is sorted into 64 ranges, each of which is one write.</summary>
     private const int BlockBytes = 1 << 20;
 
     private readonly ArrayBufferWriter<byte> _block = new();
     private LoggedState _state = new();
+    private bool _isEmitting;
 
     public DefinitionSet Definitions => _state.Definitions;
 
@@ -27,7 +31,7 @@ internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard
         foreach (var from in cut.Log.Bases.Where(from => from.Position <= cut.Last.Record).Reverse())
         {
             var isRead = false;
-            if (await cut.Log.TryAsync(async () => isRead = await ReadAsync(from, cut)) && isRead)
+            if (await cut.Log.TryAsync(async () => isRead = await ReadAsync(from, cut), () => _isEmitting) && isRead)
                 return true;
         }
         return false;
@@ -36,28 +40,28 @@ internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard
     private async Task<bool> ReadAsync(ReplayBase from, LogCut cut)
     {
         Discard();
-        _state = new();
+        _state = new() { UndoneFlushMs = isBeforeFlush ? momentMs : null };
         await cut.Log.ReadSnapshotAsync(from, item =>
         {
             _state.ApplyFromSnapshot(item);
             Add(item);
         });
         // A snapshot is fuzzy: it may show any write up to its end.
-        if (_state.SnapshotEndMs >= cut.UntilMs)
+        if (_state.SnapshotEndMs >= cut.UntilMs || _state.SnapshotEndMs > momentMs)
             return false;
-        var hasArrived = false;
-        await cut.Log.ReadAsync(
-            from,
-            (item, record, index) =>
-            {
-                _state.Apply(item);
-                Add(item);
-                hasArrived = (record, index) == cut.Last;
-                return !hasArrived;
-            },
-            static () => { });
+        var hasArrived = (from.Position, -1) == cut.Last;
+        if (!hasArrived)
+            await cut.Log.ReadAsync(from, Take, static _ => { });
         Emit();
         return hasArrived && _state.HasOnlyWholeTransactions;
+
+        bool Take(LogItem item, LogPosition record, int index)
+        {
+            _state.Apply(item);
+            Add(item);
+            hasArrived = (record, index) == cut.Last;
+            return !hasArrived;
+        }
     }
 
     // A TailItem is not committed. If it ever is, it is logged again as mutations.
@@ -99,7 +103,9 @@ internal sealed class CutReader(Action<ReadOnlyMemory<byte>> add, Action discard
 
     private void Emit()
     {
+        _isEmitting = true;
         add(_block.WrittenMemory);
+        _isEmitting = false;
         _block.ResetWrittenCount();
     }
 
