@@ -1,0 +1,157 @@
+using System.Text;
+using KvStore.Backup;
+using KvStore.Core;
+using KvStore.Core.Log;
+using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+using KvStore.History;
+using KvStore.Tests;
+using static KvStore.Cli.Tests.Backup.MomentContents;
+
+namespace KvStore.Cli.Tests.Backup;
+
+/// <summary>Which node and which place in its log a moment gets. The logs are written by hand.</summary>
+public sealed class MomentChoiceTests
+{
+    [Fact]
+    public async Task The_most_complete_node_is_used_and_no_uncommitted_entry()
+    {
+        var behind = Node().At(20, Set(1, "a=1"));
+        var tail = new TailItem(new(new(1, new(1)), Set(3, "a=3").Message));
+        var ahead = Node().At(20, Set(1, "a=1"), Set(2, "a=2"), tail);
+
+        (await RestoreAsync(30, behind, ahead, behind)).ShouldBe(["a=2"]);
+    }
+
+    [Fact]
+    public async Task A_node_covers_no_time_in_which_it_was_down_or_loading()
+    {
+        var node = Node().At(20, Set(1, "old=1")).Restart().At(40).At(50, new RebuildItem())
+            .At(60, Entry(2, "a=2"), Covered(2)).At(70, new ReadyItem());
+
+        var spans = (await Timeline.ReadAsync([node])).Spans;
+
+        spans.Select(span => (span.From.ToUnixTimeMilliseconds(), span.To.ToUnixTimeMilliseconds()))
+            .ShouldBe([(10, 20), (40, 49), (70, 9_000)]);
+        foreach (var outside in (long[])[9, 30, 65, 9_001])
+            (await RefusalAsync(outside, node)).ShouldContain("no node's history covers it; there is history from");
+        (await RestoreAsync(70, node)).ShouldBe(["a=2"]);
+        (await RestoreAsync(30, node, Node().At(25, Set(1, "b=1")))).ShouldBe(["b=1"]);
+    }
+
+    [Fact]
+    public async Task No_cut_lies_in_a_sync_session_or_a_gap()
+    {
+        var node = Node().At(20, Set(1, "a=1")).At(30, Entry(2, "a=2")).At(40, Entry(3, "b=2"), Covered(3))
+            .At(50, Set(5, "c=1"));
+
+        (await RestoreAsync(35, node)).ShouldBe(["a=1"]);
+        (await RestoreAsync(55, node)).ShouldBe(["a=2", "b=2"]);
+        await RefusalAsync(5_000, node);
+    }
+
+    [Fact]
+    public async Task A_repeated_write_stays_deleted_after_its_tombstone_was_collected()
+    {
+        var node = Node().Seal();
+        node.AddSnapshot(node.End, new CollectedItem(Covered(2).Vector, 2), new ReadyItem(), new TimeItem(20));
+        node.At(30, Set(1, "deleted=1"), Set(3, "a=1")).Files.Remove(LogFormat.SegmentName(1));
+
+        (await RestoreAsync(25, node)).ShouldBeEmpty();
+        (await RestoreAsync(30, node)).ShouldBe(["a=1"]);
+    }
+
+    [Fact]
+    public async Task A_moment_has_its_libraries()
+    {
+        var library = DefinitionSet.Empty.With(DefinitionKind.Library, 1, ("name", "code"));
+        var node = Node().At(20, new UsersItem(library.Bytes)).At(30, new UsersItem(DefinitionSet.Empty.Bytes));
+
+        (await RestoreAsync(29, node)).ShouldBe(["code"]);
+        (await RestoreAsync(30, node)).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task A_damaged_or_missing_segment_is_named_unless_a_snapshot_replaces_it()
+    {
+        var node = Node().Seal().At(20, Set(1, "a=1")).Seal().At(30, Set(2, "b=1"));
+        var name = LogFormat.SegmentName(2);
+        var intact = node.Files[name];
+        for (var at = 0; at < intact.Count; at++)
+        {
+            node.Files[name] = [.. intact];
+            node.Files[name][at] ^= 4;
+            (await RefusalAsync(30, node)).ShouldContain(name);
+            node.Files[name] = intact[..at];
+            (await RefusalAsync(30, node)).ShouldContain(name);
+        }
+        node.Files.Remove(name);
+        (await RefusalAsync(30, node)).ShouldContain($"n1: {name} is missing");
+
+        node.AddSnapshot(new(3, LogHeader.Size), Entry(1, "a=1"), Covered(1), new ReadyItem(), new TimeItem(25));
+        (await RestoreAsync(30, node)).ShouldBe(["a=1", "b=1"]);
+    }
+
+    [Fact]
+    public async Task A_moving_key_appears_once_whatever_the_skew_of_the_groups()
+    {
+        var random = new Random(TestSeed.Value);
+        foreach (var skew in (int[])[-random.Next(21, 40), random.Next(21, 40)])
+        {
+            var donor = Node().At(20, Set(1, "a=1"), Set(2, "b=1"), Map(1, hasMoved: false)).At(100, Set(3, "a=2"))
+                .At(120, Map(2, hasMoved: true)).At(130, Write(4, RecordKind.Deleted, "a="));
+            var receiver = Node(2).At(20, Map(1, hasMoved: false)).At(30, Set(1, "a=1", 2))
+                .At(110 + skew, Set(2, "a=2", 2)).At(120 + skew, Map(2, hasMoved: true));
+            for (var moment = 15; moment < 170; moment += moment < 90 ? 40 : random.Next(1, 12))
+            {
+                string[] model = moment < 20 ? [] : [moment < 100 ? "a=1" : "a=2", "b=1"];
+                (await RestoreAsync(moment, receiver, donor)).ShouldBe(model);
+            }
+            (await RefusalAsync(5_000, donor)).ShouldContain("no history of group g2 covers it");
+            await RefusalAsync(15, receiver);
+        }
+    }
+
+    [Fact]
+    public async Task The_time_of_a_flush_is_just_before_it_in_every_group()
+    {
+        var first = Node().At(20, Map(2, hasMoved: true)).At(30, Set(1, "b=1"), Write(2, RecordKind.Flush, "="));
+        var second = Node(2).At(20, Map(2, hasMoved: true)).At(35, Set(1, "a=1", 2))
+            .At(40, Write(2, RecordKind.Flush, "=", 2), Set(3, "a=2", 2));
+
+        (await Timeline.ReadAsync([first, second])).Flushes.ShouldBe([DateTimeOffset.FromUnixTimeMilliseconds(30)]);
+        (await RestoreAsync(30, first, second)).ShouldBe(["a=1", "b=1"]);
+        (await RestoreAsync(40, first, second)).ShouldBe(["a=2"]);
+    }
+
+    private static async Task<string> RefusalAsync(long unixMs, IHistorySource source) =>
+        (await Should.ThrowAsync<BackupException>(() => RestoreAsync(unixMs, source))).Message;
+
+    private static TestHistory Node(ulong generation = 1) => new TestHistory { CompleteUntilMs = 9_000 }
+        .At(10, new RegistryItem(ReplicaRegistry.Begin(generation).Bytes), new ReadyItem());
+
+    // The range of the key "a" moves to g2.
+    private static SlotMapItem Map(long epoch, bool hasMoved)
+    {
+        var moved = hasMoved ? RangeSet.OfSlot(Slot.Of("a"u8)) : RangeSet.None;
+        var rest = RangeSet.All.Without(moved);
+        GroupSlots[] groups = [new("g1", rest, rest), new("g2", moved, moved) { Generation = 2 }];
+        return new(new() { Lineage = 1, Epoch = epoch, Acceptors = [new(1)], Groups = groups }, MapVote.None);
+    }
+
+    private static CoveredItem Covered(long number) => new(new([new(new(1), new(number, (ulong)number))]));
+
+    private static EntriesItem Entry(long number, string pair) => new(1, Set(number, pair).Message.Records);
+
+    private static MutationsItem Set(long number, string pair, ulong origin = 1) =>
+        Write(number, RecordKind.Value, pair, origin);
+
+    private static MutationsItem Write(long number, RecordKind kind, string pair, ulong origin = 1)
+    {
+        var (parts, bytes) = (Array.ConvertAll(pair.Split('='), Encoding.Latin1.GetBytes), new byte[100]);
+        var record = new EntryRecord(kind, new((ulong)number, new(origin)), default, 0, parts[0], parts[1]);
+        return new(new(new(origin), number, 1, bytes.AsMemory(0, record.Write(bytes, IncarnationId.None))));
+    }
+}
