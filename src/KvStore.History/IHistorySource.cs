@@ -9,6 +9,9 @@ public interface IHistorySource
     /// <summary>The last listing has all that the node logged up to this Unix time; null if unknown.</summary>
     long? CompleteUntilMs => null;
 
+    /// <summary>The node's group, as of the last listing; null if only its log can tell.</summary>
+    string? Group => null;
+
     /// <summary>Lists the kept and the current files, in ordinal order.</summary>
     Task<IReadOnlyList<HistoryFile>> ListAsync(CancellationToken cancellation);
 

@@ -22,6 +22,8 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
 
     public string Name => source.Name;
 
+    public string? Group => source.Group;
+
     /// <summary>In the order of the log.</summary>
     public List<ReplayBase> Bases { get; } = [];
 

@@ -30,7 +30,7 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
     public SourceLog Log => log;
 
     /// <summary>A folder never changes its group, so any map of its log may name it. Null if it has no keys.</summary>
-    public string? Group => _group ?? (_state.Map.Epoch == 0 ? SlotMap.DefaultGroup : null);
+    public string? Group => log.Group ?? _group ?? (_state.Map.Epoch == 0 ? SlotMap.DefaultGroup : null);
 
     public List<CoveredSpan> Spans { get; } = [];
 
@@ -53,7 +53,8 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
         var last = _cuts.FindIndex(cut => flushes.Contains(cut.NextFlush));
         if (last >= 0)
             return _cuts[..(last + 1)];
-        var untilMs = Flushes.Any(f => f.TimeMs == momentMs) ? momentMs - 1 : momentMs;
+        // It may have logged the flush during a gap, where there is no cut.
+        var untilMs = flushes.Count > 0 ? momentMs - 1 : momentMs;
         return Spans.Exists(span => span.FromMs <= momentMs && momentMs <= span.ToMs)
             ? _cuts.FindAll(cut => cut.FromMs <= untilMs)
             : [];

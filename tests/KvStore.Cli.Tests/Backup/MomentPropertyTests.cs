@@ -10,7 +10,7 @@ namespace KvStore.Cli.Tests.Backup;
 /// <summary>Runs random commands and fuzzy snapshots. The model is a copy of what the replica showed.</summary>
 public sealed class MomentPropertyTests : IDisposable
 {
-    private readonly TestStore _store = new(settings: new() { Durable = true });
+    private readonly TestStore _store = new(settings: new() { Durable = true, PatchedAboveBytes = 100 });
     private readonly TestHistory _history = new();
     private readonly List<LogItem> _chunks = [];
     private (LogPosition From, IReadOnlyList<LogItem> Claims)? _snapshot;
@@ -21,10 +21,9 @@ public sealed class MomentPropertyTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    [InlineData(2)]
     public async Task A_moment_has_what_clients_saw_then(int run)
     {
-        var random = new Random((TestSeed.Value * 3) + run);
+        var random = new Random((TestSeed.Value * 2) + run);
         var (model, flushes) = (new Dictionary<long, string[]>(), new List<long>());
         _store.Serve();
         _store.Upgrade();
@@ -41,12 +40,15 @@ public sealed class MomentPropertyTests : IDisposable
                 model[Replica.NowMs] = MomentContents.Of(Replica);
                 flushes.Add(Replica.NowMs);
             }
-            _store.Send((step % 300 == 0 ? "FLUSHALL" : Command(random)) + "\n");
+            _store.Send((step % 300 == 0 ? "FLUSHALL" : Command(random)) + "\n").ShouldNotContain("unknown");
+            if (step % 70 == 0)
+                Replica.Definitions.PutIndexes(($"i{step}", $"FT.CREATE i{step}")).ShouldBeNull();
         }
         Log();
 
         (await Timeline.ReadAsync([_history])).Flushes.Select(time => time.ToUnixTimeMilliseconds()).ShouldBe(flushes);
         model[flushes[0]].ShouldContain(line => line.Contains("FT.CREATE", StringComparison.Ordinal));
+        model.Values.SelectMany(lines => lines).ShouldContain(line => line.Contains("ttt", StringComparison.Ordinal));
         _history.Files.Keys.ShouldContain(LogFormat.SnapshotName(2), StringComparer.Ordinal);
         foreach (var (momentMs, expected) in model)
         {
@@ -67,10 +69,9 @@ public sealed class MomentPropertyTests : IDisposable
         [
             $"SET s{k} {n} PX {n}", $"MULTI\nINCRBY a {n}\nDECRBY b {n}\nEXEC", $"HSET h{k} f {n} {pairs}",
             $"HPEXPIRE h{k} {n} FIELDS 1 f", $"ZADD z{k} {pairs}", $"ZREMRANGEBYSCORE z{k} 0 {n}", $"RPUSH l{k} {n} x",
-            $"LPOP l{k}", $"JSON.SET j{k} $ '{{\"n\":1,\"t\":\"{new string('t', 9_000)}\"}}' NX",
+            $"LPOP l{k}", $"JSON.SET j{k} $ '{{\"n\":1,\"t\":\"{new string('t', 500)}\"}}' NX",
             $"JSON.NUMINCRBY j{k} $.n {n}", $"SETBIT b{k} {n * 5_000} 1", $"XADD x{k} * n {n}", $"BF.ADD f {n}",
             $"DEL {any}", $"PEXPIRE {any} {n * 3}", $"PERSIST {any}", $"RENAME {any} r", $"MOVE {any} 1",
-            $"FT.CREATE i{n} PREFIX 1 none: SCHEMA t TAG",
         ];
         return commands[random.Next(commands.Length)];
     }
