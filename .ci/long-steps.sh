@@ -229,10 +229,14 @@ step_moments() { tests/chaos/moments; }
 step resize "a cluster grows to five nodes and shrinks to one, without an error at the nodes that stay"
 step_resize() { tests/chaos/resize; }
 
-step s3 "backups and the archive in SeaweedFS, through outages and a total loss; skipped without micromamba"
+step s3 "backups and the archive in SeaweedFS, through a total loss; skipped without micromamba or namespaces"
 step_s3() {
-  command -v micromamba >/dev/null || { echo "skipped: micromamba is not installed"; return 0; }
-  quiet micromamba create -y -p "$work/seaweed" -c conda-forge --override-channels seaweedfs=4.18 \
+  if ! command -v micromamba >/dev/null || ! unshare --net true 2>/dev/null; then
+    echo "skipped: the test needs micromamba, and root with the right to create namespaces"
+    return 0
+  fi
+  install_packages iproute2 python3 \
+    && quiet micromamba create -y -p "$work/seaweed" -c conda-forge --override-channels seaweedfs=4.18 \
     && tests/chaos/s3 --weed "$work/seaweed/bin/weed"
 }
 

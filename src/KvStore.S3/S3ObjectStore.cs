@@ -87,12 +87,19 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
         };
-        if (!string.IsNullOrEmpty(config.ServiceURL))
-        {
-            config.ForcePathStyle = true;
-            config.AuthenticationRegion = Environment.GetEnvironmentVariable("AWS_REGION");
-        }
-        return new(config);
+        if (config.ServiceURL is not { Length: > 0 } endpoint)
+            return new(config);
+        // Unless it is assigned, the SDK drops an endpoint from the environment in favor of the region's.
+        config.ServiceURL = endpoint;
+        config.ForcePathStyle = true;
+        config.AuthenticationRegion = Environment.GetEnvironmentVariable("AWS_REGION");
+        var client = new AmazonS3Client(config);
+        // Data for a private server must never go to Amazon, whichever SDK version an application has. No I/O.
+        var chosen = new Uri(client.DetermineServiceOperationEndpoint(new ListBucketsRequest()).URL);
+        if (chosen.Authority == new Uri(endpoint).Authority)
+            return client;
+        client.Dispose();
+        throw new IOException($"the AWS SDK ignores the custom endpoint, and would use {chosen.Authority}");
     }
 
     private async Task PutInPartsAsync(string key, Stream content, CancellationToken cancellation)
