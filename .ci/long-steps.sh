@@ -223,8 +223,22 @@ step_indexes() { tests/chaos/search && tests/chaos/search --nodes 3 eviction cac
 step moves "a rebalance ends while a large key is renewed or rewritten"
 step_moves() { tests/chaos/moves; }
 
+step moments "random past moments restore with the right total, on three nodes and during a rebalance"
+step_moments() { tests/chaos/moments; }
+
 step resize "a cluster grows to five nodes and shrinks to one, without an error at the nodes that stay"
 step_resize() { tests/chaos/resize; }
+
+step s3 "backups and the archive in SeaweedFS, through a total loss; skipped without micromamba or namespaces"
+step_s3() {
+  if ! command -v micromamba >/dev/null || ! unshare --net true 2>/dev/null; then
+    echo "skipped: the test needs micromamba, and root with the right to create namespaces"
+    return 0
+  fi
+  install_packages iproute2 python3 \
+    && quiet micromamba create -y -p "$work/seaweed" -c conda-forge --override-channels seaweedfs=4.18 \
+    && tests/chaos/s3 --weed "$work/seaweed/bin/weed"
+}
 
 step soak "two groups replace dead nodes and take backups under load, after an upgrade from the last release"
 step_soak() {

@@ -1,3 +1,4 @@
+using KvStore.Backup.Storage;
 using KvStore.Core.Backup;
 
 namespace KvStore.Backup;
@@ -11,20 +12,28 @@ public static class BackupFile
     /// <summary>Follows the name of a backup while it is written.</summary>
     public const string TemporarySuffix = ".tmp";
 
-    /// <summary>Reads the cluster and writes the file, whose folder is created if need be.</summary>
+    /// <summary>Reads the cluster and writes the file, to a bucket or to a folder that it may create.</summary>
     /// <exception cref="BackupException">The file exists, or does not read back.</exception>
     public static async Task WriteAsync(string path, BackupRun run, CancellationToken cancellation)
     {
+        if (ObjectStore.IsBucket(path))
+        {
+            await BucketBackup.WriteAsync(path, run, cancellation);
+            return;
+        }
         ThrowIfExists(path);
         await run.ReadAsync(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        await WriteAsync(path, run.WriteAsync, excludesGroup: run.IncludesUsers, cancellation);
+    }
+
+    internal static async Task WriteAsync(
+        string path, Func<Stream, CancellationToken, Task> write, bool excludesGroup, CancellationToken cancellation)
+    {
         var incomplete = path + TemporarySuffix;
-        await using var file = Create(incomplete, excludesGroup: run.IncludesUsers);
+        await using var file = Create(incomplete, excludesGroup);
         try
         {
-            await run.WriteAsync(file, cancellation);
-            await Task.Factory.StartNew(
-                () => SyncAndCheck(file, cancellation), cancellation, TaskCreationOptions.LongRunning,
-                TaskScheduler.Default);
+            await WriteCheckedAsync(file, write, cancellation);
             ThrowIfExists(path);
             File.Move(incomplete, path, overwrite: false);
             incomplete = path;
@@ -60,6 +69,15 @@ public static class BackupFile
         return PrivateFiles.Open(path, options);
     }
 
+    internal static async Task WriteCheckedAsync(
+        FileStream file, Func<Stream, CancellationToken, Task> write, CancellationToken cancellation)
+    {
+        await write(file, cancellation);
+        await Task.Factory.StartNew(
+            () => SyncAndCheck(file, cancellation), cancellation, TaskCreationOptions.LongRunning,
+            TaskScheduler.Default);
+    }
+
     private static void SyncAndCheck(FileStream file, CancellationToken cancellation)
     {
         FileSync.SyncFile(file.SafeFileHandle, file.Name);
@@ -76,7 +94,7 @@ public static class BackupFile
         }
     }
 
-    private static void ThrowIfExists(string path)
+    internal static void ThrowIfExists(string path)
     {
         if (File.Exists(path))
             throw new BackupException($"{path} already exists: choose another folder, or remove it");

@@ -1,3 +1,4 @@
+using KvStore.Backup.Storage;
 using KvStore.Core.Log;
 using KvStore.Hocon;
 using KvStore.Hosting.Configuration;
@@ -20,11 +21,13 @@ internal static class EmbeddedPaths
         DataFolder, "kv.backup.folder", "kv.clients.password-file", "kv.clients.acl-file", "kv.cluster.secret-file",
         "kv.cluster.accepted-secret-file", "kv.gateway.tls.certificate-path", "kv.gateway.tls.key-path",
         "kv.gateway.tls.trusted-certificates-path", $"{PeerTls}.certificate.path", $"{PeerTls}.certificate.key-path",
-        $"{PeerTls}.trusted-certificates-path", "kv.gateway.unix-socket",
+        $"{PeerTls}.trusted-certificates-path", "kv.gateway.unix-socket", "kv.archive.folder",
     ];
 
     public static string? Locate(string? path, string? contentRoot) =>
-        string.IsNullOrEmpty(path) || contentRoot is null || Path.Exists(path) ? path : Path.Combine(contentRoot, path);
+        string.IsNullOrEmpty(path) || contentRoot is null || Path.Exists(path) || ObjectStore.IsBucket(path)
+            ? path
+            : Path.Combine(contentRoot, path);
 
     /// <summary>The settings whose paths move to the content root, with their new values.</summary>
     public static IEnumerable<(string Setting, string Path)> Relocate(HoconObject chosen, string? contentRoot)

@@ -48,6 +48,7 @@ internal static class HelpText
           verify [ENDPOINT ...]            compare all nodes, or those given; list the first differing slots and keys
           repair                           run anti-entropy with all peers now, and show its progress
           backup DIR                       write each group's keys as of one moment to DIR/kvstore-backup.kvb
+                                           here and in restore, DIR may be s3://BUCKET/PREFIX
             --users, --settings            add the users, or the cluster's settings from CONFIG SET
             --exact                        fail instead of warning if the backup cannot be of one moment
           backup --check DIR|FILE.kvb      verify a backup, without a node
@@ -58,6 +59,18 @@ internal static class HelpText
             --users, --settings            also restore the backup's users, or its settings
             --without-pins                 leave out the backup's pins
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
+          history [FOLDER ...]             list the times that can be restored, and the command that undoes each flush
+            --purge [--yes]                delete the history on all nodes; asks first
+          restore [FOLDER ...] --until TIME
+                                           go back to "10 minutes ago", 2026-05-04T13:30:00+02:00 or latest, from the
+                                           cluster's history, stopped nodes or an archive. Deleted keys come back.
+                                           If keys were changed since, it needs one of:
+            --missing                      keep the changed keys as they are
+            --merge                        overwrite them
+            --replace                      overwrite them, and delete the keys that were created since
+            --match PATTERN, --db N        touch only the keys that match, or only one database
+            --dry-run                      show what would change
+            --output FILE                  write a backup of that moment instead
           import FILE|URL                  add the keys of an RDB, JSON Lines or two-column CSV file (- for standard
                                            input), or of a server at redis://HOST:PORT; existing keys are kept;
                                            the server's password is in the URL or in KV_SOURCE_PASSWORD;

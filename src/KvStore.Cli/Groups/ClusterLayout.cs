@@ -28,6 +28,8 @@ internal sealed class ClusterLayout
 
     public IReadOnlyList<NodeGroup> Groups { get; }
 
+    public IEnumerable<GroupNode> Nodes => Groups.SelectMany(static group => group.Nodes);
+
     public bool IsRebalancing { get; }
 
     /// <summary>The pins, with numbers of this table's own.</summary>
@@ -54,6 +56,13 @@ internal sealed class ClusterLayout
         var isPartial = status.ToString().StartsWith("NOPERM", StringComparison.Ordinal)
             && (await connection.SendAsync("KVDATA", "DIGEST")).Find("group") is not null;
         return isPartial ? throw new RefusedException(status) : null;
+    }
+
+    /// <summary>Asks the node of a command line, even if there is only one group.</summary>
+    public static async Task<ClusterLayout> AskAsync(CommandLine line)
+    {
+        using var asked = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+        return new(await asked.AskAsync("KVSHARDS", "STATUS"), line.Endpoint!, asked.Address);
     }
 
     /// <summary>The parts that together have all keys of a range.</summary>

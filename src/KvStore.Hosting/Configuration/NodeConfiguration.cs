@@ -45,7 +45,7 @@ internal static class NodeConfiguration
 
     private static IEnumerable<string> FolderWarnings(Config config)
     {
-        foreach (var setting in (string[])["kv.data-folder", "kv.backup.folder"])
+        foreach (var setting in (string[])["kv.data-folder", "kv.backup.folder", "kv.archive.folder"])
         {
             if (config.GetString(setting)?.Any(char.IsControl) == true)
             {
@@ -72,6 +72,7 @@ internal static class NodeConfiguration
             "kv.limits.key", "kv.limits.value", "kv.limits.request", "kv.limits.line", "kv.limits.reply",
             "kv.replication.backlog", "kv.limits.subscriber", "kv.limits.subscriber-soft", "kv.limits.input",
             "kv.limits.buffers", "kv.replication.message", "kv.log.segment", "kv.log.snapshot-after",
+            "kv.history.max-size",
             "akka.remote.dot-netty.tcp.maximum-frame-size", "akka.remote.dot-netty.tcp.maximum-message-size",
         ];
         string[] numbers =
@@ -92,8 +93,8 @@ internal static class NodeConfiguration
             "kv.limits.subscriber-soft-time",
             "kv.log.fsync-interval", "kv.log.scrub-interval", "kv.backup.interval",
             "kv.anti-entropy.interval",
-            "kv.anti-entropy.pause",
-            "kv.clock.max-drift", "kv.clock.step-delay",
+            "kv.anti-entropy.pause", "kv.history.retention",
+            "kv.clock.max-drift", "kv.clock.step-delay", "kv.archive.keep",
             "kv.consistency.timeout", "kv.consistency.leader-timeout",
             "akka.cluster.split-brain-resolver.stable-after",
         ];
@@ -101,7 +102,7 @@ internal static class NodeConfiguration
             "kv.node.name", "kv.group", "kv.zone", "kv.discovery.name",
             "kv.gateway.host",
             "kv.web.host",
-            "kv.data-folder", "kv.backup.folder",
+            "kv.data-folder", "kv.backup.folder", "kv.archive.folder",
             "kv.log.fsync",
             "kv.consistency.level", "kv.consistency.read", "kv.consistency.write",
             "akka.remote.dot-netty.tcp.hostname",

@@ -143,11 +143,13 @@ internal static class FirstImport
         {
             Gateway = new() { Listens = false },
             Backup = new(),
+            Archive = new(),
             Durability = settings.Durability! with
             {
                 Folder = folder,
                 Fsync = FsyncPolicy.Interval,
                 SnapshotAfterBytes = long.MaxValue / 2,
+                HistoryRetention = TimeSpan.Zero,
             },
         },
     };

@@ -124,6 +124,8 @@ internal sealed class NodeInstruments : IDisposable
             "Total time spent in log fsync calls.");
         Counter("snapshots", "Snapshots completed.", static s => s.Log.Snapshots);
         Counter("snapshot.failures", "Snapshots that failed.", static s => s.Log.FailedSnapshots);
+        Gauge("history", "Size of the files kept as history.", static s => s.Log.HistoryBytes, "By");
+        Counter("history.evictions", "Spans of history pruned early for space.", static s => s.Log.HistoryEvictions);
         Counter("scrub.passes", "Background checks of the data files.", static s => s.Log.Scrub.Passes);
         Counter("scrub.checked", "Bytes verified by background checks.", static s => s.Log.Scrub.CheckedBytes, "By");
         Counter("scrub.findings", "Background checks that found damage.", static s => s.Log.Scrub.Findings);
@@ -135,6 +137,11 @@ internal sealed class NodeInstruments : IDisposable
             s.Backups.LastAgeSeconds, "s");
         Gauge("backup.failing", "1 if the last scheduled backup failed.", static s =>
             s.Backups.LastError.Length > 0 ? 1 : 0);
+        Gauge("archive.lag", "Age of the archive's latest moment; -1 without an archive.", static s =>
+            s.Archive.LagSeconds, "s");
+        Gauge("archive.gaps", "Periods within the archive that cannot be restored.", static s => s.Archive.Gaps);
+        Gauge("archive.failing", "1 if this node's last use of the archive failed.", static s =>
+            s.Archive.LastError.Length > 0 ? 1 : 0);
     }
 
     private void OfReplication()
