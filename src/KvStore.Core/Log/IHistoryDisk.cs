@@ -2,7 +2,7 @@ namespace KvStore.Core.Log;
 
 /// <summary>
 /// A data folder that can keep the files that a snapshot has replaced. They are not among its <see
-/// cref="IDisk.Files"/>, count as <see cref="IDisk.FreeBytes"/>, and are deleted before a write fails for lack of space.
+/// cref="IDisk.Files"/>, count as <see cref="IDisk.FreeBytes"/>, and are deleted when a write needs their space.
 /// </summary>
 public interface IHistoryDisk : IDisk
 {

@@ -13,7 +13,8 @@ internal sealed class HistoryRetention(
     private const long CheckIntervalMs = 1000;
 
     private readonly LogWriter _writer = log.Writer!;
-    private (long Snapshots, long Rebuilds)? _prunedAt;
+    private long? _prunedSnapshots;
+    private long _rebuilds;
     private bool _isPruning;
     private long? _oldestMs;
     private long _nextCheckMs;
@@ -41,7 +42,7 @@ internal sealed class HistoryRetention(
     public void BeginPurge()
     {
         (_purgedSegment, _snapshotsAtPurge) = (_writer.Written.Segment, snapshots.Ended);
-        _prunedAt = null;
+        _prunedSnapshots = null;
     }
 
     public Task PurgeAsync()
@@ -59,7 +60,11 @@ internal sealed class HistoryRetention(
         var isCheckDue = replica.ElapsedMs >= _nextCheckMs;
         if (isCheckDue)
             _nextCheckMs = replica.ElapsedMs + CheckIntervalMs;
-        if (_prunedAt != (_writer.Counters.Snapshots, log.Rebuilds)
+        // The files before a rebuild have a state that the cluster has discarded.
+        if (_rebuilds != log.Rebuilds && log.Markers.IsActive)
+            BeginPurge();
+        _rebuilds = log.Rebuilds;
+        if (_prunedSnapshots != _writer.Counters.Snapshots
             || (isCheckDue && Bytes > 0 && (_oldestMs is null || _oldestMs < SinceMs || Bytes > RoomBytes)))
             Prune();
         if (_purgedSegment is { } segment)
@@ -70,9 +75,8 @@ internal sealed class HistoryRetention(
     {
         if (_isPruning)
             return;
-        var clears = IsPurging || settings.HistoryRetention <= TimeSpan.Zero
-            || log.Rebuilds != (_prunedAt?.Rebuilds ?? 0);
-        _prunedAt = (_writer.Counters.Snapshots, log.Rebuilds);
+        var clears = IsPurging || settings.HistoryRetention <= TimeSpan.Zero;
+        _prunedSnapshots = _writer.Counters.Snapshots;
         if (Bytes == 0 && (_writer.Counters.Snapshots == 0 || !log.Markers.IsActive))
             return;
         var (id, limits) = (replica.Persistence.Folder, new HistoryLimits(SinceMs, settings.HistoryBytes, RoomBytes));

@@ -65,6 +65,25 @@ public sealed class RetentionTests
         node.Process!.Disk!.Info.HistoryEvictions.ShouldBePositive();
     }
 
+    [Fact]
+    public void A_rebuild_leaves_no_file_of_the_discarded_state()
+    {
+        using var stage = new FaultyDiskStage(3);
+        var node = stage.Followers[0];
+        stage.Ask(node, "MSET key 1 other 2", "SAVE", "SAVE");
+        var before = List(stage, node).Files.Select(static file => file.Name);
+        stage.Cluster.Kill(node);
+        stage.Run(seconds: 40);
+        stage.Ask(stage.Leader, $"KVDATA FORGET {node.Name}", "DEL key").ShouldContain("OK");
+        stage.Run(seconds: 10);
+
+        stage.Cluster.Start(node);
+        stage.Run(seconds: 30);
+
+        List(stage, node).Files.Select(static file => file.Name).Intersect(before, StringComparer.Ordinal)
+            .ShouldBeEmpty();
+    }
+
     internal static HistoryListing List(FaultyDiskStage stage, Machine node) =>
         Await(stage, node.Process!.Disk!.History!.ListAsync(syncsFirst: true));
 

@@ -78,15 +78,21 @@ public static class Pruning
             var isSnapshot = !LogFormat.TrySegment(stored.Name, out var number)
                 && LogFormat.TrySnapshot(stored.Name, out number);
             var kind = isSnapshot ? LogFileKind.Snapshot : LogFileKind.Segment;
-            using var file = folder.Open(stored.Name);
+            IDiskFile? file = null;
             try
             {
+                file = folder.Open(stored.Name);
                 if (LogHeader.TryRead(file, kind, number, replica, out var header))
                     entries.Add(new(stored, header));
             }
-            catch (Exception error) when (error is CorruptLogException or IOException)
+            catch (Exception error) when (error is CorruptLogException or UnauthorizedAccessException
+                || (error is IOException && file is not null))
             {
-                // A foreign or unreadable file belongs to no span.
+                // A foreign or unreadable file belongs to no span. A lack of descriptors only ends this run.
+            }
+            finally
+            {
+                file?.Dispose();
             }
         }
         return entries;
