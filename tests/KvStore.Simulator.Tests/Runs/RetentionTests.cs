@@ -74,7 +74,8 @@ public sealed class RetentionTests
         var before = List(stage, node).Files.Select(static file => file.Name);
         stage.Cluster.Kill(node);
         stage.Run(seconds: 40);
-        stage.Ask(stage.Leader, $"KVDATA FORGET {node.Name}", "DEL key").ShouldContain("OK");
+        stage.Ask(stage.Leader, $"KVDATA FORGET {node.Name}").ShouldContain("OK");
+        stage.Ask(stage.Leader, "DEL key");
         stage.Run(seconds: 10);
 
         stage.Cluster.Start(node);
