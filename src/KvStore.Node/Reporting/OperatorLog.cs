@@ -169,7 +169,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     public void SnapshotPublished(long bytes, TimeSpan took) =>
         log.Info(
-            "snapshot published: {0} bytes in {1} ms; older log segments are deleted",
+            "snapshot published: {0} bytes in {1} ms; it replaces the older log segments",
             bytes,
             (long)took.TotalMilliseconds);
 

@@ -8,7 +8,7 @@ namespace KvStore.Host.Tests.Web;
 public sealed class HistoryTests : IDisposable
 {
     private readonly FakeTimeProvider _time = new();
-    private readonly History _history;
+    private readonly Hosting.Web.History _history;
     private NodeStatus? _status;
 
     public HistoryTests() => _history = new(() => _status, _time);
@@ -28,7 +28,7 @@ public sealed class HistoryTests : IDisposable
     {
         Report(fast: 7);
         Report(fast: 7);
-        _time.Advance(History.Interval);
+        _time.Advance(Hosting.Web.History.Interval);
         var sample = _history.Since(0).ShouldHaveSingleItem();
         (sample.CommandsPerSecond, sample.P50).ShouldBe((0, null));
     }
@@ -63,6 +63,6 @@ public sealed class HistoryTests : IDisposable
             Timestamp = _time.GetTimestamp(),
             Commands = Statuses.Well.Commands with { Commands = [new("get", fast + slow, 0, 0, 0, durations)] },
         };
-        _time.Advance(History.Interval);
+        _time.Advance(Hosting.Web.History.Interval);
     }
 }

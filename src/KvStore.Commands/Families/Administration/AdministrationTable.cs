@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
 
@@ -30,6 +31,7 @@ internal static class AdministrationTable
         {
             Summary = "A container for commands on a node's history",
             Since = "0.5.0",
+            SinceProtocol = ProtocolVersion.PeerHealth,
             Subcommands = KvHistorySubcommands(),
         },
     ];
@@ -40,6 +42,7 @@ internal static class AdministrationTable
         {
             Summary = "Sync the log, and list this node's kept and current segments and snapshots",
             Since = "0.5.0",
+            SinceProtocol = ProtocolVersion.PeerHealth,
             Complexity = "O(N) where N is the number of files",
         },
         new(Group, "kvhistory|read", 5, OnData | NoMulti, NoKey, KvHistoryCommands.Read)
@@ -47,15 +50,22 @@ internal static class AdministrationTable
             Syntax = "file offset count",
             Summary = "Return up to 1 MiB of a segment or snapshot",
             Since = "0.5.0",
+            SinceProtocol = ProtocolVersion.PeerHealth,
             Complexity = "O(N) where N is the number of bytes",
         },
         new(Group, "kvhistory|purge", 2, OnData | NoMulti, NoKey, KvHistoryCommands.Purge)
         {
             Summary = "Replace this node's history and log by a new snapshot",
             Since = "0.5.0",
+            SinceProtocol = ProtocolVersion.PeerHealth,
             Complexity = "O(N) where N is the size of the data set",
         },
-        ContainerCommands.HelpOf(Group, "kvhistory", "0.5.0", ForOperators),
+        new(Group, "kvhistory|help", 2, ForOperators, NoKey, ContainerCommands.Help)
+        {
+            Summary = "Prints this help",
+            Since = "0.5.0",
+            SinceProtocol = ProtocolVersion.PeerHealth,
+        },
     ];
 
     private static CommandSpec[] KvDataSubcommands() =>
