@@ -47,8 +47,14 @@ class Bank:
     def transfer(self, connection: Connection) -> None:
         (payer, payee), amount = random.sample(self.accounts, 2), random.randint(1, 99)
         self.sent.append(time.time())
-        connection.ask("MULTI", f"DECRBY {payer} {amount}", f"INCRBY {payee} {amount}", f"INCR {self.counter}", "EXEC")
-        self.answered.append(time.time())
+        try:
+            connection.ask("MULTI", f"DECRBY {payer} {amount}", f"INCRBY {payee} {amount}", f"INCR {self.counter}",
+                           "EXEC")
+            self.answered.append(time.time())
+        except ErrorReply as error:
+            # It may or may not have been applied, and the bounds of the counter allow both.
+            if not str(error).startswith("TIMEOUT"):
+                raise
 
     def faults(self, connection: Connection, moment: float, lag: float) -> Iterator[str]:
         count, *balances = (int(value or 0) for value in connection.ask(["MGET", self.counter, *self.accounts]))

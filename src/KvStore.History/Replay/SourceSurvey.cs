@@ -8,7 +8,7 @@ namespace KvStore.History.Replay;
 /// <summary>Times that a node covers, both inclusive, and the groups that then owned keys.</summary>
 internal sealed record CoveredSpan(long FromMs, long ToMs, string[] Owners);
 
-/// <summary>One pass over a node's log, for the times that it covers, its flushes, and its cuts near a moment.</summary>
+/// <summary>One pass over a node's log, for its covered times, its flushes, and its cuts near a moment.</summary>
 internal sealed class SourceSurvey(SourceLog log, long? momentMs)
 {
     /// <summary>How far a cut may be from its moment: enough for a backfill, or for a slot map to spread.</summary>
