@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using KvStore.Backup;
 using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
@@ -108,7 +109,9 @@ public sealed class UndoPlanTests : IAsyncLifetime
     }
 
     private static string Text(Reply reply) =>
-        reply.Items.Count > 0 ? string.Join(',', reply.Items.Select(Text)) : reply.ToString();
+        reply.Items.Count > 0 ? string.Join(',', reply.Items.Select(Text))
+        : reply.Bytes.Length > 100 ? Convert.ToHexString(SHA256.HashData(reply.Bytes.Span))
+        : reply.ToString();
 
     private static string Fill(string command, int key, int number = 0) => string.Join(' ', command.Split(' ').Select(
         (word, at) => at == 0 ? word : at == 1 ? $"k{key}" : word.Replace("N", $"{number}", StringComparison.Ordinal)));
