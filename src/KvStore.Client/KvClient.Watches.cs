@@ -1,0 +1,115 @@
+using System.Runtime.CompilerServices;
+
+namespace KvStore.Client;
+
+/// <content>Follows the changes of keys, with KVWATCH.</content>
+public sealed partial class KvClient
+{
+    private const string ListCursor = "0";
+
+    /// <summary>A limited wait notices a dead node, and keeps the cursor within the history.</summary>
+    private const int WatchBlockMs = 5_000;
+
+    private static readonly TimeSpan WatchRetryPause = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>
+    /// Lists the keys with a prefix, and then follows their changes: at least once, and in order for each key. It waits
+    /// through failovers and outages. After a flush, or if history is missing, it resets and lists again.
+    /// </summary>
+    /// <param name="prefix">The first bytes of the keys; empty for all keys of the database.</param>
+    /// <param name="cursor">The <see cref="KvChange.Cursor"/> to resume from, or <c>$</c> to skip the list.</param>
+    /// <param name="cancellation">Ends the watch.</param>
+    /// <exception cref="KvErrorException">The cursor is invalid, or the user or the node cannot watch.</exception>
+    public async IAsyncEnumerable<KvChange> WatchAsync(
+        KvValue prefix, string? cursor = null, [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        cursor ??= ListCursor;
+        var isListing = false;
+        while (true)
+        {
+            if (await ReadChangesAsync(prefix, cursor, cancellation).ConfigureAwait(false) is not { } page)
+            {
+                cursor = ListCursor;
+                continue;
+            }
+            if (cursor == ListCursor)
+            {
+                isListing = true;
+                yield return new(KvChangeKind.Reset, cursor);
+            }
+            var (next, changes) = (page[0].Value.ToString(), page[2].Items);
+            var connections = (int?)null;
+            for (var i = 0; i < changes.Count; i++)
+            {
+                // The caller reads the key over another connection, which may lead to a node that is behind.
+                if (Volatile.Read(ref _connections) is var current && current != connections
+                    && !await TryCatchUpAsync(page[3].Value, cancellation).ConfigureAwait(false))
+                {
+                    // The old cursor would not notice the loss of a write that this page has already reported.
+                    next = i == 0 ? cursor : ListCursor;
+                    break;
+                }
+                connections = current;
+                // An interrupted list begins again, so that its end is always reported.
+                yield return ChangeOf(changes[i].Items, isListing ? ListCursor : i + 1 < changes.Count ? cursor : next);
+            }
+            if (isListing && next != cursor && next != ListCursor && page[1].Value == "following")
+            {
+                isListing = false;
+                yield return new(KvChangeKind.Listed, next);
+            }
+            cursor = next;
+        }
+    }
+
+    private static KvChange ChangeOf(IReadOnlyList<Reply> fields, string cursor) =>
+        new(fields[0].Value == "deleted" ? KvChangeKind.Deleted : KvChangeKind.Changed, cursor)
+        {
+            Key = fields[1].Value,
+            Version = (long)fields[2].Value,
+            ExpiresAt = fields[3].Integer < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(
+                Math.Min(fields[3].Integer, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())),
+        };
+
+    private static bool IsOutage(KvException error) => error is KvConnectionException or KvReplyLostException
+        or KvErrorException
+        {
+            Code: "TRYAGAIN" or "LOADING" or "CLUSTERDOWN" or "TIMEOUT" or "BUSY" or "MISCONF" or "SESSIONLOST",
+        };
+
+    // Null if the watch must list again.
+    private async Task<IReadOnlyList<Reply>?> ReadChangesAsync(
+        KvValue prefix, string cursor, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                KvValue[] command = ["KVWATCH", prefix, cursor, "BLOCK", WatchBlockMs];
+                return await BlockAsync(command, static reply => reply.Items, cancellation).ConfigureAwait(false);
+            }
+            catch (KvErrorException error) when (error.Code is "NOHISTORY" or "FLUSHED")
+            {
+                return null;
+            }
+            catch (KvException error) when (IsOutage(error))
+            {
+                await Task.Delay(WatchRetryPause, _options.TimeoutClock, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<bool> TryCatchUpAsync(KvValue session, CancellationToken cancellation)
+    {
+        try
+        {
+            await AwaitSessionAsync(session, cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (KvException error) when (IsOutage(error))
+        {
+            await Task.Delay(WatchRetryPause, _options.TimeoutClock, cancellation).ConfigureAwait(false);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
+
+namespace KvStore.Core.Replication.Watching;
+
+/// <summary>
+/// Moves a cursor over one slice of the log. The disk's thread owns it from its submission until its completion.
+/// </summary>
+/// <param name="From">A cursor of this process.</param>
+/// <param name="End">The log is written up to here.</param>
+/// <param name="Mark">Mutations that were applied before that.</param>
+/// <param name="Names">Takes the changed keys.</param>
+public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark, WatchedNames Names) : DiskRequest
+{
+    /// <summary>A sync waits for at most one slice. A longer record is read whole.</summary>
+    private const int SliceBytes = 1024 * 1024;
+
+    /// <summary>Bounds a cursor. Only a log with many gaps divides the sought ranges so often.</summary>
+    private const int MaxRanges = 1024;
+
+    /// <summary>The cursor after the slice; null if the log lacks some of its changes.</summary>
+    public WatchCursor? Result { get; private set; }
+
+    /// <summary>Reads the slice.</summary>
+    /// <param name="open">Opens a current or kept segment.</param>
+    public void Step(Func<string, IDiskFile> open)
+    {
+        var isSearch = From.Sought.Count > 0;
+        var at = isSearch ? From.Search : From.Next;
+        try
+        {
+            using var file = open(LogFormat.SegmentName(at.Segment));
+            var reader = new RecordReader(file, at.Segment, at.Offset);
+            Result = at > End ? null : isSearch ? Search(reader, at) : Follow(reader, at);
+        }
+        catch (FileNotFoundException)
+        {
+            // The rest of a pruned segment may have had no mutations, which a search shows.
+            Result = isSearch ? null : From with { Node = IncarnationId.None };
+        }
+        catch (Exception error) when (error is IOException or FormatException or UnauthorizedAccessException)
+        {
+            Result = null;
+        }
+    }
+
+    // Null at a seal.
+    private static IEnumerable<LogItem>? ReadItems(RecordReader reader) =>
+        reader.Read(out var record, out var payload) != ReadOutcome.Record
+            ? throw new FormatException("The log has no valid record at the cursor.")
+            : record.Kind == LogRecordKind.Seal ? null : LogItemCodec.ReadAll(payload);
+
+    private static bool Remove(List<MutationRange> ranges, Mutations found)
+    {
+        var isFound = false;
+        for (var i = ranges.Count - 1; i >= 0; i--)
+        {
+            var range = ranges[i];
+            if (range.Origin != found.Origin || range.Last < found.First || range.First > found.Last)
+                continue;
+            isFound = true;
+            ranges.RemoveAt(i);
+            if (range.First < found.First)
+                ranges.Add(range with { Last = found.First - 1 });
+            if (range.Last > found.Last)
+                ranges.Add(range with { First = found.Last + 1 });
+        }
+        return isFound;
+    }
+
+    // Records can only be read forwards, so it takes whole segments, newest first.
+    private WatchCursor? Search(RecordReader reader, LogPosition at)
+    {
+        var (sought, next) = (From.Sought.ToList(), From.Next);
+        while (sought.Count is > 0 and <= MaxRanges && at.Offset - From.Search.Offset < SliceBytes)
+        {
+            if (at >= End || ReadItems(reader) is not { } items)
+            {
+                at = new(at.Segment - 1, LogHeader.Size);
+                break;
+            }
+            foreach (var item in items)
+            {
+                if (item is MutationsItem { Message: var found } && Remove(sought, found) && at < next)
+                    next = at;
+            }
+            at = at with { Offset = reader.Offset };
+        }
+        return sought.Count > MaxRanges ? null : From with { Sought = sought, Search = at, Next = next };
+    }
+
+    private WatchCursor Follow(RecordReader reader, LogPosition at)
+    {
+        var (reported, skip) = (new Dictionary<IncarnationId, OriginMark>(), From.Skip);
+        foreach (var (origin, mark) in From.Reported)
+            reported[origin] = mark;
+        while (at < End && at.Offset - From.Next.Offset < SliceBytes)
+        {
+            if (ReadItems(reader) is not { } items)
+            {
+                at = new(at.Segment + 1, LogHeader.Size);
+                break;
+            }
+            if (!TryTake(items, ref skip, reported))
+                break;
+            (at, skip) = (at with { Offset = reader.Offset }, 0);
+        }
+        var vector = !Mark.IsWhole ? From.Reported : at == End ? Mark.Applied : new(reported);
+        return From with { Next = at, Skip = skip, Reported = vector };
+    }
+
+    // False if the page ends in this record.
+    private bool TryTake(IEnumerable<LogItem> items, ref int skip, Dictionary<IncarnationId, OriginMark> reported)
+    {
+        var index = 0;
+        foreach (var item in items)
+        {
+            var message = (item as MutationsItem)?.Message;
+            var records = (message?.Records ?? (item as EntriesItem)?.Records ?? default).Span;
+            var isNew = message is null || message.Last > From.Reported[message.Origin].Number;
+            for (; !records.IsEmpty; index++)
+            {
+                if (Names.IsFull)
+                {
+                    skip = index;
+                    return false;
+                }
+                var record = EntryRecord.Read(ref records, IncarnationId.None);
+                if (isNew && index >= skip)
+                    Names.Add(record);
+            }
+            // A patch without its base is logged, but not applied.
+            if (message is not null && reported.GetValueOrDefault(message.Origin) is var mark
+                && message.First == mark.Number + 1 && message.Last <= Mark.Applied[message.Origin].Number)
+                reported[message.Origin] = mark with { Number = message.Last };
+        }
+        return true;
+    }
+}

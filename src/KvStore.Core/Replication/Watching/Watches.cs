@@ -1,0 +1,75 @@
+using KvStore.Core.Log;
+
+namespace KvStore.Core.Replication.Watching;
+
+/// <summary>The mutations that a replica had applied at one moment.</summary>
+/// <param name="Applied">Those without a gap.</param>
+/// <param name="IsWhole">False if values were missing, which arrive later without a mutation.</param>
+public sealed record WatchMark(VersionVector Applied, bool IsWhole);
+
+/// <summary>Relates cursors to this replica. It has no state, so a watch costs nothing between its commands.</summary>
+public sealed class Watches
+{
+    private readonly ReplicaContext _context;
+    private readonly Contents _contents;
+    private readonly MutationStream _stream;
+
+    internal Watches(ReplicaContext context, Contents contents, MutationStream stream) =>
+        (_context, _contents, _stream) = (context, contents, stream);
+
+    /// <summary>The mutations that are applied now. The log has them after its next write.</summary>
+    public WatchMark Mark() => new(_stream.Origins.Vector(), _contents.Keyspace.Missing.Now == 0);
+
+    /// <summary>A session token of the keyspace. It ignores the gaps of closed origins, which never fill.</summary>
+    public SessionToken Seen()
+    {
+        var token = _stream.Sessions.Current();
+        return token with
+        {
+            Seen = [.. token.Seen.Select(
+                seen => _stream.Origins.Find(seen.Origin) is { IsClosed: true } ? seen with { Clock = 0 } : seen)],
+        };
+    }
+
+    /// <summary>A cursor that follows the log from its end, which has all of the mark.</summary>
+    public WatchCursor Begin(WatchMark mark, LogPosition end, bool lists) =>
+        new(mark.IsWhole ? mark.Applied : VersionVector.Empty, Seen(), _contents.Keyspace.FlushVersion.Clock)
+        {
+            Node = _context.Identity.Incarnation,
+            Next = end,
+            Listing = lists ? 0 : null,
+        };
+
+    /// <summary>Whether this replica can continue another process's cursor.</summary>
+    /// <param name="cursor">The cursor.</param>
+    /// <param name="isLate">Whether the client has waited for its time.</param>
+    public SessionStanding StandingOf(WatchCursor cursor, bool isLate)
+    {
+        var standing = _stream.Sessions.StandingOf(cursor.Seen, isLate);
+        if (standing != SessionStanding.Held)
+            return standing;
+        // No vector names the writes beyond a gap, so a search could not tell whether it has found them all.
+        foreach (var (origin, progress) in _stream.Origins.Others)
+        {
+            if (progress.HoldsBeyond && !cursor.Reported[origin].IsClosed)
+                return isLate || progress.IsClosed ? SessionStanding.Lost : SessionStanding.Behind;
+        }
+        return standing;
+    }
+
+    /// <summary>Moves a cursor that this replica holds to its log. Its search begins in the last segment.</summary>
+    public WatchCursor Adopt(WatchCursor cursor, LogPosition end) => cursor with
+    {
+        Node = _context.Identity.Incarnation,
+        Next = end,
+        Skip = 0,
+        Listing = cursor.Listing is null ? null : 0,
+        Search = end with { Offset = LogHeader.Size },
+        Sought =
+        [
+            .. _stream.Origins.Vector()
+                .Select(mark => new MutationRange(mark.Key, cursor.Reported[mark.Key].Number + 1, mark.Value.Number))
+                .Where(static range => range.First <= range.Last),
+        ],
+    };
+}
