@@ -95,6 +95,7 @@ internal static class KvCommand
         "forget" => new DiscardCommands(line, terminal).ForgetAsync(),
         "keep" => new DiscardCommands(line, terminal).KeepAsync(),
         "replicas" => new ReplicasCommand(line, terminal).RunAsync(),
+        "watch" => new WatchCommand(line, terminal).RunAsync(),
         "voters" => new VotersCommand(line, terminal).RunAsync(),
         "shards" when line.Data.Words.Count > 0 => new PinCommand(line, terminal).RunAsync(),
         "shards" => new ShardsCommand(line, terminal).RunAsync(),

@@ -28,6 +28,7 @@ using KvStore.Commands.Families.Strings;
 using KvStore.Commands.Families.Transactions;
 using KvStore.Commands.Families.Transfers;
 using KvStore.Commands.Families.Users;
+using KvStore.Commands.Families.Watching;
 
 namespace KvStore.Commands;
 
@@ -56,6 +57,7 @@ public static class StoreCommands
             .. SearchTable.Commands,
             .. HyperLogLogTable.Commands,
             .. KeyTable.Commands,
+            KvWatchCommand.Spec,
             .. SortTable.Commands,
             .. TransferTable.Commands,
             .. ObjectTable.Commands,

@@ -32,6 +32,7 @@ public sealed class ReplicaLayoutTests
         ("Lifecycle", "ReplicaLife"),
         ("Forgetting", "AbsentReplicas"),
         ("Removing", "Removals"),
+        ("Watching", "Watches"),
         ("Backups", "Copies"),
         ("Persisting", "Persistence"),
         ("Operations", "Administration"),

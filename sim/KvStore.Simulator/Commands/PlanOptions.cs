@@ -55,12 +55,15 @@ internal sealed class PlanOptions
     private readonly Option<bool> _mishaps =
         new("--mishaps") { Description = "With --linearizable: an empty pair or an old copy commits on its own." };
 
+    private readonly Option<bool> _watch =
+        new("--watch") { Description = "On durable nodes, clients also mirror the database with KVWATCH." };
+
     private Option<int?>[] Numbers => [_nodes, _clients, _think];
 
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps,
+        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -89,6 +92,7 @@ internal sealed class PlanOptions
         command.Options.Add(_overload);
         command.Options.Add(_resizes);
         command.Options.Add(_mishaps);
+        command.Options.Add(_watch);
         command.Validators.Add(result =>
         {
             if (Array.Find([_liveness, _overload], result.GetValue) is { } mode
@@ -145,6 +149,7 @@ internal sealed class PlanOptions
         plan = parsed.GetValue(_bulk) ? BulkPlan.Of(plan) : plan;
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
         plan = parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;
+        plan = plan with { HasWatchers = parsed.GetValue(_watch) };
         return parsed.GetValue(_upgrades) ? UpgradePlan.Of(plan) : plan;
     }
 

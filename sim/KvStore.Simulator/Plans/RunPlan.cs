@@ -81,6 +81,9 @@ internal sealed record RunPlan
     /// <summary>True if the nodes begin with the previous protocol, and may change builds at each start.</summary>
     public bool HasUpgrades { get; init; }
 
+    /// <summary>True if clients also mirror the database with KVWATCH.</summary>
+    public bool HasWatchers { get; init; }
+
     /// <summary>True if faults that would exceed the fault model are left out.</summary>
     [JsonIgnore]
     public bool IsWithinFaultModel =>

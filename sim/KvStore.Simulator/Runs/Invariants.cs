@@ -32,6 +32,8 @@ internal sealed class Invariants
         _view = view;
         _probe = new CoverageProbe(view);
         _all = All(view);
+        if (view.Plan is { HasWatchers: true, Durability: not null })
+            _all = [.. _all, new WatchesMissNothing(view)];
         if (another is not null)
             _all = [.. _all, another(view)];
         _applied = Array.FindAll(_all, static i => i.Applies);

@@ -43,6 +43,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["forget"] = new(1, 1, "NODE", ["--yes"]),
         ["keep"] = new(0, 0, "", ["--yes"]),
         ["conflicts"] = new(0, 1, "[COUNT]"),
+        ["watch"] = new(0, 1, "[PREFIX]", ["--list"]) { Options = ["--db", "--cursor"] },
         ["shards"] = new(0, 2, "[pin PREFIX | unpin PREFIX]") { Options = ["--db", "--group"] },
         ["rebalance"] =
             new(0, 0, "", ["--yes"], ["--cancel", "--discard-strays"], ["--pin", "--without-pins"])
@@ -64,7 +65,8 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
     /// </summary>
     public static bool Begin(ReadOnlySpan<string> words) => Verbs.ContainsKey(words[0])
         // "doctor 6100" named a host before there was such a verb.
-        && words is not ["doctor" or "actor" or "remote" or "log", [>= '0' and <= '9', ..], ..];
+        && words is not ["doctor" or "actor" or "remote" or "log", [>= '0' and <= '9', ..], ..]
+        && !(words is ["watch", var port, ..] && ushort.TryParse(port, CultureInfo.InvariantCulture, out _));
 
     /// <summary>True when <paramref name="word"/> is a flag of the verb.</summary>
     public static bool IsFlag(string verb, string word) =>

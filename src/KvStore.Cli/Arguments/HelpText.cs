@@ -84,6 +84,8 @@ internal static class HelpText
           forget NODE [--yes]              give up a lost node's vote, and the writes that only it had; asks first
           keep [--yes]                     keep the data at --at, where kv doctor asks for a choice; asks first
           conflicts [COUNT]                list the latest writes that lost to a concurrent write (default: 10)
+          watch [PREFIX] [--list | --cursor CURSOR] [--db N]
+                                           print the keys that change; --list begins with the existing ones
           shards [pin PREFIX | unpin PREFIX]
                                            list the groups with their slots, keys, memory, leader, nodes and pins
             pin PREFIX                     keep the keys with a prefix in one group, where they can be used together

@@ -36,7 +36,7 @@ internal static class SubscriberCommand
     }
 
     // As lines of text that subscribe are answered: the words of a message in one line, the last of them as it is.
-    private static ReadOnlySpan<byte> Line(Reply message)
+    internal static ReadOnlySpan<byte> Line(Reply message)
     {
         var text = new ArrayBufferWriter<byte>();
         for (var i = 0; i < message.Items.Count; i++)

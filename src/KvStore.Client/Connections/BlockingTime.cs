@@ -21,6 +21,7 @@ internal static class BlockingTime
         {
             "BLPOP" or "BRPOP" or "BLMOVE" or "BRPOPLPUSH" or "BZPOPMIN" or "BZPOPMAX" => Parse(command[^1], 1000),
             "BLMPOP" or "BZMPOP" => Parse(command[1], 1000),
+            "KVWATCH" when command.Length == 5 => Parse(command[4], unitMs: 1),
             "XREAD" or "XREADGROUP" => OfStreamRead(command),
             _ => TimeSpan.Zero,
         };

@@ -20,6 +20,7 @@ internal readonly record struct CommandKeys(int First, int Step = 0, bool UsesAl
         (new(0), "FT._LIST FT.ALIASADD FT.ALIASDEL FT.ALIASUPDATE FT.ALTER FT.CREATE FT.CURSOR"),
         (new(0, UsesAllGroups: true), "FT.AGGREGATE FT.DROP FT.DROPINDEX FT.INFO FT.SEARCH FT.TAGVALS"),
         (new(0, UsesAllGroups: true), "DBSIZE FLUSHALL FLUSHDB KEYS RANDOMKEY SCAN SESSION SWAPDB"),
+        (new(0), "KVWATCH"),
         (new(1, Step: 1), "DEL DELETE EXISTS JSON.MGET MGET TOUCH UNLINK"),
         (new(1, Step: 2), "MSET"),
         (new(2), "BITOP JSON.DEBUG LMPOP MEMORY OBJECT SINTERCARD XGROUP XINFO ZDIFF ZINTER ZINTERCARD ZMPOP ZUNION"),

@@ -147,6 +147,8 @@ public ref struct CommandContext
 
     internal readonly LongScripts LongScripts => _parts.LongScripts;
 
+    internal readonly IWatchLog? WatchLog => _views.WatchLog;
+
     internal readonly TimeProvider Time => _views.Time;
 
     [UnscopedRef]

@@ -38,6 +38,9 @@ public sealed record CommandViews
     /// <summary>The replica. Commands use its facets; only the store drives it.</summary>
     public required Replica Replica { get; init; }
 
+    /// <summary>The log, for KVWATCH; null without durability.</summary>
+    public IWatchLog? WatchLog { get; init; }
+
     /// <summary>Who has subscribed to what.</summary>
     public required ISubscriptions Subscriptions { get; init; }
     /// <summary>The scripts of the node.</summary>

@@ -134,6 +134,9 @@ public sealed partial class Replica : IDisposable
     /// <summary>Copies for exact backups.</summary>
     public Copies Copies => field ??= new(_context, _contents, _stream, _repairs, Data, _collector);
 
+    /// <summary>The cursors of KVWATCH.</summary>
+    public Watches Watches => field ??= new(_context, _contents, _stream);
+
     /// <summary>The time up to which no renewal is in flight.</summary>
     public RenewalHorizon Renewals => field ??= new(_context, _peers, Quorum.Tail.AwaitWrites);
 

@@ -24,4 +24,5 @@ global using KvStore.Core.Replication.Statuses;
 global using KvStore.Core.Replication.Time;
 global using KvStore.Core.Replication.Tombstones;
 global using KvStore.Core.Replication.Upgrading;
+global using KvStore.Core.Replication.Watching;
 global using KvStore.Core.Replication.Writes;

@@ -63,6 +63,8 @@ internal sealed class StoreDisk : IStoreLog
 
     public WriteAheadLog Log { get; }
 
+    public WatchLog Watches => field ??= new(_disk, Log);
+
     public long Awaited => Log.Awaited;
 
     public long Answerable => Log.Answerable;
@@ -172,6 +174,8 @@ internal sealed class StoreDisk : IStoreLog
                 return true;
             case DiskCompleted { Done: { Request: HistoryRequest } done }:
                 _retention!.Queue.OnDone(done.Error);
+                return true;
+            case DiskCompleted completed when Watches.OnDone(completed.Done):
                 return true;
             case DiskCompleted completed:
                 OnDone(completed.Done);

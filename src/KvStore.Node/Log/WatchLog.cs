@@ -7,6 +7,8 @@ namespace KvStore.Node.Log;
 /// <summary>Hands the scans of watchers to the disk's thread.</summary>
 internal sealed class WatchLog(IDisk disk, WriteAheadLog log) : IWatchLog
 {
+    private HistoryRequest? _request;
+
     public LogPosition End => log.Writer?.Written ?? default;
 
     public long Written => log.Writer?.ItemsWritten ?? -1;
@@ -15,7 +17,18 @@ internal sealed class WatchLog(IDisk disk, WriteAheadLog log) : IWatchLog
 
     public WatchScan? Running { get; private set; }
 
-    public void Start(WatchScan scan) => disk.Submit(Running = scan);
+    public void Start(WatchScan scan)
+    {
+        Running = scan;
+        disk.Submit(_request = new(folder => scan.Step(folder.Open)));
+    }
 
-    public void OnDone() => Running = null;
+    /// <summary>False for any request but the running scan.</summary>
+    public bool OnDone(DiskDone done)
+    {
+        if (!ReferenceEquals(done.Request, _request))
+            return false;
+        (Running, _request) = (null, null);
+        return true;
+    }
 }

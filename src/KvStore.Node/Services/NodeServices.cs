@@ -181,6 +181,7 @@ internal sealed class NodeServices : IDisposable
         {
             Databases = data.Databases,
             Replica = _replica,
+            WatchLog = (shard.Log as Log.StoreDisk)?.Watches,
             Time = _node.Time,
             Server = _info,
             Settings =

@@ -21,6 +21,7 @@ public sealed partial class ErrorPageTests
             "Not in general; see [below](#errors-after-a-write)"),
         ("EXECABORT", "EXEC discarded the transaction, because one of its commands or EXEC itself was refused. None "
             + "of its writes was applied. The message gives any reason that arose at EXEC.", "Yes, from MULTI on"),
+        ("FLUSHED", "KVWATCH: the keys were flushed after the cursor.", "Yes, with cursor 0"),
         ("IDONTKNOW", "As a [sentinel](../guide/clients.md#failing-over), this node knows no leader with a majority.",
             NotApplied + ", on another sentinel"),
         ("INDEXING", "A query's time ran out while its [index](../guide/search.md) was being built or catching up.",
@@ -37,6 +38,7 @@ public sealed partial class ErrorPageTests
             NotApplied + ", on that node"),
         ("NOAUTH", "The connection has not authenticated.", NotApplied + ", after AUTH or HELLO"),
         ("NOGROUP", "The stream or its consumer group does not exist.", Permanent),
+        ("NOHISTORY", "KVWATCH: the log lacks some changes after the cursor.", "Yes, with cursor 0"),
         ("NOLEADER", "At level `leader`, no leader was ready for the command in time. The command did not run.",
             NotApplied + ", later or on another node"),
         ("NOPERM", "The user may not use this command, key or channel.", Permanent),
@@ -55,7 +57,8 @@ public sealed partial class ErrorPageTests
             + "With groups: the node that ran the command was lost, or a split write was applied in part. "
             + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
-        ("TRYAGAIN", "The key's slot has been moving for too long. The command did not run.", NotApplied + ", later"),
+        ("TRYAGAIN", "The key's slot has been moving for too long, or a node is behind a watch. "
+            + "The command did not run.", NotApplied + ", later"),
         ("UNAVAILABLE", "Precedes `CLUSTERDOWN`, `TRYAGAIN` or `LOADING` where that code would make a client "
             + "[repeat a pipeline](../guide/clients.md#retries). The command did not run, but others of its pipeline "
             + "may have.", NotApplied + ", later, and only this command"),

@@ -37,6 +37,13 @@ public sealed class SeedTests
         " --collections --linearizable");
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public void Mirrors_of_a_watch_end_equal_to_the_database_under_faults_and_moves() => Pass(
+        Sweep,
+        static seed => GroupPlan.WithMoves(GroupPlan.WithGroups(PlanGenerator.Draw(seed))) with { HasWatchers = true },
+        " --groups --watch");
+
+    [Fact]
     public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
 
     [Fact]

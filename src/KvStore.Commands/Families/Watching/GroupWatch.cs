@@ -134,6 +134,7 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
         replica.Data.IgnoresUses = ignored;
         if (events.Count > 0 || isList || request.Asked.Count > 0 || request.IsDue(isAtEnd))
             return new(_cursor with { Seen = replica.Watches.Seen() }, isAtEnd, isDrained, events);
+        request.Cursors[replica.Groups.Name] = _cursor;
         _isReady = () => !isAtEnd || log.End != _cursor.Next || !request.MayBlock;
         context.Suspend(this);
         return null;

@@ -39,7 +39,7 @@ public sealed record WatchCursor(VersionVector Reported, SessionToken Seen, ulon
     /// <summary>Unreported mutations that must be found before <see cref="Next"/>.</summary>
     public IReadOnlyList<MutationRange> Sought { get; init; } = [];
 
-    /// <summary>The next log record in which to look for them.</summary>
+    /// <summary>The next log record in which to look for them; the origin until the search has begun.</summary>
     public LogPosition Search { get; init; }
 
     /// <summary>Returns null for text that <see cref="ToString"/> did not write.</summary>

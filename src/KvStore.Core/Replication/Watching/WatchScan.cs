@@ -10,7 +10,7 @@ namespace KvStore.Core.Replication.Watching;
 /// <param name="End">The log is written up to here.</param>
 /// <param name="Mark">Mutations that were applied before that.</param>
 /// <param name="Names">Takes the changed keys.</param>
-public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark, WatchedNames Names) : DiskRequest
+public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark, WatchedNames Names)
 {
     /// <summary>A sync waits for at most one slice. A longer record is read whole.</summary>
     private const int SliceBytes = 1024 * 1024;
@@ -26,7 +26,9 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
     public void Step(Func<string, IDiskFile> open)
     {
         var isSearch = From.Sought.Count > 0;
-        var at = isSearch ? From.Search : From.Next;
+        var at = !isSearch ? From.Next
+            : From.Search == LogPosition.Origin ? End with { Offset = LogHeader.Size }
+            : From.Search;
         try
         {
             using var file = open(LogFormat.SegmentName(at.Segment));
@@ -71,8 +73,8 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
     // Records can only be read forwards, so it takes whole segments, newest first.
     private WatchCursor? Search(RecordReader reader, LogPosition at)
     {
-        var (sought, next) = (From.Sought.ToList(), From.Next);
-        while (sought.Count is > 0 and <= MaxRanges && at.Offset - From.Search.Offset < SliceBytes)
+        var (sought, next, limit) = (From.Sought.ToList(), From.Next, at.Offset + SliceBytes);
+        while (sought.Count is > 0 and <= MaxRanges && at.Offset < limit)
         {
             if (at >= End || ReadItems(reader) is not { } items)
             {

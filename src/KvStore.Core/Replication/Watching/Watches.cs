@@ -57,14 +57,14 @@ public sealed class Watches
         return standing;
     }
 
-    /// <summary>Moves a cursor that this replica holds to its log. Its search begins in the last segment.</summary>
+    /// <summary>Moves a cursor that this replica holds to its log.</summary>
     public WatchCursor Adopt(WatchCursor cursor, LogPosition end) => cursor with
     {
         Node = _context.Identity.Incarnation,
         Next = end,
         Skip = 0,
         Listing = cursor.Listing is null ? null : 0,
-        Search = end with { Offset = LogHeader.Size },
+        Search = LogPosition.Origin,
         Sought =
         [
             .. _stream.Origins.Vector()

@@ -1,0 +1,89 @@
+namespace KvStore.Hosting.Tests.ClientMethods;
+
+/// <summary>KVWATCH and the client's watch, on real nodes.</summary>
+public sealed class WatchTests
+{
+    [Fact]
+    public async Task A_watch_lists_follows_resumes_after_a_restart_and_resets_after_a_flush()
+    {
+        await using var cluster = await KvTestCluster.StartAsync(nodes: 1);
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var kv = cluster.Client;
+        await RunAsync(kv, "MSET a:1 x other x");
+        await using var watch = kv.WatchAsync("a:", cancellation: patience.Token).GetAsyncEnumerator(patience.Token);
+        async Task ExpectAsync(params string[] events)
+        {
+            foreach (var expected in events)
+            {
+                (await watch.MoveNextAsync()).ShouldBeTrue();
+                $"{watch.Current.Kind} {(string?)watch.Current.Key}".Trim().ShouldBe(expected);
+            }
+        }
+
+        await ExpectAsync("Reset", "Changed a:1", "Listed");
+        await Task.WhenAll(ExpectAsync("Changed a:2"), RunAsync(kv, "SADD a:2 x y z"));
+        await RunAsync(kv, "PEXPIREAT a:1 9000000000000");
+        await ExpectAsync("Changed a:1");
+        watch.Current.ExpiresAt.ShouldBe(DateTimeOffset.FromUnixTimeMilliseconds(9_000_000_000_000));
+        await RunAsync(kv, "SREM a:2 x y z");
+        await cluster.StopAsync(cluster[0]);
+        await cluster.RestartAsync(cluster[0]);
+        await ExpectAsync("Deleted a:2");
+        await RunAsync(kv, "FLUSHALL");
+        await ExpectAsync("Reset", "Listed");
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_cursor_resumes_at_a_survivor_and_is_refused_by_a_node_that_joined_later()
+    {
+        await using var cluster = await KvTestCluster.StartAsync(nodes: 3);
+        var cursor = await BeginAsync(cluster[2].Client);
+        await RunAsync(cluster[2].Client, "SET a:1 x");
+        var late = await cluster.AddNodeAsync();
+        await cluster.WaitForConvergenceAsync();
+        await cluster.CrashAsync(cluster[2]);
+
+        KeysOf(await RunAsync(cluster[0].Client, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldBe(["a:1"]);
+        (await ErrorAsync(late.Client, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldStartWith("NOHISTORY");
+    }
+
+    [Fact]
+    public async Task Pages_are_bounded_and_have_only_readable_keys_of_the_database()
+    {
+        await using var cluster = await KvTestCluster.StartAsync(nodes: 1);
+        var kv = cluster.Client;
+        var start = await BeginAsync(kv);
+        await RunAsync(kv, "MSET a:secret x " + string.Join(' ', Enumerable.Range(0, 9000).Select(i => $"a:k{i} x")));
+        await RunAsync(kv, "COPY a:k0 a:kcopy DB 1");
+        await RunAsync(kv, "ACL SETUSER default resetkeys %R~a:k* %W~a:secret");
+
+        foreach (var first in (string[])[start, "0"])
+        {
+            var (cursor, keys) = (first, new HashSet<string>(StringComparer.Ordinal));
+            while (keys.Count < 9000)
+            {
+                var page = await RunAsync(kv, $"KVWATCH a: {cursor} BLOCK 9000");
+                KeysOf(page).Length.ShouldBeInRange(1, 4500);
+                keys.UnionWith(KeysOf(page));
+                cursor = page.Items[0].Value.ToString();
+            }
+            keys.SetEquals(Enumerable.Range(0, 9000).Select(i => $"a:k{i}")).ShouldBeTrue();
+            KeysOf(await RunAsync(kv, $"KVWATCH a: {cursor} BLOCK 1")).ShouldBeEmpty();
+        }
+        foreach (var wrong in (string[])["x", "g1.!", start[..^8], "0 PART", "0 BLOCK -1", "0 BLOCK"])
+            (await ErrorAsync(kv, $"KVWATCH a: {wrong}")).ShouldStartWith("ERR");
+    }
+
+    private static async Task<string> BeginAsync(KvClient kv) =>
+        (await RunAsync(kv, "KVWATCH a: $")).Items[0].Value.ToString();
+
+    private static string[] KeysOf(Reply page) =>
+        [.. page.Items[2].Items.Select(static change => change.Items[1].Value.ToString())];
+
+    private static async Task<string> ErrorAsync(KvClient kv, string command) =>
+        (await Should.ThrowAsync<KvErrorException>(() => RunAsync(kv, command))).Message;
+
+    private static Task<Reply> RunAsync(KvClient kv, string command) =>
+        kv.ExecuteAsync([.. command.Split(' ').Select(static word => (KvValue)word)]);
+}
