@@ -75,7 +75,9 @@ public sealed partial class KvClient
         or KvErrorException
         {
             Code: "TRYAGAIN" or "LOADING" or "CLUSTERDOWN" or "TIMEOUT" or "BUSY" or "MISCONF" or "SESSIONLOST",
-        };
+        }
+        // A node that stops, or cannot write its log, gives up its waiting commands with ERR.
+        || error.Message.Contains("may or may not have been applied", StringComparison.Ordinal);
 
     // Null if the watch must list again.
     private async Task<IReadOnlyList<Reply>?> ReadChangesAsync(

@@ -61,6 +61,7 @@ internal sealed class WatchCommand(CommandLine line, Terminal terminal)
                     terminal.WriteLine(line.Json ? $$"""{"reset":"{{code}}"}""" : $"reset {code}");
                     _cursor = "0";
                     break;
+                case "ERR" when reply.ToString().Contains("may or may not have been", StringComparison.Ordinal):
                 case "TRYAGAIN" or "LOADING" or "CLUSTERDOWN" or "TIMEOUT" or "BUSY":
                     terminal.WriteError($"kv: {reply}");
                     await terminal.Pause(RetryPause);

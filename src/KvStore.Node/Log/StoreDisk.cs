@@ -63,7 +63,7 @@ internal sealed class StoreDisk : IStoreLog
 
     public WriteAheadLog Log { get; }
 
-    public WatchLog Watches => field ??= new(_disk, Log);
+    public WatchLog Watches => field ??= new(Log, () => _retention!.Queue);
 
     public long Awaited => Log.Awaited;
 
@@ -173,8 +173,6 @@ internal sealed class StoreDisk : IStoreLog
                 return true;
             case DiskCompleted { Done: { Request: HistoryRequest } done }:
                 _retention!.Queue.OnDone(done.Error);
-                return true;
-            case DiskCompleted completed when Watches.OnDone(completed.Done):
                 return true;
             case DiskCompleted completed:
                 OnDone(completed.Done);
