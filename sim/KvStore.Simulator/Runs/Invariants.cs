@@ -32,8 +32,6 @@ internal sealed class Invariants
         _view = view;
         _probe = new CoverageProbe(view);
         _all = All(view);
-        if (view.Plan is { HasWatchers: true, Durability: not null })
-            _all = [.. _all, new WatchesMissNothing(view)];
         if (another is not null)
             _all = [.. _all, another(view)];
         _applied = Array.FindAll(_all, static i => i.Applies);
@@ -164,6 +162,7 @@ internal sealed class Invariants
         new RebalancesEnd(view),
         new OperationsSucceed(view),
         .. view.Groups.Select(static group => new CollectionDrains(group)),
+        new WatchesMissNothing(view),
         new QuietAtRest(view),
         new CollectionsAtRest(view),
         new GroupsSkipNoEntry(view),

@@ -63,7 +63,7 @@ internal sealed class StoreDisk : IStoreLog
 
     public WriteAheadLog Log { get; }
 
-    public WatchLog Watches => field ??= new(Log, () => _retention!.Queue);
+    public WatchLog? Watches => _disk is IHistoryDisk ? field ??= new(Log, () => _retention!.Queue) : null;
 
     public long Awaited => Log.Awaited;
 

@@ -23,6 +23,8 @@ internal sealed class WatchesMissNothing : Invariant
         : base(view)
     {
         _random = new((int)view.Plan.Seed);
+        if (!Applies)
+            return;
         // One reader keeps up. The others fall behind, so that later writes do not hide what they miss.
         foreach (var pauseMs in (int[])[100, 3_000, 15_000])
         {
@@ -34,6 +36,9 @@ internal sealed class WatchesMissNothing : Invariant
 
     /// <inheritdoc/>
     public override string Name => "watches miss nothing";
+
+    /// <inheritdoc/>
+    public override bool Applies => View.Plan is { HasWatchers: true, Durability: not null };
 
     /// <inheritdoc/>
     public override bool NeedsRest => true;
