@@ -33,24 +33,27 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
         {
             using var file = open(LogFormat.SegmentName(at.Segment));
             var reader = new RecordReader(file, at.Segment, at.Offset);
-            Result = at > End ? null : isSearch ? Search(reader, at) : Follow(reader, at);
+            Result = at > End ? null : isSearch ? Search(reader, at, file) : Follow(reader, at, open);
         }
         catch (FileNotFoundException)
         {
             // The rest of a pruned segment may have had no mutations, which a search shows.
             Result = isSearch ? null : From with { Node = IncarnationId.None };
         }
-        catch (Exception error) when (error is IOException or FormatException or UnauthorizedAccessException)
+        catch (Exception error)
+            when (error is IOException or CorruptLogException or FormatException or UnauthorizedAccessException)
         {
             Result = null;
         }
     }
 
-    // Null at a seal.
-    private static IEnumerable<LogItem>? ReadItems(RecordReader reader) =>
-        reader.Read(out var record, out var payload) != ReadOutcome.Record
-            ? throw new FormatException("The log has no valid record at the cursor.")
-            : record.Kind == LogRecordKind.Seal ? null : LogItemCodec.ReadAll(payload);
+    // Null where the valid records of the segment end.
+    private static IEnumerable<LogItem>? ReadItems(RecordReader reader, out bool isSealed)
+    {
+        var isValid = reader.Read(out var record, out var payload) == ReadOutcome.Record;
+        isSealed = isValid && record.Kind == LogRecordKind.Seal;
+        return isValid && !isSealed ? LogItemCodec.ReadAll(payload) : null;
+    }
 
     private static bool Remove(List<MutationRange> ranges, Mutations found)
     {
@@ -71,14 +74,14 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
     }
 
     // Records can only be read forwards, so it takes whole segments, newest first.
-    private WatchCursor? Search(RecordReader reader, LogPosition at)
+    private WatchCursor? Search(RecordReader reader, LogPosition at, IDiskFile file)
     {
         var (sought, next, limit) = (From.Sought.ToList(), From.Next, at.Offset + SliceBytes);
         while (sought.Count is > 0 and <= MaxRanges && at.Offset < limit)
         {
-            if (at >= End || ReadItems(reader) is not { } items)
+            if (at >= End || ReadItems(reader, out _) is not { } items)
             {
-                at = new(at.Segment - 1, LogHeader.Size);
+                at = new(SegmentLinks.Before(file, at.Segment).Segment, LogHeader.Size);
                 break;
             }
             foreach (var item in items)
@@ -91,16 +94,16 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
         return sought.Count > MaxRanges ? null : From with { Sought = sought, Search = at, Next = next };
     }
 
-    private WatchCursor Follow(RecordReader reader, LogPosition at)
+    private WatchCursor Follow(RecordReader reader, LogPosition at, Func<string, IDiskFile> open)
     {
         var (reported, skip) = (new Dictionary<IncarnationId, OriginMark>(), From.Skip);
         foreach (var (origin, mark) in From.Reported)
             reported[origin] = mark;
         while (at < End && at.Offset - From.Next.Offset < SliceBytes)
         {
-            if (ReadItems(reader) is not { } items)
+            if (ReadItems(reader, out var isSealed) is not { } items)
             {
-                at = new(at.Segment + 1, LogHeader.Size);
+                at = SegmentLinks.After(at, isSealed, open);
                 break;
             }
             if (!TryTake(items, ref skip, reported))
