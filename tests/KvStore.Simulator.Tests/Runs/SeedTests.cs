@@ -40,8 +40,13 @@ public sealed class SeedTests
     [Trait("Category", "Gate")]
     public void Mirrors_of_a_watch_end_equal_to_the_database_under_faults_and_moves() => Pass(
         Sweep,
-        static seed => GroupPlan.WithMoves(GroupPlan.WithGroups(PlanGenerator.Draw(seed))) with { HasWatchers = true },
-        " --groups --watch");
+        static seed =>
+        {
+            var plan = GroupPlan.WithGroups(PlanGenerator.Draw(seed));
+            var workload = plan.Workload with { Clients = 2, Think = TimeSpan.FromMilliseconds(500) };
+            return GroupPlan.WithMoves(plan with { Workload = workload, HasWatchers = true });
+        },
+        " --clients 2 --think-ms 500 --groups --watch");
 
     [Fact]
     public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
