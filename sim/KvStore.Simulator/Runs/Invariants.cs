@@ -162,6 +162,7 @@ internal sealed class Invariants
         new RebalancesEnd(view),
         new OperationsSucceed(view),
         .. view.Groups.Select(static group => new CollectionDrains(group)),
+        new WatchesMissNothing(view),
         new QuietAtRest(view),
         new CollectionsAtRest(view),
         new GroupsSkipNoEntry(view),

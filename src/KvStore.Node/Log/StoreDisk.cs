@@ -63,6 +63,8 @@ internal sealed class StoreDisk : IStoreLog
 
     public WriteAheadLog Log { get; }
 
+    public WatchLog? Watches => _disk is IHistoryDisk ? field ??= new(Log, () => _retention!.Queue) : null;
+
     public long Awaited => Log.Awaited;
 
     public long Answerable => Log.Answerable;

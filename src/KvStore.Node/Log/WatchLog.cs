@@ -1,0 +1,23 @@
+using KvStore.Commands.Views;
+using KvStore.Core.Log;
+using KvStore.Core.Replication.Watching;
+
+namespace KvStore.Node.Log;
+
+/// <summary>Hands the scans of watchers to the disk's thread. Its queue exists once the log is open.</summary>
+internal sealed class WatchLog(WriteAheadLog log, Func<HistoryQueue> queue) : IWatchLog
+{
+    public LogPosition End => log.Writer?.Written ?? default;
+
+    public long Written => log.Writer?.ItemsWritten ?? -1;
+
+    public long Awaited => log.Awaited;
+
+    public WatchScan? Running { get; private set; }
+
+    public void Start(WatchScan scan)
+    {
+        Running = scan;
+        queue().Add(folder => scan.Step(folder.Open), _ => Running = null);
+    }
+}
