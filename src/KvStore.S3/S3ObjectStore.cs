@@ -84,6 +84,7 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
         // Many compatible servers lack the newer checksums. The signature still covers each upload's SHA-256.
         var config = new AmazonS3Config
         {
+            HttpClientFactory = new BufferingClients(),
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
         };
