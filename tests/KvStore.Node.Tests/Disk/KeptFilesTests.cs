@@ -62,6 +62,8 @@ public sealed class KeptFilesTests : NodeSpec
     {
         await using var node = await StartAsync();
         await node.TalkAsync($"SET key secret\nRPUSH list secret\nSAVE\n{deletion}\nSAVE\n");
+        // SAVE replies before the replaced files have moved, and a listing only afterwards.
+        await node.TalkAsync("KVHISTORY FILES\n");
         CountFilesWithSecret().ShouldBe(2);
 
         (await node.TalkAsync("KVHISTORY PURGE\n")).ShouldBe("OK\n");
