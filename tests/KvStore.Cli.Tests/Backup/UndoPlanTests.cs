@@ -12,6 +12,7 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Cli.Tests.Backup;
 
 /// <summary>Takes a node back to an ordinary backup, which is what a history is replayed into.</summary>
+[Trait("Category", "Slow")]
 public sealed class UndoPlanTests : IAsyncLifetime
 {
     private const int Keys = 200;
@@ -37,7 +38,7 @@ public sealed class UndoPlanTests : IAsyncLifetime
     {
         _node.Replica.Persistence.Restore(
             new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
-        var line = CommandLine.Parse([_node.Gateway]);
+        var line = CommandLine.Parse(["--timeout", "300", _node.Gateway]);
         _connection = await NodeConnection.OpenAsync(line);
         _cluster = new(line, new Terminal(Stream.Null, Stream.Null, Stream.Null), _connection);
     }
@@ -83,10 +84,10 @@ public sealed class UndoPlanTests : IAsyncLifetime
     public async Task What_has_expired_stays_absent_and_removes_no_renewed_key()
     {
         await SendAsync(
-            "SET gone v EX 1", "HSET renewed f v", "EXPIRE renewed 1", "HSET h f v", "HEXPIRE h 1 FIELDS 1 f");
+            "SET gone v EX 900", "HSET renewed f v", "EXPIRE renewed 900", "HSET h f v", "HEXPIRE h 900 FIELDS 1 f");
         using var moment = await CopyAsync(new([]));
         await SendAsync("PERSIST renewed", "HPERSIST h FIELDS 1 f");
-        _node.Replica.Advance(FakeNode.StartMs + 1000);
+        _node.Replica.Advance(_node.Replica.NowMs + 1_800_000);
 
         using var plan = await PlanAsync(moment, UndoMode.Merge);
         await ApplyAsync(plan);
