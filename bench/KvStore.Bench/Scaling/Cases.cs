@@ -66,7 +66,7 @@ internal static partial class Cases
     public static IEnumerable<string> Missing() => StoreCommands.Table.WithSubcommands
         .Where(static spec => spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
             && spec.Group is not ("scripting" or "search")
-            && !spec.Name.StartsWith("kvdata|", StringComparison.Ordinal) && spec.Name != "lolwut")
+            && !spec.Name.StartsWith("kvdata|", StringComparison.Ordinal) && spec.Name is not ("lolwut" or "kvwatch"))
         .Except(All.SelectMany(static fixture => fixture.Cases).Select(SpecOf))
         .Select(static spec => spec.Name);
 

@@ -14,6 +14,7 @@ internal static class KvWatchCommand
             Syntax = "prefix cursor [BLOCK milliseconds]",
             Summary = "Return the keys with a prefix that were changed or deleted after a cursor",
             Since = "0.5.0",
+            SinceProtocol = ProtocolVersion.PeerHealth,
             Complexity = "O(N) where N is the number of writes after the cursor",
         };
 
@@ -24,10 +25,7 @@ internal static class KvWatchCommand
             return;
         if (!request.IsPart && (groups.IsRouting || request.Cursors.Keys.Any(group => group != groups.Name)))
         {
-            if (context.Replica.Upgrades.Active < ProtocolVersion.PeerHealth)
-                context.Reply.Error("TRYAGAIN KVWATCH works with groups once all nodes run 0.5.0 or later"u8);
-            else
-                context.Suspend(new GatherStart(new WatchGather(request)));
+            context.Suspend(new GatherStart(new WatchGather(request)));
             return;
         }
         if (context.WatchLog is not { } log)
