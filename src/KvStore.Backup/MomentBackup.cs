@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using KvStore.Core.Backup;
@@ -17,9 +16,6 @@ namespace KvStore.Backup;
 /// <summary>Writes an ordinary backup of a past moment from nodes' histories; see docs/internals/restore.md.</summary>
 public sealed class MomentBackup : IEntryVisitor, IDisposable
 {
-    /// <summary>Keeps an error to a few lines.</summary>
-    private const int MaxListed = 3;
-
     private readonly List<(CopyCut Cut, Spool Records)> _groups = [];
     private readonly ArrayBufferWriter<byte> _encoded = new();
     private readonly KeyCounter _keys = new();
@@ -42,20 +38,8 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
         IEnumerable<IHistorySource> sources, DateTimeOffset moment, string path, Action<string>? progress = null,
         CancellationToken cancellation = default)
     {
-        BackupFile.ThrowIfExists(path);
-        using var backup = new MomentBackup(moment.ToUnixTimeMilliseconds(), progress);
-        var timeline = await Timeline.ReadAsync(sources, backup._momentMs, progress, cancellation);
-        var nodes = timeline.CutsAt(backup._momentMs);
-        var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
-        while (true)
-        {
-            var cuts = CutChoice.Make(nodes, out var obstacle) ?? throw Refusal(moment, obstacle, timeline);
-            if (await backup.SpoolAsync(cuts, timeline.Flushes.Contains(moment), folder) is not { } failed)
-                break;
-            nodes.RemoveAll(node => node.Cuts.Exists(cut => cut.Log == failed));
-        }
-        await BackupFile.WriteAsync(path, backup.ReplayAsync, excludesGroup: false, cancellation);
-        return backup._keys.Count;
+        var choice = new MomentChoice([.. sources]);
+        return await WriteAsync(choice, moment, path, progress, cancellation);
     }
 
     /// <inheritdoc/>
@@ -67,19 +51,19 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
         _keys.Add(key);
     }
 
-    private static BackupException Refusal(DateTimeOffset moment, string obstacle, Timeline timeline)
+    /// <summary>Writes the backup of a moment, or with null of the latest one.</summary>
+    internal static async Task<long> WriteAsync(
+        MomentChoice choice, DateTimeOffset? moment, string path, Action<string>? progress,
+        CancellationToken cancellation)
     {
-        var spans = timeline.Spans.TakeLast(MaxListed).Select(static s => $"from {Text(s.From)} to {Text(s.To)}");
-        string[] parts =
-        [
-            $"cannot restore {Text(moment)}: {obstacle}",
-            .. timeline.Problems.Take(MaxListed),
-            timeline.Spans.Count == 0 ? "no moment can be restored" : $"there is history {string.Join(", ", spans)}",
-        ];
-        return new(string.Join("; ", parts));
-
-        static string Text(DateTimeOffset time) =>
-            time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+        BackupFile.ThrowIfExists(path);
+        await choice.SurveyAsync(moment, progress, cancellation);
+        using var backup = new MomentBackup(choice.Time.ToUnixTimeMilliseconds(), progress);
+        var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
+        while (await backup.SpoolAsync(choice.Cuts, choice.IsFlush, folder) is { } failed)
+            choice.Replace(failed);
+        await BackupFile.WriteAsync(path, backup.ReplayAsync, excludesGroup: false, cancellation);
+        return backup._keys.Count;
     }
 
     private void Discard()
@@ -89,8 +73,8 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
         _definitions = null;
     }
 
-    // Returns null, or the log that could not be read.
-    private async Task<SourceLog?> SpoolAsync(Dictionary<string, LogCut> cuts, bool isFlush, string folder)
+    // Returns null, or the group whose log could not be read.
+    private async Task<string?> SpoolAsync(Dictionary<string, LogCut> cuts, bool isFlush, string folder)
     {
         Discard();
         foreach (var (group, cut) in cuts)
@@ -100,7 +84,7 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
             _groups.Add((new(_momentMs, VersionStamp.None, partBytes, cut.Map.Pins, cut.Map[group].Owned), spool));
             var reader = new CutReader(_momentMs, isFlush, block => spool.Add(block), () => spool.Discard(null));
             if (!await reader.TryReadAsync(cut))
-                return cut.Log;
+                return group;
             _definitions = _definitions?.Split().Merge(reader.Definitions.Split()) ?? reader.Definitions;
         }
         return null;

@@ -15,6 +15,9 @@ public sealed class NodeHistory(string name, NodeSender send) : IHistorySource
     /// <inheritdoc/>
     public string Name => name;
 
+    /// <inheritdoc/>
+    public bool IsRunningNode => true;
+
     /// <summary>The last listing has all that the node logged up to this Unix time.</summary>
     public long? CompleteUntilMs { get; private set; }
 

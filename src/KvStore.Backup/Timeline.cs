@@ -25,7 +25,7 @@ public sealed class Timeline
     }
 
     /// <summary>The periods that every group covers, oldest first.</summary>
-    public IReadOnlyList<RestorableSpan> Spans { get; }
+    public IReadOnlyList<RestorableSpan> Spans { get; private set; }
 
     /// <summary>The times of FLUSHALL, oldest first. As a moment, each means exactly "before that flush".</summary>
     public IReadOnlyList<DateTimeOffset> Flushes { get; }
@@ -56,10 +56,47 @@ public sealed class Timeline
         }
     }
 
-    /// <summary>Each node's cuts up to the moment for which this was read.</summary>
-    internal List<(string Group, List<LogCut> Cuts)> CutsAt(long momentMs)
+    /// <summary>Makes the last span reach the end of every stopped group's log, and returns its end.</summary>
+    internal DateTimeOffset? ExtendToLatest()
     {
-        var flushes = _flushes.Where(f => f.TimeMs == momentMs).SelectMany(static f => f.ByGroup.Values).ToList();
+        var lastMs = _nodes.Select(HighestMs).DefaultIfEmpty().Max();
+        foreach (var node in _nodes)
+        {
+            // An idle group logs no markers. And after a clock was set back, a log ends before its highest time.
+            var isFinal = node.Log.IsStopped && !_nodes.Exists(
+                other => other.Group == node.Group && other.EndMs > node.EndMs + SourceSurvey.ToleranceMs);
+            node.ExtendTo(isFinal ? lastMs : HighestMs(node));
+        }
+        Spans = FindSpans();
+        return Spans is [.., var last] ? last.To : null;
+
+        static long HighestMs(SourceSurvey node) => node.Spans.Select(static span => span.ToMs).DefaultIfEmpty().Max();
+    }
+
+    /// <summary>Warns of the stopped groups whose logs do not end with the latest moment.</summary>
+    internal IEnumerable<string> UnevenEnds(long latestMs) =>
+        from node in _nodes
+        where node.Log.IsStopped && node.Group is not null && node.EndMs != 0
+        group node.EndMs by node.Group into ends
+        let endMs = ends.Max()
+        where endMs > latestMs || endMs < latestMs - SourceSurvey.ToleranceMs
+        select $"the log of group {ends.Key} ends at {MomentText.Of(TimeOf(endMs))}; "
+            + (endMs > latestMs ? "its writes after the moment are left out" : "it counts as idle since then");
+
+    /// <summary>The listed time of the flush that any node logged at a time; null if there is none.</summary>
+    internal long? FlushAt(long timeMs)
+    {
+        var logged = _nodes.SelectMany(static node => node.Flushes).Where(flush => flush.TimeMs == timeMs).ToList();
+        return _flushes
+            .Where(flush => timeMs - flush.TimeMs <= SourceSurvey.ToleranceMs
+                && logged.Exists(one => flush.ByGroup.ContainsValue(one.Version)))
+            .Max(static flush => (long?)flush.TimeMs);
+    }
+
+    /// <summary>Each node's cuts up to the moment for which this was read, or up to its flush.</summary>
+    internal List<(string Group, List<LogCut> Cuts)> CutsAt(long? flushMs)
+    {
+        var flushes = _flushes.Where(f => f.TimeMs == flushMs).SelectMany(static f => f.ByGroup.Values).ToList();
         return [.. _nodes.Where(static n => n.Group is not null).Select(n => (n.Group!, n.CutsBefore(flushes)))];
     }
 

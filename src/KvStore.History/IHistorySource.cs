@@ -12,6 +12,9 @@ public interface IHistorySource
     /// <summary>The node's group, as of the last listing; null if only its log can tell.</summary>
     string? Group => null;
 
+    /// <summary>Whether it is a node of a running cluster, whose peers are sources too.</summary>
+    bool IsRunningNode => false;
+
     /// <summary>Lists the kept and the current files, in ordinal order.</summary>
     Task<IReadOnlyList<HistoryFile>> ListAsync(CancellationToken cancellation);
 

@@ -48,6 +48,9 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
     /// <summary>The keys that the mode deletes.</summary>
     public long Deleted => mode == UndoMode.Replace ? Created.Count : 0;
 
+    /// <summary>The memory that the steps need, once they are known.</summary>
+    internal MemoryGrowth Growth { get; private set; } = null!;
+
     /// <summary>The number of records in <see cref="Blocks"/>.</summary>
     internal long Steps { get; private set; }
 
@@ -63,16 +66,22 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
         _writes.Dispose();
     }
 
-    internal void Compare(BackupReader moment, BackupReader present, KeyFilter filter, Action<string> report)
+    internal void Compare(
+        BackupReader moment, BackupReader present, KeyFilter filter, Func<int, string>? ownerOf, Action<string> report)
     {
         using SpoolWriter then = new(folder), now = new(folder);
         Sort(moment, then, filter, report);
         Sort(present, now, filter, report);
+        Growth = new(present.Pins, ownerOf);
         for (var range = 0; range < RangeSet.Ranges; range++)
         {
             report($"comparing: {100 * range / RangeSet.Ranges} %");
             Visit(then.Read(range), (in record, _, ref state) => state.Then += DigestOf(record));
-            Visit(now.Read(range), (in record, _, ref state) => state.Now += DigestOf(record));
+            Visit(now.Read(range), (in record, _, ref state) =>
+            {
+                state.Now += DigestOf(record);
+                state.PresentBytes += Growth.Measure(record);
+            });
             Visit(now.Read(range), OnPresent);
             Visit(then.Read(range), OnPast);
             _keys.Clear();
@@ -119,7 +128,10 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
         state.IsCounted = true;
         Created.Add(key);
         if (mode == UndoMode.Replace)
+        {
             Add(_deletions, Deletion(key, record.Version));
+            Growth.Delete(record.Key, state.PresentBytes);
+        }
     }
 
     private void OnPast(in EntryRecord record, ReadOnlySpan<byte> key, ref KeyState state)
@@ -134,7 +146,11 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
                 Add(_writes, Deletion(key, record.Version));
         }
         if (isWritten && !HasExpired(record))
+        {
             Add(_writes, record);
+            Growth.Write(record, state.PresentBytes);
+            state.PresentBytes = 0;
+        }
     }
 
     private void Count(ReadOnlySpan<byte> key, KeyState state)
@@ -174,5 +190,5 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
 
     /// <summary>The sums of the digests of a key's entries, which are 0 where it is absent.</summary>
     [StructLayout(LayoutKind.Auto)]
-    private record struct KeyState(UInt128 Then, UInt128 Now, bool IsCounted);
+    private record struct KeyState(UInt128 Then, UInt128 Now, long PresentBytes, bool IsCounted);
 }

@@ -17,6 +17,15 @@ public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDispo
     /// <summary>The backup, once it is read.</summary>
     public RestorePlan Plan { get; private set; } = null!;
 
+    /// <summary>The names of the histories that supplied the keys, one for each group.</summary>
+    public IReadOnlyList<string> Sources { get; private set; } = [];
+
+    /// <summary>The nodes and files that could not be read, and the reasons to doubt the result.</summary>
+    public IReadOnlyList<string> Warnings { get; private set; } = [];
+
+    /// <summary>Why it may not be the state that was asked for; null if there is no sign of that.</summary>
+    internal string? Doubt { get; private set; }
+
     internal string Folder { get; } = Path.Combine(Path.GetTempPath(), $"kvstore-restore-{Guid.NewGuid():N}");
 
     internal KeyFilter Filter => filter;
@@ -32,9 +41,12 @@ public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDispo
     public async Task ReadAsync(
         IReadOnlyList<IHistorySource> sources, DateTimeOffset? moment, string? output, CancellationToken cancellation)
     {
-        Time = moment ?? LatestOf(await Timeline.ReadAsync(sources, momentMs: null, report, cancellation));
+        var choice = new MomentChoice(sources);
         await ReadAsync(
-            path => MomentBackup.WriteAsync(sources, Time, path, report, cancellation), output, cancellation);
+            path => MomentBackup.WriteAsync(choice, moment, path, report, cancellation), output, cancellation);
+        (Time, Doubt) = (choice.Time, choice.Doubts.FirstOrDefault());
+        Sources = [.. choice.Cuts.Values.Select(static cut => cut.Log.Name)];
+        Warnings = [.. choice.Warnings];
     }
 
     /// <summary>Selects the keys from the whole backup that <paramref name="write"/> puts at a path.</summary>
@@ -78,15 +90,6 @@ public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDispo
     // A node's actors share the thread pool with its console.
     internal static Task OffThePoolAsync(Action work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
-    private static DateTimeOffset LatestOf(Timeline timeline) => timeline.Spans switch
-    {
-        [] => throw new BackupException(string.Join("; ", timeline.Problems.Prepend("no moment can be restored"))),
-        // Damage must not silently make the latest moment an earlier one.
-        [.., var last] when timeline.Problems.FirstOrDefault() is { } problem => throw new BackupException(
-            $"the end of the history is uncertain: {problem}; it is readable until {MomentText.Of(last.To)}"),
-        [.., var last] => last.To,
-    };
 
     private void Select(string path, Stream output)
     {

@@ -30,24 +30,34 @@ public sealed class UndoPlan : IDisposable
     /// <param name="cluster">The nodes.</param>
     /// <param name="mode">Selects the writes.</param>
     /// <param name="nowMs">The node's time.</param>
-    /// <exception cref="BackupException">The present data cannot be trusted.</exception>
-    public static async Task<UndoPlan> MakeAsync(MomentCopy moment, BackupCluster cluster, UndoMode mode, long nowMs)
+    /// <param name="ownerOf">Gives the group of a range's unpinned keys; null if there is only one group.</param>
+    /// <param name="warn">Is told each risk, which is then accepted; null to refuse risks.</param>
+    /// <exception cref="BackupException">The moment or the present is uncertain, or the keys do not fit.</exception>
+    public static async Task<UndoPlan> MakeAsync(
+        MomentCopy moment, BackupCluster cluster, UndoMode mode, long nowMs, Func<int, string>? ownerOf = null,
+        Action<string>? warn = null)
     {
         ArgumentNullException.ThrowIfNull(moment);
+        // The moment's warnings have its doubt already.
+        if (moment.Doubt is not null && mode != UndoMode.Missing && warn is null)
+            Refuse(moment.Doubt);
+        warn ??= Refuse;
         var path = Path.Combine(moment.Folder, Path.GetRandomFileName());
         using (var run = new BackupRun(cluster, nowMs) { Report = text => moment.Report($"reading the keys: {text}") })
         {
             await BackupFile.WriteAsync(path, run, CancellationToken.None);
-            // A key that only seems to be missing would be overwritten.
-            if (run.Staleness is { } doubt && mode == UndoMode.Missing)
-                throw new BackupException($"nothing was changed: it is not certain which keys are missing: {doubt}");
+            // A key that only seems to be missing would be overwritten, and one that seems unchanged be skipped.
+            if (run.Staleness is { } doubt)
+                warn($"it is not certain which keys differ: {doubt}");
         }
         using var present = new BackupReader(path);
         var keys = new KeyDifference(moment.Folder, mode, nowMs);
         try
         {
             var past = moment.Plan.File;
-            await MomentCopy.OffThePoolAsync(() => keys.Compare(past, present, moment.Filter, moment.Report));
+            await MomentCopy.OffThePoolAsync(() => keys.Compare(past, present, moment.Filter, ownerOf, moment.Report));
+            if (await keys.Growth.FindExcessAsync(cluster) is { } excess)
+                warn(excess);
             return new(keys)
             {
                 Libraries = Except(past.Libraries, present.Libraries),
@@ -84,6 +94,9 @@ public sealed class UndoPlan : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Keys.Dispose();
+
+    private static void Refuse(string risk) =>
+        throw new BackupException($"nothing was changed: {risk}; kv restore --force accepts the risk");
 
     private static byte[][] Except(IReadOnlyList<byte[]> past, IReadOnlyList<byte[]> present) =>
         [.. past.Where(bytes => !present.Any(other => other.AsSpan().SequenceEqual(bytes)))];

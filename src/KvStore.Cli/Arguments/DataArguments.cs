@@ -19,7 +19,8 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["backup"] = new(1, 1, "DIR", ["--check"], ["--exact"], ["--users"], ["--settings"]),
         ["restore"] = new(
             0, int.MaxValue, "DIR|FILE.kvb", ["--replace", "--merge", "--newer", "--missing"],
-            ["--plain-keys", "--encoded-keys"], ["--users"], ["--settings"], ["--without-pins"], ["--dry-run"])
+            ["--plain-keys", "--encoded-keys"], ["--users"], ["--settings"], ["--without-pins"], ["--dry-run"],
+            ["--force"])
         {
             Options = ["--until", "--match", "--db", "--output"],
         },

@@ -70,6 +70,7 @@ internal static class HelpText
             --replace                      overwrite them, and delete the keys that were created since
             --match PATTERN, --db N        touch only the keys that match, or only one database
             --dry-run                      show what would change
+            --force                        go on if the data may be stale, or may not fit in memory
             --output FILE                  write a backup of that moment instead
           import FILE|URL                  add the keys of an RDB, JSON Lines or two-column CSV file (- for standard
                                            input), or of a server at redis://HOST:PORT; existing keys are kept;

@@ -11,7 +11,7 @@ internal static class RestoreForms
     {
         if (!given.Contains("--until"))
         {
-            Refuse("only with --until TIME", "--missing", "--dry-run", "--match", "--db", "--output");
+            Refuse("only with --until TIME", "--missing", "--dry-run", "--match", "--db", "--output", "--force");
             return syntax with { Least = 1, Most = 1, Takes = syntax.Takes + ", or --until TIME" };
         }
         Refuse("or --until, not both; --missing keeps later writes", "--newer");

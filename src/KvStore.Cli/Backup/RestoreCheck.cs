@@ -19,7 +19,7 @@ internal sealed class RestoreCheck(CommandLine line, Terminal terminal, Progress
     private readonly bool _replaces = line.Data!.Flags.Contains("--replace");
     private readonly bool _onlyNewer = line.Data.Flags.Contains("--newer");
 
-    // A cluster that goes back to its own history has held those keys, and keeps its present pins.
+    // A cluster that goes back to its own history keeps its present pins. UndoPlan checks its memory.
     private readonly bool _isForeign = line.Data.Words.Count > 0;
 
     private bool MustFit => _isForeign && !_onlyNewer;

@@ -3,6 +3,7 @@ using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
 
 namespace KvStore.Cli.Backup;
@@ -38,12 +39,22 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
             await sources.OpenAsync(line);
             await moment.ReadAsync(sources.All, MomentText.Parse(until, now), output, CancellationToken.None);
         }
+        _progress.Clear();
+        if (!line.Json)
+            terminal.WriteError($"kv: read the history of {string.Join(", ", moment.Sources)}");
+        foreach (var warning in moment.Warnings)
+            Warn(warning);
         var report = new UndoReport(line, terminal, MomentText.Of(moment.Time), Mode);
         if (output is null)
             return await RestoreAsync(moment, report);
-        _progress.Clear();
         report.PrintFile(moment.Plan);
         return ExitCode.Ok;
+    }
+
+    private void Warn(string text)
+    {
+        _progress.Clear();
+        terminal.WriteError($"kv: warning: {text}");
     }
 
     private KeyFilter ReadOptions(string until)
@@ -73,7 +84,11 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         var check = new RestoreCheck(line, terminal, _progress, onKeys: static _ => { });
         var pins = await check.RunAsync(connection, moment.Plan, nowMs);
         using var cluster = new DialedCluster(line, terminal, connection);
-        using var plan = await UndoPlan.MakeAsync(moment, cluster, Mode, nowMs);
+        var layout = await ClusterLayout.AskIfSeveralAsync(connection, line.Endpoint!);
+        using var plan = await UndoPlan.MakeAsync(
+            moment, cluster, Mode, nowMs,
+            layout is null ? null : range => layout.Groups.First(group => group.Ranges.Contains(range)).Name,
+            _data.Flags.Contains("--force") || _data.Flags.Contains("--dry-run") ? Warn : null);
         _progress.Clear();
         var needsMode = plan.Keys.Changed.Count > 0 && Mode == UndoMode.Missing && !_data.Flags.Contains("--missing");
         if (_data.Flags.Contains("--dry-run"))
@@ -97,8 +112,12 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
 
     private async Task WriteKeysAsync(NodeConnection connection, UndoPlan plan, DateTimeOffset time)
     {
+        // No time names the ends of several stopped groups.
+        var until = _data.Words.Count > 0 && MomentText.Parse(_data.Options["--until"].Last(), time) is null
+            ? "latest"
+            : MomentText.Of(time);
         // A collection that was written in part counts as changed the next time.
-        var advice = $"the restore is incomplete: run it again with --until {MomentText.Of(time)}"
+        var advice = $"the restore is incomplete: run it again with --until {until}"
             + (Mode == UndoMode.Missing ? "; a key that was written in part needs --merge" : "");
         try
         {

@@ -14,4 +14,17 @@ namespace KvStore.History.Replay;
 /// <param name="NextFlush">The flush in the next item, or None.</param>
 internal sealed record LogCut(
     SourceLog Log, (LogPosition Record, int Index) Last, long FromMs, long UntilMs, SlotMap Map, VersionVector Applied,
-    VersionStamp NextFlush);
+    VersionStamp NextFlush)
+{
+    /// <summary>The replicas of its group.</summary>
+    public required ReplicaRegistry Registry { get; init; }
+
+    /// <summary>Whether the log had passed the moment before, and its clock was then set back.</summary>
+    public bool RepeatsMoment { get; init; }
+
+    public bool IsOfVoter => Registry.Find(Log.Bases[^1].Header.Replica)?.Votes != false;
+
+    /// <summary>Whether the other has mutations that this lacks. A snapshot may have dropped closed origins.</summary>
+    public bool IsBehind(LogCut other) => other.Applied.Marks.ToArray().Any(origin =>
+        !origin.Value.IsClosed && Applied[origin.Key] is { IsClosed: false } own && own.Number < origin.Value.Number);
+}

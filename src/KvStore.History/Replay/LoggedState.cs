@@ -13,7 +13,6 @@ internal sealed class LoggedState
     private const long DropLeadMs = 250;
 
     private readonly Dictionary<IncarnationId, OriginProgress> _origins = [];
-    private ulong _generation;
     private long _markerMs;
 
     /// <summary>The time of a flush that is left out, along with its drop of the indexes.</summary>
@@ -32,6 +31,8 @@ internal sealed class LoggedState
     /// <summary>When the snapshot's last entries were read; 0 if it does not say.</summary>
     public long SnapshotEndMs { get; private set; }
 
+    public ReplicaRegistry Registry { get; private set; } = ReplicaRegistry.Empty;
+
     public SlotMap Map { get; private set; } = SlotMap.Initial;
 
     public DefinitionSet Definitions { get; private set; } = DefinitionSet.Empty;
@@ -39,9 +40,9 @@ internal sealed class LoggedState
     public VersionVector Applied => new(_origins.Select(static o => KeyValuePair.Create(o.Key, o.Value.Mark)).ToList());
 
     /// <summary>The group that the map names for this replica's data; null if there is none.</summary>
-    public string? Group => _generation == 0 ? null
-        : _generation == Map.Lineage ? Map.Founder
-        : Map.Groups.FirstOrDefault(group => group.Generation == _generation)?.Name;
+    public string? Group => Registry.Generation == 0 ? null
+        : Registry.Generation == Map.Lineage ? Map.Founder
+        : Map.Groups.FirstOrDefault(group => group.Generation == Registry.Generation)?.Name;
 
     /// <summary>The version of an item's first flush; None if it has none.</summary>
     public static VersionStamp FlushIn(LogItem item)
@@ -79,7 +80,7 @@ internal sealed class LoggedState
                 _origins.Clear();
                 break;
             case RegistryItem registry:
-                _generation = ReplicaRegistry.Decode(registry.State).Generation;
+                Registry = ReplicaRegistry.Decode(registry.State.ToArray());
                 break;
             case SlotMapItem map:
                 Map = map.Map;

@@ -24,6 +24,9 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
 
     public string? Group => source.Group;
 
+    /// <summary>Whether only its last marker tells how long the node ran.</summary>
+    public bool IsStopped => source.CompleteUntilMs is null;
+
     /// <summary>In the order of the log.</summary>
     public List<ReplayBase> Bases { get; } = [];
 
@@ -96,7 +99,8 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
         {
             if (await file.ReadAsync(cancellation) is not var (kind, payload))
             {
-                if (restarts || await HasRecordsAsync(next.Number))
+                // Only a stopped node's segment may be listed with unwritten space.
+                if (restarts || (!IsStopped && at.Offset < segment.File.Length) || await HasRecordsAsync(next.Number))
                     throw file.Damage();
                 var later = _segments.Keys.Where(n => n > Math.Max(at.Segment, next.Number)).DefaultIfEmpty().Min();
                 onEnd(later == 0 && !_lacksLastHeader ? _completeUntilMs : 0);

@@ -26,11 +26,16 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
     // 0 until the process has logged a marker.
     private long _markerMs;
     private long _wholeUntilMs;
+    private long _lastMarkerMs;
+    private bool _repeatsMoment;
 
     public SourceLog Log => log;
 
     /// <summary>A folder never changes its group, so any map of its log may name it. Null if it has no keys.</summary>
     public string? Group => log.Group ?? _group ?? (_state.Map.Epoch == 0 ? SlotMap.DefaultGroup : null);
+
+    /// <summary>The last time that its last process is known to have run; 0 if it logged no marker.</summary>
+    public long EndMs { get; private set; }
 
     public List<CoveredSpan> Spans { get; } = [];
 
@@ -45,6 +50,15 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
             if (from.Position > _last.Record && await log.TryAsync(() => ReadAsync(from)))
                 return;
         }
+    }
+
+    /// <summary>Lets the end of an intact log cover the times up to a later one.</summary>
+    public void ExtendTo(long timeMs)
+    {
+        if (EndMs == 0 || timeMs <= EndMs || log.Problems.Count > 0)
+            return;
+        _markerMs = EndMs;
+        EndInterval(timeMs + 1);
     }
 
     /// <summary>The cuts up to the moment, or up to one of its flushes; none if the node does not cover it.</summary>
@@ -75,7 +89,8 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
         {
             // The clock may have been set back.
             EndInterval(Math.Max(time.UnixMs, _markerMs));
-            _markerMs = time.UnixMs;
+            _repeatsMoment |= time.UnixMs < _lastMarkerMs && time.UnixMs <= momentMs && momentMs <= _lastMarkerMs;
+            _markerMs = _lastMarkerMs = time.UnixMs;
         }
         else if (item is SlotMapItem)
         {
@@ -103,6 +118,7 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
     private void OnProcessEnd(long aliveMs)
     {
         EndInterval(Math.Max(_markerMs, aliveMs) + 1);
+        EndMs = _markerMs == 0 ? 0 : Math.Max(_markerMs, aliveMs);
         (_markerMs, _wholeUntilMs) = (0, 0);
     }
 
@@ -127,6 +143,12 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
             return;
         _wholeUntilMs = untilMs;
         if (untilMs + ToleranceMs > momentMs && _markerMs - ToleranceMs <= momentMs)
-            _cuts.Add(new(log, _last, _markerMs, untilMs, _state.Map, _state.Applied, nextFlush));
+        {
+            _cuts.Add(new(log, _last, _markerMs, untilMs, _state.Map, _state.Applied, nextFlush)
+            {
+                Registry = _state.Registry,
+                RepeatsMoment = _repeatsMoment,
+            });
+        }
     }
 }

@@ -73,10 +73,14 @@ internal sealed class HistoryFiles(DurabilitySettings settings, WriteAheadLog lo
     private static List<StoredFile> List(IHistoryFolder folder, LogPosition synced) =>
     [
         .. folder.List()
-            .Select(file => file with { Length = Math.Min(file.Length, EndOf(file.Name, synced)) })
+            .Select(file => file with { Length = LengthOf(file, synced) })
             .Where(static file => file.Length > 0)
             .OrderBy(static file => file.Name, StringComparer.Ordinal),
     ];
+
+    // A truncated segment keeps its synced length, so that a reader notices the loss.
+    private static long LengthOf(StoredFile file, LogPosition synced) =>
+        EndOf(file.Name, synced) is < long.MaxValue and var end ? end : file.Length;
 
     // It is 0 for the spare segment, and for any name that is no segment or snapshot.
     private static long EndOf(string file, LogPosition synced) =>

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Backup;
+using KvStore.Backup.Undo;
 using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Core.Replication.LogItems;
@@ -123,7 +124,88 @@ public sealed class MomentChoiceTests
 
         (await Timeline.ReadAsync([first, second])).Flushes.ShouldBe([DateTimeOffset.FromUnixTimeMilliseconds(30)]);
         (await RestoreAsync(30, first, second)).ShouldBe(["a=1", "b=1"]);
-        (await RestoreAsync(40, first, second)).ShouldBe(["a=2"]);
+        (await RestoreAsync(40, first, second)).ShouldBe(["a=1", "b=1"]);
+        (await RestoreAsync(41, first, second)).ShouldBe(["a=2"]);
+    }
+
+    [Fact]
+    public async Task The_latest_moment_has_the_end_of_every_stopped_group_even_after_a_flush()
+    {
+        var idle = Node().At(20, Map(2, hasMoved: true), Set(1, "b=1"));
+        var busy = Node(2).At(20, Map(2, hasMoved: true))
+            .At(8_000, Write(1, RecordKind.Flush, "=", 2), Set(2, "a=1", 2));
+        idle.CompleteUntilMs = busy.CompleteUntilMs = null;
+
+        using var latest = await CopyAsync(null, idle, busy);
+
+        latest.Plan.Keys.ShouldBe(2);
+        latest.Warnings.ShouldHaveSingleItem().ShouldStartWith("the log of group g1 ends at");
+    }
+
+    [Fact]
+    public async Task A_zeroed_tail_of_a_running_node_is_damage()
+    {
+        var node = Node().At(20, Set(1, "a=1"));
+        node.Files[LogFormat.SegmentName(1)].AddRange(new byte[50]);
+
+        (await RefusalAsync(30, node)).ShouldContain("is damaged or cut off");
+        node.CompleteUntilMs = null;
+        (await RestoreAsync(20, node)).ShouldBe(["a=1"]);
+    }
+
+    [Fact]
+    public async Task A_repeated_time_overwrites_nothing_and_latest_is_the_end_of_the_log()
+    {
+        var node = Node().At(20, Set(1, "a=1")).At(50_000).Restart().At(30, Set(2, "b=1"));
+
+        using var repeated = await CopyAsync(40, node);
+        using var latest = await CopyAsync(null, node);
+
+        repeated.Warnings.ShouldHaveSingleItem().ShouldContain("was set back");
+        await Should.ThrowAsync<BackupException>(() => UndoPlan.MakeAsync(repeated, null!, UndoMode.Merge, 0));
+        (latest.Plan.Keys, latest.Warnings.Count).ShouldBe((2, 0));
+    }
+
+    [Fact]
+    public async Task A_history_that_is_pruned_during_the_restore_is_replaced_only_by_one_with_its_writes()
+    {
+        using var copy = await CopyAsync(30, Pruned(), Node().At(20, Set(1, "a=1")));
+        copy.Warnings.ShouldBe(["n1: pruned"]);
+
+        (await Should.ThrowAsync<BackupException>(() => RestoreAsync(30, Pruned(), Node())))
+            .Message.ShouldContain("lacks some of its writes");
+
+        static TestHistory Pruned()
+        {
+            var node = Node().At(20, Set(1, "a=1"));
+            node.ReadableBytes = node.End.Offset;
+            return node;
+        }
+    }
+
+    [Fact]
+    public async Task A_moment_that_only_a_minority_covers_overwrites_nothing()
+    {
+        var registry = ReplicaRegistry.Begin(1);
+        for (var id = 1UL; id <= 3; id++)
+            registry = registry.With(new(new(id), $"{id}", new(id), 1, default, true, true, false) { VoteChanges = 1 });
+        var voter = Node().At(20, new RegistryItem(registry.Bytes));
+
+        using var minority = await CopyAsync(30, voter, new TestHistory());
+        using var majority = await CopyAsync(30, voter, voter);
+
+        (await Should.ThrowAsync<BackupException>(() => UndoPlan.MakeAsync(minority, null!, UndoMode.Replace, 0)))
+            .Message.ShouldContain("only 1 of the 3 voters");
+        minority.Sources.ShouldBe(["n1"]);
+        majority.Warnings.ShouldBeEmpty();
+    }
+
+    private static async Task<MomentCopy> CopyAsync(long? unixMs, params IHistorySource[] sources)
+    {
+        var copy = new MomentCopy(new([]), static _ => { });
+        DateTimeOffset? moment = unixMs is { } ms ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
+        await copy.ReadAsync(sources, moment, output: null, CancellationToken.None);
+        return copy;
     }
 
     private static async Task<string> RefusalAsync(long unixMs, IHistorySource source) =>

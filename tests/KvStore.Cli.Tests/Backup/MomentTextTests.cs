@@ -1,4 +1,4 @@
-using KvStore.Backup.Undo;
+using KvStore.Backup;
 
 namespace KvStore.Cli.Tests.Backup;
 

@@ -16,11 +16,15 @@ internal sealed class TestHistory : IHistorySource
 
     public string Name => "n1";
 
+    public bool IsRunningNode => CompleteUntilMs is not null;
+
     public long? CompleteUntilMs { get; set; }
 
     public SortedDictionary<string, List<byte>> Files { get; } = new(StringComparer.Ordinal);
 
     public long BytesRead { get; private set; }
+
+    public long ReadableBytes { get; set; } = long.MaxValue;
 
     public LogPosition End => new(_segment, Segment.Count);
 
@@ -54,6 +58,8 @@ internal sealed class TestHistory : IHistorySource
     // In short reads, which end within records.
     public ValueTask<int> ReadAsync(string file, long offset, Memory<byte> buffer, CancellationToken cancellation)
     {
+        if (BytesRead >= ReadableBytes)
+            throw new FileNotFoundException("pruned");
         var count = Math.Min(Math.Min(buffer.Length, 4_001), Files[file].Count - (int)offset);
         Files[file].Slice((int)offset, count).CopyTo(buffer.Span);
         BytesRead += count;

@@ -8,6 +8,7 @@ using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Cli.Tests.Backup;
 
@@ -106,6 +107,53 @@ public sealed class UndoPlanTests : IAsyncLifetime
         await ApplyAsync(plan);
 
         (await SendAsync("KEYS *", "SELECT 1", "KEYS *")).ShouldBe(["new", "OK", "k"]);
+    }
+
+    [Theory]
+    [InlineData(EvictionPolicy.NoEviction)]
+    [InlineData(EvictionPolicy.AllKeysLru)]
+    public async Task A_plan_must_fit_beside_the_keys_that_it_keeps(EvictionPolicy policy)
+    {
+        var value = new string('v', 10_000);
+        await SendAsync($"HSET h f {value}");
+        using var moment = await CopyAsync(new([]));
+        await SendAsync("HSET h f v", $"SET new {value}");
+        _node.Replica.Administration.ChangeMemoryLimit(_node.Replica.Data.MemoryBytes + 5_000, policy);
+
+        (await Should.ThrowAsync<BackupException>(() => PlanAsync(moment, UndoMode.Merge)))
+            .Message.ShouldContain("bytes of memory");
+        using var plan = await PlanAsync(moment, UndoMode.Replace);
+        await ApplyAsync(plan);
+
+        (await SendAsync("HSTRLEN h f")).ShouldBe(["10000"]);
+    }
+
+    [Theory]
+    [InlineData(UndoMode.Merge)]
+    [InlineData(UndoMode.Replace)]
+    public async Task A_node_that_is_cut_off_is_compared_only_by_force(UndoMode mode)
+    {
+        using var moment = await CopyAsync(new([]));
+        using var nodes = new FakeCluster("g1-1", "g1-2", "g1-3");
+        nodes.Net.Loses = static (_, _, _) => true;
+        nodes.Pass(10_000);
+        var line = CommandLine.Parse([nodes["g1-1"].Gateway]);
+        using var connection = await NodeConnection.OpenAsync(line);
+        using var cluster = new DialedCluster(line, new Terminal(Stream.Null, Stream.Null, Stream.Null), connection);
+        List<string> warnings = [];
+
+        await Should.ThrowAsync<BackupException>(() => UndoPlan.MakeAsync(moment, cluster, mode, FakeNode.StartMs));
+        using var plan = await UndoPlan.MakeAsync(moment, cluster, mode, FakeNode.StartMs, warn: warnings.Add);
+
+        warnings.ShouldHaveSingleItem().ShouldContain("hears no majority");
+    }
+
+    [Fact]
+    public async Task A_url_is_refused_as_the_output()
+    {
+        var kv = new KvRun();
+        (await kv.RunAsync("restore", "--at", _node.Port, "--until", "latest", "--output", "s3://")).ShouldNotBe(0);
+        kv.Error.ShouldContain("--output takes a local file");
     }
 
     private static string Text(Reply reply) =>

@@ -15,9 +15,13 @@ internal sealed class HistoryRoutes(ApiRouter api, NodeEndpoints node, TimeProvi
 {
     private const int MaxBodyBytes = 16 * 1024;
 
+    /// <summary>Each reads the logs of all nodes. The second lets a page reload while its first request ends.</summary>
+    private const int MaxTimelines = 2;
+
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(250);
 
     private int _isBusy;
+    private int _timelines;
 
     public void Map()
     {
@@ -25,17 +29,23 @@ internal sealed class HistoryRoutes(ApiRouter api, NodeEndpoints node, TimeProvi
         api.Map(HttpMethods.Post, "/restore", RestoreAsync);
     }
 
-    private static async Task WriteTimelineAsync(ApiRequest request)
+    private async Task WriteTimelineAsync(ApiRequest request)
     {
         var sources = await SourcesAsync(await request.ConnectAsync());
         try
         {
+            if (Interlocked.Increment(ref _timelines) > MaxTimelines)
+                throw new ApiException("CONFLICT", "this node is reading the history for other requests; try again");
             await request.WriteAsync(
                 await HistoryOutline.ReadAsync(sources, report: null, request.Http.RequestAborted));
         }
         catch (BackupRefusedException error)
         {
             throw ApiException.Of(error.Reply);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _timelines);
         }
     }
 
@@ -62,7 +72,7 @@ internal sealed class HistoryRoutes(ApiRouter api, NodeEndpoints node, TimeProvi
         await using var store = await api.Access.ConnectAsync(request.Http);
         var sources = await SourcesAsync(store);
         var limits = await store.AskAsync("KVDATA", "IMPORT", "CHECK");
-        var job = new RestoreJob(order, store, time, aborted);
+        var job = new RestoreJob(order, store, node.Status!.Shards!.Map, time, aborted);
         var cluster = new RelayedCluster(store, () => node.Status!.Shards!, time, aborted);
         if (Interlocked.Exchange(ref _isBusy, 1) == 1)
             throw new ApiException("CONFLICT", "another restore or preview is running on this node; wait for it");

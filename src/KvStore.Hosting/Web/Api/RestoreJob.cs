@@ -1,6 +1,7 @@
 using KvStore.Backup;
 using KvStore.Backup.Undo;
 using KvStore.Client;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.History;
 using KvStore.Hosting.Web.Access;
@@ -9,7 +10,7 @@ namespace KvStore.Hosting.Web.Api;
 
 /// <summary>One restore to a moment, or its preview, as <c>kv restore --until</c> runs it.</summary>
 internal sealed class RestoreJob(
-    RestoreOrder order, StoreConnection store, TimeProvider time, CancellationToken aborted)
+    RestoreOrder order, StoreConnection store, SlotMap map, TimeProvider time, CancellationToken aborted)
 {
     private volatile string _progress = "reading the history";
     private bool _hasWritten;
@@ -29,10 +30,10 @@ internal sealed class RestoreJob(
             await moment.ReadAsync(sources, order.Moment, output: null, aborted);
             var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             moment.Plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, writesAll: false);
-            using var plan = await UndoPlan.MakeAsync(moment, cluster, order.Mode, nowMs);
+            using var plan = await UndoPlan.MakeAsync(moment, cluster, order.Mode, nowMs, OwnerOf);
             if (!order.IsDryRun)
                 await WriteAsync(plan);
-            return new { Result = CountsOf(plan, moment.Time) };
+            return new { Result = CountsOf(plan, moment) };
         }
         catch (Exception error) when (error is BackupException or BackupRefusedException or BackupInterruptedException
             or InvalidReplyException or ApiException or IOException or UnauthorizedAccessException)
@@ -41,9 +42,11 @@ internal sealed class RestoreJob(
         }
     }
 
-    private static object CountsOf(UndoPlan plan, DateTimeOffset moment) => new
+    private static object CountsOf(UndoPlan plan, MomentCopy moment) => new
     {
-        Moment = MomentText.Of(moment),
+        Moment = MomentText.Of(moment.Time),
+        moment.Sources,
+        moment.Warnings,
         plan.Keys.Restored,
         plan.Keys.Deleted,
         plan.Keys.Missing,
@@ -53,6 +56,8 @@ internal sealed class RestoreJob(
         plan.Keys.Expired,
         Definitions = plan.Libraries.Count + plan.Indexes.Count,
     };
+
+    private string OwnerOf(int range) => map.Groups.First(group => group.Owned.Unpinned.Contains(range)).Name;
 
     private void Report(string text)
     {

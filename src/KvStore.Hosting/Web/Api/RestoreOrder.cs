@@ -1,4 +1,5 @@
 using System.Text.Json;
+using KvStore.Backup;
 using KvStore.Backup.Undo;
 using KvStore.Hosting.Web.Access;
 

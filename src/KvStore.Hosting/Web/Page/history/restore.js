@@ -62,6 +62,8 @@ function planView(request, plan, onStart) {
       `${count(plan.unchanged, "key")} unchanged since ${plan.moment}, and ${whole(plan.expired)} expired. ` +
         `Libraries, indexes and aliases that differ: ${whole(plan.definitions)}.`,
     ),
+    empty(`Read from the history of ${plan.sources.join(", ")}.`),
+    ...plan.warnings.map(warning => empty(`Warning: ${warning}`)),
     h(
       "div",
       { class: "buttons" },

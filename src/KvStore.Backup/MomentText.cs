@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace KvStore.Backup.Undo;
+namespace KvStore.Backup;
 
 /// <summary>
 /// Reads and writes the time of a restore. A time without a zone is refused, because a guess would be hours off.
