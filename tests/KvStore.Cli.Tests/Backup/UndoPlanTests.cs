@@ -8,7 +8,6 @@ using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Cli.Tests.Backup;
 
