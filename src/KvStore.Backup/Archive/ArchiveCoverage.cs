@@ -11,9 +11,11 @@ public sealed record ArchiveCoverage(long? EndMs, IReadOnlyList<(long FromMs, lo
             from chain in objects.GroupBy(static found => found.Chain)
             let start = chain.OfType<StartMark>().MinBy(static mark => mark.TimeMs)
             let end = chain.OfType<EndMark>().MaxBy(static mark => mark.TimeMs)
-            where start is not null && end is not null
-            orderby start.TimeMs
-            select (start.TimeMs, end.TimeMs);
+            where end is not null
+            // An end mark alone is what pruning keeps of the chain before a gap.
+            let startMs = start?.TimeMs ?? end.TimeMs
+            orderby startMs
+            select (startMs, end.TimeMs);
         var gaps = new List<(long, long)>();
         long? endMs = null;
         foreach (var (fromMs, toMs) in spans)

@@ -31,6 +31,9 @@ public sealed class ArchiveUploader(IObjectStore store, ArchiveOwner owner, Time
     private long? _prunedAt;
     private long? _watchedAt;
 
+    // The next chain begins here if the node's history allows, to replace lost objects.
+    private long? _lostFromMs;
+
     /// <summary>The node.</summary>
     public ArchiveOwner Owner => owner;
 
@@ -56,9 +59,10 @@ public sealed class ArchiveUploader(IObjectStore store, ArchiveOwner owner, Time
             await ReadMarksAsync(cancellation);
             var uploader = $"{Uri.EscapeDataString(owner.Node)}-{RandomNumberGenerator.GetHexString(8)}";
             var chain = new ChainId(_group, uploader, nowMs);
-            if (await log.FindStartAsync(chain, Coverage.EndMs ?? _createdMs, cancellation) is not { } start)
+            var fromMs = _lostFromMs ?? Coverage.EndMs ?? _createdMs;
+            if (await log.FindStartAsync(chain, fromMs, cancellation) is not { } start)
                 return false;
-            (_writer, _prunedAt) = (new(store, start), null);
+            (_writer, _prunedAt, _lostFromMs) = (new(store, start), null, null);
         }
         var writer = _writer;
         await writer.StepAsync(log, cancellation);
@@ -89,12 +93,14 @@ public sealed class ArchiveUploader(IObjectStore store, ArchiveOwner owner, Time
             // Another cluster's location may be nested in this prefix.
             objects.RemoveAll(found => found.Chain.Group != _group);
             (Coverage, _prunedAt) = (ArchiveCoverage.Of(objects), time.GetTimestamp());
-            if (!objects.Exists(found => found is StartMark && found.Chain == writer.Chain))
-            {
-                _writer = null;
-                throw new IOException($"objects were removed from {store.Location}, so the upload starts again");
-            }
             writer.Unneeded = new(ArchivePruning.Unneeded(objects, cutoffMs));
+            var kept = objects.Where(found => found.Chain == writer.Chain).Except(writer.Unneeded).ToList();
+            if (writer.FindLoss(kept) is var (start, file))
+            {
+                (_writer, _lostFromMs) = (null, start.TimeMs);
+                throw new IOException(
+                    $"objects were removed from {store.Location} ({file}), so the upload starts again");
+            }
         }
         for (var count = 0; count < DeletionsPerStep && writer.Unneeded.TryPeek(out var next); count++)
         {

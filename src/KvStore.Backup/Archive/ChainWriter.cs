@@ -17,6 +17,9 @@ internal sealed class ChainWriter(IObjectStore store, StartMark first)
 
     private readonly byte[] _buffer = new byte[BlockBytes];
     private readonly List<Piece> _block = [];
+
+    // A listing alone does not show that a file's last piece is lost. Each check drops the pruned files.
+    private readonly Dictionary<string, Piece> _lastPieces = new(StringComparer.Ordinal);
     private LogPosition _position = new(first.Segment, 0);
     private StartMark _start = first;
     private long _snapshotOffset;
@@ -66,6 +69,33 @@ internal sealed class ChainWriter(IObjectStore store, StartMark first)
         End = end;
     }
 
+    /// <summary>The earliest start that needs a file with a missing piece, and that file; null for none.</summary>
+    /// <param name="kept">The listed objects of this chain that are still needed.</param>
+    public (StartMark Start, string File)? FindLoss(IReadOnlyList<ArchiveObject> kept)
+    {
+        var starts = kept.OfType<StartMark>().OrderBy(static mark => mark.Snapshot).ToList();
+        if (starts.Count == 0)
+            return (_start, "the start mark");
+        if (IsUploadingSnapshot)
+            starts.Add(_start);
+        var files = kept.OfType<Piece>().OrderBy(static piece => piece.Offset)
+            .ToLookup(static piece => piece.File, StringComparer.Ordinal);
+        (StartMark Start, string File)? loss = null;
+        foreach (var (file, last) in _lastPieces)
+        {
+            var start = starts.FindLast(s => last.IsSnapshot ? s.Snapshot == last.Number : s.Segment < last.Number)
+                ?? starts.Find(s => !last.IsSnapshot && s.Segment == last.Number);
+            if (start is null)
+                _lastPieces.Remove(file);
+            else if (ContiguousBytes(files[file]) < last.End && (loss is null || start.TimeMs < loss?.Start.TimeMs))
+                loss = (start, file);
+        }
+        return loss;
+
+        static long ContiguousBytes(IEnumerable<Piece> pieces) =>
+            pieces.Aggregate(0L, static (end, piece) => piece.Offset <= end ? Math.Max(end, piece.End) : end);
+    }
+
     private bool HasSnapshot(LocalLog log) => _start.Snapshot == 0 || log.Snapshots.ContainsKey(_start.Snapshot);
 
     private async Task AppendAsync(LocalLog log, long length, CancellationToken cancellation)
@@ -105,5 +135,6 @@ internal sealed class ChainWriter(IObjectStore store, StartMark first)
     {
         await log.ReadAsync(piece.File, piece.Offset, _buffer.AsMemory(0, (int)piece.Length), cancellation);
         await store.PutAsync(piece.Key, new MemoryStream(_buffer, 0, (int)piece.Length), cancellation);
+        _lastPieces[piece.File] = piece;
     }
 }

@@ -148,6 +148,46 @@ public sealed class ArchiveTests : IAsyncLifetime, IDisposable
         (await KeysAtAsync(moment, await ArchiveHistory.OpenAsync(archive, default))).ShouldBe(1);
     }
 
+    [Theory]
+    [InlineData("/log.", false)]
+    [InlineData("/log.", true)]
+    [InlineData("/snapshot.", true)]
+    public async Task A_deleted_piece_is_reported_and_replaced_by_a_new_chain(string kind, bool isLast)
+    {
+        var (uploader, moments) = (Uploader(), new List<long>());
+        for (var round = 0; round < 4; round++, _time.Advance(TimeSpan.FromHours(1)))
+        {
+            moments.Add(await WriteAsync(saves: round == 2));
+            await uploader.UploadAsync(_history, default);
+        }
+        var pieces = _store.Objects.Keys.Where(key => key.Contains(kind, StringComparison.Ordinal)).ToList();
+        _store.Objects.Remove(isLast ? pieces[^1] : pieces[0]);
+
+        var error = await Should.ThrowAsync<IOException>(() => uploader.UploadAsync(_history, default));
+        error.Message.ShouldContain("objects were removed");
+        await uploader.UploadAsync(_history, default);
+
+        foreach (var (index, moment) in moments.Index())
+            (await KeysAtAsync(moment)).ShouldBe(index + 1);
+    }
+
+    [Theory]
+    [InlineData(60, 1)]
+    [InlineData(-1, 0)]
+    public async Task A_gap_is_reported_while_it_reaches_into_the_kept_time(int keepMinutes, int gaps)
+    {
+        foreach (var key in (string[])["marks/old-1/start.1.0.1", "marks/old-1/end.2.1.1", "old-1/log.1.0.1"])
+            _store.Objects[$"0000000000000001/g1/{key}"] = [];
+        var (uploader, follower, moment) = (Uploader(keepMinutes: keepMinutes), Uploader(), await WriteAsync());
+        for (var round = 0; round < 2; round++, _time.Advance(TimeSpan.FromHours(1)))
+            await uploader.UploadAsync(_history, default);
+        await follower.StandByAsync(default);
+
+        (uploader.Coverage.Gaps.Count, follower.Coverage.Gaps.Count).ShouldBe((gaps, gaps));
+        _store.Objects.Keys.Count(static key => key.Contains("/old-1/", StringComparison.Ordinal)).ShouldBe(gaps);
+        (await KeysAtAsync(moment)).ShouldBe(1);
+    }
+
     private ArchiveUploader Uploader(ulong cluster = 1, int keepMinutes = 60) =>
         new(_store, new(cluster, "g1", "n1"), TimeSpan.FromMinutes(keepMinutes), _time);
 
