@@ -14,6 +14,9 @@ public enum KvChangeKind
 
     /// <summary>The list is complete, and changes follow.</summary>
     Listed,
+
+    /// <summary>Only the cursor has changed. Store it, because the history of an older one expires.</summary>
+    Progress,
 }
 
 /// <summary>An event of <see cref="KvClient.WatchAsync"/>.</summary>
@@ -24,7 +27,7 @@ public sealed class KvChange
     /// <summary>The kind of event.</summary>
     public KvChangeKind Kind { get; }
 
-    /// <summary>The key; null for <see cref="KvChangeKind.Reset"/> and <see cref="KvChangeKind.Listed"/>.</summary>
+    /// <summary>The key; null unless one was changed or deleted.</summary>
     public KvValue Key { get; internal init; }
 
     /// <summary>The version of the key's newest stored write; 0 if a deletion is no longer stored.</summary>

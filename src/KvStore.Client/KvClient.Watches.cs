@@ -58,6 +58,10 @@ public sealed partial class KvClient
                 isListing = false;
                 yield return new(KvChangeKind.Listed, next);
             }
+            else if (!isListing && changes.Count == 0 && next != cursor)
+            {
+                yield return new(KvChangeKind.Progress, next);
+            }
             cursor = next;
         }
     }

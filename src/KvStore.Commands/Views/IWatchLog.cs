@@ -15,9 +15,6 @@ public interface IWatchLog
     /// <summary>The value of <see cref="Written"/> at which the log has every change so far.</summary>
     long Awaited { get; }
 
-    /// <summary>The scan that the disk's thread has; null for none.</summary>
-    WatchScan? Running { get; }
-
-    /// <summary>Starts a scan. Only one runs at a time, so that watchers cannot hold up a sync.</summary>
-    void Start(WatchScan scan);
+    /// <summary>The scans for the disk's thread.</summary>
+    ScanQueue Scans { get; }
 }

@@ -13,11 +13,5 @@ internal sealed class WatchLog(WriteAheadLog log, Func<HistoryQueue> queue) : IW
 
     public long Awaited => log.Awaited;
 
-    public WatchScan? Running { get; private set; }
-
-    public void Start(WatchScan scan)
-    {
-        Running = scan;
-        queue().Add(folder => scan.Step(folder.Open), _ => Running = null);
-    }
+    public ScanQueue Scans { get; } = new((scan, end) => queue().Add(folder => scan.Step(folder.Open), _ => end()));
 }

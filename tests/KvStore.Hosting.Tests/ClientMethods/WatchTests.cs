@@ -1,3 +1,5 @@
+using KvStore.Core.Replication.Watching;
+
 namespace KvStore.Hosting.Tests.ClientMethods;
 
 /// <summary>KVWATCH and the client's watch, on real nodes.</summary>
@@ -10,7 +12,8 @@ public sealed class WatchTests
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var kv = cluster.Client;
         await RunAsync(kv, "MSET a:1 x other x");
-        await using var watch = kv.WatchAsync("a:", cancellation: patience.Token).GetAsyncEnumerator(patience.Token);
+        await using var watch = kv.WatchAsync("a:", cancellation: patience.Token)
+            .Where(static change => change.Kind != KvChangeKind.Progress).GetAsyncEnumerator(patience.Token);
         async Task ExpectAsync(params string[] events)
         {
             foreach (var expected in events)
@@ -73,6 +76,61 @@ public sealed class WatchTests
         }
         foreach (var wrong in (string[])["x", "g1.!", start[..^8], "0 PART", "0 BLOCK -1", "0 BLOCK"])
             (await ErrorAsync(kv, $"KVWATCH a: {wrong}")).ShouldStartWith("ERR");
+    }
+
+    [Fact]
+    public async Task Only_selectors_that_allow_the_command_show_their_keys()
+    {
+        await using var cluster = await KvTestCluster.StartAsync(nodes: 1);
+        var kv = cluster.Client;
+        var start = await BeginAsync(kv);
+        await RunAsync(kv, "MSET a:1 x a:2 x");
+        await kv.ExecuteAsync(["ACL", "SETUSER", "default", "resetkeys", "(~a:1 +kvwatch)", "(~a:2 +set)"]);
+
+        foreach (var cursor in (string[])[start, "0"])
+            KeysOf(await RunAsync(kv, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldBe(["a:1"]);
+    }
+
+    [Fact]
+    public async Task An_empty_page_yields_a_cursor_from_which_many_watchers_resume()
+    {
+        await using var cluster = await KvTestCluster.StartAsync(nodes: 1);
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var kv = cluster.Client;
+        var first = await kv.WatchAsync("a:", "$", patience.Token).FirstAsync(patience.Token);
+        first.Kind.ShouldBe(KvChangeKind.Progress);
+        await RunAsync(kv, "HSET a:1 f x");
+        await RunAsync(kv, "HPEXPIREAT a:1 9000000000000 FIELDS 1 f");
+
+        var changes = await Task.WhenAll(Enumerable.Range(0, 8).Select(
+            _ => kv.WatchAsync("a:", first.Cursor, patience.Token).FirstAsync(patience.Token).AsTask()));
+
+        changes.Select(static change => change.Key.ToString()).ShouldAllBe(static key => key == "a:1");
+        changes[0].ExpiresAt.ShouldBeNull("a field's deadline is not the key's");
+    }
+
+    [Fact]
+    public void A_busy_watcher_cannot_overtake_those_that_wait()
+    {
+        var (started, ends) = (new List<long>(), new Queue<Action>());
+        var queue = new ScanQueue((scan, end) =>
+        {
+            started.Add(scan.End.Segment);
+            ends.Enqueue(end);
+        });
+        var scans = Enumerable.Range(0, 4).Select(static i => new WatchScan(null!, new(i, 0), null!, null!)).ToList();
+        scans.ForEach(queue.Add);
+        queue.Remove(scans[2]);
+
+        while (queue.Ended < 3)
+        {
+            ends.Count.ShouldBe(1);
+            ends.Dequeue()();
+            if (!queue.Contains(scans[0]))
+                queue.Add(scans[0]);
+        }
+
+        started.ShouldBe([0, 1, 3, 0]);
     }
 
     private static async Task<string> BeginAsync(KvClient kv) =>

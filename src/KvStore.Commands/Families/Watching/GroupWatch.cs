@@ -27,6 +27,7 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
     private WatchScan? _scan;
     private Func<bool> _isReady = static () => true;
     private long _progressMs;
+    private long _scansEnded;
 
     public WatchRequest Request => request;
 
@@ -46,8 +47,11 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
         IReadOnlyCollection<byte[]> keys = request.Asked;
         if (_scan is { } scan)
         {
-            if (ReferenceEquals(log.Running, scan))
-                return Await(ref context, () => !ReferenceEquals(log.Running, scan));
+            // A queue that moves is no reason to give up: a retry would start at its end.
+            if (_scansEnded != log.Scans.Ended)
+                (_scansEnded, _progressMs) = (log.Scans.Ended, request.AgeMs);
+            if (log.Scans.Contains(scan))
+                return Await(ref context, () => !log.Scans.Contains(scan));
             if (scan.Result is null)
                 return Fail(ref context, WatchRequest.NoHistory);
             (_cursor, keys, _scan, _progressMs) = (scan.Result, scan.Names.Keys, null, request.AgeMs);
@@ -67,15 +71,17 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
         return _cursor is not null && keys.Count > 0 ? Report(ref context, keys, isAtEnd: false) : Read(ref context);
     }
 
-    private static WatchPage? Fail(ref CommandContext context, string error)
+    private static bool MayRead(User user, int command, byte[] key) => user.MayDoAll
+        || user.Rules.Selectors.Prepend(user.Rules).Any(rules =>
+            rules.Allows(command) && rules.Keys.Any(keys => keys.Reads && GlobPattern.IsMatch(keys.Pattern, key)));
+
+    private WatchPage? Fail(ref CommandContext context, string error)
     {
+        if (_scan is not null)
+            log.Scans.Remove(_scan);
         context.Reply.Error(error);
         return null;
     }
-
-    private static bool MayRead(User user, byte[] key) => user.MayDoAll
-        || user.Rules.Selectors.Prepend(user.Rules).SelectMany(static rules => rules.Keys)
-            .Any(keys => keys.Reads && GlobPattern.IsMatch(keys.Pattern, key));
 
     private WatchPage? Read(ref CommandContext context)
     {
@@ -98,9 +104,7 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
             _cursor = mark.IsWhole ? _cursor with { Reported = mark.Applied } : _cursor;
             return Report(ref context, [], isAtEnd: true);
         }
-        if (log.Running is not null)
-            return Await(ref context, () => log.Running is null);
-        log.Start(_scan = new(_cursor, log.End, mark, names));
+        log.Scans.Add(_scan = new(_cursor, log.End, mark, names));
         return Continue(ref context);
     }
 
@@ -128,7 +132,7 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
         (var ignored, replica.Data.IgnoresUses) = (replica.Data.IgnoresUses, true);
         foreach (var key in keys)
         {
-            if (MayRead(context.Session.User, key))
+            if (MayRead(context.Session.User, context.Spec.Ordinal, key))
                 events.Add(EventOf(key, context.Keyspace));
         }
         replica.Data.IgnoresUses = ignored;
