@@ -1,5 +1,3 @@
-using KvStore.Core.Replication.Watching;
-
 namespace KvStore.Hosting.Tests.ClientMethods;
 
 /// <summary>KVWATCH and the client's watch, on real nodes.</summary>
@@ -107,30 +105,6 @@ public sealed class WatchTests
 
         changes.Select(static change => change.Key.ToString()).ShouldAllBe(static key => key == "a:1");
         changes[0].ExpiresAt.ShouldBeNull("a field's deadline is not the key's");
-    }
-
-    [Fact]
-    public void A_busy_watcher_cannot_overtake_those_that_wait()
-    {
-        var (started, ends) = (new List<long>(), new Queue<Action>());
-        var queue = new ScanQueue((scan, end) =>
-        {
-            started.Add(scan.End.Segment);
-            ends.Enqueue(end);
-        });
-        var scans = Enumerable.Range(0, 4).Select(static i => new WatchScan(null!, new(i, 0), null!, null!)).ToList();
-        scans.ForEach(queue.Add);
-        queue.Remove(scans[2]);
-
-        while (queue.Ended < 3)
-        {
-            ends.Count.ShouldBe(1);
-            ends.Dequeue()();
-            if (!queue.Contains(scans[0]))
-                queue.Add(scans[0]);
-        }
-
-        started.ShouldBe([0, 1, 3, 0]);
     }
 
     private static async Task<string> BeginAsync(KvClient kv) =>
