@@ -75,9 +75,8 @@ public sealed class Timeline
 
     /// <summary>Warns of the stopped groups whose logs do not end with the latest moment.</summary>
     internal IEnumerable<string> UnevenEnds(long latestMs) =>
-        from node in _nodes
-        where node.Log.IsStopped && node.Group is not null && node.EndMs != 0
-        group node.EndMs by node.Group into ends
+        from ends in _nodes.Where(static node => node.Log.IsStopped && node.Group is not null && node.EndMs != 0)
+            .GroupBy(static node => node.Group, static node => node.EndMs, StringComparer.Ordinal)
         let endMs = ends.Max()
         where endMs > latestMs || endMs < latestMs - SourceSurvey.ToleranceMs
         select $"the log of group {ends.Key} ends at {MomentText.Of(TimeOf(endMs))}; "

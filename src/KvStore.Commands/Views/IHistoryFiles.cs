@@ -1,11 +1,9 @@
+using KvStore.Core;
 using KvStore.Core.Log;
 
 namespace KvStore.Commands.Views;
 
-/// <summary>
-/// A node's kept and current log files. It is called on the store's turn, and its tasks complete on that turn too, so a
-/// suspended command can poll them. They fail with an <see cref="IOException"/> whose message is for the user.
-/// </summary>
+/// <summary>A node's kept and current log files. Used on the store's turn.</summary>
 public interface IHistoryFiles
 {
     /// <summary>Why the files have no time markers; null if they have.</summary>
@@ -16,17 +14,18 @@ public interface IHistoryFiles
 
     /// <summary>Lists the files in ordinal order, the last segment up to <see cref="Synced"/>.</summary>
     /// <param name="syncsFirst">Whether to sync the written log first, under any fsync policy.</param>
-    Task<HistoryListing> ListAsync(bool syncsFirst);
+    DiskResult<HistoryListing> List(bool syncsFirst);
 
     /// <summary>Reads up to 1 MiB, and nothing only at the file's end or at <see cref="Synced"/>.</summary>
-    /// <exception cref="FileNotFoundException">The file has been pruned.</exception>
-    Task<byte[]> ReadAsync(string file, long offset, int count);
+    /// <remarks>It fails with a <see cref="FileNotFoundException"/> if the file has been pruned.</remarks>
+    DiskResult<byte[]> Read(string file, long offset, int count);
 
     /// <summary>Replaces all files by a new snapshot and a new segment.</summary>
-    Task PurgeAsync();
+    DiskResult<bool> Purge();
 }
 
 /// <summary>The files of a node.</summary>
 /// <param name="Files">Their names and readable lengths.</param>
 /// <param name="CompleteUntilMs">They have every item that the node logged up to this Unix time, inclusive.</param>
-public sealed record HistoryListing(IReadOnlyList<StoredFile> Files, long CompleteUntilMs);
+/// <param name="Folder">The identity of the data folder.</param>
+public sealed record HistoryListing(IReadOnlyList<StoredFile> Files, long CompleteUntilMs, ReplicaId Folder);

@@ -8,11 +8,12 @@ internal sealed class RecordFile(IHistorySource source, HistoryFile file, long n
     /// <summary>Each read may be a request over the network. A longer record gets what it needs.</summary>
     private const int ChunkBytes = 1 << 20;
 
+    private long _offset = offset;
     private byte[] _buffer = [];
     private Memory<byte> _unread;
 
     /// <summary>The position of the next record.</summary>
-    public LogPosition Position => new(number, offset);
+    public LogPosition Position => new(number, _offset);
 
     /// <summary>Reads a file's header; null if it is damaged or was never written.</summary>
     public static async Task<LogHeader?> ReadHeaderAsync(
@@ -34,16 +35,16 @@ internal sealed class RecordFile(IHistorySource source, HistoryFile file, long n
         var hasHead = await FillAsync(LogRecord.HeadBytes, cancellation);
         if (!_unread.Span.ContainsAnyExcept((byte)0))
             return null;
-        if (!hasHead || !LogRecord.TryReadHead(_unread.Span, number, offset, out var record)
-            || !await FillAsync(record.Size, cancellation) || !record.Matches(_unread.Span, number, offset))
+        if (!hasHead || !LogRecord.TryReadHead(_unread.Span, number, _offset, out var record)
+            || !await FillAsync(record.Size, cancellation) || !record.Matches(_unread.Span, number, _offset))
             throw Damage();
         var payload = _unread[LogRecord.HeadBytes..record.Size];
         _unread = _unread[record.Size..];
-        offset += record.Size;
+        _offset += record.Size;
         return (record.Kind, payload);
     }
 
-    public IOException Damage() => new($"{file.Name} is damaged or cut off at offset {offset}");
+    public IOException Damage() => new($"{file.Name} is damaged or cut off at offset {_offset}");
 
     private async ValueTask<bool> FillAsync(int bytes, CancellationToken cancellation)
     {
@@ -52,13 +53,13 @@ internal sealed class RecordFile(IHistorySource source, HistoryFile file, long n
         // A node's actors share the thread pool, and a folder's reads may never wait.
         await Task.Yield();
         cancellation.ThrowIfCancellationRequested();
-        var wanted = (int)Math.Clamp(file.Length - offset, 0, Math.Max(bytes, ChunkBytes));
+        var wanted = (int)Math.Clamp(file.Length - _offset, 0, Math.Max(bytes, ChunkBytes));
         if (_buffer.Length < wanted)
             _buffer = new byte[wanted];
         _unread.CopyTo(_buffer);
         var count = _unread.Length;
         for (var read = 1; count < Math.Min(bytes, wanted) && read > 0; count += read)
-            read = await source.ReadAsync(file.Name, offset + count, _buffer.AsMemory(count..wanted), cancellation);
+            read = await source.ReadAsync(file.Name, _offset + count, _buffer.AsMemory(count..wanted), cancellation);
         _unread = _buffer.AsMemory(0, count);
         return count >= bytes;
     }

@@ -1,12 +1,13 @@
 using KvStore.Commands.Views;
+using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Node.Disk;
 
 namespace KvStore.Node.Log;
 
 /// <summary>Lists and reads the kept and current files on the disk's thread, up to the synced position.</summary>
-internal sealed class HistoryFiles(DurabilitySettings settings, WriteAheadLog log, HistoryRetention retention)
-    : IHistoryFiles
+internal sealed class HistoryFiles(
+    DurabilitySettings settings, WriteAheadLog log, HistoryRetention retention, ReplicaId folderId) : IHistoryFiles
 {
     /// <summary>A sync may have to wait for one read.</summary>
     private const int MaxReadBytes = 1024 * 1024;
@@ -15,7 +16,7 @@ internal sealed class HistoryFiles(DurabilitySettings settings, WriteAheadLog lo
     private const int MaxRequests = 16 * 1024;
 
     private readonly LogWriter _writer = log.Writer!;
-    private readonly Queue<(long Items, TaskCompletionSource<HistoryListing> Result)> _listings = [];
+    private readonly Queue<(long Items, DiskResult<HistoryListing> Result)> _listings = [];
 
     public string? Refusal => log.Markers.IsActive ? null
         : settings.HistoryRetention <= TimeSpan.Zero ? "kv.history.retention is 0"
@@ -25,25 +26,25 @@ internal sealed class HistoryFiles(DurabilitySettings settings, WriteAheadLog lo
 
     private bool IsFull => retention.Queue.Count + _listings.Count >= MaxRequests;
 
-    public Task<HistoryListing> ListAsync(bool syncsFirst)
+    public DiskResult<HistoryListing> List(bool syncsFirst)
     {
         if (IsFull)
-            return Task.FromException<HistoryListing>(Overloaded());
-        var result = new TaskCompletionSource<HistoryListing>();
+            return new DiskResult<HistoryListing>().Fail(Overloaded());
+        var result = new DiskResult<HistoryListing>();
         if (syncsFirst)
             log.RequestSync();
         _listings.Enqueue((syncsFirst ? _writer.ItemsWritten : 0, result));
         ListSynced();
-        return result.Task;
+        return result;
     }
 
-    public Task<byte[]> ReadAsync(string file, long offset, int count)
+    public DiskResult<byte[]> Read(string file, long offset, int count)
     {
         if (IsFull)
-            return Task.FromException<byte[]>(Overloaded());
+            return new DiskResult<byte[]>().Fail(Overloaded());
         if (EndOf(file, Synced) is not (> 0 and var end))
-            return Task.FromException<byte[]>(new FileNotFoundException("no such segment or snapshot", file));
-        var result = new TaskCompletionSource<byte[]>();
+            return new DiskResult<byte[]>().Fail(new FileNotFoundException("no such segment or snapshot", file));
+        var result = new DiskResult<byte[]>();
         Submit(result, folder =>
         {
             using var opened = folder.Open(file);
@@ -51,10 +52,10 @@ internal sealed class HistoryFiles(DurabilitySettings settings, WriteAheadLog lo
             Array.Resize(ref bytes, bytes.Length == 0 ? 0 : opened.Read(offset, bytes));
             return bytes;
         });
-        return result.Task;
+        return result;
     }
 
-    public Task PurgeAsync() => retention.PurgeAsync();
+    public DiskResult<bool> Purge() => retention.Purge();
 
     /// <summary>Begins the listings whose sync is done, or cannot be done.</summary>
     public void ListSynced()
@@ -64,7 +65,7 @@ internal sealed class HistoryFiles(DurabilitySettings settings, WriteAheadLog lo
             _listings.Dequeue();
             retention.Advance();
             var (synced, untilMs) = (Synced, log.CompleteUntilMs);
-            Submit(next.Result, folder => new(List(folder, synced), untilMs));
+            Submit(next.Result, folder => new(List(folder, synced), untilMs, folderId));
         }
     }
 
@@ -89,15 +90,15 @@ internal sealed class HistoryFiles(DurabilitySettings settings, WriteAheadLog lo
         : number == synced.Segment ? synced.Offset
         : long.MaxValue;
 
-    private void Submit<T>(TaskCompletionSource<T> result, Func<IHistoryFolder, T> work)
+    private void Submit<T>(DiskResult<T> result, Func<IHistoryFolder, T> work)
     {
         T value = default!;
         retention.Queue.Add(folder => value = work(folder), error =>
         {
             if (error is null)
-                result.SetResult(value);
+                result.Succeed(value);
             else
-                result.SetException(error as IOException ?? new IOException(error.Message, error));
+                result.Fail(error);
         });
     }
 }

@@ -1,3 +1,4 @@
+using KvStore.Commands.Views;
 using KvStore.Core.Log;
 using KvStore.Core.Log.Retention;
 using KvStore.Core.Replication;
@@ -21,7 +22,7 @@ internal sealed class HistoryRetention(
 
     // During a purge: the last segment that must go, and the clients that wait.
     private long? _purgedSegment;
-    private TaskCompletionSource? _purged;
+    private DiskResult<bool>? _purged;
     private long _snapshotsAtPurge;
 
     public HistoryQueue Queue { get; } = new(disk);
@@ -45,10 +46,10 @@ internal sealed class HistoryRetention(
         _prunedSnapshots = null;
     }
 
-    public Task PurgeAsync()
+    public DiskResult<bool> Purge()
     {
         BeginPurge();
-        return (_purged ??= new()).Task;
+        return _purged ??= new();
     }
 
     /// <summary>Call it at each tick, and before a listing.</summary>
@@ -121,11 +122,11 @@ internal sealed class HistoryRetention(
             throw new IOException($"{left} was not deleted");
     }
 
-    private static void End(TaskCompletionSource clients, string? failure)
+    private static void End(DiskResult<bool> clients, string? failure)
     {
         if (failure is null)
-            clients.SetResult();
+            clients.Succeed(true);
         else
-            clients.SetException(new IOException($"the purge is incomplete: {failure}"));
+            clients.Fail(new IOException($"the purge is incomplete: {failure}"));
     }
 }

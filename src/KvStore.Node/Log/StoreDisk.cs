@@ -261,7 +261,7 @@ internal sealed class StoreDisk : IStoreLog
     private void OpenHistory(IHistoryDisk disk, LogWriter writer)
     {
         _retention = new(disk, _settings, _replica, Log, _snapshots!);
-        _history = new(_settings, Log, _retention);
+        _history = new(_settings, Log, _retention, _replica.Persistence.Folder);
         writer.KeptAtMs = () =>
             Log.Markers.IsActive && !_retention.IsPurging && !_scrub!.Info.IsDamaged ? _replica.NowMs : null;
         // History was turned off.

@@ -1,4 +1,3 @@
-using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;

@@ -8,7 +8,6 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.History;
-using KvStore.Tests;
 using static KvStore.Cli.Tests.Backup.MomentContents;
 
 namespace KvStore.Cli.Tests.Backup;

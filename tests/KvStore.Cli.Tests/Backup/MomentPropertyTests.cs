@@ -3,7 +3,6 @@ using KvStore.Commands.Tests;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
-using KvStore.Tests;
 
 namespace KvStore.Cli.Tests.Backup;
 

@@ -1,5 +1,4 @@
 using KvStore.Commands.Views.Statistics;
-using KvStore.Hosting.Web;
 using KvStore.Node.Observation;
 using Microsoft.Extensions.Time.Testing;
 

@@ -16,17 +16,17 @@ public sealed class RetentionTests
         var node = stage.Leader;
         var history = node.Process!.Disk!.History!;
         stage.Ask(node, "SET warm up");
-        Await(stage, history.ListAsync(syncsFirst: true));
+        Await(stage, history.List(syncsFirst: true));
         stage.Ask(node, "SET key value");
         var writtenMs = ReplicaOf(node).NowMs;
 
-        var before = Await(stage, history.ListAsync(syncsFirst: false));
+        var before = Await(stage, history.List(syncsFirst: false));
         var segment = before.Files.ShouldHaveSingleItem();
         before.CompleteUntilMs.ShouldBeLessThan(writtenMs);
-        Await(stage, history.ReadAsync(segment.Name, segment.Length, 1000)).ShouldBeEmpty();
+        Await(stage, history.Read(segment.Name, segment.Length, 1000)).ShouldBeEmpty();
 
-        Await(stage, history.ListAsync(syncsFirst: true));
-        Await(stage, history.ReadAsync(segment.Name, segment.Length, 1000)).AsSpan().IndexOf("value"u8)
+        Await(stage, history.List(syncsFirst: true));
+        Await(stage, history.Read(segment.Name, segment.Length, 1000)).AsSpan().IndexOf("value"u8)
             .ShouldBePositive();
     }
 
@@ -86,15 +86,13 @@ public sealed class RetentionTests
     }
 
     internal static HistoryListing List(FaultyDiskStage stage, Machine node) =>
-        Await(stage, node.Process!.Disk!.History!.ListAsync(syncsFirst: true));
+        Await(stage, node.Process!.Disk!.History!.List(syncsFirst: true));
 
-    private static T Await<T>(FaultyDiskStage stage, Task<T> task)
+    private static T Await<T>(FaultyDiskStage stage, DiskResult<T> result)
     {
-        for (var i = 0; i < 500 && !task.IsCompleted; i++)
+        for (var i = 0; i < 500 && !result.IsOver; i++)
             stage.Run(seconds: 0.002);
-        task.IsCompleted.ShouldBeTrue();
-#pragma warning disable VSTHRD002, RS0030 // The task has completed.
-        return task.Result;
-#pragma warning restore VSTHRD002, RS0030
+        (result.IsOver, result.Error).ShouldBe((true, null));
+        return result.Value!;
     }
 }

@@ -1,6 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Families.Administration;
@@ -17,14 +17,14 @@ internal static class KvHistoryCommands
 {
     public static void Files(ref CommandContext context)
     {
-        var task = Resumed(ref context) ?? Open(ref context)?.ListAsync(syncsFirst: true);
-        if (!HasSucceeded(ref context, task))
+        var result = Resumed<HistoryListing>(ref context) ?? Open(ref context)?.List(syncsFirst: true);
+        if (!HasSucceeded(ref context, result))
             return;
-        var (reply, listing) = (context.Reply, ResultOf<HistoryListing>(task));
+        var (reply, listing) = (context.Reply, result.Value!);
         reply.Map(5);
         reply.Field("node", context.Replica.Administration.Settings.Name);
         reply.Field("group", context.Replica.Groups.Name);
-        reply.Field("folder", $"{context.Replica.Persistence.Folder:x16}");
+        reply.Field("folder", $"{listing.Folder:x16}");
         reply.Bulk("complete-until");
         reply.Integer(listing.CompleteUntilMs);
         reply.Bulk("files");
@@ -46,25 +46,21 @@ internal static class KvHistoryCommands
             context.Reply.Error("ERR the offset must be at least 0, and the count at least 1");
             return;
         }
-        var task = Resumed(ref context) ?? Open(ref context)?.ReadAsync(
+        var result = Resumed<byte[]>(ref context) ?? Open(ref context)?.Read(
             Encoding.UTF8.GetString(context.Arguments[2]),
             offset,
             (int)Math.Min(count, context.Limits.MaxReplyBytes / 2));
-        if (HasSucceeded(ref context, task))
-            context.Reply.Bulk(ResultOf<byte[]>(task).AsSpan());
+        if (HasSucceeded(ref context, result))
+            context.Reply.Bulk(result.Value.AsSpan());
     }
 
     public static void Purge(ref CommandContext context)
     {
-        if (HasSucceeded(ref context, Resumed(ref context) ?? Open(ref context, needsMarkers: false)?.PurgeAsync()))
+        if (HasSucceeded(ref context, Resumed<bool>(ref context) ?? Open(ref context, needsMarkers: false)?.Purge()))
             context.Reply.Ok();
     }
 
-    private static Task? Resumed(ref CommandContext context) => (context.Session.Waiting as DiskWait)?.Work;
-
-#pragma warning disable VSTHRD002, RS0030 // The task has completed.
-    private static T ResultOf<T>(Task? task) => ((Task<T>)task!).Result;
-#pragma warning restore VSTHRD002, RS0030
+    private static DiskResult<T>? Resumed<T>(ref CommandContext context) => context.Session.Waiting as DiskResult<T>;
 
     private static IHistoryFiles? Open(ref CommandContext context, bool needsMarkers = true)
     {
@@ -79,17 +75,12 @@ internal static class KvHistoryCommands
         return null;
     }
 
-    private static bool HasSucceeded(ref CommandContext context, Task? task)
+    private static bool HasSucceeded<T>(ref CommandContext context, [NotNullWhen(true)] DiskResult<T>? result)
     {
-        if (task is { IsCompleted: false })
-            context.Suspend(new DiskWait(task));
-        else if (task?.Exception?.InnerException is { } error)
+        if (result is { IsOver: false })
+            context.Suspend(result);
+        else if (result?.Error is { } error)
             context.Reply.Error((error is FileNotFoundException ? "NOFILE " : "ERR ") + error.Message);
-        return task is { IsCompletedSuccessfully: true };
-    }
-
-    private sealed record DiskWait(Task Work) : ISuspension
-    {
-        public bool IsOver => Work.IsCompleted;
+        return result is { IsOver: true, Error: null };
     }
 }

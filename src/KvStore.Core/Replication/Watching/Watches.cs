@@ -8,6 +8,10 @@ namespace KvStore.Core.Replication.Watching;
 public sealed record WatchMark(VersionVector Applied, bool IsWhole);
 
 /// <summary>Relates cursors to this replica. It has no state, so a watch costs nothing between its commands.</summary>
+/// <remarks>
+/// Invariants: a cursor's log positions belong to its incarnation. Another one adopts it only if it has all that the
+/// reader has seen, and then searches its log for each applied mutation that was not reported.
+/// </remarks>
 public sealed class Watches
 {
     private readonly ReplicaContext _context;
