@@ -15,7 +15,7 @@ internal static class AbsentCommands
         arring arscan arseek arset client|import-source clusterscan cluster|cancelslotmigrations cluster|flushslot
         cluster|getslotmigrations cluster|migrateslots cluster|migration cluster|slot-stats cluster|syncslots failover
         hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop migrate module|load module|loadex
-        module|unload psync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks
+        module|unload psync replconf sync trimslots vadd vcard vdim vemb vgetattr vinfo vismember vlinks
         vrandmember vrange vrem vsetattr vsim xcfgset xidmprecord
         """;
 
