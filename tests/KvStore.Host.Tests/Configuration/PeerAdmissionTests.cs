@@ -18,7 +18,6 @@ public sealed class PeerAdmissionTests : IDisposable
     [InlineData("akka.cluster.seed-nodes = [\"akka.tcp://kvstore@127.0.0.1:4053\"]", true)]
     [InlineData("kv.discovery.name = nodes", true)]
     [InlineData("kv.cluster.start-alone = off", true)]
-    [InlineData("kv.cluster.transport = dotnetty", true)]
     [InlineData("kv.protected-mode = off", true)]
     [InlineData("kv.cluster { start-alone = off, secret = ssssssssssssssssssssssssssssssss }", false)]
     public void Settings_that_prepare_for_peers_leave_the_port_open_without_a_secret(string settings, bool isOpen)

@@ -1,3 +1,6 @@
+using KvStore.Hocon;
+using KvStore.Hosting.Configuration;
+
 namespace KvStore.Host.Tests.Configuration;
 
 /// <summary><c>kv.cluster.transport</c>, and what the stock transport can't do.</summary>
@@ -16,6 +19,10 @@ public sealed class TransportChoiceTests : IDisposable
     [InlineData(DotNetty, DotNettyClass)]
     public void The_setting_selects_the_class(string setting, string transportClass) =>
         SetOption.Load(setting).GetString($"{Tcp}.transport-class").ShouldBe(transportClass);
+
+    [Fact]
+    public void DotNetty_cannot_require_the_password() =>
+        PeerAdmission.Of(HoconDocument.Parse(DotNetty)).MayRequirePassword.ShouldBeFalse();
 
     [Theory]
     [InlineData(DotNetty)]
