@@ -66,6 +66,7 @@ public static class Slot
     }
 
     // Some byte of the result has its top bit set if a byte of the word is '{'.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong BracesIn(ulong word) => ((word ^ ('{' * EachByte)) - EachByte) & ~word;
 
     // Barrett reduction. The CRC of the eight bytes is in the low 16 bits.

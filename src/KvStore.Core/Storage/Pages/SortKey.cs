@@ -22,6 +22,12 @@ internal readonly unsafe ref struct SortKey(ulong number, ReadOnlySpan<byte> nam
     {
         if (BinaryPrimitives.TryReadUInt64BigEndian(bytes, out var prefix))
             return prefix;
+        // The two halves overlap.
+        if (BinaryPrimitives.TryReadUInt32BigEndian(bytes, out var first))
+        {
+            var last = BinaryPrimitives.ReadUInt32BigEndian(bytes[^sizeof(uint)..]);
+            return ((ulong)first << 32) | ((ulong)last << (64 - (8 * bytes.Length)));
+        }
         for (var i = 0; i < bytes.Length; i++)
             prefix |= (ulong)bytes[i] << (56 - (8 * i));
         return prefix;
