@@ -61,9 +61,10 @@ internal sealed class Elector(
         // The verdict holds for a while, or crossed statuses could keep reversing it.
         foreach (var peer in peers.All.Where(IsDispensable))
             peer.IgnoredUntilMs = RunningMs + context.Settings.StatusIntervalMs;
+        // Only another leader clears the verdict, or each failed handover would cost the grace time again.
         if (IsClaiming)
             YieldToBetter();
-        else
+        else if (View.Term > 0)
             _outranked.Reset();
         Update();
     }

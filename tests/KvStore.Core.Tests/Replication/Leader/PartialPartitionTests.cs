@@ -214,6 +214,9 @@ public sealed class PartialPartitionTests
         net.LongestPauseMs(1, 2).ShouldBeLessThanOrEqualTo(300);
     }
 
+    [Fact]
+    public void A_leader_whose_handover_has_failed_tries_again_at_once() => RunRandom(nodes: 5, seed: 9).ShouldBeNull();
+
     [Theory]
     [InlineData(3, 4)]
     [InlineData(5, 5)]
