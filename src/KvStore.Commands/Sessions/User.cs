@@ -50,6 +50,14 @@ public sealed class User
         _forwarded = null;
     }
 
+    /// <summary>The read patterns of the selectors that allow a command, for one that lists keys.</summary>
+    internal IEnumerable<byte[]> ReadPatternsFor(int command) =>
+        from rules in Rules.Selectors.Prepend(Rules)
+        where rules.Allows(command)
+        from keys in rules.Keys
+        where keys.Reads
+        select keys.Pattern;
+
     /// <summary>Tells a password right or wrong at once; null where that takes long.</summary>
     internal bool? Accepts(ReadOnlySpan<byte> password)
     {

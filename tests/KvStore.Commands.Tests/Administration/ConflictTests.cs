@@ -58,6 +58,17 @@ public sealed class ConflictTests
     }
 
     [Fact]
+    public void Only_selectors_that_allow_the_command_show_their_keys()
+    {
+        Lose("key-a", 1);
+        Lose("key-b", 2);
+        _store.Resp("ACL", "SETUSER", "ann", "on", "nopass", "(+conflicts ~key-a)", "(+set ~key-b)");
+        _store.Send("AUTH ann x\n");
+
+        _store.Resp("CONFLICTS").ShouldMatch(@"(?s)^\*1\r\n.*key-a");
+    }
+
+    [Fact]
     public void A_count_that_is_none_is_refused_in_a_line()
     {
         _store.Send("CONFLICTS x\n").ShouldStartWith("ERR value is not an integer");

@@ -11,11 +11,10 @@ namespace KvStore.Commands.Families.Administration;
 internal static class ConflictAccess
 {
     /// <summary>Whether the user has a read pattern for the key. Only <c>*</c> surely matches a cut key.</summary>
-    public static bool MaySeeKey(User user, Conflict conflict) =>
-        user.MayDoAll || user.Rules.Selectors.Prepend(user.Rules).SelectMany(static rules => rules.Keys).Any(
-            keys => keys.Reads && (conflict.IsCut
-                ? keys.Pattern is [(byte)'*']
-                : GlobPattern.IsMatch(keys.Pattern, StorageKey.Parse(conflict.Key.Span).Key)));
+    public static bool MaySeeKey(User user, int command, Conflict conflict) =>
+        user.MayDoAll || user.ReadPatternsFor(command).Any(pattern => conflict.IsCut
+            ? pattern is [(byte)'*']
+            : GlobPattern.IsMatch(pattern, StorageKey.Parse(conflict.Key.Span).Key));
 
     /// <summary>Whether the user could read the member's name and the value with an ordinary command.</summary>
     public static bool MaySeeContents(ref readonly CommandContext context, StorageKey entry)

@@ -42,10 +42,10 @@ internal static class ConflictCommands
             context.Reply.Error("ERR value is out of range, must be positive"u8);
             return;
         }
-        var user = context.Session.User;
+        var (user, command) = (context.Session.User, context.Spec.Ordinal);
         var conflicts = context.Replica.Status.Conflicts.Last(int.MaxValue)
-            .Where(conflict => ConflictAccess.MaySeeKey(user, conflict)).Take((int)Math.Min(count, int.MaxValue))
-            .ToList();
+            .Where(conflict => ConflictAccess.MaySeeKey(user, command, conflict))
+            .Take((int)Math.Min(count, int.MaxValue)).ToList();
         context.Reply.Array(conflicts.Count);
         foreach (var conflict in conflicts)
         {

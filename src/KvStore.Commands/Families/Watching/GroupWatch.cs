@@ -71,9 +71,8 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
         return _cursor is not null && keys.Count > 0 ? Report(ref context, keys, isAtEnd: false) : Read(ref context);
     }
 
-    private static bool MayRead(User user, int command, byte[] key) => user.MayDoAll
-        || user.Rules.Selectors.Prepend(user.Rules).Any(rules =>
-            rules.Allows(command) && rules.Keys.Any(keys => keys.Reads && GlobPattern.IsMatch(keys.Pattern, key)));
+    private static bool MayRead(User user, int command, byte[] key) =>
+        user.MayDoAll || user.ReadPatternsFor(command).Any(pattern => GlobPattern.IsMatch(pattern, key));
 
     private WatchPage? Fail(ref CommandContext context, string error)
     {
