@@ -37,23 +37,22 @@ public sealed partial class KvClient
                 isListing = true;
                 yield return new(KvChangeKind.Reset, cursor);
             }
-            var (next, changes) = (page[0].Value.ToString(), page[2].Items);
-            var connections = (int?)null;
+            var (next, changes, again) = (page[0].Value.ToString(), page[2].Items, page[4].Value.ToString());
+            var (connections, isWhole) = ((int?)null, true);
             for (var i = 0; i < changes.Count; i++)
             {
                 // The caller reads the key over another connection, which may lead to a node that is behind.
                 if (Volatile.Read(ref _connections) is var current && current != connections
                     && !await TryCatchUpAsync(page[3].Value, cancellation).ConfigureAwait(false))
                 {
-                    // The old cursor would not notice the loss of a write that this page has already reported.
-                    next = i == 0 ? cursor : ListCursor;
+                    (next, isWhole) = (i == 0 ? cursor : again, false);
                     break;
                 }
                 connections = current;
                 // An interrupted list begins again, so that its end is always reported.
-                yield return ChangeOf(changes[i].Items, isListing ? ListCursor : i + 1 < changes.Count ? cursor : next);
+                yield return ChangeOf(changes[i].Items, isListing ? ListCursor : i + 1 < changes.Count ? again : next);
             }
-            if (isListing && next != cursor && next != ListCursor && page[1].Value == "following")
+            if (isListing && isWhole && page[1].Value == "following")
             {
                 isListing = false;
                 yield return new(KvChangeKind.Listed, next);

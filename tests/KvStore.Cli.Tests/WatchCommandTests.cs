@@ -19,4 +19,16 @@ public sealed class WatchCommandTests
         kv.Output.ShouldBe("changed \"a b\" 7 -1\nreset FLUSHED\n");
         server.Received.Split("\r\n").Where(static word => word is "$" or "c1" or "0").ShouldBe(["$", "c1", "c1", "0"]);
     }
+
+    [Fact]
+    public async Task Json_has_each_new_cursor_once_even_without_events()
+    {
+        const string idle = "*3\r\n$2\r\nc2\r\n$9\r\nfollowing\r\n*0\r\n";
+        var kv = new KvRun();
+        using var server = new ScriptedServer([Hello + idle, idle, "-NOPERM x\r\n"]);
+
+        await kv.RunAsync("watch", "a", "--json", "--at", $"127.0.0.1:{server.Port}");
+
+        kv.Output.Split("c2").Length.ShouldBe(2);
+    }
 }

@@ -74,7 +74,8 @@ internal sealed class WatchCommand(CommandLine line, Terminal terminal)
 
     private void Print(Reply page)
     {
-        if (line.Json && page.Items[2].Items.Count > 0)
+        // A stored cursor must advance while only other keys change, or it would leave the history.
+        if (line.Json && (page.Items[2].Items.Count > 0 || page.Items[0].Value != _cursor))
         {
             ReplyOutput.Print(page, line, terminal);
             return;

@@ -137,8 +137,11 @@ internal sealed class WatchesMissNothing : Invariant
         }
         if (reply.IsError)
             return;
-        mirror.Cursor = reply.Items[0].Value.ToString();
-        foreach (var fields in reply.Items[2].Items.Select(static change => change.Items))
+        // Now and then the reader is interrupted in a page.
+        var events = reply.Items[2].Items;
+        var handled = _random.Next(5) == 0 ? _random.Next(events.Count) : events.Count;
+        mirror.Cursor = reply.Items[handled < events.Count ? 4 : 0].Value.ToString();
+        foreach (var fields in events.Take(handled).Select(static change => change.Items))
         {
             var key = Encoding.Latin1.GetString(fields[1].Bytes.Span);
             if (fields[0].Value == "deleted")

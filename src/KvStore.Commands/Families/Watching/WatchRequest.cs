@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
+using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Watching;
@@ -13,7 +14,7 @@ namespace KvStore.Commands.Families.Watching;
 /// <code>
 /// request = prefix cursor [ "BLOCK" milliseconds | "PART" { key } ]
 /// cursor  = "0" | "$" | group "." part { "." group "." part }
-/// reply   = cursor, "listing" | "following", { "changed" | "deleted", key, version, expiry }, session token
+/// reply   = cursor, "listing" | "following", { "changed" | "deleted", key, version, expiry }, session token, cursor
 /// </code>
 /// </summary>
 internal sealed class WatchRequest(Replica replica, ClientSession session)
@@ -26,6 +27,7 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
 
     private readonly long _beganMs = replica.ElapsedMs;
     private long _blockMs;
+    private Dictionary<string, WatchCursor> _given = [];
 
     public required byte[] Prefix { get; init; }
 
@@ -103,8 +105,8 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
             reply.Error(Errors.Unblocked);
             return;
         }
-        reply.Array(4);
-        reply.Bulk(string.Join('.', Cursors.Select(static part => $"{part.Key}.{part.Value}")));
+        reply.Array(5);
+        reply.Bulk(TextOf(Cursors));
         reply.Bulk(IsListing ? "listing" : "following");
         reply.Array(Events.Count);
         foreach (var (state, key, version, expiresAtMs) in Events)
@@ -118,6 +120,23 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
         reply.Bulk(Cursors.Count == 1 && Cursors.TryGetValue(replica.Groups.Map.Founder, out var only)
             ? only.Seen.ToString()
             : string.Join('.', Cursors.Select(static part => $"{part.Key}.{part.Value.Seen}")));
+        reply.Bulk(TextOf(Repeating()));
+    }
+
+    private static string TextOf(IEnumerable<KeyValuePair<string, WatchCursor>> cursors) =>
+        string.Join('.', cursors.Select(static part => $"{part.Key}.{part.Value}"));
+
+    // Unlike the given cursor, it notices the loss of a write that this reply has shown.
+    private Dictionary<string, WatchCursor> Repeating()
+    {
+        var cursors = new Dictionary<string, WatchCursor>(_given, StringComparer.Ordinal);
+        foreach (var (group, next) in Cursors)
+        {
+            cursors[group] = _given.TryGetValue(group, out var given)
+                ? given with { Seen = next.Seen, Node = given.Node == next.Node ? given.Node : IncarnationId.None }
+                : next with { Listing = Lists ? 0 : null };
+        }
+        return cursors;
     }
 
     private bool TryReadCursors(string text)
@@ -125,6 +144,7 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
         var isValid = text is "0" or "$" || text.Split('.', (2 * SlotMap.MaxGroups) + 1).Chunk(2).All(
             pair => pair.Length == 2 && WatchCursor.Parse(pair[1]) is { } cursor && Cursors.TryAdd(pair[0], cursor));
         IsStarting = Cursors.Count == 0 || IsListing;
+        _given = new(Cursors, StringComparer.Ordinal);
         return isValid;
     }
 }
