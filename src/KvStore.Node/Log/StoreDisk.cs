@@ -264,8 +264,8 @@ internal sealed class StoreDisk : IStoreLog
         _history = new(_settings, Log, _retention, _replica.Persistence.Folder);
         writer.KeptAtMs = () =>
             Log.Markers.IsActive && !_retention.IsPurging && !_scrub!.Info.IsDamaged ? _replica.NowMs : null;
-        // History was turned off.
-        if (_replica.Persistence.HasTimeMarkers && !Log.Markers.IsActive)
+        // History was turned off, or the last run ended before its purge did.
+        if ((_replica.Persistence.HasTimeMarkers && !Log.Markers.IsActive) || _replica.Persistence.HasDiscardedHistory)
             _retention.BeginPurge();
     }
 

@@ -65,8 +65,10 @@ public sealed class RetentionTests
         node.Process!.Disk!.Info.HistoryEvictions.ShouldBePositive();
     }
 
-    [Fact]
-    public void A_rebuild_leaves_no_file_of_the_discarded_state()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_rebuild_leaves_no_file_of_the_discarded_state(bool isInterrupted)
     {
         using var stage = new FaultyDiskStage(3);
         var node = stage.Followers[0];
@@ -79,6 +81,14 @@ public sealed class RetentionTests
         stage.Run(seconds: 10);
 
         stage.Cluster.Start(node);
+        if (isInterrupted)
+        {
+            for (var ms = 0; ms < 30_000 && node.Process?.Disk?.Log.Rebuilds is not > 0; ms++)
+                stage.Run(seconds: 0.001);
+            stage.Run(seconds: 0.05);
+            stage.Cluster.Kill(node);
+            stage.Cluster.Start(node);
+        }
         stage.Run(seconds: 30);
 
         List(stage, node).Files.Select(static file => file.Name).Intersect(before, StringComparer.Ordinal)

@@ -93,11 +93,15 @@ public sealed class Persistence
     /// <summary>Whether the replayed files were written with history turned on.</summary>
     public bool HasTimeMarkers { get; private set; }
 
+    /// <summary>Whether that history has a state that a rebuild has discarded.</summary>
+    public bool HasDiscardedHistory { get; private set; }
+
     private bool HasPendingItems => _origins.Pending.Length > 0 || _context.Outbox.HasUnwritten;
 
     /// <summary>Replays one item of a snapshot or the log, in written order. Replaying it twice is harmless.</summary>
     public void Restore(LogItem item)
     {
+        HasDiscardedHistory |= HasTimeMarkers && item is RebuildItem;
         if (item is TimeItem)
             HasTimeMarkers = true;
         else
