@@ -84,6 +84,12 @@ internal sealed class MomentChoice(IReadOnlyList<IHistorySource> sources)
             yield return $"the moment is in the history of only {covering} of the {cut.Registry.VotingNodes} voters "
                 + $"of group {group}, so {cut.Log.Name} may lack acknowledged writes";
         }
+        // Both sides of a partition take writes at level one, and a cut has only one side's.
+        var ahead = _nodes.Where(node => node.Group == group)
+            .Select(node => node.Cuts.FindLast(other => other.FromMs + SourceSurvey.ToleranceMs <= TimeMs))
+            .FirstOrDefault(other => other is not null && cut.IsBehind(other));
+        if (ahead is not null)
+            yield return $"{cut.Log.Name} lacked writes that {ahead.Log.Name} had, as during a network partition";
         if (cut.RepeatsMoment && !IsFlush && !_isLatest)
             yield return $"the clock of {cut.Log.Name} was set back, and this is the last occurrence of that time";
     }

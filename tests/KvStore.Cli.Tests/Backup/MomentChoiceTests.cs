@@ -199,6 +199,21 @@ public sealed class MomentChoiceTests
         majority.Warnings.ShouldBeEmpty();
     }
 
+    [Fact]
+    public async Task A_moment_in_a_partition_overwrites_nothing_but_ordinary_lag_is_no_doubt()
+    {
+        var one = Node().At(20, Set(1, "a=1")).At(6_000, Set(1, "b=1", origin: 2));
+        var other = Node().At(20, Set(1, "b=1", origin: 2));
+
+        using var lagging = await CopyAsync(30, one, other);
+        using var parted = await CopyAsync(5_000, one, other);
+        using var healed = await CopyAsync(6_000, one, other);
+
+        (await Should.ThrowAsync<BackupException>(() => UndoPlan.MakeAsync(parted, null!, UndoMode.Replace, 0)))
+            .Message.ShouldContain("network partition");
+        lagging.Warnings.Concat(healed.Warnings).ShouldBeEmpty();
+    }
+
     private static async Task<MomentCopy> CopyAsync(long? unixMs, params IHistorySource[] sources)
     {
         var copy = new MomentCopy(new([]), static _ => { });
