@@ -159,11 +159,11 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
 
     private async Task FlushAsync(Stream output, CancellationToken cancellation)
     {
+        Report?.Invoke($"{Keys} keys");
         if (_encoded.WrittenCount == 0)
             return;
         await output.WriteAsync(_encoded.WrittenMemory, cancellation);
         _encoded.ResetWrittenCount();
-        Report?.Invoke($"{Keys} keys");
     }
 
     private IEnumerable<int> StepsOf(int range, CopyReplay replay) => Inexactness is null

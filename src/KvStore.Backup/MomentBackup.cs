@@ -82,12 +82,18 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
             var spool = new Spool(folder) { IsOfLog = true };
             var partBytes = new ReplicaSettings().FramedValueBytes();
             _groups.Add((new(_momentMs, VersionStamp.None, partBytes, cut.Map.Pins, cut.Map[group].Owned), spool));
-            var reader = new CutReader(_momentMs, isFlush, block => spool.Add(block), () => spool.Discard(null));
+            var reader = new CutReader(_momentMs, isFlush, block => Sort(block, spool), () => spool.Discard(null));
             if (!await reader.TryReadAsync(cut))
                 return group;
             _definitions = _definitions?.Split().Merge(reader.Definitions.Split()) ?? reader.Definitions;
         }
         return null;
+    }
+
+    private void Sort(ReadOnlyMemory<byte> block, Spool spool)
+    {
+        spool.Add(block);
+        _progress?.Invoke($"sorting: {spool.Length >> 20} MiB");
     }
 
     private BackupEncoder Begin()
@@ -120,9 +126,9 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
 
         async Task FlushAsync()
         {
+            _progress?.Invoke($"{_keys.Count} keys");
             if (_encoded.WrittenCount > 0)
             {
-                _progress?.Invoke($"{_keys.Count} keys");
                 await output.WriteAsync(_encoded.WrittenMemory, cancellation);
                 _encoded.ResetWrittenCount();
             }

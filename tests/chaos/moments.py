@@ -4,6 +4,8 @@ import argparse
 import bisect
 import contextlib
 import datetime
+import http.client
+import json
 import os
 import pathlib
 import random
@@ -20,7 +22,7 @@ from chaos import HOST, ROOT
 from lasting_cluster import PATIENCE_SECONDS, wait_until
 from lasting_load import Verdict
 from moves import Repeater, TwoGroups, connect, run
-from soak_cluster import GROUP_SIZE, LIGHT, Node, fields, require_free_ports
+from soak_cluster import GROUP_SIZE, LIGHT, LOOPBACK, PORTS, Node, fields, require_free_ports
 from workloads import Connection, ErrorReply
 
 BANKS, ACCOUNTS, BALANCE = 32, 8, 1000
@@ -29,6 +31,7 @@ KEYS = BANKS * (ACCOUNTS + 1)
 MARKER_SECONDS = 0.01
 # During a move, a cut may go back this far.
 TOLERANCE_SECONDS = 2
+SMALL_BYTES = 512 << 20
 LIBRARY = "#!lua name=bank\nredis.register_function('one', function() return 1 end)"
 
 
@@ -160,6 +163,29 @@ def flush(cluster: Banks) -> Iterator[Verdict]:
     yield from cluster.judge([moment], -TOLERANCE_SECONDS)
 
 
+def small_node(cluster: Banks) -> Iterator[Verdict]:
+    """The console previews a restore whose keys are in one range, and fill half of the node's memory."""
+    def preview() -> dict:
+        with contextlib.closing(http.client.HTTPConnection(LOOPBACK, web_port, timeout=PATIENCE_SECONDS)) as web:
+            order = json.dumps({"until": "latest", "mode": "merge", "dryRun": True})
+            web.request("POST", "/api/v1/restore", order, {"Content-Type": "application/json"})
+            return json.loads(web.getresponse().read().splitlines()[-1])
+
+    node, web_port = cluster.scratch, cluster.arguments.port + PORTS - 1
+    node.kill()
+    node.start(cluster.arguments.host, [f"kv.web.port={web_port}"], DOTNET_GCTotalPhysicalMemory=f"{SMALL_BYTES:x}")
+    wait_until("the node serves", lambda: node.ask("INCR probe"))
+    wait_until("a small preview works", lambda: "result" in preview())
+    with connect(node) as connection:
+        for number in range(SMALL_BYTES // 2 // 100_000):
+            connection.ask(*(["SET", f"{{one}}{number}:{n}", "x" * 1000] for n in range(100)))
+    answer = str(preview())
+    yield "too little free memory" in answer, answer[:120]
+    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
+    peak = 1024 * int(re.search(r"VmHWM:\s*(\d+)", status)[1])
+    yield peak < SMALL_BYTES, f"peak {peak >> 20} of {SMALL_BYTES >> 20} MiB"
+
+
 def times_in(text: str) -> list[float]:
     return [datetime.datetime.fromisoformat(found).timestamp() for found in re.findall(r"[\d-]{10}T[\d:.]+Z", text)]
 
@@ -180,7 +206,7 @@ def main() -> int:
                                 f"kv.replication-factor={GROUP_SIZE}"))
     try:
         cluster.scratch.start(arguments.host, LIGHT)
-        results = [run(scenario, cluster) for scenario in (three_nodes, rebalance, flush)]
+        results = [run(scenario, cluster) for scenario in (three_nodes, rebalance, flush, small_node)]
     finally:
         for node in (cluster.scratch, *cluster.nodes):
             node.kill()

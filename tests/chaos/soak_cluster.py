@@ -51,7 +51,7 @@ class Node:
         self.log = os.path.join(work, name + ".log")
         self.process = None
 
-    def start(self, build, settings, seeds=()):
+    def start(self, build, settings, seeds=(), **variables):
         settings = (f'kv.data-folder="{self.folder}"', *settings)
         command = [os.path.join(build, "KvStore.Host"), "node", "--name", self.name,
                    "--gateway-port", str(self.port), "--remoting-port", str(self.port + 1),
@@ -60,7 +60,7 @@ class Node:
         with open(self.log, "a", encoding="utf-8") as output:
             print("soak:", *command, file=output, flush=True)
             self.process = subprocess.Popen(command, stdout=output, stderr=subprocess.STDOUT,
-                                            stdin=subprocess.DEVNULL, env=ENVIRONMENT)
+                                            stdin=subprocess.DEVNULL, env={**ENVIRONMENT, **variables})
 
     def stop(self, seconds):
         self.process.terminate()

@@ -24,6 +24,7 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
     private readonly SpoolWriter _writes = new(folder);
     private readonly Dictionary<UInt128, KeyState> _keys = [];
     private byte[] _name = [];
+    private Action? _report;
 
     private delegate void RecordAction(in EntryRecord record, ReadOnlySpan<byte> key, ref KeyState state);
 
@@ -75,7 +76,8 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
         Growth = new(present.Pins, ownerOf);
         for (var range = 0; range < RangeSet.Ranges; range++)
         {
-            report($"comparing: {100 * range / RangeSet.Ranges} %");
+            var progress = $"comparing: {100 * range / RangeSet.Ranges} %";
+            _report = () => report(progress);
             Visit(then.Read(range), (in record, _, ref state) => state.Then += DigestOf(record));
             Visit(now.Read(range), (in record, _, ref state) =>
             {
@@ -110,6 +112,7 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
     {
         foreach (var block in blocks)
         {
+            _report?.Invoke();
             for (var rest = block.Span; !rest.IsEmpty;)
             {
                 var record = EntryRecord.Read(ref rest, IncarnationId.None);

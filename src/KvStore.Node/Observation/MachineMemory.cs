@@ -4,7 +4,7 @@ using KvStore.Commands.Views.Health;
 namespace KvStore.Node.Observation;
 
 /// <summary>The memory of the machine or container, and whether <c>kv.limits.memory</c> fits into it.</summary>
-internal static class MachineMemory
+public static class MachineMemory
 {
     /// <summary>The runtime, its code and its heap under load, without pages that the system can drop.</summary>
     private const long RuntimeBytes = 112 << 20;

@@ -13,6 +13,7 @@ internal sealed class RestoreJob(
     RestoreOrder order, StoreConnection store, SlotMap map, TimeProvider time, CancellationToken aborted)
 {
     private volatile string _progress = "reading the history";
+    private Headroom[] _headroom = [];
     private bool _hasWritten;
 
     /// <summary>The current step, in words. Any thread may read it.</summary>
@@ -26,6 +27,7 @@ internal sealed class RestoreJob(
     {
         try
         {
+            _headroom = Headroom.OfThisProcess();
             using var moment = new MomentCopy(order.Filter, Report);
             await moment.ReadAsync(sources, order.Moment, output: null, aborted);
             var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -62,6 +64,8 @@ internal sealed class RestoreJob(
     private void Report(string text)
     {
         aborted.ThrowIfCancellationRequested();
+        if (!_hasWritten)
+            Array.ForEach(_headroom, static room => room.Check());
         _progress = text;
     }
 
