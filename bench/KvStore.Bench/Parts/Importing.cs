@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using KvStore.Bench.Loads;
 using KvStore.Bench.Results;
@@ -11,9 +10,7 @@ internal static class Importing
 {
     private const int MillionKeys = 1_000_000;
 
-    private static readonly string Kv = Path.GetFullPath("src/KvStore.Cli/bin/Release/net10.0/kv");
     private static readonly string Value = new('0', 64);
-    private static readonly TimeSpan MemoryInterval = TimeSpan.FromMilliseconds(20);
 
     private static readonly Loader Pipe = new(
         "redis-cli --pipe", static key => LineLoad.Resp("SET", key, Value), "exec redis-cli -p $1 --pipe < \"$2\"");
@@ -34,7 +31,7 @@ internal static class Importing
         var keys = bench.Scaled(MillionKeys);
         await using var server = await Contender.KvStore("KvStore").StartAsync(bench.Launcher);
         var runs = new[] { Pipe, JsonLines, Csv }
-            .Select(loader => (Loader: loader, File: Write(bench, loader, keys), Samples: new List<Sample>()))
+            .Select(loader => (Loader: loader, File: Write(bench, loader, keys), Samples: new List<ToolRun>()))
             .ToList();
         // The first round warms the node up.
         for (var round = 0; round <= bench.Rounds; round++)
@@ -69,28 +66,16 @@ internal static class Importing
         return path;
     }
 
-    private static async Task<Sample> LoadAsync(Server server, Loader loader, string file, int keys)
+    private static async Task<ToolRun> LoadAsync(Server server, Loader loader, string file, int keys)
     {
         await Resp.CallAsync(server.Port, "FLUSHALL");
         var port = server.Port.ToString(CultureInfo.InvariantCulture);
-        var clock = Stopwatch.StartNew();
-        using var process = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", loader.Script, Kv, port, file])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-        })!;
-        var exit = process.WaitForExitAsync();
-        var peakBytes = 0L;
-        while (await Task.WhenAny(exit, Task.Delay(MemoryInterval)) != exit)
-            peakBytes = Math.Max(peakBytes, Server.PeakResidentBytes(process));
-        var seconds = clock.Elapsed.TotalSeconds;
-        if (process.ExitCode != 0 || (await Resp.CallAsync(server.Port, "DBSIZE")).Integer != keys)
+        var run = await ToolRun.MeasureAsync("/bin/sh", "-c", loader.Script, ToolRun.Kv, port, file);
+        if ((await Resp.CallAsync(server.Port, "DBSIZE")).Integer != keys)
             throw new InvalidOperationException($"{loader.Name} has lost keys.");
-        return new Sample(seconds, peakBytes / 1e6);
+        return run;
     }
 
     /// <summary>A program that loads a file. Its script gets the path of kv, the port and the file.</summary>
     private sealed record Loader(string Name, Func<string, string> Record, string Script);
-
-    private sealed record Sample(double Seconds, double PeakMb);
 }

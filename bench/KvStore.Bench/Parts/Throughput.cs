@@ -26,13 +26,6 @@ internal static class Throughput
             "always",
             [.. Contender.RedisAndValkey(", always", 0, Always), Contender.KvStore("KvStore, always", 1, SyncsAlways)],
             AtDepths("set"))),
-        new("history", "One node without and with history", static bench => bench.WithLongSamples().CompareAsync(
-            "history",
-            [
-                Contender.KvStore("no history", 1, "kv.history.retention=0s") with { OnBuild = null },
-                Contender.KvStore("history"),
-            ],
-            AtDepths("set"))),
         new("nodes", "One, three and five nodes", static bench => bench.CompareAsync(
             "nodes",
             [Contender.KvStore("KvStore"), Contender.KvStore("KvStore × 3", 3), Contender.KvStore("KvStore × 5", 5)],
