@@ -20,7 +20,7 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     // A failure is not cached, because credentials may appear later.
-    private readonly Lazy<AmazonS3Client> _client = new(CreateClient, LazyThreadSafetyMode.PublicationOnly);
+    private readonly Lazy<AmazonS3Client> _client = new(AwsClients.CreateS3, LazyThreadSafetyMode.PublicationOnly);
 
     public string Location => $"s3://{bucket}/{root}";
 
@@ -77,30 +77,6 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
     {
         if (_client.IsValueCreated)
             Client.Dispose();
-    }
-
-    private static AmazonS3Client CreateClient()
-    {
-        // Many compatible servers lack the newer checksums. The signature still covers each upload's SHA-256.
-        var config = new AmazonS3Config
-        {
-            HttpClientFactory = new BufferingClients(),
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-        };
-        if (config.ServiceURL is not { Length: > 0 } endpoint)
-            return new(config);
-        // Unless it is assigned, the SDK drops an endpoint from the environment in favor of the region's.
-        config.ServiceURL = endpoint;
-        config.ForcePathStyle = true;
-        config.AuthenticationRegion = Environment.GetEnvironmentVariable("AWS_REGION");
-        var client = new AmazonS3Client(config);
-        // Data for a private server must never go to Amazon, whichever SDK version an application has. No I/O.
-        var chosen = new Uri(client.DetermineServiceOperationEndpoint(new ListBucketsRequest()).URL);
-        if (chosen.Authority == new Uri(endpoint).Authority)
-            return client;
-        client.Dispose();
-        throw new IOException($"the AWS SDK ignores the custom endpoint, and would use {chosen.Authority}");
     }
 
     private async Task PutInPartsAsync(string key, Stream content, CancellationToken cancellation)
@@ -160,6 +136,8 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
         {
             // The SDK's errors of configuration, credentials and transport have no common type.
             var reason = deadline.IsCancellationRequested ? "no answer within a minute" : error.Message;
+            if (error is AmazonClientException { InnerException: { } cause })
+                reason += $": {cause.Message}";
             throw new IOException($"cannot {verb} {Location}{key}: {reason}", error);
         }
     }

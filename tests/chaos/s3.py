@@ -100,11 +100,12 @@ def archive(bucket, nodes, new):
         node.kill()
         shutil.rmtree(node.folder)
 
+    bucket.use_role()
     start([new], (*SETTINGS, *SCHEDULE))
     old = "s3://bucket/archive/" + next(key for key in bucket.keys("prefix=archive/") if "/n" in key).split("/")[1]
     first = wait_for("a scheduled backup", lambda: bucket.keys("prefix=scheduled/"))[0]
     kept = wait_for("pruning", lambda: first not in (keys := bucket.keys("prefix=scheduled/")) and keys)
-    yield len(kept) in (2, 3), "scheduled backups are taken and pruned"
+    yield len(kept) in (2, 3), "scheduled backups are taken and pruned, under an assumed role"
     wait_for("the new archive", lambda: re.search(r"/fresh-[^/]*/end", str(bucket.keys("prefix=archive/"))))
     yield old in kv(new, "history", ARCHIVE, fails=True), "two clusters under one prefix are told apart"
     for number in range(1000):

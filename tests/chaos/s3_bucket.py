@@ -11,7 +11,12 @@ import threading
 
 from soak_cluster import ENVIRONMENT, LOOPBACK
 
-KEY, SECRET = "made-up-key", "made-up-secret"
+KEY, SECRET, TOKEN = "made-up-key", "made-up-secret", "made-up-token"
+# The relay also plays the Security Token Service. The padding makes the body arrive in several reads.
+ROLE = f"""<AssumeRoleWithWebIdentityResponse>{" " * 4_000_000}<AssumeRoleWithWebIdentityResult><Credentials>
+<AccessKeyId>{KEY}</AccessKeyId><SecretAccessKey>{SECRET}</SecretAccessKey><SessionToken>{TOKEN}</SessionToken>
+<Expiration>2100-01-01T00:00:00Z</Expiration>
+</Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>"""
 
 
 def isolate(port, work):
@@ -39,9 +44,14 @@ class Relay(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         bucket.requests.append(self.path)
         bucket.answers.wait()
-        if bucket.refuses is not None and bucket.refuses in self.path:
+        if b"Action=AssumeRoleWithWebIdentity" in body[:100]:
+            status, headers, body = 200, {}, ROLE.encode()
+        elif bucket.refuses is not None and bucket.refuses in self.path:
             status, headers, body = 500, {}, b"<Error><Code>InternalError</Code><Message>injected</Message></Error>"
         else:
+            # SeaweedFS did not issue this session, so the relay vouches for it.
+            if self.headers["X-Amz-Security-Token"] == TOKEN:
+                del self.headers["X-Amz-Security-Token"], self.headers["Authorization"]
             status, headers, body = bucket.send(self.command, self.path, body, dict(self.headers))
         self.send_response_only(status)
         headers.pop("Transfer-Encoding", None)
@@ -75,6 +85,15 @@ class Bucket(http.server.ThreadingHTTPServer):
         with open(os.path.join(work, "weed.log"), "w", encoding="utf-8") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log, cwd=work, env=ENVIRONMENT)
         threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def use_role(self):
+        """Later processes get their credentials as a service account in Kubernetes does."""
+        token = os.path.join(ENVIRONMENT["HOME"], "token")
+        with open(token, "w", encoding="utf-8") as file:
+            file.write(TOKEN)
+        del ENVIRONMENT["AWS_ACCESS_KEY_ID"], ENVIRONMENT["AWS_SECRET_ACCESS_KEY"]
+        ENVIRONMENT.update(AWS_WEB_IDENTITY_TOKEN_FILE=token, AWS_ROLE_ARN="arn:aws:iam::000000000000:role/made-up",
+                           AWS_ENDPOINT_URL_STS=f"http://localhost:{self.server_port}")
 
     def send(self, method, path, body=None, headers=None):
         with contextlib.closing(http.client.HTTPConnection(LOOPBACK, self.server_port + 1, timeout=60)) as connection:
