@@ -59,6 +59,9 @@ public sealed class HealthTracker
     /// <summary>The number of other voters that make a majority with this replica.</summary>
     internal int Needed { get; private set; } = 1;
 
+    /// <summary>Unlike <see cref="Own"/>, it is current between ticks, as after a pause.</summary>
+    internal bool MajorityAnswers => All.Count(node => node.Report is not null && Votes(node.Node)) >= Needed;
+
     internal bool IsProbing => _context.ActiveProtocol >= ProtocolVersion.LastingFaults
         && (_context.Stage.IsServing || (_context.Stage.State is LifecycleState.CatchingUp && ProbesEarly));
 

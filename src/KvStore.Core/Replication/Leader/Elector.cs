@@ -216,7 +216,7 @@ internal sealed class Elector(
 
     // A late peer is left out only if a majority answers in time, so a slow network keeps its leader.
     private bool IsReached(Peer? peer) =>
-        peers.IsLive(peer) && (peer!.Health.Answers || _health.Own == HealthState.Absent);
+        peers.IsLive(peer) && (peer!.Health.Answers || !_health.MajorityAnswers);
 
     private bool MayFollow(Peer? peer) =>
         IsReached(peer) && (peer!.Health.State == HealthState.Healthy || RunningMs >= peer.IgnoredUntilMs);

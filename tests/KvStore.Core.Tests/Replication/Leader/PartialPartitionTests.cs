@@ -215,6 +215,30 @@ public sealed class PartialPartitionTests
     }
 
     [Fact]
+    public void A_paused_leader_does_not_lead_while_it_reads_the_messages_that_have_queued_up()
+    {
+        using var net = new FaultyNetwork(3);
+        net.Run(2_000);
+        var (cluster, paused) = (net.Cluster, net[1]);
+        for (var tick = 0; tick < 30; tick++)
+        {
+            cluster.NowMs += 100;
+            cluster.Turn(net[2], static r => r.Tick());
+            cluster.Turn(net[3], static r => r.Tick());
+            while (cluster.UnderWay.FindIndex(m => m.To != paused.Incarnation) is >= 0 and var next)
+                cluster.Deliver(next);
+        }
+        net[2].Leadership.IsLeading.ShouldBeTrue();
+
+        cluster.Turn(paused, static r => r.Tick());
+        while (cluster.UnderWay.Count > 0)
+        {
+            cluster.Deliver(0);
+            paused.Leadership.IsLeading.ShouldBeFalse();
+        }
+    }
+
+    [Fact]
     public void A_leader_whose_handover_has_failed_tries_again_at_once() => RunRandom(nodes: 5, seed: 9).ShouldBeNull();
 
     [Theory]
