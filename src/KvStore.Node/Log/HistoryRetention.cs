@@ -25,6 +25,9 @@ internal sealed class HistoryRetention(
     private DiskResult<bool>? _purged;
     private long _snapshotsAtPurge;
 
+    // The last mutation of a rebuild's merge; null until the replica serves.
+    private long? _mergedNumber = 0;
+
     public HistoryQueue Queue { get; } = new(disk);
 
     public long Bytes => disk.History.Bytes;
@@ -63,7 +66,10 @@ internal sealed class HistoryRetention(
             _nextCheckMs = replica.ElapsedMs + CheckIntervalMs;
         // The files before a rebuild have a state that the cluster has discarded.
         if (_rebuilds != log.Rebuilds && log.Markers.IsActive)
+        {
             BeginPurge();
+            _mergedNumber = null;
+        }
         _rebuilds = log.Rebuilds;
         if (_prunedSnapshots != _writer.Counters.Snapshots
             || (isCheckDue && Bytes > 0 && (_oldestMs is null || _oldestMs < SinceMs || Bytes > RoomBytes)))
@@ -107,9 +113,12 @@ internal sealed class HistoryRetention(
         }
         if (_writer.Written.Segment <= segment)
             _writer.SealEarly();
-        else if (replica.Ready && !snapshots.IsBusy && (failure is null || mayRetry))
+        else if (replica.Ready && HasDeliveredMerge() && !snapshots.IsBusy && (failure is null || mayRetry))
             snapshots.Request();
     }
+
+    // After a crash, the log can send a merge again as one write. A snapshot has only its entries.
+    private bool HasDeliveredMerge() => replica.HasDelivered(_mergedNumber ??= replica.Status.LastNumber);
 
     // The writers ignore a failed deletion.
     private static void Verify(IHistoryFolder folder, long firstSegment)

@@ -1,6 +1,6 @@
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Operations;
 using KvStore.Node.Clients;
+using KvStore.Node.Log;
 
 namespace KvStore.Node.Shards;
 
@@ -33,16 +33,12 @@ internal sealed class Departure(Replica replica)
     /// <summary>Answers once they have. Called with the store's timer, behind a flush.</summary>
     public void Observe()
     {
-        if (_waiting.Count == 0 || !replica.Status.Peers.All(HasAll) || !replica.Leadership.HasHandedOver
-            || HasCallers() || (replica.Groups.IsActive && replica.ElapsedMs - _askedMs < NoticeMs))
+        if (_waiting.Count == 0 || !replica.HasDelivered(replica.Status.LastNumber)
+            || !replica.Leadership.HasHandedOver || HasCallers()
+            || (replica.Groups.IsActive && replica.ElapsedMs - _askedMs < NoticeMs))
             return;
         foreach (var asker in _waiting)
             asker.Tell(Done.Instance);
         _waiting.Clear();
     }
-
-    // One that loads, is stuck or can't be reached gets it from another, or from the log when this node is back.
-    private bool HasAll(PeerView peer) =>
-        !peer.Ready || !peer.Reachable || peer.Acknowledged >= replica.Status.LastNumber
-        || replica.Health.Of(peer.Replica).IsStuck;
 }
