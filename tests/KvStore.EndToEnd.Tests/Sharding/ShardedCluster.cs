@@ -143,6 +143,11 @@ internal sealed class ShardedCluster : IAsyncDisposable
                     return status.Groups().Count * _groupSize == _nodes.Count && status.Groups().All(IsReady);
                 },
                 () => $"{node.Name} does not see all groups ready: {status}");
+            // A node that was forgotten serves before it votes again, and the next kill must leave a majority.
+            await Eventually.AreTrueAsync(
+                async () => (status = await client.ExecuteAsync("KVDATA", "REPLICAS")).Items
+                    .Count(static replica => replica.Number("votes") == 1) == _groupSize,
+                () => $"the group of {node.Name} lacks voters: {status}");
         }
     }
 
