@@ -43,6 +43,14 @@ step_build() {
     DOTNET_GCDynamicAdaptationMode=0 DOTNET_GCgen0size=0x8000000 dotnet build -c Release
 }
 
+# precompile_node: the step's nodes are a ReadyToRun copy of the build, which starts in half the processor time.
+precompile_node() {
+  [ -e "$work/node/KvStore.Host.dll" ] \
+    || quiet dotnet publish src/KvStore.Host -c Release -r linux-x64 --no-self-contained -o "$work/node" \
+      -p:PublishReadyToRun=true -p:BuildProjectReferences=false -p:RestoreRecursive=false || return 1
+  export KV_NODE_FOLDER=$work/node
+}
+
 # must_test COMMAND...: also fails if no test passed. `dotnet test` succeeds when its filter matches nothing.
 must_test() {
   "$@" 2>&1 | tee "$work/tested.$step" || return 1

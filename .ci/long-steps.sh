@@ -14,7 +14,7 @@ step_slow() { all_tests "Category=Slow&Category!=Fuzz&Category!=OptIn&FullyQuali
 
 step processes "slow tests of real processes, with more rounds of kill -9"
 step_processes() {
-  KV_KILL_ROUNDS=6 tests_of EndToEnd \
+  precompile_node && KV_KILL_ROUNDS=6 tests_of EndToEnd \
     "Category=Slow&Category!=OptIn&FullyQualifiedName!~Tests.Libraries&FullyQualifiedName!~RollingUpgrade"
 }
 
@@ -135,7 +135,13 @@ step_browser() {
 step alone "tests that need an idle machine"
 step_alone() { KV_COLD_STARTS=2 tests_of EndToEnd "Category=Alone"; }
 
+step overload "light clients are served while heavy ones overload the nodes; needs network namespaces"
+step_overload() { precompile_node && tests/chaos/overload all; }
+
 step inputs "property tests, and ten times the random inputs"
+
+# These run in virtual time, beside the later steps. A step that needs an idle machine is declared above.
+background_steps=(seeds model liveness)
 
 step seeds "simulator seeds, of clusters at every level and of replicas"
 step_seeds() {
@@ -199,23 +205,20 @@ step_failover() {
     && CLIENT_MODULES="$work/queues" tests/chaos/failover --seed "$KV_SEED" --rounds 5 --libraries bullmq,celery,sidekiq
 }
 
-step overload "light clients are served while heavy ones overload the nodes; needs network namespaces"
-step_overload() { tests/chaos/overload all; }
-
 step memory "a full container answers OOM; needs network namespaces"
 step_memory() { tests/chaos/memory full-container; }
 
 step lasting "a healthy majority serves while one node's link or disk stays faulty; needs network namespaces"
 step_lasting() {
   local status=0
-  install_packages iptables strace || return 1
+  install_packages iptables strace && precompile_node || return 1
   tests/chaos/lasting all || status=1
   tests/chaos/lasting flapping restart --nodes 5 --dns || status=1
   return $status
 }
 
 step losses "repairs, returns and changes of size lose no data and no majority; needs network namespaces"
-step_losses() { tests/chaos/losses; }
+step_losses() { precompile_node && tests/chaos/losses; }
 
 step indexes "search stays up and cheap under imports, new fields, restarts and memory limits"
 step_indexes() { tests/chaos/search && tests/chaos/search --nodes 3 eviction cache embeddings alter; }
