@@ -203,7 +203,8 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
         public void NoteProgress(long untilMs)
         {
             Marker = default;
-            if (Donor != IncarnationId.None)
+            // After its answer, a donor has nothing more in flight to wait for.
+            if (Donor != IncarnationId.None && !IsAnswered)
                 UntilMs = Math.Max(UntilMs, untilMs);
         }
     }

@@ -47,6 +47,23 @@ public sealed class BackfillsTests
     }
 
     [Fact]
+    public void Progress_does_not_prolong_the_wait_for_a_donor_that_has_answered()
+    {
+        var progress = _bench.Origins.Of(new(2));
+        progress.Announce(4);
+        _backfills.RequestAll();
+        AskedName().ShouldBe("n2");
+        _backfills.OnEnd(new(Replica: new(2), Origin: new(2), From: 2, Sent: 0, Applied: 1));
+
+        progress.Add(2, 2, 20);
+        _backfills.NoteReceived(new(2), progress, before: 1);
+        _bench.Pass(_bench.Context.Settings.StatusIntervalMs);
+        _backfills.RequestAll();
+
+        AskedName().ShouldBe("n2");
+    }
+
+    [Fact]
     public void What_is_asked_for_begins_behind_what_is_held()
     {
         _backfills.RequestAll();
