@@ -10,6 +10,7 @@ safety_modes=(
   {--forgets,--bulk}{," --collections"," --linearizable"," --groups"," --groups --linearizable"}
   "--pipelines "{--leader,"--leader --calm",--linearizable,--collections,"--groups --linearizable"}
   "--linearizable "{--mishaps,--resizes,"--resizes --calm"}
+  --watch{," --linearizable"," --collections"," --groups"," --groups --pins --leader"}
   "--disasters "{--quorum,--linearizable}
   "--disasters --groups"{," --linearizable"," --collections"," --pins --leader"}
 )
