@@ -18,7 +18,8 @@ internal static class Histories
 
     private static Task<List<Figure>> CompareAsync(Bench bench)
     {
-        RedisLoad[] loads = [new("set") { Requests = 150_000 }, new("set") { Pipeline = 16 }];
+        RedisLoad[] loads =
+            [new("set") { Requests = 150_000 }, new("set") { Pipeline = 16 }, new("set") { Pipeline = 64 }];
         return (bench with { Pacing = Pacing, Base = null }).CompareAsync(
             "history",
             [
