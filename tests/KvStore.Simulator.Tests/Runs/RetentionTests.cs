@@ -83,9 +83,8 @@ public sealed class RetentionTests
         stage.Cluster.Start(node);
         if (isInterrupted)
         {
-            for (var ms = 0; ms < 30_000 && node.Process?.Disk?.Log.Rebuilds is not > 0; ms++)
+            for (var ms = 0; ms < 30_000 && node.Process is not { Disk.Log.Rebuilds: > 0, Replica.Ready: true }; ms++)
                 stage.Run(seconds: 0.001);
-            stage.Run(seconds: 0.05);
             stage.Cluster.Kill(node);
             stage.Cluster.Start(node);
         }
