@@ -37,7 +37,7 @@ test("A node leaves, exits, and is forgotten", async t => {
   await audit(page);
   await operate(page, "Forget n2", "Forget", "n2 is forgotten.");
 
-  await region(page, "Nodes").getByText("n2").waitFor({ state: "detached" });
+  await region(page, "Nodes").getByText("n2", { exact: true }).waitFor({ state: "detached" });
 });
 
 test("Nodes are removed, also the one that serves the page, but not the last", async t => {
@@ -46,7 +46,7 @@ test("Nodes are removed, also the one that serves the page, but not the last", a
 
   await operate(page, "Remove n3", "Remove", "n3 is removed.");
   assert.equal(await third.exited, 0);
-  await region(page, "Nodes").getByText("n3").waitFor({ state: "detached" });
+  await region(page, "Nodes").getByText("n3", { exact: true }).waitFor({ state: "detached" });
   await operate(page, "Remove n1", "Remove", "n1 no longer serves this page.");
   assert.equal(await first.exited, 0);
 
