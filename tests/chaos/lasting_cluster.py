@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from chaos import Node
+from chaos import HOST, ROOT, Node
 from discovery import LAUNCH, NAME
 from network import Network
 from soak_cluster import fields
@@ -70,7 +70,7 @@ class Cluster:
         self.hosts = list(range(1, layout.size * layout.groups + 1))
         self.network = Network(len(self.hosts) + 1)
         self.network.enter(0)
-        program = [layout.program("KvStore.Host", "KvStore.Host")]
+        program = [HOST if layout.build.samefile(ROOT) else layout.program("KvStore.Host", "KvStore.Host")]
         settings = [*SETTINGS, *(LINEARIZABLE if layout.level == "linearizable" else ()), *layout.settings]
         if layout.uses_dns:
             (work / "hosts").write_text("".join(f"{Network.address(host)} {NAME}\n" for host in self.hosts))
