@@ -95,6 +95,9 @@ internal abstract record MutantSearch
                 "vstest",
                 Path.Combine(Mutant.Root, "tests", project, "bin/mutants/net10.0", project + ".dll"),
                 $"--TestCaseFilter:FullyQualifiedName={test}",
+                // Listing the cases of every theory takes longer than most stories.
+                "--",
+                "xUnit.PreEnumerateTheories=false",
             ]);
     }
 
