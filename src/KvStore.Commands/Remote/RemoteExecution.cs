@@ -84,9 +84,10 @@ public sealed class RemoteExecution
     /// <summary>True if the clients of the last round may be about to send requests for the next.</summary>
     public bool ExpectsRequests => _rounds.ExpectsRequests;
 
-    /// <summary>The connections, of any node, whose writes the write window keeps out of this node's rounds.</summary>
+    /// <summary>The connections that the write window keeps out of this node's rounds, or that a link holds.</summary>
     public IEnumerable<ClientSession> HeldWriters =>
-        _rounds.Waiting.Where(static remote => remote.AwaitsWindow).Select(static remote => remote.Session);
+        _rounds.Waiting.Where(static remote => remote.AwaitsWindow).Select(static remote => remote.Session)
+            .Concat(_outgoing.Held);
 
     internal Router Router { get; }
 

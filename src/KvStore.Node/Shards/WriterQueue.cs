@@ -50,11 +50,7 @@ internal sealed class WriterQueue(long reserveBytes)
     {
         var (commands, bytes) = (batch.Commands, batch.Session.QueuedBytes);
         for (var at = commands.Next; at < commands.Count; at++)
-        {
-            var arguments = commands.ArgumentsOf(in commands[at]);
-            for (var i = 0; i < arguments.Count; i++)
-                bytes += arguments[i].Length;
-        }
+            bytes += commands.SizeOf(at);
         return bytes;
     }
 }

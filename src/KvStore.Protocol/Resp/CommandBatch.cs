@@ -169,6 +169,15 @@ public sealed class CommandBatch
     public RequestArguments ArgumentsOf(ref readonly RequestCommand request) =>
         new(_arguments, request.Buffer, request.FirstArgument, request.ArgumentCount);
 
+    /// <summary>The bytes in all arguments of a command.</summary>
+    public long SizeOf(int command)
+    {
+        var (arguments, bytes) = (ArgumentsOf(in this[command]), 0L);
+        for (var i = 0; i < arguments.Count; i++)
+            bytes += arguments[i].Length;
+        return bytes;
+    }
+
     /// <summary>Forgets the requests, executed or not, and lets go of their buffers. The output stays.</summary>
     public void Reset()
     {

@@ -45,6 +45,9 @@ internal sealed class ClientRoutes(
     /// <summary>The number of its last request.</summary>
     public long Requests { get; set; }
 
+    /// <summary>The credit that it has waited for, until its next request.</summary>
+    public RequestCredit? TurnAt { get; private set; }
+
     /// <summary>The size of the replies that wait for their turn.</summary>
     public long StoredBytes { get; private set; }
 
@@ -145,12 +148,19 @@ internal sealed class ClientRoutes(
         handle.Items.Clear();
         // The next read must not show an earlier state than this request does.
         session.Read = null;
+        TurnAt = null;
         Asked.Add(handle);
         _inFlight++;
         if (handle.Target != Target.Leader)
             return;
         replica.Leadership.Forwards.Sent++;
         replica.Leadership.Forwards.Pending++;
+    }
+
+    public void WakeFor(RequestCredit credit)
+    {
+        TurnAt = credit;
+        blocked.Wake(session);
     }
 
     /// <summary>Forgets the requests that have ended.</summary>
@@ -168,6 +178,8 @@ internal sealed class ClientRoutes(
     public void OnEnded(SessionHandle handle, RunOutcome outcome)
     {
         SetBlocked(handle, 0);
+        handle.Charge.Credit?.Refund(handle.Charge.Bytes);
+        handle.Charge = default;
         (handle.Outcome, handle.Request, handle.Repeats) = (outcome, null, 0);
         if (outcome is RunOutcome.Lost or RunOutcome.Overdue)
             handle.Replies.Clear();

@@ -33,6 +33,8 @@ internal sealed class OutgoingLink(
 
     public Link Link => link;
 
+    public RequestCredit Credit { get; } = new(replica.Administration.Settings.LinkCreditBytes / 4);
+
     public IncarnationId Node => link.Address.To;
 
     public string Group => group;
@@ -156,6 +158,7 @@ internal sealed class OutgoingLink(
     {
         link.Tick(passedMs, isUrgent: _handles.Values.Any(static h => h is { Outcome: null, BlockedAs: 0 }));
         _replies.Tick(Node);
+        Credit.Tick(passedMs);
         var callee = replica.Health.Of(Node);
         _strandedMs = HasStrandedRequests(callee) ? _strandedMs + passedMs : 0;
         link.IsAbandoned |= _strandedMs > (callee.Answers ? MaxStrandedMs : 0);
@@ -168,6 +171,7 @@ internal sealed class OutgoingLink(
     public void End()
     {
         DeliverAll(static _ => true);
+        Credit.End();
         transport.End(link);
 
         // Blocked commands keep their order at the next leader.

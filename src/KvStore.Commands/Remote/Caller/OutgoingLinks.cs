@@ -1,4 +1,5 @@
 using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -18,6 +19,9 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
 
     /// <summary>Takes a request for a round that may have been committed without a reply.</summary>
     public Action<SessionHandle> Repeat { get; set; } = null!;
+
+    /// <summary>The connections that wait for a link's <see cref="RequestCredit"/>.</summary>
+    public IEnumerable<ClientSession> Held => _links.Values.SelectMany(static link => link.Credit.Waiting);
 
     /// <summary>The link to a node, which is opened if there is none.</summary>
     public OutgoingLink To(IncarnationId node, string group)
@@ -45,6 +49,8 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
         foreach (var link in _waiting)
             link.DeliverReplies();
         _waiting.RemoveAll(static link => !link.HasWaiting);
+        foreach (var link in _links.Values)
+            link.Credit.Settle();
         if (_leaderChanges != replica.Leadership.Changes)
             FollowLeaders();
     }

@@ -44,8 +44,9 @@ internal sealed class PipelineSender(
         placement.ReachOf(spec) is Reach.Keys or Reach.Transfer or Reach.EachKey or Reach.Script or Reach.Import
         && !spec.Has(CommandFlags.Blocking | CommandFlags.Watches);
 
-    /// <summary>Sends the current simple command or EXEC, and later ones. False if its target has no node.</summary>
-    public bool TrySend(CommandBatch batch, string group, Target target, ref readonly CommandContext context)
+    /// <summary>Sends the current simple command or EXEC, and later ones.</summary>
+    /// <returns>The wait for the replies, or for credit if nothing was sent; null if the target has no node.</returns>
+    public ISuspension? Send(CommandBatch batch, string group, Target target, ref readonly CommandContext context)
     {
         var client = targets.RoutesOf(context.Session);
         _count = 0;
@@ -62,13 +63,26 @@ internal sealed class PipelineSender(
             var handle = count == 0
                 ? null
                 : targets.SessionAt(share.Group, share.Target, client);
-            if (handle is not null)
+            // The commands of a later share that is not sent are admitted when their turn comes.
+            var heldBytes = handle is null ? null : HeldBytes(batch, handle, share, count);
+            if (handle is not null && heldBytes is null)
                 Send(batch, handle, share, count, in context);
             else if (i == 0)
-                return false;
+                return handle?.Link.Credit.Await(client, heldBytes!.Value);
         }
 
-        return true;
+        return client;
+    }
+
+    // The size of a request that must wait for its link's credit; null if it may be sent.
+    private long? HeldBytes(CommandBatch batch, SessionHandle handle, Share share, int count)
+    {
+        if (!handle.Link.Credit.Holds(handle.Client))
+            return null;
+        var bytes = handle.Client.Session.QueuedBytes;
+        for (var i = 0; i < count; i++)
+            bytes += batch.SizeOf(share.Items[i]);
+        return replica.Window.IsLight(bytes) ? null : bytes;
     }
 
     // CLIENT PAUSE does not hold a connection whose command has already waited, and CLIENT CACHING is for one command.
@@ -220,6 +234,8 @@ internal sealed class PipelineSender(
             handle.IsOptional = handle.IsOptional && admission.MayRunWithoutLeader(spec, arguments, session);
         }
 
+        if (!replica.Window.IsLight(writer.Length))
+            handle.Link.Credit.Charge(handle, writer.Length);
         writer.End();
     }
 

@@ -19,6 +19,9 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     private int _commands;
     private int _start;
 
+    /// <summary>The size of the request so far.</summary>
+    public int Length => transport.Frame.Length - _start;
+
     private static RequestArguments Exec { get; } = OneArgument("exec"u8);
 
     /// <summary>Begins a request for which <see cref="ClientRoutes.Ask"/> was called.</summary>

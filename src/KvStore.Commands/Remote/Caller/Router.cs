@@ -174,12 +174,12 @@ internal sealed class Router(
                 context.Suspend(claim);
                 return Verdict.Wait;
             }
-            if (!pipelines.TrySend(batch, group, target, in context))
-            {
+            var wait = pipelines.Send(batch, group, target, in context);
+            if (wait != client)
                 claim?.OnRelayed(client.StoredBytes);
+            if (wait is null)
                 return retries.AwaitNode(group, target, ref context);
-            }
-            context.Suspend(client);
+            context.Suspend(wait);
             return Verdict.Wait;
         }
 
