@@ -50,6 +50,9 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
 
     internal bool IsAbandoned => _isAbandoned;
 
+    /// <summary>True if the last replies from other nodes were long.</summary>
+    internal bool ExpectsLong => _expectedBytes > ReplyBuffer.RetainedBytes;
+
     private bool MayTakePass => budget.PassHolder is not { Bytes: > 0 } || budget.PassHolder == this;
 
     private bool HasTurn => _turnAt == batch.Next;
@@ -164,8 +167,7 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>Reserves room for the replies to a request; false if it must wait before it is sent.</summary>
     internal bool TryReserve(CommandSpec spec)
     {
-        if (_expectedBytes <= ReplyBuffer.RetainedBytes
-            || !(spec.Has(CommandFlags.ReadOnly) || (HasTurn && !spec.Has(CommandFlags.Blocking))))
+        if (!ExpectsLong || !(spec.Has(CommandFlags.ReadOnly) || (HasTurn && !spec.Has(CommandFlags.Blocking))))
             return true;
         if (!HasTurn && session is { Waiting: null, Routes.HasReplies: false } && budget.IsShort(Bytes))
             return false;

@@ -34,6 +34,19 @@ public sealed class RequestCreditTests : IDisposable
     }
 
     [Fact]
+    public void A_connection_keeps_its_place_when_a_push_wakes_it()
+    {
+        var heavy = AppendWithoutReplies("one");
+
+        _nodes["g1-1"].Store.Parts.Blocked.Wake(heavy[3].Session);
+        _nodes.Tick();
+
+        _nodes.Net.Loses = static (_, _, _) => false;
+        // The next three are woken together.
+        int.Parse(heavy[3].AwaitLines(), provider: null).ShouldBeInRange(4 * ValueBytes, 6 * ValueBytes);
+    }
+
+    [Fact]
     public void A_callee_that_answers_nothing_is_not_waited_for()
     {
         AppendWithoutReplies("one");

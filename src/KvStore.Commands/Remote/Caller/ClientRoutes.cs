@@ -45,8 +45,8 @@ internal sealed class ClientRoutes(
     /// <summary>The number of its last request.</summary>
     public long Requests { get; set; }
 
-    /// <summary>The credit that it has waited for, until its next request.</summary>
-    public RequestCredit? TurnAt { get; private set; }
+    /// <summary>Its wait for a link's credit, until its next request.</summary>
+    public RequestCredit.Turn? Turn { get; set; }
 
     /// <summary>The size of the replies that wait for their turn.</summary>
     public long StoredBytes { get; private set; }
@@ -148,7 +148,7 @@ internal sealed class ClientRoutes(
         handle.Items.Clear();
         // The next read must not show an earlier state than this request does.
         session.Read = null;
-        TurnAt = null;
+        Turn = null;
         Asked.Add(handle);
         _inFlight++;
         if (handle.Target != Target.Leader)
@@ -157,11 +157,7 @@ internal sealed class ClientRoutes(
         replica.Leadership.Forwards.Pending++;
     }
 
-    public void WakeFor(RequestCredit credit)
-    {
-        TurnAt = credit;
-        blocked.Wake(session);
-    }
+    public void Wake() => blocked.Wake(session);
 
     /// <summary>Forgets the requests that have ended.</summary>
     public void ClearAsked()

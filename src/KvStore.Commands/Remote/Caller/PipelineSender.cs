@@ -64,25 +64,23 @@ internal sealed class PipelineSender(
                 ? null
                 : targets.SessionAt(share.Group, share.Target, client);
             // The commands of a later share that is not sent are admitted when their turn comes.
-            var heldBytes = handle is null ? null : HeldBytes(batch, handle, share, count);
-            if (handle is not null && heldBytes is null)
+            var heldBytes = handle?.Link.Credit.Holds(client) == true ? CostOf(batch, share, count, client.Session) : 0;
+            if (handle is not null && heldBytes == 0)
                 Send(batch, handle, share, count, in context);
             else if (i == 0)
-                return handle?.Link.Credit.Await(client, heldBytes!.Value);
+                return handle?.Link.Credit.Await(client, heldBytes);
         }
 
         return client;
     }
 
-    // The size of a request that must wait for its link's credit; null if it may be sent.
-    private long? HeldBytes(CommandBatch batch, SessionHandle handle, Share share, int count)
+    // What a request takes of its link's credit. One with long replies has already waited for room for those.
+    private long CostOf(CommandBatch batch, Share share, int count, ClientSession session)
     {
-        if (!handle.Link.Credit.Holds(handle.Client))
-            return null;
-        var bytes = handle.Client.Session.QueuedBytes;
+        var bytes = session.QueuedBytes;
         for (var i = 0; i < count; i++)
             bytes += batch.SizeOf(share.Items[i]);
-        return replica.Window.IsLight(bytes) ? null : bytes;
+        return replica.Window.IsLight(bytes) || batch.Output.Claim is ReplyClaim { ExpectsLong: true } ? 0 : bytes;
     }
 
     // CLIENT PAUSE does not hold a connection whose command has already waited, and CLIENT CACHING is for one command.
@@ -234,8 +232,8 @@ internal sealed class PipelineSender(
             handle.IsOptional = handle.IsOptional && admission.MayRunWithoutLeader(spec, arguments, session);
         }
 
-        if (!replica.Window.IsLight(writer.Length))
-            handle.Link.Credit.Charge(handle, writer.Length);
+        if (!replica.Window.IsLight(writer.Length) && CostOf(batch, share, count, session) is > 0 and var bytes)
+            handle.Link.Credit.Charge(handle, bytes);
         writer.End();
     }
 

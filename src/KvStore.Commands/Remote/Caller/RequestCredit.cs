@@ -24,13 +24,15 @@ internal sealed class RequestCredit(long limitBytes)
     private long RoomBytes => _unansweredMs < PatienceMs ? limitBytes - _usedBytes : long.MaxValue;
 
     /// <summary>Whether a heavy request of this connection would have to wait.</summary>
-    public bool Holds(ClientRoutes client) => (_waiting.Count > 0 || RoomBytes <= 0) && client.TurnAt != this;
+    public bool Holds(ClientRoutes client) =>
+        client.Turn?.Credit == this ? !client.Turn.IsOver : _waiting.Count > 0 || RoomBytes <= 0;
 
+    /// <summary>Queues a connection. One that has left to send replies or pushes keeps its place.</summary>
     public ISuspension Await(ClientRoutes client, long bytes)
     {
-        var turn = new Turn(client, bytes);
-        _waiting.Enqueue(turn, (_servedBytes + bytes, _order++));
-        return turn;
+        if (client.Turn?.Credit != this)
+            _waiting.Enqueue(client.Turn = new(this, client, bytes), (_servedBytes + bytes, _order++));
+        return client.Turn;
     }
 
     public void Charge(SessionHandle handle, long bytes)
@@ -61,17 +63,20 @@ internal sealed class RequestCredit(long limitBytes)
             if (!turn.IsAwaited)
                 continue;
             roomBytes -= turn.Bytes;
-            turn.Client.WakeFor(this);
+            turn.Client.Wake();
         }
     }
 
-    private sealed class Turn(ClientRoutes client, long bytes) : IAdmissionWait
+    /// <summary>A connection's place in the queue.</summary>
+    internal sealed class Turn(RequestCredit credit, ClientRoutes client, long bytes) : IAdmissionWait
     {
+        public RequestCredit Credit => credit;
+
         public ClientRoutes Client => client;
 
         public long Bytes => bytes;
 
-        /// <summary>False if its batch came back from sending earlier replies, and was admitted again.</summary>
+        /// <summary>False if its command was admitted again meanwhile, and went another way.</summary>
         public bool IsAwaited => client.Session.Waiting == this;
 
         public bool IsOver { get; set; }

@@ -174,11 +174,11 @@ internal sealed class Router(
                 context.Suspend(claim);
                 return Verdict.Wait;
             }
-            var wait = pipelines.Send(batch, group, target, in context);
-            if (wait != client)
+            if (pipelines.Send(batch, group, target, in context) is not { } wait)
+            {
                 claim?.OnRelayed(client.StoredBytes);
-            if (wait is null)
                 return retries.AwaitNode(group, target, ref context);
+            }
             context.Suspend(wait);
             return Verdict.Wait;
         }
