@@ -165,12 +165,15 @@ class Cluster:
                     and not self.ask(host, "KVDATA VOTERS PENDING") and self.leader(host) is not None)
         wait_until("all nodes are ready, connected and voters", lambda: all(map(is_whole, self.hosts)))
 
+    def run_kv(self, host: int, *words: str) -> str:
+        command = [self.layout.program("KvStore.Cli", "kv"), *words, "--at", f"{Network.address(host)}:6100"]
+        return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout
+
     def doctor(self, host: int) -> str:
         """The problems that kv doctor finds, without their remedies, on one line."""
-        command = [self.layout.program("KvStore.Cli", "kv"), "doctor", "--at", f"{Network.address(host)}:6100"]
-        ran = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-        (self.work / "doctor.log").write_text(ran.stdout)
-        problems = [text.partition(" remedy:")[0] for text in ran.stdout.split("\n\n") if not text.startswith("advice")]
+        report = self.run_kv(host, "doctor")
+        (self.work / "doctor.log").write_text(report)
+        problems = [text.partition(" remedy:")[0] for text in report.split("\n\n") if not text.startswith("advice")]
         return " ".join(" | ".join(problems).split())
 
     def close(self) -> None:

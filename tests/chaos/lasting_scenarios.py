@@ -319,12 +319,18 @@ def damage(cluster: Cluster, load: Load) -> Iterator[Verdict]:
 
 @scenario()
 def damage_of_two(cluster: Cluster, load: Load) -> Iterator[Verdict]:
-    """The logs of n1 and n2 are damaged at once. Later all nodes are killed, and n3 returns with a damaged log."""
+    """Two damaged logs wait for kv keep. Later all nodes are killed, and n3 repairs its damaged log by itself."""
     write_samples(cluster)
     for host in (1, 2):
         cluster.stop(host)
         flip_bit(cluster, host, "precious")
-    cluster.start(1, 2)
+    for host in (1, 2):
+        cluster.nodes[host].start()
+    # One intact voter of three cannot know that it has every commit.
+    wait_until("n1 and n2 ask for kv keep", lambda: all("run kv keep" in cluster.log(host) for host in (1, 2)))
+    yield not cluster.is_ready(1) and not cluster.is_ready(2), "n1 and n2 wait"
+    for host in (1, 2):
+        cluster.run_kv(host, "keep", "--yes")
     yield from repaired(cluster, load, 1, 2)
     cluster.kill(*cluster.hosts)
     flip_bit(cluster, 3, "precious")
