@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.ExceptionServices;
 using Hangfire;
 using Hangfire.Redis.StackExchange;
 using KvStore.EndToEnd.Tests.Clients;
@@ -25,6 +26,11 @@ internal sealed class HangfireLoad : IAsyncDisposable
     private readonly ConcurrentQueue<(int Number, int Node)> _runs = new();
     private readonly ConcurrentQueue<string> _refusals = new();
     private int _lastNumber;
+
+    // The library goes on renewing a lock that was released during a renewal. Once the connection is closed, its timer
+    // throws, which would end the process of all tests.
+    static HangfireLoad() => ExceptionHandling.SetUnhandledExceptionHandler(
+        static error => error is NullReferenceException { TargetSite.Name: "ExpirationTimerTick" });
 
     public int Accepted => _accepted.Count;
 
