@@ -16,6 +16,9 @@ public sealed class WriteWindow
     /// <summary>The largest window is this many of the smallest.</summary>
     private const int Range = 64;
 
+    /// <summary>The window grows to this multiple of what was in flight. A trickle says little about a burst.</summary>
+    private const int Growth = 4;
+
     /// <summary>A request's head and a few short commands, which are light however small the window is.</summary>
     private const int ShortRequestBytes = 512;
 
@@ -37,7 +40,8 @@ public sealed class WriteWindow
 
     internal WriteWindow(ReplicaContext context, Peers peers)
     {
-        (_context, _peers, LimitBytes) = (context, peers, context.Settings.WriteWindowBytes / 2);
+        (_context, _peers) = (context, peers);
+        LimitBytes = Growth * LeastBytes;
         // One half is written while the other is synced.
         Log = new(context, "(log)", 2 * context.Settings.WriteWindowBytes);
         Indexes = new(context, "(indexes)", context.Settings.WriteWindowBytes);
@@ -123,7 +127,9 @@ public sealed class WriteWindow
         {
             _applied = _marks.Dequeue();
             var allowedMs = _context.Times.BacklogMs + (_peers.All.Max(static p => p.Health.Trips?.DistanceMs) ?? 0);
-            var bytes = (mark.EndBytes - mark.AppliedBytes) * allowedMs / Math.Max(NowMs - mark.SentMs, 1);
+            var deliveredBytes = mark.EndBytes - mark.AppliedBytes;
+            var bytes = deliveredBytes * allowedMs / Math.Max(NowMs - mark.SentMs, 1);
+            bytes = Math.Min(bytes, Math.Max(LimitBytes, Growth * deliveredBytes));
             LimitBytes = Math.Clamp(bytes, LeastBytes, _context.Settings.WriteWindowBytes);
         }
     }

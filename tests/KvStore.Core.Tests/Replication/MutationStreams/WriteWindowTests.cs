@@ -47,6 +47,18 @@ public sealed class WriteWindowTests : IDisposable
     }
 
     [Fact]
+    public void The_window_grows_with_the_bursts_that_it_has_carried_and_not_with_a_trickle()
+    {
+        for (var i = 0; i < 30; i++, _net.Cluster.DeliverAll())
+            _net.Cluster.Turn(_net[1], static r => ReplicaCluster.Set(r, "page", Value));
+        Window.LimitBytes.ShouldBeLessThan(1 << 20);
+
+        for (var i = 0; i < 3; i++, _net.Cluster.DeliverAll())
+            Fill();
+        Window.LimitBytes.ShouldBe(8 << 20);
+    }
+
+    [Fact]
     public void An_absent_peer_is_not_waited_for()
     {
         _net.Cut(3, 1, 2);
