@@ -161,7 +161,7 @@ internal sealed class OutgoingLink(
         Credit.Tick(passedMs);
         var callee = replica.Health.Of(Node);
         _strandedMs = HasStrandedRequests(callee) ? _strandedMs + passedMs : 0;
-        link.IsAbandoned |= _strandedMs > (callee.Answers ? MaxStrandedMs : 0);
+        link.IsAbandoned |= _strandedMs > GraceMs(callee);
         // If the callee answers the reset, its lease need not run out.
         if (link.IsAbandoned && replica.Health.IsPresent(Node))
             transport.End(link);
@@ -206,6 +206,10 @@ internal sealed class OutgoingLink(
         && IsDeposed()
         && _handles.Values.Any(handle => handle.Outcome is null
             && (handle.Target == Target.Leader || (handle.Target != Target.Named && !callee.Answers)));
+
+    // Overload makes round trips late too, and must not fail the requests that a follower of another group has.
+    private long GraceMs(PeerHealth callee) =>
+        !IsPeer && callee is { IsPresent: true, IsBusy: true } ? Lease.LengthMs : callee.Answers ? MaxStrandedMs : 0;
 
     // A peer's lease runs out during the election, and not after it.
     private bool IsDeposed() => IsPeer

@@ -48,6 +48,9 @@ public sealed class PeerHealth
     /// <summary>True if its round trips make it lag. Its disk does not count, since it judges that itself.</summary>
     public bool Lags => _lag.IsOn;
 
+    /// <summary>True for as long as the work that it has announced shows in the median of its round trips.</summary>
+    public bool IsBusy => IsWithin(_busyMs, Times.PatienceMs);
+
     /// <summary>True while its log makes no progress and this replica's does. It may not send what it has.</summary>
     public bool IsStuck { get; private set; }
 
@@ -110,9 +113,6 @@ public sealed class PeerHealth
     private HealthTimes Times => _context.Times;
 
     private long BacklogMs => Report?.Verdict?.BacklogMs ?? 0;
-
-    // For as long as its work shows in the median of the round trips.
-    private bool IsBusy => IsWithin(_busyMs, Times.PatienceMs);
 
     internal void OnStatus(ReplicaStatus status, bool serves)
     {
