@@ -15,6 +15,9 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
     /// <summary>A sync waits for at most one slice. A longer record is read whole.</summary>
     private const int SliceBytes = 1024 * 1024;
 
+    /// <summary>What opening a segment takes from the slice, so that empty ones end it too.</summary>
+    private const int OpenBytes = 16 * 1024;
+
     /// <summary>Bounds a cursor. Only a log with many gaps divides the sought ranges so often.</summary>
     private const int MaxRanges = 1024;
 
@@ -25,25 +28,42 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
     /// <param name="open">Opens a current or kept segment.</param>
     public void Step(Func<string, IDiskFile> open)
     {
-        var isSearch = From.Sought.Count > 0;
-        var at = !isSearch ? From.Next
-            : From.Search == LogPosition.Origin ? End with { Offset = LogHeader.Size }
-            : From.Search;
+        long leftBytes = SliceBytes;
+        var cursor = From;
+        do
+        {
+            cursor = ReadSegment(cursor, open, ref leftBytes);
+        }
+        while (cursor?.Node == From.Node && (cursor.Sought.Count > 0 || cursor.Next < End)
+            && leftBytes > 0 && !Names.IsFull);
+        Result = cursor;
+    }
+
+    private WatchCursor? ReadSegment(WatchCursor cursor, Func<string, IDiskFile> open, ref long leftBytes)
+    {
+        var isSearch = cursor.Sought.Count > 0;
+        var at = !isSearch ? cursor.Next
+            : cursor.Search == LogPosition.Origin ? End with { Offset = LogHeader.Size }
+            : cursor.Search;
         try
         {
             using var file = open(LogFormat.SegmentName(at.Segment));
-            var reader = new RecordReader(file, at.Segment, at.Offset);
-            Result = at > End ? null : isSearch ? Search(reader, at, file) : Follow(reader, at, open);
+            var (reader, limit) = (new RecordReader(file, at.Segment, at.Offset), at.Offset + leftBytes);
+            var next = at > End ? null
+                : isSearch ? Search(cursor with { Search = at }, reader, limit, file)
+                : Follow(cursor, reader, limit, open);
+            leftBytes = limit - reader.Offset - OpenBytes;
+            return next;
         }
         catch (FileNotFoundException)
         {
             // The rest of a pruned segment may have had no mutations, which a search shows.
-            Result = isSearch ? null : From with { Node = IncarnationId.None };
+            return isSearch ? null : cursor with { Node = IncarnationId.None };
         }
         catch (Exception error)
             when (error is IOException or CorruptLogException or FormatException or UnauthorizedAccessException)
         {
-            Result = null;
+            return null;
         }
     }
 
@@ -74,9 +94,9 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
     }
 
     // Records can only be read forwards, so it takes whole segments, newest first.
-    private WatchCursor? Search(RecordReader reader, LogPosition at, IDiskFile file)
+    private WatchCursor? Search(WatchCursor cursor, RecordReader reader, long limit, IDiskFile file)
     {
-        var (sought, next, limit) = (From.Sought.ToList(), From.Next, at.Offset + SliceBytes);
+        var (sought, next, at) = (cursor.Sought.ToList(), cursor.Next, cursor.Search);
         while (sought.Count is > 0 and <= MaxRanges && at.Offset < limit)
         {
             if (at >= End || ReadItems(reader, out _) is not { } items)
@@ -91,15 +111,15 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
             }
             at = at with { Offset = reader.Offset };
         }
-        return sought.Count > MaxRanges ? null : From with { Sought = sought, Search = at, Next = next };
+        return sought.Count > MaxRanges ? null : cursor with { Sought = sought, Search = at, Next = next };
     }
 
-    private WatchCursor Follow(RecordReader reader, LogPosition at, Func<string, IDiskFile> open)
+    private WatchCursor Follow(WatchCursor cursor, RecordReader reader, long limit, Func<string, IDiskFile> open)
     {
-        var (reported, skip) = (new Dictionary<IncarnationId, OriginMark>(), From.Skip);
-        foreach (var (origin, mark) in From.Reported)
+        var (reported, at, skip) = (new Dictionary<IncarnationId, OriginMark>(), cursor.Next, cursor.Skip);
+        foreach (var (origin, mark) in cursor.Reported)
             reported[origin] = mark;
-        while (at < End && at.Offset - From.Next.Offset < SliceBytes)
+        while (at < End && at.Offset < limit)
         {
             if (ReadItems(reader, out var isSealed) is not { } items)
             {
@@ -110,8 +130,8 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
                 break;
             (at, skip) = (at with { Offset = reader.Offset }, 0);
         }
-        var vector = !Mark.IsWhole ? From.Reported : at == End ? Mark.Applied : new(reported);
-        return From with { Next = at, Skip = skip, Reported = vector };
+        var vector = !Mark.IsWhole ? cursor.Reported : at == End ? Mark.Applied : new(reported);
+        return cursor with { Next = at, Skip = skip, Reported = vector };
     }
 
     // False if the page ends in this record.
