@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using KvStore.Client;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication;
 using KvStore.Core.Replication.Watching;
 using KvStore.Core.Storage;
 using KvStore.Simulator.Cluster;
@@ -43,13 +44,17 @@ internal sealed class WatchesMissNothing : Invariant
     /// <inheritdoc/>
     public override bool NeedsRest => true;
 
+    private IEnumerable<Replica> Replicas =>
+        View.Recovered.Select(static m => m.Process!.Replica!).Where(static r => r.Ready);
+
     /// <inheritdoc/>
     public override string? WhatIsUnsettled()
     {
+        var database = Database();
         // A reader rests while it is right, so that the cluster can become quiet.
         foreach (var mirror in _mirrors)
-            mirror.IsResting = DifferenceOf(mirror) is null;
-        return _mirrors.Select(DifferenceOf).FirstOrDefault(static difference => difference is not null);
+            mirror.IsResting = DifferenceOf(mirror, database) is null;
+        return _mirrors.Find(static mirror => !mirror.IsResting) is { } wrong ? DifferenceOf(wrong, database) : null;
     }
 
     /// <inheritdoc/>
@@ -60,27 +65,57 @@ internal sealed class WatchesMissNothing : Invariant
         Checked();
     }
 
-    private string? DifferenceOf(Mirror mirror)
+    private Dictionary<string, Stored> Database()
     {
-        var extra = new Dictionary<string, (ulong Version, long ExpiresAtMs)>(mirror.Keys, StringComparer.Ordinal);
-        foreach (var replica in View.Recovered.Select(static m => m.Process!.Replica!).Where(static r => r.Ready))
+        var keys = new Dictionary<string, Stored>(StringComparer.Ordinal);
+        foreach (var replica in Replicas)
         {
             var (names, keyspace) = (new WatchedNames(0, []), new ReplicaViews(replica).Databases[0]);
             replica.Data.VisitKeys(0, ref names);
+            // A replica would report these reads to its peers.
+            replica.Data.IgnoresUses = true;
             foreach (var key in names.Keys)
             {
                 var text = Encoding.Latin1.GetString(key);
                 var version = replica.Data.NewestVersion(new StorageKey(0, key).ToArray()).Clock;
                 keyspace.TryGetExpiry(key, out var expiresAtMs);
-                // A collection's version falls when the tombstone of a member is collected.
-                if (!mirror.Keys.TryGetValue(text, out var copy) || copy.ExpiresAtMs != expiresAtMs
-                    || (keyspace.TypeOf(key) == KeyType.String ? copy.Version != version : copy.Version < version))
-                    return $"a watch's mirror has {text} as {copy}, not {(version, expiresAtMs)}; {mirror.Last}";
-                extra.Remove(text);
+                // A collection's version falls when a replica forgets a deleted member, and not all of them do.
+                if (!keys.TryGetValue(text, out var other) || version < other.Version)
+                    keys[text] = new(version, expiresAtMs, keyspace.TypeOf(key) == KeyType.String);
             }
+            replica.Data.IgnoresUses = false;
         }
-        return extra.Where(key => key.Value.ExpiresAtMs == 0 || key.Value.ExpiresAtMs > View.LatestClockMs)
+        return keys;
+    }
+
+    private string? DifferenceOf(Mirror mirror, Dictionary<string, Stored> database)
+    {
+        foreach (var (key, stored) in database)
+        {
+            if (!mirror.Keys.TryGetValue(key, out var copy) || copy.ExpiresAtMs != stored.ExpiresAtMs
+                || (stored.IsString ? copy.Version != stored.Version : copy.Version < stored.Version))
+                return $"a watch's mirror has {key} as {copy?.ToString() ?? "absent"}, not {stored}; {mirror.Last}";
+        }
+        return mirror.Keys.Where(key => !database.ContainsKey(key.Key) && key.Value.IsLiveAt(View.LatestClockMs))
             .Select(key => $"a watch's mirror still has {key}; {mirror.Last}").FirstOrDefault();
+    }
+
+    // Stands for the reader's HPEXPIRETIME after an event: a hash ends with its last field.
+    private long EmptyAtMs(byte[] key, ulong version)
+    {
+        var name = new StorageKey(0, key).ToArray();
+        if (Replicas.FirstOrDefault(r => r.Data.Live.HasFieldDeadlines(name)
+            && r.Data.NewestVersion(name).Clock == version) is not { } replica)
+            return long.MaxValue;
+        (var lastMs, replica.Data.IgnoresUses) = (0L, true);
+        foreach (var field in NodeInspection.KeyspaceOf(replica).Members(name, nowMs: 0, out _))
+        {
+            var member = new StorageKey(0, key, KeyType.Hash, field.Name).ToArray();
+            var deadlineMs = replica.Data.Live.FieldDeadlineOf(member);
+            lastMs = Math.Max(lastMs, deadlineMs == 0 ? long.MaxValue : deadlineMs);
+        }
+        replica.Data.IgnoresUses = false;
+        return lastMs;
     }
 
     private void Pause(Mirror mirror) =>
@@ -143,17 +178,25 @@ internal sealed class WatchesMissNothing : Invariant
         mirror.Cursor = reply.Items[handled < events.Count ? 4 : 0].Value.ToString();
         foreach (var fields in events.Take(handled).Select(static change => change.Items))
         {
-            var key = Encoding.Latin1.GetString(fields[1].Bytes.Span);
+            var (name, version) = (fields[1].Bytes.ToArray(), (ulong)(long)fields[2].Value);
+            var key = Encoding.Latin1.GetString(name);
             if (fields[0].Value == "deleted")
                 mirror.Keys.Remove(key);
             else
-                mirror.Keys[key] = ((ulong)(long)fields[2].Value, Math.Max(fields[3].Integer, 0));
+                mirror.Keys[key] = new(version, Math.Max(fields[3].Integer, 0), EmptyAtMs(name, version));
         }
+    }
+
+    private sealed record Stored(ulong Version, long ExpiresAtMs, bool IsString);
+
+    private sealed record Copy(ulong Version, long ExpiresAtMs, long EmptyAtMs)
+    {
+        public bool IsLiveAt(long nowMs) => (ExpiresAtMs == 0 || ExpiresAtMs > nowMs) && EmptyAtMs > nowMs;
     }
 
     private sealed record Mirror(int PauseMs)
     {
-        public Dictionary<string, (ulong Version, long ExpiresAtMs)> Keys { get; } = new(StringComparer.Ordinal);
+        public Dictionary<string, Copy> Keys { get; } = new(StringComparer.Ordinal);
 
         public string Cursor { get; set; } = "0";
 
