@@ -1,6 +1,6 @@
 using KvStore.Core.Log;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Watching;
-using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Tests.Log;
 
