@@ -146,8 +146,12 @@ internal sealed class ClusterFinder(
     private void DropJoinedCopies(Cluster cluster)
     {
         var nodes = Majorities.LiveNodes(replica).ToList();
-        if (replica.Ready || nodes.Exists(static n => n.Is(NodeTraits.Serving)))
+        var serving = nodes.FindAll(static n => n.Is(NodeTraits.Serving));
+        NotePeers(cluster);
+        if (replica.Ready || serving.Exists(n => n.Group == replica.Groups.Name))
             _copies.OnDatabase();
+        else if (serving.Count > 0)
+            _copies.OnOtherGroup();
         var heard = nodes.Select(static n => n.Member).Concat(replica.Status.Peers.Select(static p => p.Member))
             .ToHashSet(StringComparer.Ordinal);
         foreach (var member in cluster.State.Members.Where(m => heard.Contains(PeerDirectory.Key(m.UniqueAddress))))
@@ -160,7 +164,12 @@ internal sealed class ClusterFinder(
         var serving = replica.Status.Peers.Where(static p => p.Ready).Select(static p => p.Member).ToList();
         foreach (var member in cluster.State.Members.Where(m => serving.Contains(PeerDirectory.Key(m.UniqueAddress))))
             _copies.OnDonor(member.Address);
+        NotePeers(cluster);
     }
+
+    private void NotePeers(Cluster cluster) => _copies.OnPeers(
+        cluster.State.Members.Where(m => GroupRoles.GroupOf(m.Roles) == replica.Groups.Name)
+            .Select(static m => m.Address));
 
     private void Search(Cluster cluster, long nowMs)
     {

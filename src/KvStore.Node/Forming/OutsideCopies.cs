@@ -9,6 +9,7 @@ namespace KvStore.Node.Forming;
 internal sealed class OutsideCopies
 {
     private readonly HashSet<Address> _awaited = [];
+    private readonly HashSet<Address> _inGroup = [];
     private readonly HashSet<Address> _applicants = [];
 
     /// <summary>A node beside which a new database would be a second one; null if there is none.</summary>
@@ -36,6 +37,13 @@ internal sealed class OutsideCopies
     /// <summary>A member serves the data that this node has yet to load.</summary>
     public void OnDonor(Address node) => _awaited.Add(node);
 
+    /// <summary>These members are in this node's group.</summary>
+    public void OnPeers(IEnumerable<Address> members)
+    {
+        _inGroup.UnionWith(members);
+        _inGroup.IntersectWith(_awaited);
+    }
+
     /// <summary>That node has lost its data, or the replica hears it as a member.</summary>
     public void Remove(Address node)
     {
@@ -46,6 +54,9 @@ internal sealed class OutsideCopies
     /// <summary>With discovery, a node whose address has left the name does not return there.</summary>
     public void KeepOnly(IEnumerable<Address> resolved) => _awaited.IntersectWith(resolved);
 
-    /// <summary>This node's cluster has a database.</summary>
+    /// <summary>This node's group serves in its cluster.</summary>
     public void OnDatabase() => _awaited.Clear();
+
+    /// <summary>Only other groups do, and they have none of this group's data.</summary>
+    public void OnOtherGroup() => _awaited.IntersectWith(_inGroup);
 }

@@ -19,6 +19,18 @@ public sealed class OutsideCopiesTests
         _copies.Awaited.ShouldBeNull();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Another_group_that_serves_does_not_replace_a_copy_of_this_one(bool wasPeer)
+    {
+        _copies.OnSighting(_seed, Pictures.Of("bc"));
+        _copies.OnPeers(wasPeer ? [_seed] : []);
+        _copies.OnPeers([]);
+        _copies.OnOtherGroup();
+        _copies.Awaited.ShouldBe(wasPeer ? _seed : null);
+    }
+
     [Fact]
     public void A_lost_donor_is_awaited_while_the_name_resolves_to_it()
     {
