@@ -27,8 +27,8 @@ internal sealed class BatchRunner(
     /// <summary>A client's timeout may be longer than a timer can be.</summary>
     private const long MaxTimerMs = 60_000;
 
-    /// <summary>About 10 ms of copying and sending. Fast readers never fill the budget, but take all the time.</summary>
-    private const long MaxBurstBytes = 16 * 1024 * 1024;
+    /// <summary>About 5 ms of copying and sending. Fast readers never fill the budget, but take all the time.</summary>
+    private const long MaxBurstBytes = 8 * 1024 * 1024;
 
     private readonly MemoryBudget _memory = commands.Memory;
     private readonly Reminder _burstOver = new(store, BurstOver.Instance);

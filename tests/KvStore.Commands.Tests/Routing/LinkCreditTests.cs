@@ -30,8 +30,8 @@ public sealed class LinkCreditTests
         light.Begin("INCR light");
         nodes.Run(6_000);
 
-        // The link's window of 16 segments, and three times the credit.
-        int.Parse(observer.Lines("GET ran"), provider: null).ShouldBeInRange(21, 36);
+        // About twice the credit.
+        int.Parse(observer.Lines("GET ran"), provider: null).ShouldBeInRange(3, 10);
         observer.Lines("GET light").ShouldBe("1");
         nodes.Net.Loses = static (_, _, _) => false;
         heavy.ForEach(client => client.AwaitLines().ShouldEndWith(page));
@@ -57,6 +57,37 @@ public sealed class LinkCreditTests
         nodes.Run(200);
 
         observer.Lines($"GET {keys[1]}").ShouldBe("1");
+    }
+
+    [Theory]
+    [InlineData(0, 16, 18)]
+    [InlineData(900, 3, 5)]
+    public void The_credit_follows_the_rate_at_which_the_caller_takes_replies(int delayMs, int least, int most)
+    {
+        using var nodes = new TestGroups(
+            replicas: 1, settings: new() { LongestMessageBytes = 16_000, LinkCreditBytes = 200_000 });
+        var (page, callee) = (nodes.KeyOf("g2"), nodes["g2-1"]);
+        nodes.Connect("g2-1").Lines($"SET {page} {new string('v', 12_000)}");
+        var clients = Enumerable.Range(0, Clients).Select(_ => nodes.Connect("g1-1")).ToList();
+
+        RepliesWithoutAcknowledgement(Clients, heldMs: 0);
+        RepliesWithoutAcknowledgement(Clients, heldMs: 0);
+        RepliesWithoutAcknowledgement(requests: 4, delayMs);
+
+        RepliesWithoutAcknowledgement(Clients, heldMs: 1).ShouldBeInRange(least, most);
+
+        long RepliesWithoutAcknowledgement(int requests, int heldMs)
+        {
+            var before = callee.Store.Parts.Statistics.Counters.Hits;
+            nodes.Delays = (to, message) => to != callee.Replica && message is LinkSegment { Number: > 0 };
+            clients[..requests].ForEach(client => client.Begin($"GET {page}"));
+            nodes.Run(heldMs);
+            var replies = callee.Store.Parts.Statistics.Counters.Hits - before;
+            nodes.Delays = static (_, _) => false;
+            clients[..requests].ForEach(client => client.AwaitLines());
+            nodes.Run(200);
+            return replies;
+        }
     }
 
     [Fact]

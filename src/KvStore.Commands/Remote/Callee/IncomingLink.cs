@@ -46,6 +46,8 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
 
     public Link Link => link;
 
+    public ReplyCredit Credit { get; } = new(link, replica);
+
     public bool IsLocal => link.IsLocal;
 
     public bool IsPeer => isPeer;
@@ -94,7 +96,8 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
 
     /// <summary>Whether the replies that wait for the link, and for the current round, are within its credit.</summary>
     public bool HasCredit(long draftedBytes, int shares) =>
-        link.BacklogBytes + HeldBytes + draftedBytes < shares * _creditBytes;
+        link.BacklogBytes + HeldBytes + draftedBytes < shares * _creditBytes
+        && (shares == RemoteSession.MostShares || link.UnacknowledgedBytes + HeldBytes < shares * Credit.LimitBytes);
 
     public bool HasAnswered(long probe) => link.Acknowledged >= probe;
 
@@ -171,9 +174,10 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         to.Byte((byte)outcome);
         to.Int64(replica.Groups.Map.Epoch);
         foreach (var replies in earlier)
-            to.Rest(replies);
-        to.Rest(session.Commands.Output.Written);
+            transport.Append(link, replies);
+        transport.Append(link, session.Commands.Output.Written);
         transport.EndFrame(link);
+        Credit.OnReply();
         _lastHeavySegment = IsLight(session.ReplyBytes) ? _lastHeavySegment : link.NextSegment;
         transport.AppendPosition(link);
     }

@@ -70,6 +70,7 @@ internal sealed class IncomingLinks(
             End(link);
         else if (link.HasWaiting && !_waiting.Contains(link))
             _waiting.Add(link);
+        link.Credit.OnAcknowledged();
         if (wasProbing && link.Link.Acknowledged > acknowledged)
             waiters.RetryOffers();
     }

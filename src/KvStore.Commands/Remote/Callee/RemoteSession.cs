@@ -16,8 +16,8 @@ namespace KvStore.Commands.Remote.Callee;
 /// </summary>
 public sealed class RemoteSession : IRemoteSession
 {
+    internal const int MostShares = 3;
     private const int NewShares = 2;
-    private const int MostShares = 3;
 
     private readonly IncomingLink _link;
     private readonly Connections _connections;

@@ -31,10 +31,10 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     private const long FirstRepeatMs = 200;
     private const long MaxRepeatMs = 1600;
 
-    private readonly ByteWriter _open = new(InitialBytes);
     private readonly Queue<byte[]> _unsent = new();
     private readonly Queue<byte[]> _inFlight = new();
     private readonly List<ReadOnlyMemory<byte>> _pieces = [];
+    private ByteWriter _open = new(InitialBytes);
     private long _acknowledged;
     private long _received;
     private long _bytesInFlight;
@@ -72,6 +72,13 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     /// <summary>The bytes that wait for room in the window.</summary>
     public long BacklogBytes { get; private set; }
 
+    /// <summary>The written bytes that the other end has yet to acknowledge.</summary>
+    public long UnacknowledgedBytes => _open.Length + BacklogBytes + _bytesInFlight;
+
+    public long AcknowledgedBytes { get; private set; }
+
+    public int SegmentBytes => maxSegmentBytes;
+
     /// <summary>The number of the first segment that is not complete yet, and so has not been sent.</summary>
     public long NextSegment => _acknowledged + _inFlight.Count + _unsent.Count + 1;
 
@@ -90,15 +97,15 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
     /// <summary>Has the next <see cref="Flush"/> acknowledge what has arrived.</summary>
     public void AcknowledgeAtOnce() => _bytesToAcknowledge = maxSegmentBytes;
 
-    /// <summary>Queues a frame for the next <see cref="Flush"/>.</summary>
-    public void Write(ReadOnlySpan<byte> frame)
+    /// <summary>Queues a frame, or a part of one, for the next <see cref="Flush"/>.</summary>
+    public void Write(ReadOnlySpan<byte> frame, bool isLast = true)
     {
         do
         {
             if (_open.Length + PieceHeaderBytes >= maxSegmentBytes)
                 Seal();
             var length = Math.Min(frame.Length, maxSegmentBytes - _open.Length - PieceHeaderBytes);
-            _open.Flag(length == frame.Length);
+            _open.Flag(isLast && length == frame.Length);
             _open.Block(frame[..length]);
             frame = frame[length..];
         }
@@ -140,6 +147,7 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
         {
             _acknowledged++;
             _bytesInFlight -= arrived.Length;
+            AcknowledgedBytes += arrived.Length;
             (_unacknowledgedMs, _unrepeatedMs, _repeatAfterMs, _marker) = (0, 0, FirstRepeatMs, default);
         }
 
@@ -209,8 +217,11 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
 
     private void Seal()
     {
-        _unsent.Enqueue(_open.Bytes.ToArray());
         BacklogBytes += _open.Length;
+        // A full segment keeps its array, which saves a copy.
+        var isFull = _open.Length == maxSegmentBytes;
+        _unsent.Enqueue(isFull ? _open.ToArray() : _open.Bytes.ToArray());
+        _open = isFull ? new(maxSegmentBytes) : _open;
         _open.CutTo(0);
     }
 

@@ -67,6 +67,20 @@ internal sealed class LinkTransport(Replica replica)
         FlushLater(link);
     }
 
+    /// <summary>Adds bytes to <see cref="Frame"/>. Many go straight to the link, so the frame must then end.</summary>
+    public void Append(Link link, ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length < link.SegmentBytes)
+        {
+            Frame.Rest(bytes);
+            return;
+        }
+
+        link.Write(Frame.Bytes, isLast: false);
+        link.Write(bytes, isLast: false);
+        Frame.CutTo(0);
+    }
+
     /// <summary>Has this node's position follow the frames of this round.</summary>
     public void AppendPosition(Link link)
     {

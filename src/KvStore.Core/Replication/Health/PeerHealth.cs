@@ -68,6 +68,9 @@ public sealed class PeerHealth
     /// <summary>How much longer than at best its store takes to answer, or data to cross the link.</summary>
     public long DelayMs => Trips is null ? 0 : Math.Max(Math.Max(Trips.DelayMs, Trips.BacklogMs), BacklogMs);
 
+    /// <summary>For how long data for it should be in flight at most: a round trip, and a short queue.</summary>
+    public long FlightMs => Times.BacklogMs + (Trips?.DistanceMs ?? 0);
+
     /// <summary>The time to add to a wait for it, as a client of Redis waits behind a slow command.</summary>
     public long PatienceMs => IsWithin(_longTurnMs, _context.Settings.ForwardTimeoutMs) ? HealthTimes.LongTurnsMs : 0;
 

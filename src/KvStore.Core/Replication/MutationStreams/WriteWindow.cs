@@ -16,9 +16,6 @@ public sealed class WriteWindow
     /// <summary>The largest window is this many of the smallest.</summary>
     private const int Range = 64;
 
-    /// <summary>The window grows to this multiple of what was in flight. A trickle says little about a burst.</summary>
-    private const int Growth = 4;
-
     /// <summary>A request's head and a few short commands, which are light however small the window is.</summary>
     private const int ShortRequestBytes = 512;
 
@@ -41,7 +38,7 @@ public sealed class WriteWindow
     internal WriteWindow(ReplicaContext context, Peers peers)
     {
         (_context, _peers) = (context, peers);
-        LimitBytes = Growth * LeastBytes;
+        LimitBytes = DeliveryRate.Growth * LeastBytes;
         // One half is written while the other is synced.
         Log = new(context, "(log)", 2 * context.Settings.WriteWindowBytes);
         Indexes = new(context, "(indexes)", context.Settings.WriteWindowBytes);
@@ -126,10 +123,9 @@ public sealed class WriteWindow
         while (_marks.TryPeek(out var mark) && !_peers.All.Any(peer => IsAwaited(peer, mark)))
         {
             _applied = _marks.Dequeue();
-            var allowedMs = _context.Times.BacklogMs + (_peers.All.Max(static p => p.Health.Trips?.DistanceMs) ?? 0);
+            var allowedMs = _peers.All.Max(static p => (long?)p.Health.FlightMs) ?? _context.Times.BacklogMs;
             var deliveredBytes = mark.EndBytes - mark.AppliedBytes;
-            var bytes = deliveredBytes * allowedMs / Math.Max(NowMs - mark.SentMs, 1);
-            bytes = Math.Min(bytes, Math.Max(LimitBytes, Growth * deliveredBytes));
+            var bytes = DeliveryRate.NextLimit(LimitBytes, deliveredBytes, NowMs - mark.SentMs, allowedMs);
             LimitBytes = Math.Clamp(bytes, LeastBytes, _context.Settings.WriteWindowBytes);
         }
     }

@@ -80,7 +80,7 @@ public sealed record ReplicaSettings
     /// </summary>
     public long WriteWindowBytes { get; init; } = 8L * 1024 * 1024;
 
-    /// <summary>The replies that may wait for a link before its heavy requests wait.</summary>
+    /// <summary>The most unacknowledged replies that a link may have before its heavy requests wait.</summary>
     public long LinkCreditBytes { get; init; } = 4L * 1024 * 1024;
 
     /// <summary>Gives the simulator each message of this replica's own mutations, before the log has it.</summary>
