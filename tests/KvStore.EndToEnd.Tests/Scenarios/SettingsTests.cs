@@ -39,6 +39,7 @@ public sealed class SettingsTests : IDisposable
     public async Task Without_a_file_there_is_nothing_to_rewrite()
     {
         await using var node = await NodeUnderTest.StartAsync("n1");
+        await node.WaitUntilReadyAsync(1);
         (await node.AskAsync("CONFIG REWRITE")).ShouldBe("ERR The server is running without a config file");
     }
 
