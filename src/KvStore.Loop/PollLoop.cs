@@ -15,6 +15,9 @@ public sealed class PollLoop
     /// </summary>
     private static readonly TimeSpan MaxRound = TimeSpan.FromMicroseconds(500);
 
+    /// <summary>Peers and posted work have a turn after this much of a pass over the ready sockets.</summary>
+    internal static readonly TimeSpan MaxSlice = TimeSpan.FromMilliseconds(10);
+
     /// <summary>How long <see cref="AtPause"/> waits for a busy loop: a few round trips of a client.</summary>
     internal static readonly TimeSpan MaxWithoutPause = TimeSpan.FromMicroseconds(250);
 
@@ -23,6 +26,9 @@ public sealed class PollLoop
 
     private readonly IPoller _poller;
     private readonly Dictionary<long, IPolled> _watched = [];
+
+    // The sockets of peers, which a request may cross several times.
+    private readonly List<SocketWatch> _urgent = [];
 
     // A mailbox or a connection posts itself a few times at most before it is served, so their number bounds it.
     private readonly ConcurrentQueue<IThreadPoolWorkItem> _posted = new();
@@ -151,6 +157,8 @@ public sealed class PollLoop
     {
         _poller.Add(socket, events, ++_lastName);
         _watched.Add(_lastName, polled);
+        if (polled is SocketWatch { IsUrgent: true } watch)
+            _urgent.Add(watch);
         return _lastName;
     }
 
@@ -160,8 +168,11 @@ public sealed class PollLoop
     /// <summary>No longer watches a socket, which is still open; called on the loop.</summary>
     public void Forget(Socket socket, long name)
     {
-        if (_watched.Remove(name))
-            _poller.Remove(socket);
+        if (!_watched.Remove(name, out var polled))
+            return;
+        if (polled is SocketWatch { IsUrgent: true } watch)
+            _urgent.Remove(watch);
+        _poller.Remove(socket);
     }
 
     /// <summary>
@@ -183,16 +194,38 @@ public sealed class PollLoop
             var isIdle = _posted.IsEmpty && _ends.Count == 0;
             var hasMore = !isIdle && _isRoundExtended && Spins && _roundSpin.Until(_look);
             var ready = hasMore ? _found : isIdle ? Sleep() : _poller.Wait(timeoutMs: 0);
-            _isReadyListStale = false;
-            for (var i = 0; i < ready && !_isReadyListStale; i++)
-            {
-                Serve(i);
-                EndRound(isForced: false);
-            }
+            ServeReady(ready);
             ExecutePosted();
             EndRound(isForced: ready == 0 && !hasMore);
         }
         _poller.Dispose();
+    }
+
+    private void ServeReady(int count)
+    {
+        _isReadyListStale = false;
+        var (sliceBegan, slice) = (count > 1 ? _time.GetTimestamp() : 0, MaxSlice);
+        for (var i = 0; i < count && !_isReadyListStale; i++)
+        {
+            Serve(i);
+            EndRound(isForced: false);
+            if (i + 1 == count || _time.GetElapsedTime(sliceBegan) < slice)
+                continue;
+            var began = _time.GetTimestamp();
+            ServeUrgent();
+            sliceBegan = _time.GetTimestamp();
+            // The rest of the pass keeps at least half of the time.
+            slice = TimeSpan.FromTicks(Math.Max(MaxSlice.Ticks, _time.GetElapsedTime(began, sliceBegan).Ticks));
+        }
+    }
+
+    // Asking the poller would overwrite its list, so these sockets are simply tried.
+    private void ServeUrgent()
+    {
+        foreach (var watch in _urgent.ToArray())
+            Serve(watch, PollEvents.Read);
+        ExecutePosted();
+        EndRound(isForced: true);
     }
 
     private bool Look()
@@ -229,8 +262,12 @@ public sealed class PollLoop
     private void Serve(int index)
     {
         // What was forgotten meanwhile has no name any more.
-        if (!_poller.Ready(index, out var name, out var events) || !_watched.TryGetValue(name, out var polled))
-            return;
+        if (_poller.Ready(index, out var name, out var events) && _watched.TryGetValue(name, out var polled))
+            Serve(polled, events);
+    }
+
+    private void Serve(IPolled polled, PollEvents events)
+    {
         try
         {
             polled.OnReady(events);

@@ -28,7 +28,7 @@ public sealed class PolledStream : NetworkStream
         : base(socket, ownsSocket: true)
     {
         socket.Blocking = false;
-        _watch = new SocketWatch(loop, socket);
+        _watch = new SocketWatch(loop, socket) { IsUrgent = true };
     }
 
     /// <summary>The loop on which reads complete.</summary>
@@ -51,7 +51,7 @@ public sealed class PolledStream : NetworkStream
     public async Task MoveToAsync(PollLoop loop)
     {
         await _watch.CloseAsync();
-        (_watch, _allowance) = (new SocketWatch(loop, Socket), 0);
+        (_watch, _allowance) = (new SocketWatch(loop, Socket) { IsUrgent = true }, 0);
     }
 
     /// <inheritdoc/>

@@ -33,6 +33,9 @@ internal sealed class SocketWatch : IPolled, IThreadPoolWorkItem
 
     public PollLoop Loop => _loop;
 
+    /// <summary>Whether a long pass of the loop resumes the reader in between, possibly without input.</summary>
+    public bool IsUrgent { get; init; }
+
     /// <summary>Runs the continuations in place of the loop, if set.</summary>
     public Action<Action>? Borrower { get; set; }
 

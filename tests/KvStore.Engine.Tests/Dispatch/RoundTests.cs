@@ -47,11 +47,6 @@ public sealed class RoundTests
         }
     }
 
-    private sealed class Work(Action action) : IThreadPoolWorkItem
-    {
-        public void Execute() => action();
-    }
-
     /// <summary>Each reading takes a microsecond. Used on the loop only.</summary>
     private sealed class SteppingClock : TimeProvider
     {

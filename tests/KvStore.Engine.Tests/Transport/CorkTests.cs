@@ -78,19 +78,4 @@ public sealed class CorkTests : IDisposable
         }));
         return _result.Task.WaitAsync(TestNode.Patience);
     }
-
-    private sealed class Work(Action action) : IThreadPoolWorkItem
-    {
-        public void Execute() => action();
-    }
-
-    /// <summary>Used on the loop only.</summary>
-    private sealed class ManualClock : TimeProvider
-    {
-        public long Microseconds { get; set; }
-
-        public override long TimestampFrequency => 1_000_000;
-
-        public override long GetTimestamp() => Microseconds;
-    }
 }

@@ -1,0 +1,6 @@
+namespace KvStore.Engine.Tests;
+
+internal sealed class Work(Action action) : IThreadPoolWorkItem
+{
+    public void Execute() => action();
+}
