@@ -18,7 +18,6 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
     private long _inputBytes;
     private long _pushBytes;
     private long _sampledBytes;
-    private long _burstBytes;
     private int _waitingReplies;
     private bool _isOverdrawn;
 
@@ -40,13 +39,8 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
     /// <summary>The input of the one pipeline that may exceed that share.</summary>
     public long PipelineBytes => limitBytes / 2;
 
-    /// <summary>The long replies that may be made between two calls of <see cref="EndBurst"/>.</summary>
-    public long MaxBurstBytes { get; set; } = long.MaxValue;
-
-    /// <summary>True if long replies were made since <see cref="EndBurst"/>.</summary>
-    public bool IsInBurst => Volatile.Read(ref _burstBytes) > 0;
-
-    internal bool IsBurstSpent => Volatile.Read(ref _burstBytes) >= MaxBurstBytes;
+    /// <summary>The long replies since the other connections were last served.</summary>
+    public ReplyBurst Burst { get; } = new();
 
     /// <summary>Has the store look at its suspended batches. Set before the first batch runs.</summary>
     public Action? WakeStore { get; set; }
@@ -81,9 +75,6 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
             PassHolder = null;
     }
 
-    /// <summary>Call it once the other connections have been served.</summary>
-    public void EndBurst() => Volatile.Write(ref _burstBytes, 0);
-
     /// <summary>Counts more bytes of large requests, or fewer.</summary>
     public void AddRequests(long bytes) => Interlocked.Add(ref _requestBytes, bytes);
 
@@ -108,14 +99,14 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
     {
         Interlocked.Add(ref _replyBytes, bytes);
         if (bytes > 0)
-            Interlocked.Add(ref _burstBytes, bytes);
+            Burst.Add(bytes);
         else if (WaitingReplies > 0)
             WakeStore?.Invoke();
     }
 
     /// <summary>Whether a long reply must queue. Its own bytes do not count, so one can always proceed.</summary>
     internal bool IsShort(long ownBytes) =>
-        WaitingReplies > 0 || IsBurstSpent || ReplyBytes - ownBytes >= ReplyShareBytes;
+        WaitingReplies > 0 || Burst.IsSpent || ReplyBytes - ownBytes >= ReplyShareBytes;
 
     /// <summary>The last resort for replies that do not queue. Direct ones leave room for the others.</summary>
     internal bool FitsHeap(long bytes, long ownBytes, bool isDirect) =>

@@ -36,7 +36,7 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     private bool _waitsAhead;
 
     /// <inheritdoc/>
-    public bool IsOver => (!budget.IsBurstSpent && (budget.HasRoomForReply || MayTakePass)) || _isAbandoned
+    public bool IsOver => (!budget.Burst.IsSpent && (budget.HasRoomForReply || MayTakePass)) || _isAbandoned
         || (_lostPlaces >= MaxLostPlaces && !budget.IsExhausted);
 
     /// <inheritdoc/>

@@ -27,10 +27,7 @@ internal sealed class BatchRunner(
     /// <summary>A client's timeout may be longer than a timer can be.</summary>
     private const long MaxTimerMs = 60_000;
 
-    /// <summary>About 5 ms of copying and sending. Fast readers never fill the budget, but take all the time.</summary>
-    private const long MaxBurstBytes = 8 * 1024 * 1024;
-
-    private readonly MemoryBudget _memory = commands.Memory;
+    private readonly ReplyBurst _burst = commands.Memory.Burst;
     private readonly Reminder _burstOver = new(store, BurstOver.Instance);
     private readonly ReplyGate _gate = shard.Gate;
     private readonly WriteWindow _window = shard.Replica.Window;
@@ -43,7 +40,6 @@ internal sealed class BatchRunner(
     private readonly CommandDispatcher _dispatcher = new(commands);
     private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
-    private bool _isInBurst;
     private bool _hasTicked;
 
     // When the timer for blocking commands fires, on the replica's clock.
@@ -56,7 +52,7 @@ internal sealed class BatchRunner(
     /// <summary>Call it before the first batch.</summary>
     public void Start(ITimerScheduler timers)
     {
-        (_timers, _blocked.Woken, _memory.MaxBurstBytes) = (timers, _gate.Wake, MaxBurstBytes);
+        (_timers, _blocked.Woken) = (timers, _gate.Wake);
         Remote.Connect(shard.Peers.Send, QueueLinkFlush);
         shard.Departure.HasCallers = () => Remote.HasCallers;
     }
@@ -132,8 +128,7 @@ internal sealed class BatchRunner(
                 _timerAtMs = long.MaxValue;
                 return true;
             case BurstOver:
-                _isInBurst = false;
-                _memory.EndBurst();
+                _burst.End(shard.Replica.ElapsedMs);
                 return true;
             case NextSlice:
                 _isSliceQueued = false;
@@ -237,10 +232,8 @@ internal sealed class BatchRunner(
 
     private void EndBurstSoon()
     {
-        if (_isInBurst || !_memory.IsInBurst)
-            return;
-        _isInBurst = true;
-        _burstOver.TellAfterReadySockets();
+        if (_burst.TryBegin(shard.Replica.ElapsedMs))
+            _burstOver.TellAfterReadySockets();
     }
 
     private void QueueLinkFlush()

@@ -35,15 +35,37 @@ public sealed class BudgetUseTests : IDisposable
     [Fact]
     public void After_a_burst_of_long_replies_only_short_ones_go_on_until_it_is_ended()
     {
-        _budget.MaxBurstBytes = 100_000;
         _store.Resp("SET", "a", new string('v', 100_000));
         _store.Send("GET a\n").Length.ShouldBe(100_001);
+        _budget.Burst.TryBegin(nowMs: 0).ShouldBeTrue();
+        _budget.Burst.Add(_budget.Burst.LimitBytes);
 
         _store.Send("STRLEN a\n").ShouldBe("100000\n");
         (_store.Send("GET a\n").Length, _store.Session.Waiting!.IsOver).ShouldBe((0, false));
 
-        _budget.EndBurst();
+        _budget.Burst.End(nowMs: 1);
         _store.Resume().Length.ShouldBe(100_001);
+    }
+
+    [Theory]
+    [InlineData(5, 8)]
+    [InlineData(80, 2)]
+    [InlineData(1_000, 1)]
+    public void A_burst_that_took_long_makes_the_next_one_smaller_until_one_is_quick(long tookMs, long mebibytes)
+    {
+        RunBurst(tookMs).ShouldBe(mebibytes << 20);
+
+        RunBurst(durationMs: 1);
+        RunBurst(durationMs: 1).ShouldBe(8 << 20);
+
+        long RunBurst(long durationMs)
+        {
+            var burst = _budget.Burst;
+            burst.Add(burst.LimitBytes);
+            burst.TryBegin(nowMs: 0).ShouldBeTrue();
+            burst.End(durationMs);
+            return burst.LimitBytes;
+        }
     }
 
     [Theory]
