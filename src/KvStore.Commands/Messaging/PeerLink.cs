@@ -1,4 +1,5 @@
 using KvStore.Core;
+using KvStore.Core.Replication.Health;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Messaging;
@@ -17,6 +18,9 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
     private const long MinRetryMs = 200;
 
     private const long MaxRetryMs = 2000;
+
+    /// <summary>One half is sent while the other is acknowledged.</summary>
+    private const long LeastWindowBytes = 2 * PeerLinks.MarkBytes;
 
     // A link begins with an update even if there are no items: it tells the peer this end's epoch.
     private IReadOnlyList<SharedItem>? _inFlight = peerEpoch == 0 ? [] : null;
@@ -41,6 +45,9 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
     /// <summary>The published messages that no acknowledged update has followed yet.</summary>
     public long MessageBytes { get; set; }
 
+    /// <summary>Publishers wait beyond this many of them. It follows their rate of delivery.</summary>
+    public long WindowBytes { get; private set; } = LeastWindowBytes;
+
     /// <summary>True if <see cref="Begin"/> is due.</summary>
     public bool NeedsUpdate => _inFlight is null
         && (_sent == 0 || Queue.OldestChange != long.MaxValue || MessageBytes >= PeerLinks.MarkBytes);
@@ -60,11 +67,22 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
         _sent++;
     }
 
-    /// <summary>Takes in a message of this link. Returns true if its items are new and must be applied.</summary>
+    /// <summary>Takes in the peer's acknowledgement, and sizes the window by the messages that it covers.</summary>
+    public void Acknowledge(long sequence, long atMs, long allowedMs)
+    {
+        if (sequence != _sent || _sent == 0)
+            return;
+        if (_markedBytes >= PeerLinks.MarkBytes)
+        {
+            var bytes = DeliveryRate.NextLimit(WindowBytes, _markedBytes, SilentMs(atMs), allowedMs);
+            WindowBytes = Math.Clamp(bytes, LeastWindowBytes, PeerLinks.WindowBytes);
+        }
+        (_inFlight, MessageBytes, _markedBytes) = (null, MessageBytes - _markedBytes, 0);
+    }
+
+    /// <summary>Takes in the peer's update. Returns true if its items are new and must be applied.</summary>
     public bool Receive(SharedUpdate update)
     {
-        if (update.Acknowledged == _sent && _sent > 0)
-            (_inFlight, MessageBytes, _markedBytes) = (null, MessageBytes - _markedBytes, 0);
         _owesAcknowledgement |= update.Sequence > 0;
         if (update.Sequence != _received + 1)
             return false;

@@ -22,7 +22,7 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     /// <summary>A peer that is further behind than this starts over with a full copy.</summary>
     public const long MaxQueuedBytes = 16 << 20;
 
-    /// <summary>The message window: a tenth of a second at 200 Mbit/s, and far below the transport's queue.</summary>
+    /// <summary>The largest message window, which is far below the transport's queue.</summary>
     public const long WindowBytes = 2 << 20;
 
     /// <summary>An update follows this much of published messages, so its acknowledgement covers them.</summary>
@@ -44,6 +44,9 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
 
     /// <summary>Says which peers publishers should wait for.</summary>
     public Func<IncarnationId, bool> IsHealthy { get; set; } = static _ => true;
+
+    /// <summary>Says for how long messages to a peer should be in flight at most.</summary>
+    public Func<IncarnationId, long> FlightMsOf { get; set; } = static _ => PatienceMs;
 
     /// <summary>True while publishers should wait.</summary>
     public bool IsWindowFull { get; private set; }
@@ -110,7 +113,10 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
             return;
         if (update.Epoch > link.PeerEpoch)
             link = Establish(update.Sender, link.Epoch, update.Epoch);
-        if (update.Epoch != link.PeerEpoch || update.ReceiverEpoch != link.Epoch || !link.Receive(update))
+        if (update.Epoch != link.PeerEpoch || update.ReceiverEpoch != link.Epoch)
+            return;
+        link.Acknowledge(update.Acknowledged, elapsedMs(), FlightMsOf(update.Sender));
+        if (!link.Receive(update))
             return;
         foreach (var item in update.Items)
             _stateByKind.GetValueOrDefault(item.Kind)?.Apply(update.Sender, in item);
@@ -138,7 +144,7 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     }
 
     private bool IsAwaited(IncarnationId peer, PeerLink link) =>
-        link.MessageBytes >= WindowBytes && link.SilentMs(elapsedMs()) < PatienceMs && IsHealthy(peer);
+        link.MessageBytes >= link.WindowBytes && link.SilentMs(elapsedMs()) < PatienceMs && IsHealthy(peer);
 
     private void Greet(IncarnationId peer) => _links.Add(peer, new(peer, ++_lastEpoch, peerEpoch: 0, elapsedMs()));
 

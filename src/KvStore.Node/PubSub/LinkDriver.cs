@@ -24,6 +24,7 @@ internal sealed class LinkDriver
             Announced = QueueFlush,
             IsHealthy = node => _outsiders.Contains(node)
                 || shard.Replica.Health.Describe(NameOf(node)) is ("healthy", _),
+            FlightMsOf = node => shard.Replica.Health.Of(node).FlightMs,
         };
     }
 

@@ -32,6 +32,23 @@ public sealed class MessageWindowTests
         Links.IsWindowFull.ShouldBeFalse();
     }
 
+    [Theory]
+    [InlineData(10, 8)]
+    [InlineData(100, 4)]
+    [InlineData(1_000, 2)]
+    public void The_window_follows_the_rate_at_which_the_peer_takes_messages(long tookMs, int marks)
+    {
+        Links.FlightMsOf = static _ => 50;
+        Publish(PeerLinks.WindowBytes);
+        _nodes.Tick(tookMs);
+        _nodes.Settle();
+
+        Publish((marks * PeerLinks.MarkBytes) - 1);
+        Links.IsWindowFull.ShouldBeFalse();
+        Publish(1);
+        Links.IsWindowFull.ShouldBeTrue();
+    }
+
     [Fact]
     public void A_silent_peer_is_awaited_only_once()
     {
