@@ -16,8 +16,8 @@ internal readonly record struct HealthTimes(long TimeoutMs)
     /// <summary>A smaller difference between two delays is noise.</summary>
     public long JitterMs => TimeoutMs / 60;
 
-    /// <summary>How far flow control lets a healthy peer fall behind.</summary>
-    public long BacklogMs => TimeoutMs / 10;
+    /// <summary>How far flow control lets a healthy peer fall behind. A command may cross ten such queues.</summary>
+    public long BacklogMs => TimeoutMs / 30;
 
     /// <summary>The longest round trip that distance explains.</summary>
     public long DistanceMs => TimeoutMs / 6;

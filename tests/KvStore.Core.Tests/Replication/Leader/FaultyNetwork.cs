@@ -22,9 +22,9 @@ internal sealed class FaultyNetwork : IDisposable
     private readonly Dictionary<Replica, Round> _rounds = [];
     private readonly Dictionary<Replica, Client> _clients;
 
-    public FaultyNetwork(int nodes)
+    public FaultyNetwork(int nodes, ReplicaSettings? settings = null)
     {
-        _stage = ConsensusStage.WithTerm(nodes, new ReplicaSettings { LeastVoters = nodes });
+        _stage = ConsensusStage.WithTerm(nodes, (settings ?? new()) with { LeastVoters = nodes });
         _clients = Cluster.Replicas.ToDictionary(static r => r, _ => new Client { ServedMs = NowMs });
         Cluster.Loses = (from, to, message) =>
         {

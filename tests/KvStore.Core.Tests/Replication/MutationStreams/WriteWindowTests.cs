@@ -32,18 +32,20 @@ public sealed class WriteWindowTests : IDisposable
     {
         const double BytesPerMs = 3_000;
         double freeAtMs = 0;
-        _net[1].Health.IsBusy = true;
-        _net.OneWay(1, 3, message =>
+        // The network delivers only at its ticks, so the window must be longer than one.
+        using var net = new FaultyNetwork(3, new() { LeaderTimeoutMs = 4_500 });
+        net[1].Health.IsBusy = true;
+        net.OneWay(1, 3, message =>
         {
-            freeAtMs = Math.Max(freeAtMs, _net.NowMs) + (((message as Mutations)?.Records.Length ?? 0) / BytesPerMs);
-            return message is ReplicaStatus or ReachReport ? 0 : (int)(freeAtMs - _net.NowMs) + 1;
+            freeAtMs = Math.Max(freeAtMs, net.NowMs) + (((message as Mutations)?.Records.Length ?? 0) / BytesPerMs);
+            return message is ReplicaStatus or ReachReport ? 0 : (int)(freeAtMs - net.NowMs) + 1;
         });
         var writes = 0;
-        for (var tick = 0; tick < 60; tick++, _net.Run(100))
-            writes += Fill();
+        for (var tick = 0; tick < 60; tick++, net.Run(100))
+            writes += Fill(net);
 
         (writes * Value.Length / 6_000.0).ShouldBeInRange(0.7 * BytesPerMs, 1.1 * BytesPerMs);
-        (freeAtMs - _net.NowMs).ShouldBeLessThan(400);
+        (freeAtMs - net.NowMs).ShouldBeLessThan(400);
     }
 
     [Fact]
@@ -133,13 +135,15 @@ public sealed class WriteWindowTests : IDisposable
         Window.AdmitsToRound(100 * Value.Length).ShouldBeTrue();
     }
 
-    private int Fill()
+    private void Fill() => Fill(_net);
+
+    private static int Fill(FaultyNetwork net)
     {
         var writes = 0;
-        for (; !Window.IsFull; writes++)
+        for (; !net[1].Window.IsFull; writes++)
         {
             writes.ShouldBeLessThan(200, "the window never fills");
-            _net.Cluster.Turn(_net[1], static r => ReplicaCluster.Set(r, "page", Value));
+            net.Cluster.Turn(net[1], static r => ReplicaCluster.Set(r, "page", Value));
         }
         return writes;
     }
