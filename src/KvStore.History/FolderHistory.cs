@@ -1,8 +1,10 @@
 using KvStore.Core.Log;
+using Microsoft.Win32.SafeHandles;
 
 namespace KvStore.History;
 
-/// <summary>The files in a stopped node's data folder. It takes no lock and changes nothing.</summary>
+/// <summary>The files in a node's data folder. It takes no lock and changes nothing.</summary>
+/// <remarks>Only a running node itself can list its files, since it knows how much of them is synced.</remarks>
 /// <param name="folder">The node's own folder, which has its log.</param>
 public sealed class FolderHistory(string folder) : IHistorySource
 {
@@ -27,10 +29,24 @@ public sealed class FolderHistory(string folder) : IHistorySource
     /// <inheritdoc/>
     public async ValueTask<int> ReadAsync(string file, long offset, Memory<byte> buffer, CancellationToken cancellation)
     {
-        var path = _folders.Select(parent => Path.Combine(parent, file)).FirstOrDefault(File.Exists);
-        if (path is null || !LogFormat.HasRecords(file))
-            throw new FileNotFoundException($"{file} is not in the history of {folder}.", file);
-        using var handle = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
+        using var handle = Open(file);
         return await RandomAccess.ReadAsync(handle, buffer, offset, cancellation).ConfigureAwait(false);
+    }
+
+    // A running node may move the file at any time, but only from the first folder to the second.
+    private SafeFileHandle Open(string file)
+    {
+        foreach (var parent in LogFormat.HasRecords(file) ? _folders : [])
+        {
+            try
+            {
+                return File.OpenHandle(Path.Combine(parent, file), share: FileShare.ReadWrite | FileShare.Delete);
+            }
+            catch (IOException error) when (error is FileNotFoundException or DirectoryNotFoundException)
+            {
+                // It may be in the next one.
+            }
+        }
+        throw new FileNotFoundException($"{file} is not in the history of {folder}.", file);
     }
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using KvStore.Backup.Storage;
+using KvStore.History;
 
 namespace KvStore.Backup.Archive;
 
@@ -9,9 +10,11 @@ namespace KvStore.Backup.Archive;
 /// </summary>
 /// <param name="store">The archive.</param>
 /// <param name="owner">The node.</param>
+/// <param name="folder">Its files. Reading them through the node would take time from its clients.</param>
 /// <param name="keep">How far back moments must stay restorable.</param>
 /// <param name="time">The clock.</param>
-public sealed class ArchiveUploader(IObjectStore store, ArchiveOwner owner, TimeSpan keep, TimeProvider time)
+public sealed class ArchiveUploader(
+    IObjectStore store, ArchiveOwner owner, FolderHistory folder, TimeSpan keep, TimeProvider time)
 {
     /// <summary>Bounds the time for which deletions delay the log.</summary>
     private const int DeletionsPerStep = 32;
@@ -53,7 +56,7 @@ public sealed class ArchiveUploader(IObjectStore store, ArchiveOwner owner, Time
         var files = await source.ListAsync(cancellation);
         // The log's time, because the node does not follow a sudden step of its wall clock.
         var nowMs = source.CompleteUntilMs!.Value;
-        var log = new LocalLog(source, files, nowMs);
+        var log = new LocalLog(folder, files, nowMs);
         if (_writer?.CanContinue(log) != true)
         {
             await ReadMarksAsync(cancellation);

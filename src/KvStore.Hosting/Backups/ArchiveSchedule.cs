@@ -88,8 +88,9 @@ internal sealed class ArchiveSchedule(
             (_uploader, _last) = (null, _last with { EndMs = NowMs });
             return false;
         }
+        var folder = node.DataFolder ?? throw new BackupException("this node is not durable, so it has no log");
         if (_uploader?.Owner != owner)
-            _uploader = new(_store, owner, settings.Keep, time);
+            _uploader = new(_store, owner, new(folder), settings.Keep, time);
         // Its log would pass for the group's, while the majority takes writes that it lacks.
         if (status.Upkeep.Voters is { Count: > 0 } voters && voters.Live <= voters.Count / 2)
             throw new BackupException("this node hears no majority of its group, so its log may be stale");

@@ -189,7 +189,9 @@ public sealed class ArchiveTests : IAsyncLifetime, IDisposable
     }
 
     private ArchiveUploader Uploader(ulong cluster = 1, int keepMinutes = 60) =>
-        new(_store, new(cluster, "g1", "n1"), TimeSpan.FromMinutes(keepMinutes), _time);
+        new(
+            _store, new(cluster, "g1", "n1"), new(_node.Store.Endpoints.DataFolder!),
+            TimeSpan.FromMinutes(keepMinutes), _time);
 
     // Returns a moment after this write and before the next.
     private async Task<long> WriteAsync(int bytes = 1, bool saves = false)
