@@ -16,6 +16,7 @@ public sealed class SettingsTests : IDisposable
     {
         await File.WriteAllTextAsync(_file, "# by hand\nkv.gateway.max-clients = 50\n");
         await using var node = await NodeUnderTest.StartAsync("n1", more: ["--config", _file]);
+        await node.WaitUntilReadyAsync(1);
         (await node.AskAsync("CONFIG SET maxclients 60 timeout 90")).ShouldBe("OK");
         (await node.AskAsync("CONFIG REWRITE")).ShouldBe("OK");
         (await node.AskAsync("CONFIG SET timeout 120")).ShouldBe("OK");
