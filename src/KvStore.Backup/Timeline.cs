@@ -7,6 +7,9 @@ namespace KvStore.Backup;
 /// <summary>A period in which every moment can be restored, both ends included.</summary>
 public sealed record RestorableSpan(DateTimeOffset From, DateTimeOffset To);
 
+/// <summary>A flush of one database, or with null of all.</summary>
+public sealed record ListedFlush(DateTimeOffset At, int? Database);
+
 /// <summary>The moments that the histories of some nodes can restore; see docs/internals/restore.md.</summary>
 public sealed class Timeline
 {
@@ -14,21 +17,21 @@ public sealed class Timeline
     private const int ReportBytes = 1 << 20;
 
     private readonly List<SourceSurvey> _nodes;
-    private readonly List<(long TimeMs, Dictionary<string, VersionStamp> ByGroup)> _flushes = [];
+    private readonly List<(long TimeMs, int? Database, Dictionary<string, VersionStamp> ByGroup)> _flushes = [];
 
     private Timeline(List<SourceSurvey> nodes)
     {
         _nodes = nodes;
         Spans = FindSpans();
         FindFlushes();
-        Flushes = [.. _flushes.Select(static flush => TimeOf(flush.TimeMs)).Distinct()];
+        Flushes = [.. _flushes.Select(static flush => new ListedFlush(TimeOf(flush.TimeMs), flush.Database)).Distinct()];
     }
 
     /// <summary>The periods that every group covers, oldest first.</summary>
     public IReadOnlyList<RestorableSpan> Spans { get; private set; }
 
-    /// <summary>The times of FLUSHALL, oldest first. As a moment, each means exactly "before that flush".</summary>
-    public IReadOnlyList<DateTimeOffset> Flushes { get; }
+    /// <summary>The flushes, oldest first. As a moment, the time of each means exactly "before that flush".</summary>
+    public IReadOnlyList<ListedFlush> Flushes { get; }
 
     /// <summary>The missing, damaged or unreachable files that were noticed, each with its source.</summary>
     public IEnumerable<string> Problems =>
@@ -119,15 +122,17 @@ public sealed class Timeline
         return spans;
     }
 
-    // One FLUSHALL reaches each node at its own time, and has a version in each group.
+    // One flush reaches each node at its own time, and has a version in each group.
     private void FindFlushes()
     {
-        var all = _nodes.SelectMany(static node => node.Flushes.Select(f => (f.TimeMs, f.Version, node.Group ?? "")));
-        foreach (var (timeMs, version, group) in all.OrderBy(static f => f.TimeMs).DistinctBy(static f => f.Version))
+        var all = _nodes.SelectMany(static node => node.Flushes.Select(flush => (flush, node.Group ?? "")))
+            .OrderBy(static logged => logged.flush.TimeMs).DistinctBy(static logged => logged.flush.Version);
+        foreach (var ((timeMs, version, database), group) in all)
         {
-            if (_flushes is not [.., var last] || timeMs - last.TimeMs > SourceSurvey.ToleranceMs
+            var last = _flushes.FindLast(flush => flush.Database == database);
+            if (last.ByGroup is null || timeMs - last.TimeMs > SourceSurvey.ToleranceMs
                 || !last.ByGroup.TryAdd(group, version))
-                _flushes.Add((timeMs, new(StringComparer.Ordinal) { [group] = version }));
+                _flushes.Add((timeMs, database, new(StringComparer.Ordinal) { [group] = version }));
         }
     }
 }

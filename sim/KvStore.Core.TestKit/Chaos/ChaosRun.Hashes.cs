@@ -18,7 +18,7 @@ internal sealed partial class ChaosRun
         switch (_random.Next(100))
         {
             case 0 when _random.Next(_flushRarity) == 0:
-                replica.Writes.FlushDatabase(database);
+                replica.Writes.BeginFlush(database).Complete();
                 break;
             case < 15:
                 replica.Writes.Delete(Name(KeyType.None, database, key));

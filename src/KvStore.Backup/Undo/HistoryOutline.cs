@@ -17,8 +17,9 @@ public sealed record HistoryOutline(
         return new(
             [.. timeline.Spans.Select(static s => new OutlinedSpan(MomentText.Of(s.From), MomentText.Of(s.To)))],
             [
-                .. from at in timeline.Flushes
-                   select new OutlinedFlush(MomentText.Of(at), timeline.Spans.Any(s => s.From <= at && at <= s.To)),
+                .. from flush in timeline.Flushes
+                   let isRestorable = timeline.Spans.Any(span => span.From <= flush.At && flush.At <= span.To)
+                   select new OutlinedFlush(MomentText.Of(flush.At), isRestorable, flush.Database),
             ],
             [.. timeline.Problems]);
     }
@@ -27,5 +28,5 @@ public sealed record HistoryOutline(
 /// <summary>A period that can be restored, both ends included.</summary>
 public sealed record OutlinedSpan(string From, string To);
 
-/// <summary>A flush. If it is restorable, a restore to its time undoes it.</summary>
-public sealed record OutlinedFlush(string At, bool Restorable);
+/// <summary>A flush of one database, or with null of all. If possible, a restore to its time undoes it.</summary>
+public sealed record OutlinedFlush(string At, bool Restorable, int? Db);

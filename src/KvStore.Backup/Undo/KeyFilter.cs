@@ -26,6 +26,9 @@ public sealed class KeyFilter
     /// <summary>Whether nothing is left out.</summary>
     public bool IsAll => _patterns.Length == 0 && _database is null;
 
+    /// <summary>Search indexes belong to database 0, whose flush drops them.</summary>
+    internal bool IncludesIndexes => _patterns.Length == 0 && _database is null or 0;
+
     internal bool Includes(ReadOnlySpan<byte> storageKey)
     {
         var name = StorageKey.Parse(storageKey);

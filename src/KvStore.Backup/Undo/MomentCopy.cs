@@ -5,7 +5,7 @@ using KvStore.History;
 namespace KvStore.Backup.Undo;
 
 /// <summary>The selected keys of a moment as a verified backup, with the temporary folder of their restore.</summary>
-/// <param name="filter">If it leaves keys out, the backup has no libraries, indexes or pins either.</param>
+/// <param name="filter">If it leaves keys out, the backup has no libraries or pins either.</param>
 /// <param name="report">Is told the progress, in words, on any thread. It may throw to stop the work.</param>
 public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDisposable
 {
@@ -106,6 +106,8 @@ public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDispo
             output.Write(bytes.WrittenSpan);
             bytes.ResetWrittenCount();
         }
+        foreach (var index in filter.IncludesIndexes ? whole.Indexes : [])
+            encoder.AddIndex(index);
         encoder.Complete();
         output.Write(bytes.WrittenSpan);
     }

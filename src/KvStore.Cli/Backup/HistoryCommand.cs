@@ -35,14 +35,19 @@ internal sealed class HistoryCommand(CommandLine line, Terminal terminal)
             terminal.WriteError($"kv: warning: {warning}");
         foreach (var span in outline.Spans)
             terminal.WriteLine($"restorable from {span.From} to {span.To}");
-        foreach (var (at, isRestorable) in outline.Flushes)
-            terminal.WriteLine($"FLUSHALL at {at}; {(isRestorable ? $"undo it with: {Undo(at)}" : "not restorable")}");
+        foreach (var flush in outline.Flushes)
+        {
+            var command = flush.Db is null ? "FLUSHALL" : $"FLUSHDB of database {flush.Db}";
+            var remedy = flush.Restorable ? $"undo it with: {Undo(flush)}" : "not restorable";
+            terminal.WriteLine($"{command} at {flush.At}; {remedy}");
+        }
     }
 
-    private string Undo(string moment)
+    private string Undo(OutlinedFlush flush)
     {
+        string[] database = flush.Db is null ? [] : ["--db", $"{flush.Db}"];
         string[] at = $"{line.Endpoint}" == $"{ClusterArguments.DefaultEndpoint}" ? [] : ["--at", $"{line.Endpoint}"];
-        string[] words = ["kv", "restore", .. line.Data!.Words, "--until", moment, .. at];
+        string[] words = ["kv", "restore", .. line.Data!.Words, "--until", flush.At, .. database, .. at];
         return string.Join(' ', words.Select(Quoted));
     }
 }

@@ -152,9 +152,6 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => data.Writes.SetExpiry(Name(key), expiresAtMs);
 
     /// <inheritdoc/>
-    public void Flush() => data.Writes.FlushDatabase(database);
-
-    /// <inheritdoc/>
     public void FlushAll() => data.Writes.FlushAll();
 
     /// <inheritdoc/>

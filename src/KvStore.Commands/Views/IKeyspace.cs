@@ -102,9 +102,6 @@ public interface IKeyspace
     /// </summary>
     bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs);
 
-    /// <summary>Removes all keys of this database.</summary>
-    void Flush();
-
     /// <summary>Removes all keys of all databases.</summary>
     void FlushAll();
 

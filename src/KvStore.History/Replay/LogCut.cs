@@ -24,6 +24,8 @@ internal sealed record LogCut(
 
     public bool IsOfVoter => Registry.Find(Log.Bases[^1].Header.Replica)?.Votes != false;
 
+    public bool HasApplied(VersionStamp mutation) => Applied[mutation.Incarnation].Clock >= mutation.Clock;
+
     /// <summary>Whether the other has mutations that this lacks. A snapshot may have dropped closed origins.</summary>
     public bool IsBehind(LogCut other) => other.Applied.Marks.ToArray().Any(origin =>
         !origin.Value.IsClosed && Applied[origin.Key] is { IsClosed: false } own && own.Number < origin.Value.Number);

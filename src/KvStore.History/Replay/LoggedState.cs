@@ -44,20 +44,6 @@ internal sealed class LoggedState
         : Registry.Generation == Map.Lineage ? Map.Founder
         : Map.Groups.FirstOrDefault(group => group.Generation == Registry.Generation)?.Name;
 
-    /// <summary>The version of an item's first flush; None if it has none.</summary>
-    public static VersionStamp FlushIn(LogItem item)
-    {
-        if (item is not MutationsItem { Message: var message })
-            return (item as FlushVersionItem)?.Version ?? VersionStamp.None;
-        for (var rest = message.Records.Span; !rest.IsEmpty;)
-        {
-            var record = rest;
-            if (EntryRecord.Skip(ref rest, out _) == RecordKind.Flush)
-                return EntryRecord.Read(ref record, message.Origin).Version;
-        }
-        return VersionStamp.None;
-    }
-
     public void ApplyFromSnapshot(LogItem item)
     {
         if (item is TimeItem time)

@@ -18,6 +18,7 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
     private const int MaxFlushes = 10_000;
 
     private readonly List<LogCut> _cuts = [];
+    private readonly FlushFinder _finder = new();
     private LoggedState _state = new();
     private (LogPosition Record, int Index) _last;
     private (SlotMap? Map, string[] Names) _owners = (null, []);
@@ -39,7 +40,7 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
 
     public List<CoveredSpan> Spans { get; } = [];
 
-    public Queue<(long TimeMs, VersionStamp Version)> Flushes { get; } = [];
+    public Queue<(long TimeMs, VersionStamp Version, int? Database)> Flushes { get; } = [];
 
     public async Task ReadAsync()
     {
@@ -67,10 +68,10 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
         var last = _cuts.FindIndex(cut => flushes.Contains(cut.NextFlush));
         if (last >= 0)
             return _cuts[..(last + 1)];
-        // It may have logged the flush during a gap, where there is no cut.
+        // It may have logged the flush without a marker, or during a gap, where there is no cut.
         var untilMs = flushes.Count > 0 ? momentMs - 1 : momentMs;
         return Spans.Exists(span => span.FromMs <= momentMs && momentMs <= span.ToMs)
-            ? _cuts.FindAll(cut => cut.FromMs <= untilMs)
+            ? _cuts.FindAll(cut => cut.FromMs <= untilMs && !flushes.Any(cut.HasApplied))
             : [];
     }
 
@@ -96,9 +97,9 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
         {
             TryCut(_markerMs, VersionStamp.None);
         }
-        else if (_state.IsLoaded && _markerMs != 0 && LoggedState.FlushIn(item) is { Clock: > 0 } flush)
+        else if (_finder.In(item) is [_, ..] flushes && _state.IsLoaded && _markerMs != 0)
         {
-            OnFlush(flush);
+            Array.ForEach(flushes, OnFlush);
         }
         _state.Apply(item);
         if (item is SlotMapItem or RegistryItem)
@@ -107,10 +108,10 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
         return true;
     }
 
-    private void OnFlush(VersionStamp version)
+    private void OnFlush(FlushMarkerItem flush)
     {
-        TryCut(_markerMs, version);
-        Flushes.Enqueue((_markerMs, version));
+        TryCut(_markerMs, flush.First);
+        Flushes.Enqueue((_markerMs, flush.First, flush.Database));
         if (Flushes.Count > MaxFlushes)
             Flushes.Dequeue();
     }

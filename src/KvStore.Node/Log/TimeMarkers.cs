@@ -7,8 +7,8 @@ using KvStore.Core.Versioning;
 namespace KvStore.Node.Log;
 
 /// <summary>
-/// Puts a <see cref="TimeItem"/> before the first item of each millisecond, and before a flush. A marker is never
-/// written alone, so it causes no write or sync.
+/// Puts a <see cref="TimeItem"/> before the first item of each millisecond and before a flush, and logs each
+/// <see cref="FlushMarkerItem"/>. A marker is never written alone, so it causes no write or sync.
 /// </summary>
 internal sealed class TimeMarkers(Replica replica, bool isEnabled)
 {
@@ -37,6 +37,8 @@ internal sealed class TimeMarkers(Replica replica, bool isEnabled)
 
     private void Mark(LogWriter writer, LogItem item)
     {
+        while (replica.Writes.FlushMarkers.TryTake(out var marker))
+            writer.AppendUncounted(marker);
         var (nowMs, flush) = (replica.NowMs, replica.Data.FlushVersion);
         var isFlush = flush != (_flush ??= flush) && item is MutationsItem or FlushVersionItem;
         if (nowMs == _clockMs && !isFlush)

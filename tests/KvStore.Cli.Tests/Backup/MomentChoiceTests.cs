@@ -121,10 +121,42 @@ public sealed class MomentChoiceTests
         var second = Node(2).At(20, Map(2, hasMoved: true)).At(35, Set(1, "a=1", 2))
             .At(40, Write(2, RecordKind.Flush, "=", 2), Set(3, "a=2", 2));
 
-        (await Timeline.ReadAsync([first, second])).Flushes.ShouldBe([DateTimeOffset.FromUnixTimeMilliseconds(30)]);
+        (await Timeline.ReadAsync([first, second])).Flushes.ShouldBe([Flush(30, database: null)]);
         (await RestoreAsync(30, first, second)).ShouldBe(["a=1", "b=1"]);
         (await RestoreAsync(40, first, second)).ShouldBe(["a=1", "b=1"]);
         (await RestoreAsync(41, first, second)).ShouldBe(["a=2"]);
+    }
+
+    [Fact]
+    public async Task A_marked_flush_is_left_out_although_a_peer_with_a_slow_clock_has_it_earlier()
+    {
+        LogItem[] deletions = [Write(3, RecordKind.Deleted, "a="), Write(4, RecordKind.Deleted, "b=")];
+        var runner = Node().At(20, Set(1, "a=1")).At(50, Marker(3, database: 0), Set(2, "b=1"), deletions[0])
+            .At(60, deletions[1]);
+        var peer = Node().At(15, Set(1, "a=1")).At(30, [Set(2, "b=1"), .. deletions]);
+
+        (await Timeline.ReadAsync([runner, peer])).Flushes.ShouldBe([Flush(50, database: 0)]);
+        (await RestoreAsync(50, peer, runner)).ShouldBe(["a=1", "b=1"]);
+    }
+
+    [Fact]
+    public async Task A_marked_flush_whose_mutations_were_undone_is_not_listed()
+    {
+        var node = Node().At(20, Marker(1, database: 0)).At(30, Write(2, RecordKind.Deleted, "a="));
+
+        (await Timeline.ReadAsync([node])).Flushes.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public async Task The_groups_parts_of_flushes_are_joined_by_their_database()
+    {
+        var first = Node().At(20, Map(2, hasMoved: true)).At(30, Marker(1, 0), Write(1, RecordKind.Deleted, "b="))
+            .At(40, Marker(2, 1), Write(2, RecordKind.Flush, "="));
+        var second = Node(2).At(20, Map(2, hasMoved: true))
+            .At(50, Marker(1, 0, origin: 2), Write(1, RecordKind.Flush, "=", 2))
+            .At(60, Marker(2, 1, origin: 2), Write(2, RecordKind.Deleted, "a=", 2));
+
+        (await Timeline.ReadAsync([first, second])).Flushes.ShouldBe([Flush(30, 0), Flush(40, 1)]);
     }
 
     [Fact]
@@ -236,6 +268,12 @@ public sealed class MomentChoiceTests
         GroupSlots[] groups = [new("g1", rest, rest), new("g2", moved, moved) { Generation = 2 }];
         return new(new() { Lineage = 1, Epoch = epoch, Acceptors = [new(1)], Groups = groups }, MapVote.None);
     }
+
+    private static ListedFlush Flush(long unixMs, int? database) =>
+        new(DateTimeOffset.FromUnixTimeMilliseconds(unixMs), database);
+
+    private static FlushMarkerItem Marker(ulong clock, int database, ulong origin = 1) =>
+        new(new(clock, new(origin)), database);
 
     private static CoveredItem Covered(long number) => new(new([new(new(1), new(number, (ulong)number))]));
 

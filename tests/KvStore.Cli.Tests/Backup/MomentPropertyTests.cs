@@ -34,18 +34,19 @@ public sealed class MomentPropertyTests : IDisposable
             if (random.Next(50) == 0)
                 model[Replica.NowMs] = MomentContents.Of(Replica);
             Replica.Advance(Replica.NowMs + 5);
-            if (step % 300 == 0)
+            if (step % 150 == 0)
             {
                 model[Replica.NowMs] = MomentContents.Of(Replica);
                 flushes.Add(Replica.NowMs);
             }
-            _store.Send((step % 300 == 0 ? "FLUSHALL" : Command(random)) + "\n").ShouldNotContain("unknown");
+            var command = step % 300 == 0 ? "FLUSHALL" : step % 150 == 0 ? "FLUSHDB" : Command(random);
+            _store.Send(command + "\n").ShouldNotContain("unknown");
             if (step % 70 == 0)
                 Replica.Definitions.PutIndexes(($"i{step}", $"FT.CREATE i{step}")).ShouldBeNull();
         }
         Log();
 
-        (await Timeline.ReadAsync([_history])).Flushes.Select(time => time.ToUnixTimeMilliseconds()).ShouldBe(flushes);
+        (await Timeline.ReadAsync([_history])).Flushes.Select(f => f.At.ToUnixTimeMilliseconds()).ShouldBe(flushes);
         model[flushes[0]].ShouldContain(line => line.Contains("FT.CREATE", StringComparison.Ordinal));
         model.Values.SelectMany(lines => lines).ShouldContain(line => line.Contains("ttt", StringComparison.Ordinal));
         _history.Files.Keys.ShouldContain(LogFormat.SnapshotName(2), StringComparer.Ordinal);
@@ -80,6 +81,8 @@ public sealed class MomentPropertyTests : IDisposable
         Replica.Persistence.ExtendClockReservation();
         Replica.Tick();
         Replica.Flush();
+        while (Replica.Writes.FlushMarkers.TryTake(out var marker))
+            _history.At(Replica.NowMs, marker);
         _history.At(Replica.NowMs, Replica.Outbox.Items);
         Replica.Outbox.Clear();
         Replica.Persistence.SyncStarting();

@@ -40,6 +40,8 @@ public sealed class LogItemTests
         new RenewalsItem(Vector, [new(1, new(2, new(3)), new(4, new(5)), 6)]),
         new IndexesItem(DefinitionSet.Empty.With(DefinitionKind.Index, 0, ("i", "x")).IndexTree, IsWhole: true),
         new TimeItem(1_234),
+        new FlushMarkerItem(new(2, new(3)), Database: 4),
+        new FlushMarkerItem(new(2, new(3)), Database: null),
     ];
 
     [Theory]
@@ -67,6 +69,7 @@ public sealed class LogItemTests
         Convert.ToHexString(SHA256.HashData(Encode(items[24])))[..16].ShouldBe("FDA1E3BB30ED3854", "protocol 17");
         Convert.ToHexString(Encode(items[25])).ShouldBe("200100000001000000000000000169010000007801", "protocol 17");
         Convert.ToHexString(Encode(items[26])).ShouldBe("21D204000000000000", "protocol 17");
+        Convert.ToHexString(Encode(items[27])).ShouldBe("22020000000000000003000000000000000104", "protocol 17");
     }
 
     [Theory]

@@ -49,6 +49,30 @@ public sealed class UndoTests
         (await node.AskAsync("DBSIZE")).ShouldBe("3");
     }
 
+    [Theory]
+    [InlineData(1, "one", 20_000)]
+    [InlineData(2, "linearizable", 20)]
+    public async Task The_command_that_history_prints_undoes_FLUSHDB_and_leaves_other_databases_alone(
+        int groups, string level, int keys)
+    {
+        await using var cluster = new ShardedCluster(groupSize: 1);
+        for (var group = 0; group < groups; group++)
+            await cluster.AddGroupAsync();
+        await cluster.RunKvAsync("rebalance", "--yes");
+        var node = cluster["n1"];
+        await node.AskAllAsync([.. Enumerable.Range(0, keys).Select(static key => $"SET k{key} v")]);
+        await node.AskAllAsync(["FT.CREATE idx SCHEMA f TAG", "SELECT 1", "MSET changed old deleted old"]);
+        await node.AskAllAsync([$"CONSISTENCY {level}", "FLUSHDB", "SELECT 1", "SET changed new", "DEL deleted"]);
+
+        var listed = (await KvAsync(cluster, 0, "history")).Split("undo it with: kv ");
+
+        listed.Length.ShouldBe(2);
+        listed[0].ShouldContain("FLUSHDB of database 0 at ");
+        (await KvAsync(cluster, 0, listed[1].Trim().Split(' '))).ShouldContain("index idx restored");
+        (await node.AskAllAsync(["DBSIZE", "SELECT 1", "GET changed", "DBSIZE"]))
+            .ShouldBe([$"{keys}", "OK", "new", "1"]);
+    }
+
     private static async Task<string> KvAsync(ShardedCluster cluster, int exitCode, params string[] words)
     {
         await using var kv = cluster.StartKv(words);

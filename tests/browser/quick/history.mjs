@@ -33,6 +33,18 @@ test("A flush is undone after a preview and a confirmation, and later writes go 
   assert.equal(await button(page, "Restore").count(), 0);
 });
 
+test("Undoing FLUSHDB restores only its database", async t => {
+  const node = await openNode();
+  await node.redis.pipeline().set("deleted", "v").select(3).set("flushed", "v").select(0).exec();
+  await node.redis.pipeline().select(3).flushdb().select(0).del("deleted").exec();
+  const page = await openConsole(t, node, "history");
+
+  await button(region(page, "Flushes"), /^Undo/).first().click();
+  await operate(page, "Restore", "Restore", "Restored 1 key, and deleted 0.");
+  const [, [, value]] = await node.redis.pipeline().select(3).getdel("flushed").select(0).exec();
+  assert.equal(value, "v");
+});
+
 test("Only an administrator sees the history, or previews a restore", async t => {
   const node = await securedNode();
   const page = await openConsole(t, node, "history");

@@ -1,19 +1,19 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Writes;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Slices;
 
 /// <summary>
-/// Deletes the keys of consecutive databases in the order of a scan. Keys written meanwhile are deleted too if the scan
+/// Deletes the keys of one database or of all, in slices. Keys written meanwhile are deleted too if the scan
 /// reaches them later. Sparing those would let a counter or collection that is in use keep its old contents.
 /// </summary>
-internal sealed class DatabaseFlush(Replica replica, TimeProvider time, int first, int last) : Removal
+internal sealed class DatabaseFlush(Replica replica, TimeProvider time, int? database) : Removal
 {
     // Between two looks at the clock. A key may have a large value to hash, or a thousand members to free.
     private const int KeysPerStep = 8;
 
-    private int _database = first;
-    private ulong _cursor;
+    private readonly FlushWalk _walk = replica.Writes.BeginFlush(database);
 
     /// <inheritdoc/>
     public override bool RemoveSlice(ref CommandContext context)
@@ -21,12 +21,10 @@ internal sealed class DatabaseFlush(Replica replica, TimeProvider time, int firs
         var slice = new TurnSlice(time);
         do
         {
-            _cursor = replica.Writes.DeleteKeys(_database, _cursor, KeysPerStep, Command.RegionIn(replica.Groups));
-            if (_cursor == 0 && _database++ == last)
-                return true;
+            _walk.Step(KeysPerStep, Command.RegionIn(replica.Groups));
         }
-        while (!slice.IsOver());
-        return false;
+        while (!_walk.IsOver && !slice.IsOver());
+        return _walk.IsOver;
     }
 
     /// <inheritdoc/>

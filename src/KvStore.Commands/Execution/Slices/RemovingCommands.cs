@@ -24,12 +24,12 @@ internal static class RemovingCommands
         Begin(ref context, removal, key, KeyRegion.Of(place.Pin, RangeSet.OfSlot(place.Slot)));
     }
 
-    /// <summary>As above, to delete all keys of the databases from the first to the last.</summary>
-    public static void BeginFlush(this ref CommandContext context, int first, int last)
+    /// <summary>As above, to delete the keys of one database, or with null of all.</summary>
+    public static void BeginFlush(this ref CommandContext context, int? database)
     {
         var groups = context.Replica.Groups;
-        var region = first == last ? groups.Owned.Within(groups.Map.Pins.RegionOf(first)) : groups.Owned;
-        Begin(ref context, new DatabaseFlush(context.Replica, context.Time, first, last), key: null, region);
+        var region = database is { } one ? groups.Owned.Within(groups.Map.Pins.RegionOf(one)) : groups.Owned;
+        Begin(ref context, new DatabaseFlush(context.Replica, context.Time, database), key: null, region);
     }
 
     private static void Begin(ref CommandContext context, Removal removal, byte[]? key, KeyRegion region)

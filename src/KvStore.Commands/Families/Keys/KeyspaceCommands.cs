@@ -18,7 +18,7 @@ internal static class KeyspaceCommands
         if (!TryMode(ref context))
             return;
         if (IsMoving(context.Replica.Groups))
-            DeleteKeys(ref context, first: 0, last: context.DatabaseCount - 1);
+            DeleteKeys(ref context, database: null);
         else
             RaiseFlushVersion(ref context);
     }
@@ -32,9 +32,14 @@ internal static class KeyspaceCommands
         // Another replica could be writing to another database, and the flush version would cover that write too.
         var isEverything = context.Replica.Status.IsOnlyReplica && context.Keyspace.Count == context.KeyCount;
         if (isEverything && IsLarge(in context) && !IsMoving(context.Replica.Groups))
+        {
             RaiseFlushVersion(ref context);
+            context.Replica.Writes.FlushMarkers.Add(context.Replica.Data.FlushVersion, context.Keyspace.Database);
+        }
         else
-            DeleteKeys(ref context, context.Keyspace.Database, context.Keyspace.Database);
+        {
+            DeleteKeys(ref context, context.Keyspace.Database);
+        }
     }
 
     public static void Select(ref CommandContext context)
@@ -96,16 +101,15 @@ internal static class KeyspaceCommands
         context.Reply.Ok();
     }
 
-    private static void DeleteKeys(ref CommandContext context, int first, int last)
+    private static void DeleteKeys(ref CommandContext context, int? database)
     {
         if (IsLarge(in context) && context.MayBeginRemoval())
         {
-            context.BeginFlush(first, last);
+            context.BeginFlush(database);
             IndexChanges.DropIfFlushed(in context);
             return;
         }
-        for (var database = first; database <= last; database++)
-            context.Database(database).Flush();
+        context.Replica.Writes.BeginFlush(database).Complete();
         IndexChanges.DropIfFlushed(in context);
         context.Reply.Ok();
     }

@@ -56,6 +56,11 @@ public sealed record ClockStepItem(long StepMs, long UntilMs) : LogItem;
 /// <summary>A time marker: the items up to the next one were logged from this time on. Since protocol 17.</summary>
 public sealed record TimeItem(long UnixMs) : LogItem;
 
+/// <summary>Tells the history of a flush whose mutations do not identify it. Since protocol 17.</summary>
+/// <param name="First">The version of its first mutation, which follows in the log unless it was undone.</param>
+/// <param name="Database">Null for all.</param>
+public sealed record FlushMarkerItem(VersionStamp First, int? Database) : LogItem;
+
 /// <summary>Everything before is void: the replica discarded its state.</summary>
 public sealed record RebuildItem : LogItem;
 

@@ -56,6 +56,8 @@ public static class LogItemCodec
             32, Write, static (ref from) => new(IndexTree.Read(ref from), from.Flag())),
         new ByteFormat<LogItem, TimeItem>(
             33, static (to, item) => to.Int64(item.UnixMs), static (ref from) => new(from.Number())),
+        new ByteFormat<LogItem, FlushMarkerItem>(
+            34, Write, static (ref from) => new(from.Version(), from.Flag() ? from.Byte() : null)),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));
@@ -121,6 +123,14 @@ public static class LogItemCodec
     {
         to.Int64(item.StepMs);
         to.Int64(item.UntilMs);
+    }
+
+    private static void Write(ByteWriter to, FlushMarkerItem item)
+    {
+        to.Version(item.First);
+        to.Flag(item.Database is not null);
+        if (item.Database is { } database)
+            to.Byte((byte)database);
     }
 
     private static void Write(ByteWriter to, TailItem item)

@@ -102,7 +102,7 @@ public sealed class Persistence
     public void Restore(LogItem item)
     {
         HasDiscardedHistory |= HasTimeMarkers && item is RebuildItem;
-        if (item is TimeItem)
+        if (item is TimeItem or FlushMarkerItem)
             HasTimeMarkers = true;
         else
             _recovery.Restore(item);

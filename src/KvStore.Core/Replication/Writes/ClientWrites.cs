@@ -18,9 +18,6 @@ public sealed partial class ClientWrites
     /// <summary>A larger one is still written again this close to its deadline, as an older leader does.</summary>
     private const long NearDeadlineMs = 5_000;
 
-    // Names in memory at a time while a database is flushed.
-    private const int KeysPerWalk = 1_000;
-
     // What a mutation takes beside its key and value, roughly.
     private const int RecordOverheadBytes = 24;
 
@@ -43,6 +40,9 @@ public sealed partial class ClientWrites
 
     /// <summary>Changes parts of JSON documents.</summary>
     public DocumentWrites Documents { get; }
+
+    /// <summary>The flushes that the history has yet to record.</summary>
+    public FlushMarkers FlushMarkers { get; } = new();
 
     /// <summary>Groups the writes into transactions and drafts.</summary>
     public WriteScope Scope { get; }
@@ -176,30 +176,8 @@ public sealed partial class ClientWrites
         return true;
     }
 
-    /// <summary>Deletes all keys of a database, expired ones included, one by one.</summary>
-    /// <param name="database">From 0 to 15.</param>
-    public void FlushDatabase(int database)
-    {
-        var cursor = 0UL;
-        do
-            cursor = DeleteKeys(database, cursor, KeysPerWalk, _contents.Owned);
-        while (cursor != 0);
-    }
-
-    /// <summary>One step of <see cref="FlushDatabase"/>. Returns the next cursor, or 0 after the last key.</summary>
-    /// <param name="database">From 0 to 15.</param>
-    /// <param name="cursor">0, or the result of the last call.</param>
-    /// <param name="budget">About how many keys to delete.</param>
-    /// <param name="region">Other keys stay.</param>
-    public ulong DeleteKeys(int database, ulong cursor, int budget, KeyRegion region)
-    {
-        var keys = new KeyNames(database);
-        var owned = region.Within(_contents.Owned);
-        cursor = _contents.Keyspace.ScanKeys(cursor, budget, database, Keyspace.Everything, ref keys, owned);
-        foreach (var key in keys.Names)
-            Drop(key);
-        return cursor;
-    }
+    /// <summary>Prepares to delete the keys of one database, or with null of all, one by one.</summary>
+    public FlushWalk BeginFlush(int? database) => new(_context, _contents, this, database);
 
     /// <summary>Removes everything, by raising the flush version above every version this replica has seen.</summary>
     public void FlushAll()
@@ -317,15 +295,6 @@ public sealed partial class ClientWrites
             Scope.Add(record);
         else
             _stream.Queue(record);
-    }
-
-    /// <summary>The storage keys of a database's keys, for the same reason as <see cref="MemberNames"/>.</summary>
-    private readonly struct KeyNames(int database) : IKeyVisitor
-    {
-        public List<byte[]> Names { get; } = [];
-
-        public void Visit(ReadOnlySpan<byte> key, KeyType type) =>
-            Names.Add(new StorageKey(database, key).ToArray());
     }
 
     /// <summary>

@@ -12,8 +12,8 @@ internal sealed record RestoreOrder(DateTimeOffset? Moment, KeyFilter Filter, Un
     /// <exception cref="ApiException">The body is invalid.</exception>
     public static RestoreOrder Read(JsonElement body, DateTimeOffset now)
     {
-        if (body.EnumerateObject().Any(static given => given.Name is not ("until" or "mode" or "match" or "dryRun")))
-            throw ApiException.Invalid("the fields are until, mode, dryRun and match");
+        if (body.EnumerateObject().Any(static f => f.Name is not ("until" or "mode" or "match" or "db" or "dryRun")))
+            throw ApiException.Invalid("the fields are until, mode, dryRun, match and db");
         if (!body.TryGetProperty("dryRun", out var dry)
             || dry.ValueKind is not (JsonValueKind.True or JsonValueKind.False))
             throw ApiException.Invalid("dryRun must be true or false");
@@ -26,7 +26,7 @@ internal sealed record RestoreOrder(DateTimeOffset? Moment, KeyFilter Filter, Un
         };
         try
         {
-            var filter = new KeyFilter(body.TryGetProperty("match", out _) ? [Text(body, "match")] : []);
+            var filter = new KeyFilter(body.TryGetProperty("match", out _) ? [Text(body, "match")] : [], Database(body));
             return new(MomentText.Parse(Text(body, "until"), now), filter, mode, dry.GetBoolean());
         }
         catch (FormatException error)
@@ -34,6 +34,11 @@ internal sealed record RestoreOrder(DateTimeOffset? Moment, KeyFilter Filter, Un
             throw ApiException.Invalid(error.Message);
         }
     }
+
+    private static int? Database(JsonElement body) =>
+        !body.TryGetProperty("db", out var value) ? null
+        : value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var database) ? database
+        : throw ApiException.Invalid("db must be an integer");
 
     private static string Text(JsonElement body, string name) =>
         body.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String

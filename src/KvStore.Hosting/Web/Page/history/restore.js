@@ -10,16 +10,18 @@ const modes = [
   ["replace", "Also delete new keys"],
 ];
 
-/** Returns the panel's `element`, and `preview(time)`, which fills in a time and submits it. */
+/** Returns the panel's `element`, and `preview(time, db)`, which fills these in and submits them. */
 export function restorePanel(signal) {
   const until = h("input", { type: "text", required: true, size: 26, placeholder: "10 minutes ago" });
   const match = h("input", { type: "text", placeholder: "*" });
+  const database = h("input", { type: "number", min: 0, max: 15, placeholder: "all" });
   const mode = select(modes, "missing");
   const outcome = h("div", { class: "stack" });
   const clear = () => fill(outcome);
   const inputs = form(
     async () => {
-      const request = { until: until.value, match: match.value || undefined, mode: mode.value };
+      const db = database.value === "" ? undefined : Number(database.value);
+      const request = { until: until.value, match: match.value || undefined, db, mode: mode.value };
       const text = empty("Starting");
       fill(outcome, h("progress", { "aria-label": "Progress" }), text);
       const report = activity => setText(text, activity);
@@ -32,13 +34,15 @@ export function restorePanel(signal) {
       { class: "toolbar", oninput: clear },
       field("Time", until),
       field("Keys", match),
+      field("Only database", database),
       field("Mode", mode),
       submit("Preview"),
     ),
   );
   return {
     element: panel("Restore to a moment", h("div", { class: "stack" }, inputs, outcome)),
-    preview(time) {
+    preview(time, db) {
+      database.value = db ?? "";
       until.value = time;
       until.focus();
       inputs.requestSubmit();

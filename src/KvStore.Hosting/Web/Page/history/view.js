@@ -17,8 +17,8 @@ function panels({ spans, flushes, warnings }, signal) {
   if (spans.length === 0)
     return panel("History", empty("Nothing can be restored. History needs durable nodes; see kv.history."), notes);
   const restore = restorePanel(signal);
-  const undo = ({ at, restorable }) =>
-    restorable ? button("Undo", () => restore.preview(at), "quiet", `Undo the flush at ${at}`) : "not restorable";
+  const undo = ({ at, db, restorable }) =>
+    restorable ? button("Undo", () => restore.preview(at, db), "quiet", `Undo the flush at ${at}`) : "not restorable";
   return [
     panel(
       "History",
@@ -36,8 +36,8 @@ function panels({ spans, flushes, warnings }, signal) {
         ? empty("There was no flush in this time.")
         : table(
             "Times of flushes",
-            ["Time", ""],
-            flushes.toReversed().map(flush => [flush.at, undo(flush)]),
+            ["Time", "Database", ""],
+            flushes.toReversed().map(flush => [flush.at, `${flush.db ?? "all"}`, undo(flush)]),
           ),
     ),
   ];

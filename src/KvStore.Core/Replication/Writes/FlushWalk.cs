@@ -1,0 +1,62 @@
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Core.Replication.Writes;
+
+/// <summary>Deletes the keys of one database or of all, expired ones included, in the order of a scan.</summary>
+public sealed class FlushWalk
+{
+    /// <summary>Bounds the names that are in memory at a time.</summary>
+    private const int KeysPerStep = 1_000;
+
+    private readonly ReplicaContext _context;
+    private readonly Contents _contents;
+    private readonly ClientWrites _writes;
+    private readonly int? _only;
+    private int _database;
+    private ulong _cursor;
+    private bool _isMarked;
+
+    internal FlushWalk(ReplicaContext context, Contents contents, ClientWrites writes, int? database) =>
+        (_context, _contents, _writes, _only, _database) = (context, contents, writes, database, database ?? 0);
+
+    /// <summary>True after the last key.</summary>
+    public bool IsOver => _database > (_only ?? StorageKey.Databases - 1);
+
+    /// <summary>Deletes all remaining keys.</summary>
+    public void Complete()
+    {
+        while (!IsOver)
+            Step(KeysPerStep, _contents.Owned);
+    }
+
+    /// <summary>Deletes about so many keys. Those outside the region stay.</summary>
+    public void Step(int budget, KeyRegion region)
+    {
+        var (keys, owned) = (new KeyNames(_database), region.Within(_contents.Owned));
+        _cursor = _contents.Keyspace.ScanKeys(_cursor, budget, _database, Keyspace.Everything, ref keys, owned);
+        foreach (var key in keys.Names)
+        {
+            if (_writes.Drop(key) && !_isMarked)
+                Mark();
+        }
+        if (_cursor == 0)
+            _database++;
+    }
+
+    private void Mark()
+    {
+        var origin = _writes.Scope.IsDrafting ? _writes.Scope.DraftOrigin : _context.Identity.Incarnation;
+        _writes.FlushMarkers.Add(new(_context.Clock.Last, origin), _only);
+        _isMarked = true;
+    }
+
+    /// <summary>A scan would not survive the deletions, so it only collects the storage keys.</summary>
+    private readonly struct KeyNames(int database) : IKeyVisitor
+    {
+        public List<byte[]> Names { get; } = [];
+
+        public void Visit(ReadOnlySpan<byte> key, KeyType type) =>
+            Names.Add(new StorageKey(database, key).ToArray());
+    }
+}
