@@ -23,11 +23,12 @@ internal static class WriteLimit
     public static void Check(long cost)
     {
         if (cost > MaxRepeatedBytes)
-        {
-            throw new WriteTooLongException($"each member repeats the key, and {cost} such bytes exceed the limit of "
-                + $"{MaxRepeatedBytes} for one command; use a shorter key or fewer members");
-        }
+            throw TooLong(cost);
     }
+
+    private static WriteTooLongException TooLong(long cost) =>
+        new($"each member repeats the key, and {cost} such bytes exceed the limit of {MaxRepeatedBytes} for one "
+            + "command; use a shorter key or fewer members");
 }
 
 /// <summary>A command would exceed <see cref="WriteLimit"/>. The executor replies with the message.</summary>

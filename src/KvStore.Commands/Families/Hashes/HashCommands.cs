@@ -155,7 +155,16 @@ internal static class HashCommands
         if (!Fit(ref context, 2, context.Count))
             return false;
         WriteLimit.Check(context[1].Length, (context.Count - 2) / 2);
-        var i = 2;
+        if (context.Count > 4)
+            added = SetSeveral(ref context);
+        else if (context.Keyspace.Hashes.Set(context[1], context[2], context[3]))
+            added = 1;
+        return true;
+    }
+
+    private static int SetSeveral(ref CommandContext context)
+    {
+        var (i, added) = (2, 0);
         using (var created = context.Keyspace.Hashes.Create(context[1], (context.Count - 2) / 2))
         {
             for (; i < context.Count && created?.TryAdd(context[i], context[i + 1]) == true; i += 2)
@@ -166,7 +175,7 @@ internal static class HashCommands
             if (hash.Set(context[i], context[i + 1]))
                 added++;
         }
-        return true;
+        return added;
     }
 
     // The parser has bounded each by itself, and two of that length are too much for one message between the nodes.
