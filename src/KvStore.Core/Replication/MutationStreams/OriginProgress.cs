@@ -29,6 +29,11 @@ public sealed class OriginProgress
     /// </summary>
     public bool IsClosed { get; private set; }
 
+    /// <summary>
+    /// True if a snapshot or a donor named it as closed at first. Its deletions beyond a gap may have left no trace.
+    /// </summary>
+    public bool WasNeverOpen { get; private set; }
+
     /// <summary>Both, as vectors carry them.</summary>
     public OriginMark Mark => new(Applied, IsClosed ? OriginMark.ClosedClock : Clock);
 
@@ -154,7 +159,7 @@ public sealed class OriginProgress
     {
         Applied = Math.Max(Applied, mark.Number);
         if (mark.IsClosed)
-            IsClosed = true;
+            (WasNeverOpen, IsClosed) = (WasNeverOpen || (!IsClosed && Clock == 0), true);
         else
             Clock = Math.Max(Clock, mark.Clock);
     }

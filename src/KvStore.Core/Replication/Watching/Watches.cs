@@ -55,7 +55,7 @@ public sealed class Watches
         // No vector names the writes beyond a gap, so a search could not tell whether it has found them all.
         foreach (var (origin, progress) in _stream.Origins.Others)
         {
-            if (progress.HoldsBeyond && !cursor.Reported[origin].IsClosed)
+            if ((progress.HoldsBeyond || progress.WasNeverOpen) && !cursor.Reported[origin].IsClosed)
                 return isLate || progress.IsClosed ? SessionStanding.Lost : SessionStanding.Behind;
         }
         return standing;
