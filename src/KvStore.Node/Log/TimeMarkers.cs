@@ -22,16 +22,20 @@ internal sealed class TimeMarkers(Replica replica, bool isEnabled)
             || replica.Upgrades.Active >= ProtocolVersion.PeerHealth);
 
     /// <summary>The marker that ends a snapshot.</summary>
-    public IEnumerable<LogItem> Trailer => IsActive ? [new TimeItem(Math.Max(replica.NowMs, _markedMs))] : [];
+    public IEnumerable<LogItem> Trailer => MayMark ? [new TimeItem(Math.Max(replica.NowMs, _markedMs))] : [];
+
+    // During a repair the log lacks writes that clients have seen. Without markers, it does not cover that time.
+    private bool MayMark => IsActive && !replica.Persistence.Salvage.IsRunning;
 
     /// <summary>Appends an item, and its marker if it needs one.</summary>
     public void Append(LogWriter writer, LogItem item)
     {
-        if (IsActive)
+        if (MayMark)
             Mark(writer, item);
         writer.Append(item);
         // The history begins here. An older build must meet this item before any marker.
-        if (isEnabled && item is ProtocolItem { Active: >= ProtocolVersion.PeerHealth })
+        if (isEnabled && item is ProtocolItem { Active: >= ProtocolVersion.PeerHealth }
+            && !replica.Persistence.Salvage.IsRunning)
             Mark(writer, item);
     }
 

@@ -1,4 +1,7 @@
+using KvStore.Backup;
 using KvStore.Core.Log;
+using KvStore.History;
+using KvStore.Simulator.Disk;
 
 namespace KvStore.Simulator.Tests.Runs;
 
@@ -23,5 +26,49 @@ public sealed partial class DamagedFolderTests
         var bytes = new byte[64 * 1024];
         node.Disk.Find(name)!.Read(0, bytes);
         bytes.AsSpan().IndexOf("unreadable"u8).ShouldBePositive();
+    }
+
+    [Fact]
+    public async Task A_crash_before_the_purge_leaves_no_history_of_the_repair()
+    {
+        var (disk, crashedMs) = CrashAtEndOfRepair();
+
+        var timeline = await Timeline.ReadAsync([new StoppedDisk(disk)]);
+
+        timeline.Problems.ShouldBeEmpty();
+        timeline.Spans.ShouldNotContain(span => span.To.ToUnixTimeMilliseconds() > crashedMs);
+    }
+
+    // Nothing can be awaited while the stage's synchronization context is installed.
+    private static (SimulatedDisk Disk, long FirstCrashMs) CrashAtEndOfRepair()
+    {
+        using var stage = new FaultyDiskStage(3);
+        var node = stage.Followers[0];
+        stage.Ask(node, "SET key unreadable");
+        stage.Run(seconds: 3);
+        stage.Ask(node, "SET later 1");
+        Damage(stage, node, "unreadable");
+        var crashedMs = FaultyDiskStage.ReplicaOf(stage.Leader).NowMs;
+
+        stage.Cluster.Start(node);
+        for (var ms = 0; ms < 30_000 && node.Process is not { Replica.Persistence.Salvage.IsMerged: true }; ms++)
+            stage.Run(seconds: 0.001);
+
+        FaultyDiskStage.ReplicaOf(node).Persistence.Salvage.IsMerged.ShouldBeTrue();
+        stage.Cluster.Kill(node);
+        return (node.Disk!, crashedMs);
+    }
+
+    private sealed class StoppedDisk(SimulatedDisk disk) : IHistorySource
+    {
+        public string Name => "disk";
+
+        public Task<IReadOnlyList<HistoryFile>> ListAsync(CancellationToken cancellation) =>
+            Task.FromResult<IReadOnlyList<HistoryFile>>(
+                [.. disk.Files.Select(name => new HistoryFile(name, disk.Find(name)!.Length))]);
+
+        public ValueTask<int> ReadAsync(
+            string file, long offset, Memory<byte> buffer, CancellationToken cancellation) =>
+            new(disk.Find(file)!.Read(offset, buffer.Span));
     }
 }

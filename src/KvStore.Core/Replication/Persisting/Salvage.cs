@@ -57,6 +57,9 @@ public sealed class Salvage
     /// <summary>True while the replica waits for the <see cref="End"/>.</summary>
     public bool IsMerged => _context.Stage.Salvage is { IsMerged: true };
 
+    /// <summary>True from <see cref="Begin"/> until <see cref="End"/>.</summary>
+    public bool IsRunning => _context.Stage.Salvage is not null;
+
     /// <summary>
     /// Whether the records can be merged. The peers have kept no tombstones for a replica that was forgotten. The
     /// founder of a database has no peers.

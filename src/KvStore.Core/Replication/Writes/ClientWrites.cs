@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
 using KvStore.Core.Versioning;
