@@ -24,7 +24,7 @@ public sealed class Timeline
         _nodes = nodes;
         Spans = FindSpans();
         FindFlushes();
-        Flushes = [.. _flushes.Select(static flush => new ListedFlush(TimeOf(flush.TimeMs), flush.Database)).Distinct()];
+        Flushes = [.. _flushes.Select(static f => new ListedFlush(TimeOf(f.TimeMs), f.Database)).Distinct()];
     }
 
     /// <summary>The periods that every group covers, oldest first.</summary>
@@ -36,6 +36,10 @@ public sealed class Timeline
     /// <summary>The missing, damaged or unreachable files that were noticed, each with its source.</summary>
     public IEnumerable<string> Problems =>
         _nodes.SelectMany(static node => node.Log.Problems).Distinct(StringComparer.Ordinal);
+
+    /// <summary>The replicas that the sources know of, and after which no source is named.</summary>
+    internal IEnumerable<string> OtherReplicas => _nodes.SelectMany(static node => node.Replicas)
+        .Except(_nodes.Select(static node => node.Log.Name), StringComparer.Ordinal);
 
     /// <summary>Reads the oldest snapshot and the log of each source.</summary>
     public static Task<Timeline> ReadAsync(

@@ -62,9 +62,9 @@ internal static class HelpText
           history [FOLDER ...]             list the times that can be restored, and the command that undoes each flush
             --purge [--yes]                delete the history on all nodes; asks first
           restore [FOLDER ...] --until TIME
-                                           go back to "10 minutes ago", 2026-05-04T13:30:00+02:00 or latest, from the
-                                           cluster's history, stopped nodes or an archive. Deleted keys come back.
-                                           If keys were changed since, it needs one of:
+                                           go back to "10 minutes ago", 2026-05-04T13:30:00+02:00, latest or last-flush,
+                                           from the cluster's history, stopped nodes or an archive. Deleted keys come
+                                           back. If keys were changed since, it needs one of:
             --missing                      keep the changed keys as they are
             --merge                        overwrite them
             --replace                      overwrite them, and delete the keys that were created since

@@ -14,6 +14,8 @@ namespace KvStore.Cli.Backup;
 /// </summary>
 internal sealed class UndoCommand(CommandLine line, Terminal terminal)
 {
+    private const string LastFlush = "last-flush";
+
     private readonly Progress _progress = new(terminal);
     private readonly DataArguments _data = line.Data!;
 
@@ -25,9 +27,11 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
     public async Task<int> RunAsync()
     {
         using var shown = _progress;
-        var until = _data.Options["--until"].Last();
+        var (until, database) = (_data.Options["--until"].Last(), _data.Number("--db"));
+        if (until == LastFlush)
+            (until, database) = await FindLastFlushAsync(database);
         var output = _data.Options["--output"].LastOrDefault();
-        using var moment = new MomentCopy(ReadOptions(until), _progress.Show);
+        using var moment = new MomentCopy(ReadOptions(until, database), _progress.Show);
         using var interrupt = terminal.OnInterrupt(moment.DeleteFiles);
         if (output?.Contains("://", StringComparison.Ordinal) == true)
             throw new UsageException("--output takes a local file");
@@ -57,12 +61,28 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         terminal.WriteError($"kv: warning: {text}");
     }
 
-    private KeyFilter ReadOptions(string until)
+    // Only one node records a FLUSHDB, so without all of them an earlier flush might be undone in its place.
+    private async Task<(string At, int? Database)> FindLastFlushAsync(int? database)
+    {
+        const string advice = "choose a time from kv history";
+        if (_data.Words.Count > 0)
+            throw new UsageException($"{LastFlush} needs the history of a running cluster; {advice}");
+        using var sources = new HistorySources();
+        await sources.OpenAsync(line);
+        var outline = await HistoryOutline.ReadAsync(sources.All, _progress.Show, CancellationToken.None);
+        if (outline.Warnings is [var problem, ..])
+            throw new FailedException($"the last flush is uncertain: {problem}; {advice}");
+        return outline.Flushes.LastOrDefault(f => database is null || f.Db is null || f.Db == database) is { } last
+            ? (last.At, database ?? last.Db)
+            : throw new FailedException($"the history has no such flush; {advice}");
+    }
+
+    private KeyFilter ReadOptions(string until, int? database)
     {
         try
         {
             _ = MomentText.Parse(until, terminal.Time.GetUtcNow());
-            return new(_data.Options["--match"], _data.Number("--db"));
+            return new(_data.Options["--match"], database);
         }
         catch (FormatException error)
         {

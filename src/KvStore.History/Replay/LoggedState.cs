@@ -2,7 +2,6 @@ using KvStore.Core;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
-using KvStore.Core.Versioning;
 
 namespace KvStore.History.Replay;
 

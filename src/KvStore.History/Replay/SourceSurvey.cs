@@ -38,6 +38,9 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
     /// <summary>The last time that its last process is known to have run; 0 if it logged no marker.</summary>
     public long EndMs { get; private set; }
 
+    /// <summary>The names of its group's replicas at the end of its log.</summary>
+    public IEnumerable<string> Replicas => _state.Registry.Current.Select(static replica => replica.Name);
+
     public List<CoveredSpan> Spans { get; } = [];
 
     public Queue<(long TimeMs, VersionStamp Version, int? Database)> Flushes { get; } = [];

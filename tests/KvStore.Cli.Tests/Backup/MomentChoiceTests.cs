@@ -215,6 +215,18 @@ public sealed class MomentChoiceTests
     }
 
     [Fact]
+    public async Task The_outline_of_a_running_cluster_names_the_replicas_that_are_away()
+    {
+        var registry = ReplicaRegistry.Begin(1);
+        for (var id = 1UL; id <= 2; id++)
+            registry = registry.With(new(new(id), $"n{id}", new(id), 1, default, true, true, false));
+
+        var outline = await HistoryOutline.ReadAsync([Node().At(20, new RegistryItem(registry.Bytes))], null, default);
+
+        outline.Warnings.ShouldHaveSingleItem().ShouldStartWith("n2 is away");
+    }
+
+    [Fact]
     public async Task A_moment_that_only_a_minority_covers_overwrites_nothing()
     {
         var registry = ReplicaRegistry.Begin(1);

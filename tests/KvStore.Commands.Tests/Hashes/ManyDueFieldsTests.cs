@@ -40,7 +40,7 @@ public sealed class ManyDueFieldsTests
     public void A_flush_expires_no_field()
     {
         using var store = WithDueFields();
-        store.Replica.Writes.FlushDatabase(0);
+        store.Replica.Writes.BeginFlush(0).Complete();
         (store.Send("EXISTS h\n"), Expired(store.Replica)).ShouldBe(("0\n", 0));
     }
 

@@ -71,6 +71,23 @@ public sealed class UndoTests
         (await KvAsync(cluster, 0, listed[1].Trim().Split(' '))).ShouldContain("index idx restored");
         (await node.AskAllAsync(["DBSIZE", "SELECT 1", "GET changed", "DBSIZE"]))
             .ShouldBe([$"{keys}", "OK", "new", "1"]);
+
+        await node.AskAllAsync(["SELECT 1", "FLUSHDB", "SELECT 0", "DEL k0"]);
+        string[] undo = ["restore", "--until", "last-flush"];
+        (await KvAsync(cluster, 1, [.. undo, "--db", "2"])).ShouldContain("no such flush");
+        await KvAsync(cluster, 0, undo);
+        (await node.AskAllAsync(["EXISTS k0", "SELECT 1", "GET changed"])).ShouldBe(["0", "OK", "new"]);
+    }
+
+    [Fact]
+    public async Task The_last_flush_is_not_guessed_while_a_node_is_down()
+    {
+        await using var cluster = new ShardedCluster(groupSize: 3);
+        await cluster.AddGroupAsync();
+        await cluster["n1"].AskAllAsync(["SET old v", "FLUSHALL"]);
+        await cluster["n3"].KillAsync();
+
+        (await KvAsync(cluster, 1, "restore", "--until", "last-flush")).ShouldContain("the last flush is uncertain");
     }
 
     private static async Task<string> KvAsync(ShardedCluster cluster, int exitCode, params string[] words)

@@ -137,10 +137,12 @@ public sealed class UpgradeTests : FixtureSpec
         (notes.Count, notes[0].DeadlineMs).ShouldBe((2, 4_000_000_000_000));
     }
 
-    [Fact]
-    public async Task A_folder_with_time_markers_has_its_keys_and_none_from_its_history()
+    [Theory]
+    [InlineData("protocol17-history")]
+    [InlineData("protocol17-flushdb")]
+    public async Task A_folder_with_time_markers_has_its_keys_and_none_from_its_history(string fixture)
     {
-        using var disk = new FileDisk(Path.Combine(await ExtractAsync("protocol17-history"), "data", "n1"));
+        using var disk = new FileDisk(Path.Combine(await ExtractAsync(fixture), "data", "n1"));
         var id = FolderIdentity.Find(disk.Folder)!.Replica;
         using var replica = new Replica(new() { Name = "n1", Durable = true }, new(1), hashSeed: 1, member: "", id);
         using var recovery = new Recovery(disk, id);

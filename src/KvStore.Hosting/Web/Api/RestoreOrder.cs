@@ -26,7 +26,8 @@ internal sealed record RestoreOrder(DateTimeOffset? Moment, KeyFilter Filter, Un
         };
         try
         {
-            var filter = new KeyFilter(body.TryGetProperty("match", out _) ? [Text(body, "match")] : [], Database(body));
+            string[] patterns = body.TryGetProperty("match", out _) ? [Text(body, "match")] : [];
+            var filter = new KeyFilter(patterns, Database(body));
             return new(MomentText.Parse(Text(body, "until"), now), filter, mode, dry.GetBoolean());
         }
         catch (FormatException error)

@@ -67,7 +67,7 @@ public sealed class HashReplicaTests
         var replica = cluster.Replicas[0];
         cluster.Turn(replica, static r => r.Writes.Set("key"u8, "v"u8));
         replica.Advance(cluster.NowMs + 5000);
-        replica.Writes.FlushDatabase(0);
+        replica.Writes.BeginFlush(0).Complete();
         replica.Persistence.HasUnreservedVersions.ShouldBeTrue();
         replica.Data.Live.TryGet("key"u8, out _).ShouldBeFalse();
     }

@@ -46,7 +46,7 @@ public sealed class LateRenewalTests : IDisposable
         else if (command == "HDEL")
             _stage.DeleteField(_stage.B, "f");
         else
-            _stage.Cluster.Turn(_stage.B, static r => r.Writes.FlushDatabase(0));
+            _stage.Cluster.Turn(_stage.B, static r => r.Writes.BeginFlush(0).Complete());
         _stage.Heal();
         _stage.AllShouldShow(null);
     }

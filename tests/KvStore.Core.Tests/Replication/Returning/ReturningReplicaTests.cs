@@ -259,7 +259,7 @@ public sealed class ReturningReplicaTests
         stage.Cluster.Run(1_000);
         stage.Cut(2);
         stage.Cluster.Run(BudgetMs + 10_000);
-        stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.FlushDatabase(0));
+        stage.Cluster.Turn(stage.Nodes[2], static r => r.Writes.BeginFlush(0).Complete());
         stage.Cluster.DeliverAll();
 
         stage.Cut();
