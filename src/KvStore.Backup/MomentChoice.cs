@@ -26,7 +26,12 @@ internal sealed class MomentChoice(IReadOnlyList<IHistorySource> sources)
     public IEnumerable<string> Doubts => Cuts.SelectMany(pair => DoubtsOf(pair.Key, pair.Value));
 
     public IEnumerable<string> Warnings =>
-        _timeline.Problems.Concat(_isLatest ? _timeline.UnevenEnds(TimeMs) : []).Concat(Doubts);
+        _timeline.Problems.Concat(_isLatest ? _timeline.UnevenEnds(TimeMs) : []).Concat(Doubts).Concat(Unflushed);
+
+    private IEnumerable<string> Unflushed =>
+        from name in Cuts.Keys
+        where IsFlush && !_timeline.HasFlushed(name, TimeMs)
+        select $"group {name} has no record of this flush; if its keys stay missing, restore an earlier time";
 
     private long TimeMs => Time.ToUnixTimeMilliseconds();
 

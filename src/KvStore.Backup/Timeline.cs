@@ -37,9 +37,10 @@ public sealed class Timeline
     public IEnumerable<string> Problems =>
         _nodes.SelectMany(static node => node.Log.Problems).Distinct(StringComparer.Ordinal);
 
-    /// <summary>The replicas that the sources know of, and after which no source is named.</summary>
-    internal IEnumerable<string> OtherReplicas => _nodes.SelectMany(static node => node.Replicas)
-        .Except(_nodes.Select(static node => node.Log.Name), StringComparer.Ordinal);
+    /// <summary>For the sources of a running cluster, warns of each replica that is not among them.</summary>
+    internal IEnumerable<string> Absences => _nodes.SelectMany(static node => node.Replicas)
+        .Except(_nodes.Select(static node => node.Log.Name), StringComparer.Ordinal)
+        .Select(static name => $"{name} is away, so its FLUSHDBs are not listed");
 
     /// <summary>Reads the oldest snapshot and the log of each source.</summary>
     public static Task<Timeline> ReadAsync(
@@ -98,6 +99,14 @@ public sealed class Timeline
                 && logged.Exists(one => flush.ByGroup.ContainsValue(one.Version)))
             .Max(static flush => (long?)flush.TimeMs);
     }
+
+    /// <summary>The sources that have no history up to a time.</summary>
+    internal IEnumerable<string> BeginningAfter(DateTimeOffset time) =>
+        _nodes.Where(node => !node.Spans.Exists(span => TimeOf(span.FromMs) <= time)).Select(static n => n.Log.Name);
+
+    /// <summary>Whether a group's part of the flush at a listed time is known.</summary>
+    internal bool HasFlushed(string group, long flushMs) =>
+        _flushes.Exists(flush => flush.TimeMs == flushMs && flush.ByGroup.ContainsKey(group));
 
     /// <summary>Each node's cuts up to the moment for which this was read, or up to its flush.</summary>
     internal List<(string Group, List<LogCut> Cuts)> CutsAt(long? flushMs)

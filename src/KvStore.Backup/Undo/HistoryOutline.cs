@@ -14,7 +14,7 @@ public sealed record HistoryOutline(
         IReadOnlyList<IHistorySource> sources, Action<string>? report, CancellationToken cancellation)
     {
         var timeline = await Timeline.ReadAsync(sources, momentMs: null, report, cancellation);
-        var away = sources.Any(static source => source.IsRunningNode) ? timeline.OtherReplicas : [];
+        var away = sources.Any(static source => source.IsRunningNode) ? timeline.Absences : [];
         return new(
             [.. timeline.Spans.Select(static s => new OutlinedSpan(MomentText.Of(s.From), MomentText.Of(s.To)))],
             [
@@ -22,7 +22,7 @@ public sealed record HistoryOutline(
                    let isRestorable = timeline.Spans.Any(span => span.From <= flush.At && flush.At <= span.To)
                    select new OutlinedFlush(MomentText.Of(flush.At), isRestorable, flush.Database),
             ],
-            [.. timeline.Problems, .. away.Select(static name => $"{name} is away, so its FLUSHDBs are not listed")]);
+            [.. timeline.Problems, .. away]);
     }
 }
 

@@ -11,6 +11,9 @@ public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDispo
 {
     private BackupReader? _file;
 
+    /// <summary>The selected keys.</summary>
+    public KeyFilter Filter => filter;
+
     /// <summary>The moment, once it is read.</summary>
     public DateTimeOffset Time { get; private set; }
 
@@ -27,8 +30,6 @@ public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDispo
     internal string? Doubt { get; private set; }
 
     internal string Folder { get; } = Path.Combine(Path.GetTempPath(), $"kvstore-restore-{Guid.NewGuid():N}");
-
-    internal KeyFilter Filter => filter;
 
     internal Action<string> Report => report;
 

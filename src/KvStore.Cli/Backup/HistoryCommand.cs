@@ -24,6 +24,8 @@ internal sealed class HistoryCommand(CommandLine line, Terminal terminal)
         return outline.Spans.Count > 0 ? ExitCode.Ok : throw new FailedException("no moment can be restored");
     }
 
+    public static string FlushName(int? database) => database is null ? "FLUSHALL" : $"FLUSHDB of database {database}";
+
     private static string Quoted(string word) =>
         word.All(static c => char.IsLetterOrDigit(c) || c is '/' or '.' or ':' or '-' or '_') ? word
         : OperatingSystem.IsWindows() ? $"\"{word}\""
@@ -37,9 +39,8 @@ internal sealed class HistoryCommand(CommandLine line, Terminal terminal)
             terminal.WriteLine($"restorable from {span.From} to {span.To}");
         foreach (var flush in outline.Flushes)
         {
-            var command = flush.Db is null ? "FLUSHALL" : $"FLUSHDB of database {flush.Db}";
             var remedy = flush.Restorable ? $"undo it with: {Undo(flush)}" : "not restorable";
-            terminal.WriteLine($"{command} at {flush.At}; {remedy}");
+            terminal.WriteLine($"{FlushName(flush.Db)} at {flush.At}; {remedy}");
         }
     }
 

@@ -14,8 +14,6 @@ namespace KvStore.Cli.Backup;
 /// </summary>
 internal sealed class UndoCommand(CommandLine line, Terminal terminal)
 {
-    private const string LastFlush = "last-flush";
-
     private readonly Progress _progress = new(terminal);
     private readonly DataArguments _data = line.Data!;
 
@@ -28,7 +26,7 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
     {
         using var shown = _progress;
         var (until, database) = (_data.Options["--until"].Last(), _data.Number("--db"));
-        if (until == LastFlush)
+        if (until == "last-flush")
             (until, database) = await FindLastFlushAsync(database);
         var output = _data.Options["--output"].LastOrDefault();
         using var moment = new MomentCopy(ReadOptions(until, database), _progress.Show);
@@ -61,20 +59,17 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         terminal.WriteError($"kv: warning: {text}");
     }
 
-    // Only one node records a FLUSHDB, so without all of them an earlier flush might be undone in its place.
     private async Task<(string At, int? Database)> FindLastFlushAsync(int? database)
     {
-        const string advice = "choose a time from kv history";
         if (_data.Words.Count > 0)
-            throw new UsageException($"{LastFlush} needs the history of a running cluster; {advice}");
+            throw new UsageException("last-flush needs the history of a running cluster; kv history lists the times");
         using var sources = new HistorySources();
         await sources.OpenAsync(line);
-        var outline = await HistoryOutline.ReadAsync(sources.All, _progress.Show, CancellationToken.None);
-        if (outline.Warnings is [var problem, ..])
-            throw new FailedException($"the last flush is uncertain: {problem}; {advice}");
-        return outline.Flushes.LastOrDefault(f => database is null || f.Db is null || f.Db == database) is { } last
-            ? (last.At, database ?? last.Db)
-            : throw new FailedException($"the history has no such flush; {advice}");
+        var flush = await LastFlush.FindAsync(sources.All, database, _progress.Show, CancellationToken.None);
+        _progress.Clear();
+        if (!line.Json)
+            terminal.WriteError($"kv: found {HistoryCommand.FlushName(flush.Database)} at {MomentText.Of(flush.At)}");
+        return (MomentText.Of(flush.At), database ?? flush.Database);
     }
 
     private KeyFilter ReadOptions(string until, int? database)
@@ -119,7 +114,7 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         if (needsMode)
             throw new FailedException($"nothing was restored: {report.Choice(plan.Keys)}");
         await pins.RunAsync(connection, line, terminal);
-        await WriteKeysAsync(connection, plan, moment.Time);
+        await WriteKeysAsync(connection, plan, moment.Time, moment.Filter.Database);
         _progress.Clear();
         report.PrintResult(plan);
         var definitions = RestoreCommand.Definitions(connection, line, terminal);
@@ -130,7 +125,7 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         return ExitCode.Ok;
     }
 
-    private async Task WriteKeysAsync(NodeConnection connection, UndoPlan plan, DateTimeOffset time)
+    private async Task WriteKeysAsync(NodeConnection connection, UndoPlan plan, DateTimeOffset time, int? database)
     {
         // No time names the ends of several stopped groups.
         var until = _data.Words.Count > 0 && MomentText.Parse(_data.Options["--until"].Last(), time) is null
@@ -138,6 +133,7 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
             : MomentText.Of(time);
         // A collection that was written in part counts as changed the next time.
         var advice = $"the restore is incomplete: run it again with --until {until}"
+            + (database is null ? "" : $" --db {database}")
             + (Mode == UndoMode.Missing ? "; a key that was written in part needs --merge" : "");
         try
         {

@@ -41,15 +41,20 @@ internal sealed class TimeMarkers(Replica replica, bool isEnabled)
 
     private void Mark(LogWriter writer, LogItem item)
     {
-        while (replica.Writes.FlushMarkers.TryTake(out var marker))
-            writer.AppendUncounted(marker);
         var (nowMs, flush) = (replica.NowMs, replica.Data.FlushVersion);
         var isFlush = flush != (_flush ??= flush) && item is MutationsItem or FlushVersionItem;
+        if (isFlush)
+            _flush = flush;
+        while (replica.Writes.FlushMarkers.TryTake(out var marker))
+        {
+            writer.AppendUncounted(marker);
+            isFlush = true;
+        }
         if (nowMs == _clockMs && !isFlush)
             return;
         // A flush gets a later time than the items before it, so that there is a moment between them.
         _markedMs = nowMs < _clockMs ? nowMs : Math.Max(nowMs, _markedMs + (isFlush ? 1 : 0));
-        (_clockMs, _flush) = (nowMs, isFlush ? flush : _flush);
+        _clockMs = nowMs;
         writer.AppendUncounted(new TimeItem(_markedMs));
     }
 }

@@ -160,6 +160,28 @@ public sealed class MomentChoiceTests
     }
 
     [Fact]
+    public async Task A_group_without_a_record_of_the_flush_is_named()
+    {
+        var first = Node().At(20, Map(2, hasMoved: true)).At(30, Marker(1, 0), Write(1, RecordKind.Deleted, "b="));
+        var second = Node(2).At(20, Map(2, hasMoved: true)).At(25, Write(1, RecordKind.Deleted, "a=", 2));
+
+        using var copy = await CopyAsync(30, first, second);
+
+        copy.Warnings.ShouldHaveSingleItem().ShouldStartWith("group g2 has no record of this flush");
+    }
+
+    [Fact]
+    public async Task The_last_flush_is_uncertain_if_the_history_of_a_node_begins_after_it()
+    {
+        var node = Node().At(20, Write(1, RecordKind.Flush, "="));
+
+        (await LastFlush.FindAsync([node], database: 3, null, default)).ShouldBe(Flush(20, database: null));
+        (await Should.ThrowAsync<BackupException>(
+            () => LastFlush.FindAsync([node, new TestHistory().At(30, new ReadyItem())], null, null, default)))
+            .Message.ShouldContain("too short");
+    }
+
+    [Fact]
     public async Task The_latest_moment_has_the_end_of_every_stopped_group_even_after_a_flush()
     {
         var idle = Node().At(20, Map(2, hasMoved: true), Set(1, "b=1"));
