@@ -54,7 +54,10 @@ public sealed partial class DamagedFolderTests
         for (var ms = 0; ms < 30_000 && node.Process is not { Replica.Persistence.Salvage.IsMerged: true }; ms++)
             stage.Run(seconds: 0.001);
 
-        FaultyDiskStage.ReplicaOf(node).Persistence.Salvage.IsMerged.ShouldBeTrue();
+        // The repair's first snapshot has replaced the log so far.
+        stage.Ask(stage.Leader, "SET meanwhile 1");
+        stage.Run(seconds: 0.02);
+        FaultyDiskStage.ReplicaOf(node).Persistence.Salvage.IsRunning.ShouldBeTrue();
         stage.Cluster.Kill(node);
         return (node.Disk!, crashedMs);
     }
