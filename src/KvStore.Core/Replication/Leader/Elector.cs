@@ -117,7 +117,8 @@ internal sealed class Elector(
     // that it should hand over, and would win a follower back with each message that gets through.
     private bool IsDispensable(Peer peer)
     {
-        if (peer.Health.State == HealthState.Healthy)
+        // A leader that lags is no part of a healthy majority, and the peer may be its only successor.
+        if (peer.Health.State == HealthState.Healthy || (IsClaiming && _health.Own == HealthState.Lagging))
             return false;
         var others = Live.Where(p => p.Health.State == HealthState.Healthy && p.Leader.Leader != peer.Replica).ToList();
         var served = links.Of(peer.Replica)?.Coverage.CoreVoters ?? 0;

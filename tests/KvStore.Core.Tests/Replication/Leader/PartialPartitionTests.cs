@@ -188,6 +188,23 @@ public sealed class PartialPartitionTests
     }
 
     [Fact]
+    public void A_leader_that_lags_itself_does_not_ignore_the_follower_that_can_succeed_it()
+    {
+        using var net = new FaultyNetwork(3);
+        static int Lossy(PeerMessage message) => message is ReachReport report && report.Sequence % 3 == 0 ? Lost : 0;
+        // In the end, n1 finds n3 healthy and n2 lagging, but only n2 and n3 have a good link.
+        net[3].Leadership.Declines = true;
+        net.OneWay(2, 1, Lossy);
+        net.Run(5_000);
+        net.Leaders.ShouldBe("n1 n1 n1");
+
+        net.OneWay(1, 3, Lossy);
+        net.Run(8_000);
+
+        (net.Leaders, net.Moves(2)).ShouldBe(("n2 n2 n2", 1));
+    }
+
+    [Fact]
     public void A_node_that_has_just_returned_neither_succeeds_the_leader_nor_holds_up_its_successor()
     {
         using var net = new FaultyNetwork(5);
@@ -240,6 +257,10 @@ public sealed class PartialPartitionTests
 
     [Fact]
     public void A_leader_whose_handover_has_failed_tries_again_at_once() => RunRandom(nodes: 5, seed: 9).ShouldBeNull();
+
+    [Fact]
+    public void A_leader_on_lossy_links_hands_over_in_time_for_a_node_that_it_cannot_reach() =>
+        RunRandom(nodes: 5, seed: 311).ShouldBeNull();
 
     [Theory]
     [InlineData(3, 4)]
