@@ -12,7 +12,8 @@ internal sealed record ExpectedContents(
     IReadOnlyList<string>? AclList,
     IReadOnlyDictionary<string, string> Passwords,
     string? Function = null,
-    string? Index = null)
+    string? Index = null,
+    string? Moment = null)
 {
     private const int Databases = 16;
 
@@ -123,7 +124,7 @@ internal sealed record ExpectedContents(
 
     private static IEnumerable<string> Flatten(Reply reply) => reply.Kind switch
     {
-        ReplyKind.Integer => [$"{reply.Integer}"],
+        ReplyKind.Integer or ReplyKind.Boolean => [$"{reply.Integer}"],
         ReplyKind.Array or ReplyKind.Set or ReplyKind.Map => reply.Items.SelectMany(Flatten),
         _ => [Text(reply)],
     };

@@ -6,13 +6,18 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 /// <summary>Reads the form of <c>expected.json</c> in which <c>keys</c> maps "database name" to a value.</summary>
 internal static class KeyListing
 {
+    /// <summary>A Bloom filter is listed as its answers for 0, 7, 14 and so on, below 600.</summary>
+    private static readonly string[] BloomItems =
+        [.. Enumerable.Range(0, 600).Where(static item => item % 7 == 0).Select(static item => $"{item}")];
+
     public static ExpectedContents Read(JsonElement root) => new(
         [.. root.GetProperty("keys").EnumerateObject().Select(EntryOf)],
         Absent: [],
         AclList: null,
         root.GetProperty("passwords").Deserialize<Dictionary<string, string>>()!,
         root.TryGetProperty("function", out var function) ? function.GetString() : null,
-        root.TryGetProperty("index", out var index) ? index.GetString() : null);
+        root.TryGetProperty("index", out var index) ? index.GetString() : null,
+        root.TryGetProperty("moment", out var moment) ? moment.GetString() : null);
 
     private static Entry EntryOf(JsonProperty listed)
     {
@@ -32,6 +37,7 @@ internal static class KeyListing
                 FieldDeadlines = listed.Value.TryGetProperty("field_deadlines", out var ms) ? [.. Flatten(ms)] : null,
             },
             "ReJSON-RL" => ReadBy("JSON.GET", entry.Key),
+            "MBbloom--" => ReadBy(["BF.MEXISTS", entry.Key, .. BloomItems]),
             "list" => ReadBy("LRANGE", entry.Key, "0", "-1"),
             "set" => ReadBy("SMEMBERS", entry.Key),
             "zset" => ReadBy("ZRANGE", entry.Key, "0", "-1", "WITHSCORES"),

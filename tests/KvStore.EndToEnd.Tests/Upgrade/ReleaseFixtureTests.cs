@@ -6,12 +6,12 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 /// <summary>This build reads the data folders and backups of released builds.</summary>
 public sealed class ReleaseFixtureTests : FixtureSpec
 {
-    private const string Last = "c8c52c8c";
+    private const string Last = "cf0850d0";
 
     public static TheoryData<string> Others =>
     [
         "9f5f7db", "934514a", "format3", "format4", "307deecd", "307deecd-groups", "2706f0e6", "2706f0e6-groups",
-        "c8c52c8c-groups",
+        "c8c52c8c", "c8c52c8c-groups", "cf0850d0-groups",
     ];
 
     [Theory]
@@ -69,12 +69,32 @@ public sealed class ReleaseFixtureTests : FixtureSpec
         await expected.ShouldMatchKeysAsync(node.GatewayPort);
     }
 
+    [Theory]
+    [InlineData("cf0850d0")]
+    [InlineData("cf0850d0-groups")]
+    [Trait("Category", "Gate")]
+    public async Task The_history_in_the_folders_of_a_release_restores_a_past_moment(string release)
+    {
+        var (folder, expected) = await UnpackAsync(release);
+        await using var node = await NodeUnderTest.StartAsync("n1");
+        await node.WaitUntilWritableAsync();
+        var folders = Directory.GetDirectories(Path.Combine(folder, "data"));
+
+        await using var kv = ProductProcess.Start(
+            "kv", ["restore", .. folders, "--until", expected.Moment!, "--at", $"{node.GatewayPort}"]);
+
+        (await kv.WaitForExitAsync()).ShouldBe(0, kv.Output);
+        (await node.AskAllAsync(["SCARD snap:small", "LLEN snap:queue", "BF.EXISTS snap:bloom 299"]))
+            .ShouldBe(["3", "349", "1"]);
+        (await node.TalkAsync("*2\r\n$4\r\nKEYS\r\n$6\r\ntail:*\r\n")).ShouldBe("*0\r\n");
+    }
+
     private async Task<(string Folder, ExpectedContents Expected)> ShouldOpenAsync(string release)
     {
         var (folder, expected) = await UnpackAsync(release);
         await StartAllAsync(Path.Combine(folder, "data"));
         await ShouldAllMatchAsync(expected);
-        if (release is "2706f0e6-groups" or "c8c52c8c-groups")
+        if (release is "2706f0e6-groups" or "c8c52c8c-groups" or "cf0850d0-groups")
             await ShouldHaveSettingsAndPinsAsync();
         return (folder, expected);
     }

@@ -1,5 +1,6 @@
 using System.Collections;
 using KvStore.Host.Configuration;
+using KvStore.Host.RedisConf;
 
 namespace KvStore.Host.Tests.Reference;
 
@@ -22,8 +23,8 @@ public sealed class ReleasedHostTests
     public void Every_released_flag_is_accepted() =>
         ReleasedList.ShouldBeKept("host-flags.txt", static line =>
         {
-            var parsed = Commands.Create().Parse(line);
-            var words = line.Split(' ');
+            var (words, redisFlags) = RedisFlags.Extract(line.Split(' '));
+            var parsed = Commands.Create(redisFlags).Parse(words);
             // An unknown flag is no error where the command takes an argument, and --help hides all errors.
             var known = parsed.CommandResult.Command.Options.Concat(parsed.RootCommandResult.Command.Options)
                 .SelectMany(static option => option.Aliases.Append(option.Name));
