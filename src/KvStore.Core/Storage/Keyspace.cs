@@ -101,6 +101,19 @@ public sealed unsafe partial class Keyspace : IDisposable
     public (long Now, long Ever) Missing =>
         (Sum(static p => p.Counts.Missing), Sum(static p => p.Expirer.Missed));
 
+    /// <summary>Deleted or expired entries, without the missing values.</summary>
+    internal long Tombstones
+    {
+        get
+        {
+            // Each tick asks several times.
+            long sum = 0;
+            foreach (var partition in _partitions)
+                sum += partition.Counts.Tombstones - partition.Counts.Missing;
+            return sum;
+        }
+    }
+
     /// <inheritdoc cref="Sweeps.Expirer.LatestExpiredMs"/>
     internal long LatestExpiredMs => _partitions.Max(static p => p.Expirer.LatestExpiredMs);
 

@@ -48,6 +48,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private long _shared;
     private bool _isShared;
     private long _startedMs = replica.ElapsedMs;
+    private long _awayDueMs;
     private long _failedLoginAt;
     private int _failedLogins;
 
@@ -267,6 +268,9 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     private void AwayForLong()
     {
+        if (replica.ElapsedMs < _awayDueMs)
+            return;
+        _awayDueMs = replica.ElapsedMs + (long)ProgressInterval.TotalMilliseconds;
         foreach (var away in replica.Status.AwaitedForCollection)
         {
             if (away.State != ReplicaState.Away

@@ -131,7 +131,8 @@ internal sealed class SyncScheduler(
     /// <summary>Begins the session that is due, where none is under way.</summary>
     public void StartDue()
     {
-        if (!context.Stage.IsServing || !registrations.IsRegistered)
+        if (!context.Stage.IsServing || !registrations.IsRegistered
+            || peers.All.All(static p => p.DueSync == SyncSessionReason.None))
             return;
         var due = peers.Serving()
             .Where(

@@ -73,7 +73,7 @@ internal sealed class Contents : IDisposable
     public bool IsSendingKeys { get; set; }
 
     /// <summary>Deleted and expired keys that wait to be collected. A missing value waits for a peer instead.</summary>
-    public long Tombstones => Keyspace.Count - Keyspace.Live - Keyspace.Missing.Now;
+    public long Tombstones => Keyspace.Tombstones;
 
     /// <summary>
     /// True when the keyspace was given up since the snapshot began, or all up to a new flush version was dropped:

@@ -43,7 +43,10 @@ internal sealed class MedianTime(ReplicaContext context, Peers peers)
     /// <summary>Finds the median of this replica and its live peers.</summary>
     public void Update(IEnumerable<Peer> live)
     {
-        var origins = live.Select(OriginOf).Append(OwnMs).Order().ToList();
+        List<long> origins = [OwnMs];
+        foreach (var peer in live)
+            origins.Add(OriginOf(peer));
+        origins.Sort();
         var (earlyMs, lateMs) = (origins[(origins.Count - 1) / 2], origins[origins.Count / 2]);
         // A replica that has failed still breaks a tie. Without one, the earlier time frees no lock.
         var isTie = lateMs - earlyMs > ToleranceMs;

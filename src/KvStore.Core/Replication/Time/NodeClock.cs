@@ -76,7 +76,7 @@ internal sealed class NodeClock
 
     /// <summary>The nodes' median time, or this one's if that is later; null if no peer is heard.</summary>
     public long? AgreedMs => PeersAhead() is { Count: > 0 } ahead
-        ? SteadyMs + Math.Max(ahead.Append(0).Order().ElementAt((ahead.Count + 1) / 2), 0)
+        ? SteadyMs + Math.Max(ahead[(ahead.Count - 1) / 2], 0)
         : null;
 
     /// <summary>How the peers contradict this node's clock, as of the last tick; null if they do not.</summary>
@@ -250,8 +250,14 @@ internal sealed class NodeClock
             ? leadMs
             : 0;
 
-    private List<long> PeersAhead() =>
-        [.. _peers.HeardAt(_monotonicMs).Select(peer => peer.OriginMs - _originMs).Order()];
+    private List<long> PeersAhead()
+    {
+        var ahead = new List<long>();
+        foreach (var peer in _peers.HeardAt(_monotonicMs))
+            ahead.Add(peer.OriginMs - _originMs);
+        ahead.Sort();
+        return ahead;
+    }
 
     private string? FindFault()
     {

@@ -100,9 +100,16 @@ public sealed class VersionVector
     /// <summary>What either covers.</summary>
     public static VersionVector Max(VersionVector a, VersionVector b)
     {
-        var entries = a._entries.ToDictionary();
-        foreach (var (origin, mark) in b)
-            entries[origin] = OriginMark.Max(mark, entries.GetValueOrDefault(origin));
+        var entries = new List<KeyValuePair<IncarnationId, OriginMark>>(Math.Max(a.Count, b.Count));
+        var next = 0;
+        foreach (var (origin, mark) in a._entries)
+        {
+            for (; next < b.Count && b._entries[next].Key.CompareTo(origin) < 0; next++)
+                entries.Add(b._entries[next]);
+            var isInBoth = next < b.Count && b._entries[next].Key == origin;
+            entries.Add(new(origin, isInBoth ? OriginMark.Max(mark, b._entries[next++].Value) : mark));
+        }
+        entries.AddRange(b._entries.AsSpan(next));
         return new VersionVector(entries);
     }
 
