@@ -8,4 +8,5 @@ root.Subcommands.Add(ReplayCommand.Create());
 root.Subcommands.Add(ShrinkCommand.Create());
 root.Subcommands.Add(ScaleCommand.Create());
 root.Subcommands.Add(CheckCommand.Create());
+root.Subcommands.Add(BatchCommand.Create(root, Console.In));
 return await root.Parse(args).InvokeAsync();

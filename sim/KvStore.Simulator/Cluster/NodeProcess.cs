@@ -67,6 +67,9 @@ internal sealed class NodeProcess
     /// <summary>The name of every node's actor system.</summary>
     public const string SystemName = "kv";
 
+    /// <summary>No gateway, and few status reports: they are costly, and no simulated client reads them.</summary>
+    public static NodeSettings Defaults => new() { Gateway = null, StatusInterval = TimeSpan.FromSeconds(5) };
+
     /// <summary>Whether it is alive.</summary>
     public Lifetime Lifetime { get; }
 

@@ -271,7 +271,7 @@ internal sealed class SimulatedCluster
         if (machine.IsSpare)
             replica = replica with { Group = replica.Group with { ReplicationFactor = _plan.GroupSize } };
         var durability = machine.Disk is null ? null : _plan.Durability! with { AcceptDamage = machine.AcceptsDamage };
-        return new NodeSettings { Gateway = null, Durability = durability, Replica = replica };
+        return NodeProcess.Defaults with { Durability = durability, Replica = replica };
     }
 
     private void OnMapChanged(Machine machine, SlotMap map)

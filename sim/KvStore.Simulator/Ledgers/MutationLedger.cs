@@ -78,9 +78,19 @@ internal sealed class MutationLedger
     public IReadOnlyList<Written> Of(IncarnationId origin) => _byOrigin.GetValueOrDefault(origin) ?? [];
 
     /// <summary>A range of <see cref="Of"/> with all members of each run, and not only the first.</summary>
-    public IEnumerable<Written> Between(IncarnationId origin, long after, long last) =>
-        after >= last ? [] : Of(origin).Take((int)Math.Min(last, int.MaxValue)).Skip((int)after)
-            .SelectMany(first => _runs.TryGetValue(first, out var others) ? others.Prepend(first) : [first]);
+    public IEnumerable<Written> Between(IncarnationId origin, long after, long last)
+    {
+        if (!_byOrigin.TryGetValue(origin, out var written))
+            yield break;
+        for (var i = after; i < Math.Min(last, written.Count); i++)
+        {
+            yield return written[(int)i];
+            if (_runs.Count == 0 || !_runs.TryGetValue(written[(int)i], out var others))
+                continue;
+            foreach (var other in others)
+                yield return other;
+        }
+    }
 
     /// <summary>All origins that have accepted anything.</summary>
     public IEnumerable<IncarnationId> Origins => _byOrigin.Keys;

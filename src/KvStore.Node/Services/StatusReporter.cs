@@ -25,14 +25,9 @@ internal sealed class StatusReporter(
     SplitHealing healing,
     SlowedClients slowed)
 {
-    /// <summary>
-    /// Metrics are read every few seconds and a page looked at once a second; a report takes some twenty microseconds.
-    /// </summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
-
     /// <summary>A new report, or the last one while that is young.</summary>
     public NodeStatus Report(NodeStatus? last) =>
-        last is not null && views.Time.GetElapsedTime(last.Timestamp) < Interval ? last : new NodeStatus
+        last is not null && views.Time.GetElapsedTime(last.Timestamp) < settings.StatusInterval ? last : new NodeStatus
         {
             Timestamp = views.Time.GetTimestamp(),
             ScriptTimeLimit = settings.Scripts.TimeLimit,

@@ -76,6 +76,9 @@ public sealed record NodeSettings
     /// <summary>True if the user's configuration names <c>kv.durability</c> or <c>kv.data-folder</c>.</summary>
     internal bool NamesDurability { get; init; }
 
+    /// <summary>How often the status is renewed. Metrics are read every few seconds, and a page once a second.</summary>
+    internal TimeSpan StatusInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+
     /// <summary>The folder for the set-aside backups of a node without durability; null for none.</summary>
     public string? SetAsideFolder { get; init; }
 

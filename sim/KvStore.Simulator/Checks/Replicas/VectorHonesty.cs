@@ -14,7 +14,6 @@ namespace KvStore.Simulator.Checks.Replicas;
 internal sealed class VectorHonesty(RunView view) : Invariant(view)
 {
     private readonly Dictionary<NodeProcess, Dictionary<IncarnationId, long>> _looked = [];
-    private readonly SortedDictionary<int, Written> _newest = [];
 
     public override string Name => "vector honesty";
 
@@ -53,7 +52,7 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
     // A replica that holds the newest that is covered of a key, or something newer, holds of it all that is covered.
     private void LookAtAll(string who, Replica replica)
     {
-        _newest.Clear();
+        var newest = new Written?[View.Keys.All.Count];
         foreach (var (origin, mark) in replica.Status.Vector())
         {
             foreach (var written in View.Ledger.Between(origin, 0, mark.Number))
@@ -61,18 +60,17 @@ internal sealed class VectorHonesty(RunView view) : Invariant(view)
                 if (written.Kind == RecordKind.Flush)
                     Require(who, replica, written);
                 else if (written.Kind != RecordKind.Receipt)
-                    NoteNewest(written);
+                    NoteNewest(ref newest[View.Keys.Of(written.Key).Index], written);
             }
         }
-        foreach (var covered in _newest.Values)
+        foreach (var covered in newest.OfType<Written>())
             Require(who, replica, covered);
     }
 
-    private void NoteNewest(Written covered)
+    private static void NoteNewest(ref Written? newest, Written covered)
     {
-        var key = View.Keys.Of(covered.Key).Index;
-        if (!_newest.TryGetValue(key, out var newest) || newest.Version < covered.Version)
-            _newest[key] = covered;
+        if (newest is null || newest.Version < covered.Version)
+            newest = covered;
     }
 
     private long Look(Machine machine, IncarnationId origin, long from, long to)
