@@ -4,6 +4,7 @@
 passed=0
 failed=0
 work=$(mktemp -d)
+host=${KV_NODE_FOLDER:-src/KvStore.Host/bin/Release/net10.0}/KvStore.Host
 trap cleanup EXIT
 trap 'exit 1' HUP INT PIPE TERM
 
@@ -75,7 +76,7 @@ reserve_ports() {
 start_cluster() {
   local nodes=${1:-3}
   reserve_ports "${RESERVED_PORTS:-$((3 * nodes))}"
-  src/KvStore.Host/bin/Release/net10.0/KvStore.Host local "$nodes" --gateway-port "$first" \
+  "$host" local "$nodes" --gateway-port "$first" \
     --remoting-port $((first + nodes)) --web-port $((first + 2 * nodes)) --set kv.data-folder="$work/data" "${@:2}" \
     > "$work/local" 2>&1 &
   cluster=$!
