@@ -58,7 +58,14 @@ must_test() {
 }
 
 # tests_of PROJECT FILTER [ARGUMENT...]: runs tests of one project that is already built.
-tests_of() { must_test dotnet test "tests/KvStore.$1.Tests" -c Release --no-build --filter "$2" "${@:3}"; }
+# Naming the assembly saves the seconds in which MSBuild would evaluate the projects.
+tests_of() {
+  must_test dotnet test "tests/KvStore.$1.Tests/bin/Release/net10.0/KvStore.$1.Tests.dll" \
+    --settings build/Tests.runsettings --filter "$2" "${@:3}"
+}
+
+# projects_with CATEGORY: starting the other test projects only to match nothing takes seconds each.
+projects_with() { grep -rl --include='*.cs' "\"Category\", \"$1\"" tests | cut -d. -f2 | sort -ru; }
 
 # all_tests FILTER: the same for every project.
 all_tests() { must_test dotnet test -c Release --no-build --filter "$1"; }

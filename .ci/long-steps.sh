@@ -1,41 +1,65 @@
-# The steps that are too slow for the gate, for .ci/release and .ci/long. Their random choices follow KV_SEED.
+# The steps that are too slow for the gate. .ci/long has all of them, and .ci/release a selection.
+# Their random choices follow KV_SEED.
 source .ci/seeded.sh
 
-step install "install the servers and tools that are missing"
+step install 20m "install the servers and tools that are missing"
 step_install() {
   install_packages etcd-server iproute2 libfaketime memcached netcat-openbsd openssl python3 redis-server redis-tools \
     snowball-data && install_newer_redis
 }
 
-step build "build the solution with analyzers"
+step build 20m "build the solution with analyzers"
 
-step slow "slow tests, except those of processes"
-step_slow() { all_tests "Category=Slow&Category!=Fuzz&Category!=OptIn&FullyQualifiedName!~EndToEnd"; }
+# These run in virtual time, so they can use whatever processor time the real nodes leave.
+background_steps=(virtual seeds model liveness)
+# These count or measure what other work would disturb.
+idle_steps=(alone overload indexes budget bench)
+# At a low priority, a test host may need more than the default of 90 s to start.
+export VSTEST_CONNECTION_TIMEOUT=600
 
-step processes "slow tests of real processes, with more rounds of kill -9"
+virtual_projects=(Simulator Core Commands Search Actors)
+slow_filter='Category=Slow&Category!=Fuzz&Category!=OptIn'
+
+step virtual 90m "slow tests in virtual time, with the simulator's saved plans of liveness"
+step_virtual() {
+  local project status=0
+  for project in "${virtual_projects[@]}"; do tests_of "$project" "$slow_filter" || status=1; done
+  return $status
+}
+
+step slow 30m "the other slow tests, except those of processes"
+step_slow() {
+  local project status=0
+  for project in $(projects_with Slow); do
+    is_among "$project" EndToEnd "${virtual_projects[@]}" || tests_of "$project" "$slow_filter" || status=1
+  done
+  return $status
+}
+
+step processes 150m "slow tests of real processes, with more rounds of kill -9"
 step_processes() {
   precompile_node && KV_KILL_ROUNDS=6 tests_of EndToEnd \
     "Category=Slow&Category!=OptIn&FullyQualifiedName!~Tests.Libraries&FullyQualifiedName!~RollingUpgrade"
 }
 
-step upgrade "rolling upgrades from the last release and the previous protocol, on real processes and simulated"
+step upgrade 40m "rolling upgrades from the last release and the previous protocol, on real processes and simulated"
 step_upgrade() {
-  local mode status=0
+  local status=0
   tests_of EndToEnd "FullyQualifiedName~RollingUpgrade" || status=1
-  for mode in "${upgrade_modes[@]}"; do sweep "$mode" --seeds 10 || status=1; done
+  sweep "--seeds 10" "${upgrade_modes[@]}" || status=1
   return $status
 }
 
-step libraries "locks, caches, backplanes and job queues on three nodes, with five times the races"
+step libraries 40m "locks, caches, backplanes and job queues on three nodes, with five times the races"
 step_libraries() { KV_RACES=all tests_of EndToEnd "FullyQualifiedName~Tests.Libraries"; }
 
-step packages "pack, install and run the tools and the single file"
+step packages 20m "pack, install and run the tools and the single file"
 step_packages() { tests/packages/run; }
 
-step samples "the samples, built outside the repository from the packages"
+step samples 20m "the samples, built outside the repository from the packages"
 step_samples() { install_packages curl && tests/packages/samples; }
 
-step net8 "the packed client on the .NET 8 runtime; skipped without micromamba"
+step net8 20m "the packed client on the .NET 8 runtime; skipped without micromamba"
 step_net8() {
   command -v micromamba >/dev/null || { echo "skipped: micromamba is not installed"; return 0; }
   install_packages openssl \
@@ -43,10 +67,10 @@ step_net8() {
     && tests/packages/net8 "$work/dotnet8/lib/dotnet/dotnet"
 }
 
-step bank "the sample of Akka.Persistence and leases through kills, a partition and restarts; needs network namespaces"
+step bank 20m "the sample of Akka.Persistence and leases through kills, a partition and restarts; needs network namespaces"
 step_bank() { tests/chaos/bank; }
 
-step queues "Celery, RQ and BullMQ on three nodes that are restarted and killed"
+step queues 40m "Celery, RQ and BullMQ on three nodes that are restarted and killed"
 install_queue_modules() {
   local packages=(redis-tools)
   command -v node >/dev/null || packages+=(nodejs)
@@ -59,12 +83,12 @@ step_queues() {
     && CLIENT_MODULES="$work/queues" tests/clients/queues/run 10000
 }
 
-step swap "a node takes over the configuration, files and socket of Debian's Redis, gets peers, and is killed"
+step swap 20m "a node takes over the configuration, files and socket of Debian's Redis, gets peers, and is killed"
 step_swap() {
   install_packages openssl python3-django-redis python3-rq redis-server redis-tools && tests/clients/swap
 }
 
-step sharded "clients of Redis Cluster on two groups, also while slots move"
+step sharded 20m "clients of Redis Cluster on two groups, also while slots move"
 step_sharded() {
   local packages=(python3-redis redis-tools)
   command -v node >/dev/null || packages+=(nodejs)
@@ -74,7 +98,7 @@ step_sharded() {
     && CLIENT_MODULES="$work/modules" tests/clients/sharded
 }
 
-step sentinel "clients of Redis Sentinel while the leader is killed"
+step sentinel 20m "clients of Redis Sentinel while the leader is killed"
 step_sentinel() {
   local packages=(php-cli php-predis python3-redis redis-tools ruby-sidekiq)
   command -v node >/dev/null || packages+=(nodejs)
@@ -84,7 +108,7 @@ step_sentinel() {
     && CLIENT_MODULES="$work/sentinel" tests/clients/sentinel
 }
 
-step pins "seven libraries that use several slots at once, while a group is added and their pins move"
+step pins 20m "seven libraries that use several slots at once, while a group is added and their pins move"
 step_pins() {
   local packages=(python3-channels-redis redis-tools ruby-sidekiq)
   command -v node >/dev/null || packages+=(nodejs)
@@ -94,7 +118,7 @@ step_pins() {
     && CLIENT_MODULES="$work/pinned" tests/clients/pins
 }
 
-step search "six search libraries on three nodes and on two groups; RedisVL is skipped without micromamba"
+step search 20m "six search libraries on three nodes and on two groups; RedisVL is skipped without micromamba"
 step_search() {
   local python='' packages=(python3)
   command -v node >/dev/null || packages+=(nodejs)
@@ -110,10 +134,10 @@ step_search() {
     && CLIENT_MODULES="$work/search" REDISVL_PYTHON=$python tests/clients/search/run
 }
 
-step go "go-redis against three nodes"
+step go 20m "go-redis against three nodes"
 step_go() { install_packages golang-go golang-gopkg-redis.v5-dev && tests/clients/go; }
 
-step import "imports from Redis 6, 7.4 and 8 and from Valkey; skipped without micromamba"
+step import 20m "imports from Redis 6, 7.4 and 8 and from Valkey; skipped without micromamba"
 step_import() {
   local package servers=()
   command -v micromamba >/dev/null || { echo "skipped: micromamba is not installed"; return 0; }
@@ -124,7 +148,7 @@ step_import() {
   KV_REDIS_SERVERS=$(IFS=:; echo "${servers[*]}") tests_of Cli "FullyQualifiedName~RealServerTests"
 }
 
-step browser "the web console in Chromium on clusters, and Axe in light and dark at two widths"
+step browser 20m "the web console in Chromium on clusters, and Axe in light and dark at two widths"
 step_browser() {
   local packages=(chromium)
   command -v node >/dev/null || packages+=(nodejs)
@@ -132,37 +156,29 @@ step_browser() {
   install_packages "${packages[@]}" && tests/browser/run slow
 }
 
-step alone "tests that need an idle machine"
+step alone 20m "tests that need an idle machine"
 step_alone() { KV_COLD_STARTS=2 tests_of EndToEnd "Category=Alone"; }
 
-step overload "light clients are served while heavy ones overload the nodes; needs network namespaces"
+step overload 90m "light clients are served while heavy ones overload the nodes; needs network namespaces"
 step_overload() { precompile_node && tests/chaos/overload all; }
 
-step inputs "property tests, and ten times the random inputs"
+step inputs 60m "property tests, and ten times the random inputs"
 
-# These run in virtual time, beside the later steps. A step that needs an idle machine is declared above.
-background_steps=(seeds model liveness)
-
-step seeds "simulator seeds, of clusters at every level and of replicas"
+step seeds 180m "simulator seeds, of clusters at every level and of replicas"
 step_seeds() {
-  local mode status=0
-  for mode in "${safety_modes[@]}"; do sweep "$mode" --seeds 10 || status=1; done
+  local status=0
+  sweep "--seeds 10" "${safety_modes[@]}" || status=1
   "${kv_sim[@]}" replicas --from "$KV_SEED" --seeds 1000 --jobs 2 || status=1
   return $status
 }
 
-step model "the model of voter changes holds, and fails without each of its rules"
+step model 60m "the model of voter changes holds, and fails without each of its rules"
 step_model() { install_packages gcc libc6-dev spin && tests/model/run; }
 
-step liveness "simulator seeds in which only a majority is healed"
-step_liveness() {
-  local status=0
-  sweep --liveness --seeds 50 || status=1
-  sweep "--liveness --groups" --seeds 10 || status=1
-  return $status
-}
+step liveness 60m "simulator seeds in which only a majority is healed"
+step_liveness() { sweep --liveness "--seeds 50" "--groups --seeds 10"; }
 
-step mutants "every deliberate bug is found"
+step mutants 180m "every deliberate bug is found"
 step_mutants() {
   # Each mutant names what finds it with the default seed.
   unset KV_SEED
@@ -170,7 +186,7 @@ step_mutants() {
     --filter "FullyQualifiedName~Tests.Mutants"
 }
 
-step fuzz "malformed input at the ports of two nodes"
+step fuzz 20m "malformed input at the ports of two nodes"
 step_fuzz() {
   local status=0
   tests/fuzz/run --seed "$KV_SEED" --mb 40 --seconds 90 || status=1
@@ -179,13 +195,13 @@ step_fuzz() {
   return $status
 }
 
-step chaos "linearizability while nodes are killed, paused and partitioned; skipped without network namespaces"
-step_chaos() { tests/chaos/run --seed "$KV_SEED" --seconds 90; }
+step chaos 20m "linearizability while nodes are killed, paused and partitioned; skipped without network namespaces"
+step_chaos() { precompile_node && tests/chaos/run registers --seed "$KV_SEED" --seconds 90; }
 
-step discovery "nodes that find each other by name; skipped without network namespaces"
-step_discovery() { install_packages redis-tools && python3 tests/chaos/discovery.py; }
+step discovery 20m "nodes that find each other by name; skipped without network namespaces"
+step_discovery() { tests/chaos/run discovery; }
 
-step helm "the chart and the manifests on a Kubernetes control plane; skipped without micromamba or namespaces"
+step helm 60m "the chart and the manifests on a Kubernetes control plane; skipped without micromamba or namespaces"
 step_helm() {
   local previous
   if ! command -v micromamba >/dev/null || ! unshare --mount --net --pid --fork --mount-proc true 2>/dev/null; then
@@ -199,16 +215,16 @@ step_helm() {
     && KV_PREVIOUS_FOLDER=$previous PATH=$work/kubernetes/bin:$PATH tests/platforms/kubernetes
 }
 
-step failover "counters, locks and job queues at level linearizable while the leader fails; needs network namespaces"
+step failover 40m "counters, locks and job queues at level linearizable while the leader fails; needs network namespaces"
 step_failover() {
   install_packages python3-celery python3-redis ruby-sidekiq && install_queue_modules \
     && CLIENT_MODULES="$work/queues" tests/chaos/failover --seed "$KV_SEED" --rounds 5 --libraries bullmq,celery,sidekiq
 }
 
-step memory "a full container answers OOM; needs network namespaces"
+step memory 20m "a full container answers OOM; needs network namespaces"
 step_memory() { tests/chaos/memory full-container; }
 
-step lasting "a healthy majority serves while one node's link or disk stays faulty; needs network namespaces"
+step lasting 90m "a healthy majority serves while one node's link or disk stays faulty; needs network namespaces"
 step_lasting() {
   local status=0
   install_packages iptables strace && precompile_node || return 1
@@ -217,22 +233,22 @@ step_lasting() {
   return $status
 }
 
-step losses "repairs, returns and changes of size lose no data and no majority; needs network namespaces"
+step losses 40m "repairs, returns and changes of size lose no data and no majority; needs network namespaces"
 step_losses() { precompile_node && tests/chaos/losses; }
 
-step indexes "search stays up and cheap under imports, new fields, restarts and memory limits"
+step indexes 60m "search stays up and cheap under imports, new fields, restarts and memory limits"
 step_indexes() { tests/chaos/search && tests/chaos/search --nodes 3 eviction cache embeddings alter; }
 
-step moves "a rebalance ends while a large key is renewed or rewritten"
+step moves 20m "a rebalance ends while a large key is renewed or rewritten"
 step_moves() { tests/chaos/moves; }
 
-step moments "random past moments restore with the right total, on three nodes and during a rebalance"
+step moments 20m "random past moments restore with the right total, on three nodes and during a rebalance"
 step_moments() { tests/chaos/moments; }
 
-step resize "a cluster grows to five nodes and shrinks to one, without an error at the nodes that stay"
-step_resize() { tests/chaos/resize; }
+step resize 20m "a cluster grows to five nodes and shrinks to one, without an error at the nodes that stay"
+step_resize() { precompile_node && tests/chaos/resize; }
 
-step s3 "backups and the archive in SeaweedFS, through a total loss; skipped without micromamba or namespaces"
+step s3 20m "backups and the archive in SeaweedFS, through a total loss; skipped without micromamba or namespaces"
 step_s3() {
   if ! command -v micromamba >/dev/null || ! unshare --net true 2>/dev/null; then
     echo "skipped: the test needs micromamba, and root with the right to create namespaces"
@@ -243,7 +259,7 @@ step_s3() {
     && tests/chaos/s3 --weed "$work/seaweed/bin/weed"
 }
 
-step soak "two groups replace dead nodes and take backups under load, after an upgrade from the last release"
+step soak 60m "two groups replace dead nodes and take backups under load, after an upgrade from the last release"
 step_soak() {
   local previous
   previous=${KV_PREVIOUS_FOLDER:-$(tests/upgrade/build-previous)} \
@@ -270,16 +286,16 @@ emulate() {
   tests/platforms/run "$root" "$work/platforms" "$1"
 }
 
-step windows "the Windows build under Wine, also as a service; skipped without namespaces"
+step windows 60m "the Windows build under Wine, also as a service; skipped without namespaces"
 step_windows() { emulate windows win-x64; }
 
-step arm64 "the Linux Arm64 build under QEMU; skipped without namespaces"
+step arm64 60m "the Linux Arm64 build under QEMU; skipped without namespaces"
 step_arm64() { emulate arm64 linux-arm64; }
 
-step mixed "one cluster of Linux x64, Windows and Arm64, whose leader is killed; skipped without namespaces"
+step mixed 60m "one cluster of Linux x64, Windows and Arm64, whose leader is killed; skipped without namespaces"
 step_mixed() { emulate mixed win-x64 linux-arm64; }
 
-step embedded "the embedded engine's tests, and those that depend on the engine with -p:ActorEngine=Embedded"
+step embedded 60m "the embedded engine's tests, and those that depend on the engine with -p:ActorEngine=Embedded"
 step_embedded() {
   local project status=0
   test_embedded_engine || status=1
@@ -291,10 +307,10 @@ step_embedded() {
   return $status
 }
 
-step sockets "the node's tests on the portable gateway transport"
+step sockets 20m "the node's tests on the portable gateway transport"
 step_sockets() { KV__GATEWAY__TRANSPORT=sockets tests_of Node "FullyQualifiedName!~Polling"; }
 
-step budget "instructions, allocations and system calls for each command; KV_WRITE_BUDGET=1 rewrites their table"
+step budget 20m "instructions, allocations and system calls for each command; KV_WRITE_BUDGET=1 rewrites their table"
 step_budget() {
   local scope
   scope=$(cat /proc/sys/kernel/yama/ptrace_scope 2>/dev/null)
@@ -306,7 +322,7 @@ step_budget() {
     --host src/KvStore.Host/bin/Release/net10.0/KvStore.Host ${KV_WRITE_BUDGET:+--write}
 }
 
-step bench "short benchmarks, which fail if a message or a key is lost"
+step bench 60m "short benchmarks, which fail if a message or a key is lost"
 step_bench() {
   local status=0
   install_packages dataset-fashion-mnist dict-gcide postgresql || return 1
@@ -314,4 +330,10 @@ step_bench() {
   dotnet run -c Release --project bench/KvStore.Actors.Bench -- --short || status=1
   bench/persistence 1 0.5 || status=1
   return $status
+}
+
+step oracles 20m "comparisons with what no script can install; skipped without KV_HISTORIES or KV_JSON_MODULE"
+step_oracles() {
+  [ -n "${KV_HISTORIES:-}${KV_JSON_MODULE:-}" ] || { echo "skipped: neither variable is set"; return 0; }
+  all_tests "Category=OptIn&FullyQualifiedName!~Tests.Mutants"
 }

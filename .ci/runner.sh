@@ -6,21 +6,27 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 130' HUP INT TERM
 
 step_names=()
-declare -A step_summaries=()
+declare -A step_limits=() step_summaries=()
 
 # A script may set these before run_steps.
+required_steps=(install build) # the others need them, so --changed includes them, and their failure ends the run
 background_steps=()   # run at low priority, beside the steps that are declared after the first of them
+idle_steps=()         # run last, with nothing beside them
 skips_fail=''         # if set, a step that skips a check fails
-passed_folder=''      # keeps the results of passed steps, which are then not repeated, except for install and build
 failed_folder=''      # keeps the output of failed steps
 repeat_with=''        # the variables that repeat this run
 check_inputs() { :; } # runs after each step, and fails it if what was to be tested has changed
 
-# step NAME SUMMARY: declares a step. The function step_NAME runs it.
+# step NAME LIMIT SUMMARY: declares a step. The function step_NAME runs it. LIMIT, such as 20m, only ends a step that
+# hangs, so give it several times what a slow machine needs.
 step() {
   step_names+=("$1")
-  step_summaries[$1]=$2
+  step_limits[$1]=$2
+  step_summaries[$1]=$3
 }
+
+# is_among NAME NAME...
+is_among() { [[ " ${*:2} " == *" $1 "* ]]; }
 
 # quiet COMMAND...: shows the command's output only if it fails.
 quiet() { "$@" > "$work/quiet.$step" 2>&1 || { tail -20 "$work/quiet.$step"; return 1; }; }
@@ -28,7 +34,7 @@ quiet() { "$@" > "$work/quiet.$step" 2>&1 || { tail -20 "$work/quiet.$step"; ret
 list_steps() {
   local name
   for name in "${step_names[@]}"; do
-    printf '%-11s %s\n' "$name" "${step_summaries[$name]}"
+    printf '%-11s %4s  %s\n' "$name" "${step_limits[$name]}" "${step_summaries[$name]}"
   done
 }
 
@@ -52,17 +58,42 @@ count_skipped() {
     END { print s + 0 }' "$1"
 }
 
+# processes_of_step: they have its mark in their environment, even those whose parent has died.
+processes_of_step() { grep -lszx "KV_STEP_$$=$step" /proc/[0-9]*/environ | cut -d/ -f3; }
+
+# end_at_limit: ends the step and its processes, unless this function's input is closed before the step's limit.
+end_at_limit() {
+  timeout --foreground "${step_limits[$step]}" cat
+  [ $? -eq 124 ] || return 0
+  touch "$work/$step.late"
+  kill -KILL "$(< "$work/$step.pid")"
+  processes_of_step | xargs -r kill -TERM
+  # Scripts get ten seconds to remove their namespaces and folders.
+  for _ in {1..100}; do
+    [ -n "$(processes_of_step)" ] || return 0
+    sleep 0.1
+  done
+  processes_of_step | xargs -r kill -KILL
+} > /dev/null 2>&1
+
 # execute NAME: runs a step, and leaves its output, exit status and duration in files.
 execute() {
-  local step=$1 since=$SECONDS log=$work/$1.log status failures
-  if [[ -n $passed_folder && -s $passed_folder/$step.result && $step != install && $step != build ]]; then
-    echo "== $step: has already passed"
-    cp "$passed_folder/$step".{log,result} "$work"
-    return
-  fi
+  local step=$1 since=$SECONDS log=$work/$1.log status failures watchdog
   echo "== $step: ${step_summaries[$step]}"
-  "step_$step" < /dev/null 2>&1 | tee "$log"
+  # The step stays in the foreground, where Ctrl-C and sudo's prompt reach it.
+  exec {watchdog}> >(end_at_limit)
+  {
+    exec {watchdog}>&-
+    echo "$BASHPID" > "$work/$step.pid"
+    export "KV_STEP_$$=$step"
+    "step_$step"
+  } < /dev/null 2>&1 | tee "$log"
   status=${PIPESTATUS[0]}
+  exec {watchdog}>&-
+  if [ -e "$work/$step.late" ]; then
+    echo "FAIL  $step did not end within its limit of ${step_limits[$step]}" | tee -a "$log"
+    status=1
+  fi
   check_inputs | tee -a "$log" || status=1
   read -r _ failures < <(count_results "$log")
   [ "$failures" -eq 0 ] || status=1
@@ -71,18 +102,11 @@ execute() {
     status=1
   fi
   echo "$status $((SECONDS - since))" > "$work/$step.result"
-  if [ "$status" -eq 0 ]; then
-    keep "$passed_folder" "$log" "$work/$step.result"
-  else
-    keep "$failed_folder" "$log"
-  fi
+  [[ $status -eq 0 || -z $failed_folder ]] || { mkdir -p "$failed_folder" && cp "$log" "$failed_folder"; }
   return "$status"
 }
 
-# keep FOLDER FILE...: does nothing without a folder.
-keep() { [ -z "$1" ] || { mkdir -p "$1" && cp "${@:2}" "$1"; }; }
-
-is_background() { [[ " ${background_steps[*]} " == *" $1 "* ]]; }
+is_background() { is_among "$1" "${background_steps[@]}"; }
 
 # execute_in_lanes NAME...: the output of the background steps is shown afterwards.
 execute_in_lanes() {
@@ -91,8 +115,9 @@ execute_in_lanes() {
   {
     renice -n 10 -p "$BASHPID" > /dev/null
     for name in "$@"; do ! is_background "$name" || execute "$name"; done > "$work/background"
-  } | for name in "$@"; do is_background "$name" || execute "$name"; done
+  } | for name in "$@"; do is_among "$name" "${background_steps[@]}" "${idle_steps[@]}" || execute "$name"; done
   cat "$work/background"
+  for name in "$@"; do ! is_among "$name" "${idle_steps[@]}" || execute "$name"; done
 }
 
 # record NAME: adds to passed, failed, failed_steps, skips and times. A step that reports no counts is one check.
@@ -123,23 +148,46 @@ report_failures() {
   echo "to repeat: ${repeat_with:+$repeat_with }$0 ${failed_steps[*]}"
 }
 
-# run_steps [--list | NAME...]: runs the named steps, or all of them, in the order of their declaration. A step
-# finds itself and those after it in `pending`.
+# busy_seconds: the processor time of the whole machine, which also counts build servers and orphaned nodes.
+busy_seconds() { awk -v hz="$(getconf CLK_TCK)" '/^cpu / { print int(($2 + $3 + $4 + $7 + $8) / hz) }' /proc/stat; }
+
+# run_changed BASE: runs the steps that the working tree's changes since that commit can affect.
+run_changed() {
+  local affected name names=()
+  affected=$(.ci/affected "$1") || return 2
+  for name in "${step_names[@]}"; do
+    ! grep -qxe "$name" -e all <<< "$affected" || names+=("$name")
+  done
+  if [ "${#names[@]}" -eq 0 ]; then
+    echo "the changes since $1 affect none of these steps"
+    return 0
+  fi
+  run_steps "${required_steps[@]}" "${names[@]}"
+}
+
+# run_steps [--list | --changed BASE | NAME...]: runs the named steps, or all of them, in the order of their
+# declaration. A step finds itself and those after it in `pending`.
 run_steps() {
-  local name pending=() passed=0 failed=0 failed_steps=() skips=() times=()
+  local name pending=() passed=0 failed=0 failed_steps=() skips=() times=() busy
+  if [[ ${1:-} == --changed && $# -eq 2 ]]; then
+    run_changed "$2"
+    return
+  fi
   for name in "$@"; do
     case $name in
       --list) list_steps; return 0 ;;
-      -h | --help) echo "usage: $0 [--list | STEP...]"; list_steps; return 0 ;;
+      --changed) echo "$0: --changed takes one commit, and no steps" >&2; return 2 ;;
+      -h | --help) awk 'NR > 1 && !sub(/^# ?/, "") { exit } NR > 1' ".ci/${0##*/}"; list_steps; return 0 ;;
     esac
-    if [ -z "$name" ] || [ -z "${step_summaries[$name]:-}" ]; then
+    if ! [[ $name =~ ^[a-z0-9]+$ ]] || ! is_among "$name" "${step_names[@]}"; then
       echo "$0: unknown step '$name'; the steps are: ${step_names[*]}" >&2
       return 2
     fi
   done
   for name in "${step_names[@]}"; do
-    [[ $# -gt 0 && " $* " != *" $name "* ]] || pending+=("$name")
+    [[ $# -gt 0 ]] && ! is_among "$name" "$@" || pending+=("$name")
   done
+  busy=$(busy_seconds)
   for name in "${pending[@]}"; do
     if is_background "$name"; then
       execute_in_lanes "${pending[@]}"
@@ -149,13 +197,14 @@ run_steps() {
     execute "$name"
     record "$name"
     pending=("${pending[@]:1}")
-    [[ " ${failed_steps[*]} " != *" $name "* ]] || check_inputs > /dev/null || break
-    if [[ " ${failed_steps[*]} " == *" build "* ]]; then
-      echo "the build failed, so the remaining steps did not run"
+    is_among "$name" "${failed_steps[@]}" || continue
+    check_inputs > /dev/null || break
+    if is_among "$name" "${required_steps[@]}"; then
+      echo "the step $name failed, so the remaining steps did not run"
       break
     fi
   done
-  printf '== %s\n' "${times[@]}" "total $SECONDS s" "${skips[@]}"
+  printf '== %s\n' "${times[@]}" "total $SECONDS s, and $(($(busy_seconds) - busy)) s of processor time" "${skips[@]}"
   [ "$failed" -eq 0 ] || report_failures
   echo "$passed passed, $failed failed"
   [ "$failed" -eq 0 ]

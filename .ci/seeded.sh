@@ -1,4 +1,4 @@
-# The checks that .ci/release runs from a fixed KV_SEED, and .ci/explore from a fresh one.
+# The seeded checks that .ci/release, .ci/long and .ci/explore share.
 
 # Each mode is a set of options of `kv-sim run`.
 safety_modes=(
@@ -16,11 +16,12 @@ safety_modes=(
 )
 upgrade_modes=("--upgrades "{--forgets,"--leader --calm",--linearizable,--groups})
 
-# sweep MODE OPTION...: the plan of each failing seed is saved with the step's output.
+# sweep OPTIONS MODE...: the plan of each failing seed is saved with the step's output.
 sweep() {
-  echo "-- kv-sim run $* --from $KV_SEED"
-  # shellcheck disable=SC2086 # A mode is several options.
-  "${kv_sim[@]}" run $1 "${@:2}" --from "$KV_SEED" --jobs 2 --failures "$failed_folder"
+  local mode
+  for mode in "${@:2}"; do
+    echo "run $mode $1 --from $KV_SEED --jobs 2 --failures \"$failed_folder\""
+  done | "${kv_sim[@]}" batch
 }
 
 # draw_seed: chooses a fresh seed, unless KV_SEED repeats an earlier one.

@@ -5,7 +5,7 @@ permissions:
 jobs:
   gate:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 90
     # The scripts install Debian's packages, and the tests create network namespaces and mounts.
     container:
       image: node:20-bookworm

@@ -1,4 +1,4 @@
-name: Explore
+name: Nightly
 on:
   schedule:
     - cron: 17 2 * * *
@@ -22,4 +22,22 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: failures
+          path: artifacts/failures
+  long:
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: ./.github/actions/tools
+      - run: .ci/long --day "$(date -u +%u)"
+        timeout-minutes: 340
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: long-failures
           path: artifacts/failures

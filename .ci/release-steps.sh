@@ -1,0 +1,56 @@
+# The release check's selection from long-steps.sh. It must stay within three times the gate's time, so a new check
+# belongs there, unless it guards one of the promises to users.
+step_names=()
+
+# reuse NAME...: takes steps as they are.
+reuse() { step_names+=("$@"); }
+
+reuse install
+
+step gate 90m "all of .ci/run"
+# Its last line would count the tests a second time.
+step_gate() { .ci/run | sed '$d'; }
+
+reuse virtual
+
+step seeds 60m "one simulator seed in each mode"
+step_seeds() { sweep "--seeds 1" "${safety_modes[@]}" "${upgrade_modes[@]}"; }
+
+step upgrade 40m "rolling upgrades from the last release and the previous protocol, on real processes"
+step_upgrade() { precompile_node && tests_of EndToEnd "FullyQualifiedName~RollingUpgrade"; }
+
+# The gate has opened the folders and backups of every format.
+step formats 20m "the folders of every release keep new writes, and kill -9 and damaged files lose none"
+step_formats() {
+  local names=(ReleaseFixtureTests StoredIndexTests KillTests DamageTests ShortenedLogTests)
+  precompile_node && tests_of EndToEnd "Category=Slow&($(IFS='|'; echo "${names[*]/#/FullyQualifiedName~}"))"
+}
+
+reuse slow losses chaos
+
+step lasting 20m "a healthy majority serves through five kinds of lasting faults"
+step_lasting() {
+  install_packages strace && precompile_node \
+    && tests/chaos/lasting first-seed two-clusters hung-sync long-quota large-write
+}
+
+reuse resize
+
+step moments 20m "ten past moments restore with the right total, on three nodes and during a rebalance"
+step_moments() { precompile_node && tests/chaos/moments --moments 10; }
+
+reuse swap samples
+
+step queues 20m "BullMQ on three nodes whose leader is killed"
+step_queues() {
+  install_queue_modules && precompile_node \
+    && CLIENT_MODULES="$work/queues" LIBRARIES=bullmq SCENARIOS=kill tests/clients/queues/run 10000
+}
+
+step overload 20m "light clients are served while heavy ones overload one group, in four ways"
+step_overload() {
+  precompile_node && KV_LOAD_SECONDS=10 tests/chaos/overload --groups 1 --level linearizable \
+    large-writers long-pipeline popular-page slow-subscribers
+}
+
+reuse budget
