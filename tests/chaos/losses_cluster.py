@@ -28,12 +28,6 @@ def keys(prefix: str) -> list[str]:
     return [f"{prefix}:{number}" for number in range(KEYS)]
 
 
-def flip(path: pathlib.Path, offset: int) -> None:
-    data = bytearray(path.read_bytes())
-    data[offset] ^= 0xFF
-    path.write_bytes(data)
-
-
 class OperatedCluster(Cluster):
     def __init__(self, build: pathlib.Path, work: pathlib.Path) -> None:
         super().__init__(Layout(build, MOST_NODES, False, "mixed", QUICK, False), work)

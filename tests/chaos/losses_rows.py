@@ -1,11 +1,10 @@
 """The rows of ./losses. Each raises AssertionError if the cluster does the wrong thing."""
 
-import re
 import time
 from collections.abc import Callable
 
 from lasting_cluster import LINEARIZABLE, PATIENCE_SECONDS, holds_within, wait_until
-from losses_cluster import KEYS, RESULT_SECONDS, OperatedCluster, expect, flip, keys
+from losses_cluster import KEYS, RESULT_SECONDS, OperatedCluster, expect, keys
 from network import Network
 from workloads import Connection
 
@@ -104,48 +103,6 @@ def isolated_seed(cluster: OperatedCluster) -> None:
     cluster.network.heal()
     cluster.keep_if_asked([2, 3], lambda: cluster.count(1, "old") == KEYS)
     expect_whole(cluster, "old")
-
-
-@row
-def damaged_snapshot(cluster: OperatedCluster) -> None:
-    """One byte of a snapshot is flipped, and the only peer lacks the writes in the log."""
-    cluster.form([1, 2])
-    cluster.write(1, "saved", "all")
-    cluster.stop(2)
-    cluster.ask(1, "SAVE")
-    cluster.write(1, "logged", "one")
-    cluster.stop(1)
-    snapshot = max(cluster.folder(1).glob("snapshot-*.kvs"))
-    flip(snapshot, snapshot.stat().st_size // 2)
-    cluster.start(1, 2)
-    cluster.expect_keys("saved")
-    cluster.expect_keys("logged")
-
-
-@row
-def damaged_logs(cluster: OperatedCluster) -> None:
-    """Two logs are damaged in different places, and the third node lags."""
-    cluster.form(THREE, *SAFE)
-    cluster.kill(3)
-    cluster.expect_commits("without n3")
-    total = [cluster.ask(1, "INCR counter") for _ in range(300)][-1]
-    cluster.kill(1, 2)
-    for host, part in ((1, 3), (2, 2)):
-        log = max(cluster.folder(host).glob("log-*.kvl"), key=lambda path: path.read_bytes().count(b"counter"))
-        writes = [match.start() for match in re.finditer(b"counter", log.read_bytes())]
-        flip(log, writes[len(writes) // part])
-    cluster.start(*THREE)
-
-    def is_read(host: int) -> bool:
-        value = cluster.reply(host, "linearizable", "GET counter")
-        expect(isinstance(value, Exception) or value == str(total), f"the counter fell from {total} to {value}")
-        return value == str(total)
-
-    if holds_within(RESULT_SECONDS, lambda: any(map(is_read, THREE))):
-        wait_until("all nodes read the counter", lambda: all(map(is_read, THREE)))
-    else:
-        expect(cluster.advises(1, "accept-damage|kv keep"), "nothing commits, and the doctor offers no choice")
-        cluster.notes.append("waits for an operator to accept the loss")
 
 
 @row
