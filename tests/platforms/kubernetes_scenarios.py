@@ -9,12 +9,13 @@ import sys
 import tempfile
 import traceback
 
-from chaos import NODE_FOLDER
+from harness.build import NODE_FOLDER
+from harness.connection import Connection
+from harness.network import Network
+from harness.workloads import Counter
 from kubernetes_control import MACHINES, PATIENCE_SECONDS, ControlPlane, make_certificate, run, wait
 from kubernetes_pods import ROOT, PodRunner
-from network import Network
 from scenarios import expect, expect_in
-from workloads import Connection, Counter
 
 CHART = ROOT / "ops/helm/kvstore"
 CLI_FOLDER = os.environ.get("KV_CLI_FOLDER", ROOT / "src/KvStore.Cli/bin/Release/net10.0")
@@ -90,7 +91,7 @@ class Load(Counter):
     """Counts at one pod, which must answer every command."""
 
     def __init__(self, pod):
-        super().__init__(pod.runner.network, pod.host)
+        super().__init__(pod.host, lambda: Connection(pod.address))
         self.password, self.think_seconds = pod.variables["KV__CLIENTS__PASSWORD"], 0.1
 
     def step(self, connection):

@@ -8,7 +8,7 @@ import sys
 import tempfile
 import traceback
 
-from systems import Node, linux, qemu, wait_until, wine
+from systems import SystemNode, linux, qemu, wait_until, wine
 
 # A write, a read, and the read's reply.
 SAMPLES = [
@@ -61,7 +61,7 @@ def search_documents(node):
 
 def single_node(system):
     options = ("--set", 'kv.data-folder="kv data/é"', "--set", "kv.log.fsync=always")
-    node = Node(system, 1, *options).start().await_serving()
+    node = SystemNode(system, 1, *options).start().await_serving()
     write_samples(node)
     read_samples(node)
     yield "strings, collections, JSON, geo and Lua work"
@@ -72,7 +72,7 @@ def single_node(system):
     yield "the web port answers"
     expect_in(node.log.read_text(encoding="utf-8"), "é")
     yield "the log is UTF-8"
-    system.run(system.server, *Node(system, 2, *options, "--set", "kv.node.name=n1").arguments, exit_code=4)
+    system.run(system.server, *SystemNode(system, 2, *options, "--set", "kv.node.name=n1").arguments, exit_code=4)
     yield "a second node cannot use the folder"
     system.kv("backup", "backup", "--at", node.port)
     node.ask("FLUSHALL")
@@ -103,7 +103,7 @@ def service(system):
     folder.mkdir()
     config, log = folder / "node.conf", folder / "kvstore.log"
     config.write_text("kv.log.fsync = never")
-    node = Node(system, 3, "--service", f'"Z:/mnt/{name}/{folder}"', "--config", config.name)
+    node = SystemNode(system, 3, "--service", f'"Z:/mnt/{name}/{folder}"', "--config", config.name)
     program = "Z:" + system.server.replace("/", "\\")
 
     def await_stopped():
@@ -148,7 +148,8 @@ def mixed(root):
     settings = ("level=linearizable", "timeout=50s", "leader-timeout=10s")
     options = [word for setting in settings for word in ("--set", f"kv.consistency.{setting}")]
     options += [word for number in (1, 2, 3) for word in ("--seed", f"127.0.0.1:{7200 + number}")]
-    nodes = [Node(system, i + 1, *options).start() for i, system in enumerate([linux(), wine(root), qemu(root)])]
+    systems = [linux(), wine(root), qemu(root)]
+    nodes = [SystemNode(system, i + 1, *options).start() for i, system in enumerate(systems)]
 
     def verify():
         for node in nodes:

@@ -5,11 +5,12 @@ import pathlib
 import subprocess
 import sys
 import tempfile
-import time
 
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(REPOSITORY / "tests/chaos"))
-from workloads import Connection, ErrorReply
+from harness import waiting
+from harness.build import KV, NODE_FOLDER
+from harness.node import Node
 
 # Only ends a run that would hang. An emulated node may take a minute to start.
 PATIENCE_SECONDS = 300
@@ -17,15 +18,7 @@ SECRET = {"KV__CLUSTER__SECRET": os.urandom(32).hex()}
 
 
 def wait_until(condition, what):
-    until, last = time.monotonic() + PATIENCE_SECONDS, None
-    while time.monotonic() < until:
-        try:
-            if last := condition():
-                return last
-        except (OSError, ErrorReply) as error:
-            last = error
-        time.sleep(0.5)
-    raise AssertionError(f"timed out waiting until {what}: {last}")
+    return waiting.wait_until(what, condition, PATIENCE_SECONDS)
 
 
 class System:
@@ -51,9 +44,7 @@ class System:
 
 
 def linux():
-    built = "src/KvStore.{}/bin/Release/net10.0/{}.dll"
-    return System("x64", REPOSITORY / built.format("Host", "KvStore.Host"), REPOSITORY / built.format("Cli", "kv"),
-                  ["dotnet"], dict(os.environ))
+    return System("x64", NODE_FOLDER / "KvStore.Host.dll", KV.with_suffix(".dll"), ["dotnet"], dict(os.environ))
 
 
 def inside(root):
@@ -80,11 +71,12 @@ def qemu(root):
                   EMULATED | {"DOTNET_EnableWriteXorExecute": "0"})
 
 
-class Node:
+class SystemNode(Node):
+    """Its system starts it, with only that system's environment."""
+
     def __init__(self, system, number, *options):
-        self.system, self.name, self.process = system, f"n{number}", None
-        self.port, self.web_port = 7100 + number, 7300 + number
-        self.log = pathlib.Path(f"{self.name}.log")
+        super().__init__(f"n{number}", pathlib.Path(), port=7100 + number)
+        self.system, self.web_port = system, 7300 + number
         self.arguments = ["node", "--name", self.name, "--gateway-port", self.port, "--remoting-port", 7200 + number,
                           "--web-port", self.web_port, *options]
 
@@ -100,14 +92,3 @@ class Node:
 
         wait_until(serves, f"{self.name} serves")
         return self
-
-    def stop(self, signal):
-        self.process.send_signal(signal)
-        return self.process.wait(PATIENCE_SECONDS)
-
-    def ask(self, *commands):
-        with Connection("127.0.0.1", self.port) as connection:
-            return connection.ask(*commands)
-
-    def info(self):
-        return dict(line.split(":", 1) for line in self.ask("INFO everything").splitlines() if ":" in line)

@@ -1,4 +1,4 @@
-"""The nodes of ./lasting, each in a network namespace, and what they report."""
+"""A cluster whose nodes each have a network namespace, so that their links can fail."""
 
 import contextlib
 import dataclasses
@@ -7,40 +7,31 @@ import pathlib
 import secrets
 import shutil
 import subprocess
-import time
-from collections.abc import Callable, Iterable
-from typing import Any
+from argparse import ArgumentParser
+from collections.abc import Iterable, Sequence
+from typing import Any, Self
 
-from chaos import HOST, ROOT, Node
-from discovery import LAUNCH, NAME
-from network import Network
-from soak_cluster import fields
-from workloads import Connection, ErrorReply
+from .build import NODE_FOLDER, ROOT, output_of, run_program
+from .connection import GATEWAY_PORT, Command, parse_info
+from .goals import STUCK_SECONDS
+from .network import Network
+from .node import Node
+from .waiting import wait_until
 
-PATIENCE_SECONDS = 150
-POLL_SECONDS = 0.2
-PROBE_SECONDS = 10
-WEB_PORT = 8080
+PROBE_SECONDS = STUCK_SECONDS
+PEER_PORT, WEB_PORT = 4053, 8080
 SECRET = secrets.token_hex(32)
-# The promise is for the default times, so this undoes the shorter stable-after of chaos.Node.
-SETTINGS = ("kv.web.enabled=on", 'kv.web.host="0.0.0.0"', "kv.gateway.spin=off",
-            "akka.cluster.split-brain-resolver.stable-after=20s")
+DNS_NAME = "nodes.test"
+OPEN = ('kv.gateway.host="0.0.0.0"', 'kv.web.host="0.0.0.0"', "kv.web.enabled=on", "kv.protected-mode=off")
 LINEARIZABLE = ("kv.consistency.level=linearizable", "kv.cluster.wait-for-majority=on")
+QUICK_DOWNING = "akka.cluster.split-brain-resolver.stable-after=8s"
+# `ip netns exec` has made a mount namespace, so only the node sees these mounts.
+MOUNT_HOSTS = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/nsswitch.conf && shift 2 && exec "$@"'
 
 
-def holds_within(seconds: float, condition: Callable[[], object]) -> bool:
-    until = time.monotonic() + seconds
-    while time.monotonic() < until:
-        with contextlib.suppress(OSError, ErrorReply):
-            if condition():
-                return True
-        time.sleep(POLL_SECONDS)
-    return False
-
-
-def wait_until(expectation: str, condition: Callable[[], object]) -> None:
-    if not holds_within(PATIENCE_SECONDS, condition):
-        raise TimeoutError(f"not within {PATIENCE_SECONDS} s: {expectation}")
+def add_cluster_options(parser: ArgumentParser) -> None:
+    parser.add_argument("--build", type=pathlib.Path, default=ROOT, metavar="FOLDER", help="another built checkout")
+    parser.add_argument("--keep", action="store_true", help="keep the logs of a scenario that passes too")
 
 
 def names(hosts: Iterable[int]) -> str:
@@ -49,40 +40,68 @@ def names(hosts: Iterable[int]) -> str:
 
 @dataclasses.dataclass(frozen=True)
 class Layout:
-    build: pathlib.Path
-    size: int
-    uses_dns: bool
-    level: str
-    settings: tuple[str, ...]
-    fakes_time: bool
+    size: int = 3
     groups: int = 1
+    level: str = "linearizable"
+    settings: tuple[str, ...] = ()
+    uses_dns: bool = False
+    fakes_time: bool = False
+    checkout: pathlib.Path = ROOT
 
-    def program(self, project: str, name: str) -> str:
-        return str(self.build / "src" / project / "bin/Release/net10.0" / name)
+    def __str__(self) -> str:
+        return f"{self.groups} x " * (self.groups > 1) + f"{self.size} nodes, " + "DNS, " * self.uses_dns + self.level
 
 
 class Cluster:
-    """Node nK runs on host K. The calling thread moves to host 0, the clients'."""
+    """Node nK runs on host K, until the `with` block ends. The calling thread moves to host 0, the clients'."""
 
     def __init__(self, layout: Layout, work: pathlib.Path) -> None:
-        self.layout = layout
-        self.work = work
+        self.layout, self.work = layout, work
+        checkout = layout.checkout.resolve()
+        self.build = NODE_FOLDER if checkout == ROOT else output_of("src/KvStore.Host", checkout)
+        self.kv_program = output_of("src/KvStore.Cli", checkout) / "kv"
         self.hosts = list(range(1, layout.size * layout.groups + 1))
+        self.nodes = {host: Node(f"n{host}", work, Network.address(host)) for host in self.hosts}
+        for node in self.nodes.values():
+            node.volume, node.peer_port = work, PEER_PORT
+            node.environment |= {"DOTNET_EnableWriteXorExecute": "0", "KV__CLUSTER__SECRET": SECRET}
+            if layout.fakes_time:
+                node.fake_time()
         self.network = Network(len(self.hosts) + 1)
         self.network.enter(0)
-        program = [HOST if layout.build.samefile(ROOT) else layout.program("KvStore.Host", "KvStore.Host")]
-        settings = [*SETTINGS, *(LINEARIZABLE if layout.level == "linearizable" else ()), *layout.settings]
+        settings = [f"kv.consistency.voters={layout.size}", *(LINEARIZABLE if layout.level == "linearizable" else ())]
         if layout.uses_dns:
-            (work / "hosts").write_text("".join(f"{Network.address(host)} {NAME}\n" for host in self.hosts))
-            (work / "nsswitch").write_text("hosts: files\n")
-            program = ["sh", "-c", LAUNCH, "sh", str(work / "hosts"), str(work / "nsswitch"), *program]
-            settings += [f"kv.discovery.name={NAME}", f"kv.discovery.founders={layout.size}"]
-        self.nodes = {host: Node(self.network, host, layout.size, str(work), settings, layout.fakes_time, program,
-                                 has_seeds=not layout.uses_dns) for host in self.hosts}
+            settings += [f"kv.discovery.name={DNS_NAME}", f"kv.discovery.founders={layout.size}"]
         for host, node in self.nodes.items():
-            node.command += ["--set", f"kv.group=g{(host - 1) // layout.size + 1}"] * (host > layout.size)
-            node.environment |= {"DOTNET_TieredPGO": "0", "DOTNET_EnableWriteXorExecute": "0",
-                                 "KV__CLUSTER__SECRET": SECRET}
+            node.launcher = self.network.launcher(host)
+            group = [f"kv.group=g{(host - 1) // layout.size + 1}"] * (host > layout.size)
+            self.configure([host], *settings, *group, seeds=[] if layout.uses_dns else self.hosts[: layout.size])
+        if layout.uses_dns:
+            self.resolve(self.hosts, to=self.hosts)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.kill(*self.hosts)
+        self.network.close()
+
+    def configure(self, hosts: Sequence[int], *settings: str, seeds: Sequence[int] | None = None) -> None:
+        """For the next start. By default the hosts are the seeds too."""
+        nodes = [self.nodes[seed] for seed in (hosts if seeds is None else seeds)]
+        for host in hosts:
+            own = (f'akka.remote.dot-netty.tcp.hostname="{Network.address(host)}"', "kv.gateway.spin=off")
+            self.nodes[host].configure(self.build, (*OPEN, *own, *settings, *self.layout.settings), nodes)
+
+    def resolve(self, hosts: Iterable[int], to: Sequence[int]) -> None:
+        """Sets the addresses of DNS_NAME in the hosts files of some nodes. They ask no DNS server."""
+        switch = self.work / "nsswitch"
+        switch.write_text("hosts: files\n")
+        for host in hosts:
+            path = self.work / f"n{host}.hosts"
+            path.write_text("".join(f"{Network.address(other)} {DNS_NAME}\n" for other in to))
+            self.nodes[host].launcher = [*self.network.launcher(host), "sh", "-c", MOUNT_HOSTS, "sh", path, switch]
+            self.nodes[host].environment["RESOLV_MULTI"] = "on"
 
     def others(self, *hosts: int) -> list[int]:
         return [host for host in self.hosts if host not in hosts]
@@ -91,35 +110,40 @@ class Cluster:
         return [other for other in self.hosts if (other - 1) // self.layout.size == (host - 1) // self.layout.size]
 
     def running(self) -> list[int]:
-        return [host for host, node in self.nodes.items() if node.process and node.process.poll() is None]
+        return [host for host, node in self.nodes.items() if node.is_alive()]
+
+    def died(self) -> list[int]:
+        return [host for host, node in self.nodes.items() if node.should_run and not node.is_alive()]
 
     def start(self, *hosts: int) -> None:
         """Returns when the nodes have read their data folders."""
+
+        def has_recovered(host: int) -> bool:
+            return self.log(host).count("recovered") > before[host]
+
         before = {host: self.log(host).count("recovered") for host in hosts}
         for host in hosts:
             self.nodes[host].start()
-        wait_until(f"{names(hosts)} recover", lambda: all(
-            self.log(host).count("recovered") > before[host] or host not in self.running() for host in hosts))
+        for host in hosts:
+            wait_until(f"n{host} recovers", lambda at=host: has_recovered(at) or at not in self.running())
         if ended := set(hosts) - set(self.running()):
             raise ChildProcessError(f"{names(ended)} did not start: {self.log(min(ended)).splitlines()[-1]}")
 
-    def stop(self, host: int) -> None:
-        self.nodes[host].process.terminate()
-        wait_until(f"n{host} stops", lambda: host not in self.running())
+    def stop(self, host: int) -> int:
+        return self.nodes[host].stop()
 
     def kill(self, *hosts: int) -> None:
         for host in hosts:
             self.nodes[host].kill()
 
     def folder(self, host: int) -> pathlib.Path:
-        return self.work / f"n{host}"
+        return self.nodes[host].folder
 
     def wipe(self, host: int) -> None:
         shutil.rmtree(self.folder(host))
 
     def log(self, host: int) -> str:
-        path = pathlib.Path(self.nodes[host].log)
-        return path.read_text(errors="replace") if path.exists() else ""
+        return self.nodes[host].read_log()
 
     def within(self, namespace: str, command: str) -> str:
         return subprocess.check_output(["ip", "netns", "exec", namespace, *command.split()], text=True)
@@ -127,29 +151,25 @@ class Cluster:
     def sent_bytes(self, host: int) -> int:
         return int(self.within(self.network.names[host], "cat /sys/class/net/e0/statistics/tx_bytes"))
 
-    def ask(self, host: int, *commands: str | list[str], seconds: float = PROBE_SECONDS) -> Any:
-        with Connection(Network.address(host)) as connection:
-            connection.socket.settimeout(seconds)
-            return connection.ask(*commands)
+    def peak_bytes(self, *hosts: int) -> int:
+        """The most memory that one of these nodes, or any running one, has ever had."""
+        return max(self.nodes[host].peak_bytes() for host in hosts or self.hosts)
+
+    def ask(self, host: int, *commands: Command, seconds: float = PROBE_SECONDS) -> Any:
+        return self.nodes[host].ask(*commands, seconds=seconds)
 
     def info(self, host: int) -> dict[str, str]:
-        return dict(line.partition(":")[::2] for line in self.ask(host, "INFO").splitlines())
+        return parse_info(self.ask(host, "INFO"))
 
     def leader(self, seen_by: int) -> int | None:
         name = self.info(seen_by).get("leader")
         return next((host for host in self.hosts if name == f"n{host}"), None)
 
     def make_leader(self, host: int) -> None:
-        wait_until(f"n{host} leads", lambda: all(self.leader(other) == host for other in self.group_of(host))
-                   or not self.ask(host, f"KVCLUSTER LEADER n{host}"))
+        def leads() -> bool:
+            return all(self.leader(other) == host for other in self.group_of(host))
 
-    def spread_slots(self) -> None:
-        def rebalance() -> Any:
-            return fields(fields(self.ask(1, "KVSHARDS STATUS"))["rebalance"])
-
-        if self.layout.groups > 1:
-            wait_until("a rebalance starts", lambda: rebalance()["number"] or not self.ask(1, "KVSHARDS START"))
-            wait_until("the rebalance ends", lambda: not rebalance()["running"] and not rebalance()["error"])
+        wait_until(f"n{host} leads", lambda: leads() or not self.ask(host, f"KVCLUSTER LEADER n{host}"))
 
     def is_ready(self, host: int) -> bool:
         web = http.client.HTTPConnection(Network.address(host), WEB_PORT, timeout=PROBE_SECONDS)
@@ -158,16 +178,19 @@ class Cluster:
             return web.getresponse().status == http.HTTPStatus.OK
         return False
 
+    def has_voters(self, host: int, voters: Iterable[int]) -> bool:
+        is_settled = " ".join(sorted(self.ask(host, "KVDATA VOTERS"))) == names(voters)
+        return is_settled and not self.ask(host, "KVDATA VOTERS PENDING")
+
     def await_whole(self) -> None:
         def is_whole(host: int) -> bool:
-            return (self.is_ready(host) and self.info(host)["kvstore_members_reachable"] == str(len(self.hosts))
-                    and names(self.group_of(host)) == " ".join(sorted(self.ask(host, "KVDATA VOTERS")))
-                    and not self.ask(host, "KVDATA VOTERS PENDING") and self.leader(host) is not None)
+            is_connected = self.is_ready(host) and self.info(host)["kvstore_members_reachable"] == str(len(self.hosts))
+            return is_connected and self.has_voters(host, self.group_of(host)) and self.leader(host) is not None
+
         wait_until("all nodes are ready, connected and voters", lambda: all(map(is_whole, self.hosts)))
 
     def run_kv(self, host: int, *words: str) -> str:
-        command = [self.layout.program("KvStore.Cli", "kv"), *words, "--at", f"{Network.address(host)}:6100"]
-        return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False).stdout
+        return run_program(self.kv_program, *words, "--at", f"{Network.address(host)}:{GATEWAY_PORT}")[1]
 
     def doctor(self, host: int) -> str:
         """The problems that kv doctor finds, without their remedies, on one line."""
@@ -175,7 +198,3 @@ class Cluster:
         (self.work / "doctor.log").write_text(report)
         problems = [text.partition(" remedy:")[0] for text in report.split("\n\n") if not text.startswith("advice")]
         return " ".join(" | ".join(problems).split())
-
-    def close(self) -> None:
-        self.kill(*self.running())
-        self.network.close()

@@ -1,4 +1,4 @@
-"""The faults of ./lasting. Each lasts for a `with` block."""
+"""Faults of links, disks and processes. Each lasts for a `with` block."""
 
 import contextlib
 import pathlib
@@ -9,7 +9,9 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from lasting_cluster import Cluster, wait_until
+from .cluster import Cluster
+from .goals import STUCK_SECONDS
+from .waiting import wait_until
 
 Fault = contextlib.AbstractContextManager[None]
 Event = threading.Event
@@ -17,6 +19,10 @@ Event = threading.Event
 SYNCS = "fsync,fdatasync"
 WRITES = "pwrite64,pwritev,fallocate"
 HUNG_SECONDS = 3600
+
+KINDS = ("loss", "slow-link", "flapping", "one-link", "one-way", "slow-disk", "hung-disk", "full-disk", "pause", "kill")
+# Some faults end before the split brain resolver decides, and most after. A stall for a whole fault must fail.
+FAULT_SECONDS = (STUCK_SECONDS + 2, 55)
 
 
 @contextlib.contextmanager
@@ -44,8 +50,8 @@ def loss(cluster: Cluster, host: int, percent: int) -> Iterator[None]:
     """Drops packets between a host and its peers. Uses iptables, since small kernels lack netem."""
     for peer in cluster.others(host):
         for ends in (f"-i v{host} -o v{peer}", f"-i v{peer} -o v{host}"):
-            cluster.within(cluster.network.router, f"iptables -w -A FORWARD {ends} "
-                           f"-m statistic --mode random --probability {percent / 100} -j DROP")
+            rule = f"{ends} -m statistic --mode random --probability {percent / 100} -j DROP"
+            cluster.within(cluster.network.router, f"iptables -w -A FORWARD {rule}")
     try:
         yield
     finally:
@@ -71,8 +77,8 @@ def slow_link(cluster: Cluster, hosts: list[int], kilobits: int, only_sending: b
 @contextlib.contextmanager
 def injected(cluster: Cluster, host: int, calls: str, effect: str) -> Iterator[None]:
     pid = cluster.nodes[host].process.pid
-    with subprocess.Popen(["strace", "-qqf", "-o", cluster.work / "strace.log", "-p", str(pid),
-                           "-e", f"trace={calls}", "-e", f"inject={calls}:{effect}"]) as tracer:
+    command = ["strace", "-qqf", "-o", cluster.work / "strace.log", "-p", str(pid), "-e", f"trace={calls}"]
+    with subprocess.Popen([*command, "-e", f"inject={calls}:{effect}"]) as tracer:
         try:
             status = pathlib.Path(f"/proc/{pid}/status")
             wait_until("strace attaches", lambda: f"TracerPid:\t{tracer.pid}\n" in status.read_text())
@@ -120,6 +126,7 @@ def repeated(action: Callable[[Event], None]) -> Iterator[None]:
 
 def starved(cluster: Cluster, host: int, running_ms: int, period_ms: int) -> Fault:
     """Lets a node run for only a part of each period, as a CPU quota does."""
+
     def period(_: Event) -> None:
         with paused(cluster, host):
             time.sleep((period_ms - running_ms) / 1000)
@@ -133,3 +140,38 @@ def killed(cluster: Cluster, host: int) -> Iterator[None]:
     cluster.kill(host)
     yield
     cluster.start(host)
+
+
+def deck(kinds: list[str], rng: random.Random) -> Iterator[str]:
+    """Every kind once, in a new order each time."""
+    while True:
+        yield from rng.sample(kinds, len(kinds))
+
+
+def draw(kind: str, cluster: Cluster, host: int, peer: int, rng: random.Random) -> tuple[str, Fault]:
+    match kind:
+        case "loss":
+            percent = rng.choice((10, 25, 40, 70))
+            return f"loses {percent} % of its packets", loss(cluster, host, percent)
+        case "slow-link":
+            kilobits = rng.choice((32, 128, 1000))
+            return f"has a link of {kilobits} kbit/s", slow_link(cluster, [host], kilobits)
+        case "flapping":
+            return "has flapping links", flapping(cluster, host, rng.random())
+        case "one-link":
+            return f"is cut off from n{peer}", cut(cluster, [host], [peer])
+        case "one-way" if rng.random() < 0.5:
+            return "cannot send", cut(cluster, [host], cluster.others(host), one_way=True)
+        case "one-way":
+            return "cannot receive", cut(cluster, cluster.others(host), [host], one_way=True)
+        case "slow-disk":
+            seconds = rng.choice((0.3, 1, 3))
+            return f"syncs in {seconds} s", slow_disk(cluster, host, seconds)
+        case "hung-disk":
+            calls = rng.choice((SYNCS, WRITES))
+            return f"hangs in {calls}", slow_disk(cluster, host, HUNG_SECONDS, calls)
+        case "full-disk":
+            return "has a full disk", full_disk(cluster, host)
+        case "pause":
+            return "is paused", paused(cluster, host)
+    return "is dead", killed(cluster, host)

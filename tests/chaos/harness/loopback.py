@@ -1,130 +1,105 @@
-"""The processes of ./soak on loopback, and what they report about their cluster."""
+"""A cluster on loopback ports, which needs no root, and whose nodes come and go."""
 
 import contextlib
 import itertools
-import os
+import pathlib
 import socket
-import subprocess
+from argparse import ArgumentParser, Namespace
+from collections.abc import Iterable
+from typing import Any, Self
 
-from workloads import Connection, ErrorReply
+from .build import KV, NODE_FOLDER, output
+from .connection import ErrorReply, fields
+from .node import LOOPBACK, Node
+from .verdicts import Failure, require
+from .waiting import PATIENCE_SECONDS, wait_until
 
-LOOPBACK = "127.0.0.1"
 GROUP_SIZE = 3
 # A node takes two ports, and the scratch node has the first two. Those of the dead are reused as late as possible.
 PORTS = 100
+# Below the ephemeral ports.
+PORT_BLOCKS = range(23200, 25200, PORTS)
 LIGHT = ("kv.web.enabled=off", "kv.gateway.spin=off")
-# Profiling and compiling twice cost a short-lived node more than they save.
-ENVIRONMENT = {"DOTNET_TieredPGO": "0", **os.environ}
-# The backlog and the log are small, so that a light load fills the one and compacts the other.
-SETTINGS = (*LIGHT, "kv.consistency.level=linearizable", f"kv.consistency.voters={GROUP_SIZE}",
-            f"kv.replication-factor={GROUP_SIZE}", "kv.log.fsync=always", "kv.replication.backlog=1m",
-            "kv.log.segment=1m", "kv.log.snapshot-after=1m", "akka.cluster.split-brain-resolver.stable-after=10s")
+GROUPS_OF_THREE = (f"kv.consistency.voters={GROUP_SIZE}", f"kv.replication-factor={GROUP_SIZE}")
 REPORTS = ("INFO", "KVCLUSTER SHOW", "KVDATA REPLICAS", "KVDATA VOTERS PENDING", "KVSHARDS STATUS")
 
 
-class Failure(Exception):
-    """A check has failed."""
+def add_loopback_options(parser: ArgumentParser) -> None:
+    parser.add_argument("--host", type=pathlib.Path, default=NODE_FOLDER, help="the folder of KvStore.Host")
+    parser.add_argument("--kv", type=pathlib.Path, default=KV, help="the path of kv")
+    parser.add_argument("--port", type=int, help=f"the first of {PORTS} ports (default: any that are free)")
 
 
-def require(condition, text):
-    if not condition:
-        raise Failure(text)
-
-
-def fields(reply):
-    return dict(zip(reply[::2], reply[1::2]))
-
-
-def require_free_ports(first):
-    for port in range(first, first + PORTS):
+def reserve_ports(candidates: Iterable[int]) -> tuple[int, socket.socket]:
+    """The first port of a free block, and a socket whose name keeps other runs away from the block."""
+    for first in candidates:
+        lock = socket.socket(socket.AF_UNIX)
         try:
-            socket.create_server((LOOPBACK, port)).close()
-        except OSError as error:
-            raise Failure(f"port {port} is not free; choose another --port") from error
+            lock.bind(f"\0kvstore-ports-{first}")
+            for port in range(first, first + PORTS):
+                socket.create_server((LOOPBACK, port)).close()
+            return first, lock
+        except OSError:
+            lock.close()
+    raise Failure(f"some of the {PORTS} ports are not free; choose another --port")
 
 
-class Node:
-    def __init__(self, name, port, work):
-        self.name = name
-        self.port = port
-        self.folder = os.path.join(work, "data", name)
-        self.log = os.path.join(work, name + ".log")
-        self.process = None
+class LoopbackCluster:
+    """Its nodes run until the `with` block ends. The scratch node is not a member, and takes restored backups."""
 
-    def start(self, build, settings, seeds=(), **variables):
-        settings = (f'kv.data-folder="{self.folder}"', *settings)
-        command = [os.path.join(build, "KvStore.Host"), "node", "--name", self.name,
-                   "--gateway-port", str(self.port), "--remoting-port", str(self.port + 1),
-                   *(word for seed in seeds for word in ("--seed", f"{LOOPBACK}:{seed.port + 1}")),
-                   *(word for setting in settings for word in ("--set", setting))]
-        with open(self.log, "a", encoding="utf-8") as output:
-            print("soak:", *command, file=output, flush=True)
-            self.process = subprocess.Popen(command, stdout=output, stderr=subprocess.STDOUT,
-                                            stdin=subprocess.DEVNULL, env={**ENVIRONMENT, **variables})
+    def __init__(self, arguments: Namespace, work: pathlib.Path, *settings: str) -> None:
+        self.arguments, self.work, self.settings = arguments, work, (*LIGHT, *settings)
+        self.first_port, self.lock = reserve_ports([arguments.port] if arguments.port else PORT_BLOCKS)
+        self.ports = itertools.cycle(range(self.first_port + 2, self.first_port + PORTS, 2))
+        self.scratch = Node("scratch", work, port=self.first_port)
+        self.nodes: list[Node] = []
 
-    def stop(self, seconds):
-        self.process.terminate()
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            self.process.wait(seconds)
-        require(self.process.returncode == 0, f"{self.name} did not stop cleanly; see {self.log}")
-        self.process = None
+    def __enter__(self) -> Self:
+        return self
 
-    def kill(self):
-        process, self.process = self.process, None
-        if process:
-            process.kill()
-            process.wait()
+    def __exit__(self, *_: object) -> None:
+        for node in (*self.nodes, self.scratch):
+            node.kill()
+        self.lock.close()
 
-    def connect(self):
-        return Connection(LOOPBACK, self.port)
+    def running(self) -> list[Node]:
+        return [node for node in self.nodes if node.should_run]
 
-    def ask(self, command):
-        with self.connect() as connection:
-            return connection.ask(command)
-
-    def info(self):
-        return dict(line.partition(":")[::2] for line in self.ask("INFO").splitlines())
-
-    def replicas(self):
-        return [fields(replica) for replica in self.ask("KVDATA REPLICAS")]
-
-
-class Cluster:
-    def __init__(self, arguments, new_settings):
-        self.arguments = arguments
-        # The previous build would stop at a setting that it does not know.
-        self.new_settings = new_settings
-        self.ports = itertools.cycle(range(arguments.port + 2, arguments.port + PORTS, 2))
-        self.nodes = []
-
-    def running(self):
-        return [node for node in self.nodes if node.process]
-
-    def add(self, is_old=False):
+    def add(self) -> Node:
         taken = {node.port for node in self.running()}
-        node = Node(f"n{len(self.nodes) + 1}", next(port for port in self.ports if port not in taken),
-                    self.arguments.work)
+        node = Node(f"n{len(self.nodes) + 1}", self.work, port=next(port for port in self.ports if port not in taken))
         self.nodes.append(node)
-        self.start(node, is_old)
+        self.start(node)
         return node
 
-    def start(self, node, is_old=False):
-        seeds = self.running() or [node]
-        if is_old:
-            node.start(self.arguments.previous, SETTINGS, seeds)
-        else:
-            node.start(self.arguments.host, (*SETTINGS, *self.new_settings), seeds)
+    def start(self, node: Node) -> None:
+        node.configure(self.arguments.host, self.settings, self.running() or [node]).start()
 
-    def shards(self):
+    def add_group(self) -> None:
+        for _ in range(GROUP_SIZE):
+            self.add()
+        sizes = {f"g{number + 1}": GROUP_SIZE for number in range(len(self.nodes) // GROUP_SIZE)}
+        wait_until("the groups are complete", lambda: self.is_whole(sizes))
+
+    def kv(self, node: Node, *words: object, seconds: int = PATIENCE_SECONDS) -> str:
+        return output(self.arguments.kv, *words, "--at", node.port, "--timeout", seconds, seconds=2 * seconds)
+
+    def shards(self) -> dict[str, Any]:
         return fields(self.running()[0].ask("KVSHARDS STATUS"))
 
-    def groups(self):
-        groups = {}
+    def groups(self) -> dict[str | None, list[Node]]:
+        groups: dict[str | None, list[Node]] = {}
         for node in self.running():
             groups.setdefault(node.info().get("group"), []).append(node)
         return groups
 
-    def require_whole(self, sizes):
+    def is_whole(self, sizes: dict[str, int]) -> bool:
+        with contextlib.suppress(Failure):
+            self.require_whole(sizes)
+            return True
+        return False
+
+    def require_whole(self, sizes: dict[str, int]) -> None:
         """Each running node serves, and knows exactly the running nodes of its group as replicas and as voters."""
         groups = self.groups()
         found = {name: len(nodes) for name, nodes in groups.items()}
@@ -136,22 +111,23 @@ class Cluster:
                 require(info["loading"] == "0", f"{node.name} is loading")
                 members = [int(info[field]) for field in ("kvstore_members_reachable", "kvstore_members")]
                 require(set(members) == {sum(sizes.values())}, f"{node.name} reaches {members[0]} of {members[1]}")
-                replicas = sorted((one["name"], one["state"]) for one in node.replicas() if one["state"] != "forgotten")
+                known = map(fields, node.ask("KVDATA REPLICAS"))
+                replicas = sorted((one["name"], one["state"]) for one in known if one["state"] != "forgotten")
                 require(replicas == [(name, "live") for name in names], f"{node.name} has the replicas {replicas}")
                 voters, pending = sorted(node.ask("KVDATA VOTERS")), node.ask("KVDATA VOTERS PENDING")
                 require(voters == names and not pending, f"{node.name} has the voters {voters}, pending: {pending}")
                 require(info["leader"] in names, f"{node.name} has no leader")
 
-    def require_converged(self):
+    def require_converged(self) -> None:
         for name, nodes in self.groups().items():
             require(len({fields(node.ask("KVDATA DIGEST"))["digest"] for node in nodes}) == 1, f"{name} differs")
             for node in nodes:
                 tombstones = node.info()["tombstones"]
                 require(tombstones == "0", f"{node.name} has {tombstones} tombstones")
 
-    def save_state(self):
+    def save_state(self) -> None:
         for node in self.running():
-            with open(os.path.join(self.arguments.work, node.name + ".state"), "w", encoding="utf-8") as file:
+            with node.log.with_suffix(".state").open("w", encoding="utf-8") as file:
                 for command in REPORTS:
                     with contextlib.suppress(OSError, ErrorReply):
                         print(command, node.ask(command), sep="\n", file=file)

@@ -1,4 +1,4 @@
-"""The three processes of ./bank, each in a network namespace, and their customers."""
+"""The three processes of the sample, each in a network namespace, and their customers."""
 
 import contextlib
 import http.client
@@ -8,10 +8,12 @@ import re
 import threading
 from typing import Any
 
-from bank_judges import Balance, Deposit, History, Payment
-from lasting_cluster import PROBE_SECONDS, SECRET, WEB_PORT, Cluster, Layout, wait_until
-from network import Network
-from workloads import ErrorReply
+from harness.cluster import PEER_PORT, PROBE_SECONDS, SECRET, WEB_PORT, Cluster, Layout
+from harness.connection import GATEWAY_PORT, Command, ErrorReply
+from harness.network import Network
+from harness.waiting import wait_until
+
+from .judges import Balance, Deposit, History, Payment
 
 AKKA_PORT = 8101
 THINK_SECONDS = 0.1
@@ -33,32 +35,37 @@ class Bank(Cluster):
     """Runs the sample instead of the server. Its gateways are open, so that the test can place the store's leader."""
 
     def __init__(self, build: pathlib.Path, work: pathlib.Path) -> None:
-        super().__init__(Layout(build, 3, False, "linearizable", (), False), work)
+        super().__init__(Layout(), work)
         for host, node in self.nodes.items():
             address = Network.address(host)
-            settings = {
-                "contentRoot": build, "urls": f"http://{address}:{WEB_PORT}",
-                "Bank:Host": address, "Bank:Port": AKKA_PORT, "Bank:Seeds": self.seeds(AKKA_PORT),
-                "KvStore:Name": node.name, "KvStore:DataFolder": work,
-                "KvStore:PeerHost": address, "KvStore:Seeds": self.seeds(4053),
-                "KvStore:GatewayHost": address, "KvStore:GatewayPort": 6100,
-            }
-            node.command = ["ip", "netns", "exec", self.network.names[host], "dotnet", str(build / "Bank.dll"),
-                            *(f"--{name}={value}" for name, value in settings.items())]
+            node.command = [
+                "dotnet",
+                build / "Bank.dll",
+                f"--contentRoot={build}",
+                f"--urls=http://{address}:{WEB_PORT}",
+            ]
+            bank = {"Host": address, "Port": AKKA_PORT, "Seeds": self.seeds(AKKA_PORT)}
+            store = {"Name": node.name, "DataFolder": work, "PeerHost": address, "Seeds": self.seeds(PEER_PORT)}
+            store |= {"GatewayHost": address, "GatewayPort": GATEWAY_PORT}
+            for section, settings in (("Bank", bank), ("KvStore", store)):
+                node.command += [f"--{section}:{name}={value}" for name, value in settings.items()]
             node.environment |= {"KvStore__Secret": SECRET, "KvStore__Password": SECRET}
 
     def seeds(self, port: int) -> str:
         return ",".join(f"{Network.address(host)}:{port}" for host in self.hosts)
 
-    def ask(self, host: int, *commands: str | list[str], seconds: float = PROBE_SECONDS) -> Any:
+    def ask(self, host: int, *commands: Command, seconds: float = PROBE_SECONDS) -> Any:
         return super().ask(host, f"AUTH {SECRET}", *commands, seconds=seconds)
 
     def is_ready(self, host: int) -> bool:
         return [member.split()[1] for member in request(host, "/members")] == ["Up"] * len(self.hosts)
 
     def payments(self) -> list[Payment]:
-        return [Payment(int(time_ms), host, instance) for host in self.hosts
-                for instance, time_ms in re.findall(r"Standing order (\S+) pays at (\d{13})", self.log(host))]
+        return [
+            Payment(int(time_ms), host, instance)
+            for host in self.hosts
+            for instance, time_ms in re.findall(r"Standing order (\S+) pays at (\d{13})", self.log(host))
+        ]
 
 
 class Customer(threading.Thread):

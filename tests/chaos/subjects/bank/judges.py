@@ -1,4 +1,4 @@
-"""The safety checks of ./bank. Each returns the violations that it finds."""
+"""The safety checks of the bank. Each returns the violations that it finds."""
 
 import collections
 import itertools

@@ -1,15 +1,15 @@
-"""Shows that each judge of ./bank can fail."""
+"""Shows that each judge can fail."""
 
 import unittest
 
-from bank_judges import Balance, Deposit, History, Payment, lost, overlaps, surplus, wrong_balances
+from .judges import Balance, Deposit, History, Payment, lost, overlaps, surplus, wrong_balances
 
 FIRST, SECOND, UNANSWERED = Deposit(1, "a"), Deposit(2, "b"), Deposit(4, "c")
 
 
 def storing(*stored: Deposit) -> History:
-    return History({FIRST: Balance(1, 1), SECOND: Balance(3, 2), UNANSWERED: None}, list(stored),
-                   Balance(sum(deposit.amount for deposit in stored), len(stored)))
+    recovered = Balance(sum(deposit.amount for deposit in stored), len(stored))
+    return History({FIRST: Balance(1, 1), SECOND: Balance(3, 2), UNANSWERED: None}, list(stored), recovered)
 
 
 class JudgeTests(unittest.TestCase):
@@ -34,7 +34,3 @@ class JudgeTests(unittest.TestCase):
         handover = [Payment(1, 1, "a"), Payment(2, 1, "a"), Payment(3, 2, "b")]
         self.assertFalse(overlaps([Payment(4, 1, "c"), *handover]))
         self.assertEqual(overlaps([Payment(4, 1, "a"), *handover]), [Payment(4, 1, "a")])
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,23 +1,28 @@
-"""Takes samples/Bank through one fault after another; see ./bank."""
+"""The bank sample loses and repeats no deposit, and two of its singletons never work at once.
 
-import argparse
-import contextlib
+It is built from the packages, and embeds its store, so KV_NODE_FOLDER does not apply. Needs root.
+"""
+
 import pathlib
-import shutil
 import signal
 import sys
-import tempfile
 import time
+from argparse import Namespace
 from collections.abc import Iterator, Sequence
 
-from bank_cluster import Bank, Customer, history_of
-from bank_judges import lost, overlaps, surplus, wrong_balances
-from lasting_cluster import names, wait_until
-from lasting_load import Verdict
-from network import is_permitted
-from workloads import ErrorReply
+from harness.build import ROOT, output
+from harness.cluster import names
+from harness.subject import Scenarios, Subject
+from harness.verdicts import Failure, Report, Verdict
+from harness.waiting import wait_until
+
+from .cluster import Bank, Customer, history_of
+from .judges import lost, overlaps, surplus, wrong_balances
 
 ACCOUNTS = ("ann", "bob", "cai", "dee", "eve", "fay")
+BUILD = 'source "$0" && prepare_samples && sample build Bank && cp -r "$work/samples/Bank/bin/Release/net10.0" "$1"'
+BUILD_SECONDS = 1800
+SCENARIOS = Scenarios()
 
 
 class Trial:
@@ -32,9 +37,9 @@ class Trial:
 
         def serves() -> bool:
             if ended := set(hosts) - set(self.bank.running()):
-                raise AssertionError(f"{names(ended)} exited without a fault")
-            return (all(customer.last_acknowledged > count for customer, count in sent.items())
-                    and any(one.host in hosts and one.time_ms > began * 1000 for one in self.bank.payments()))
+                raise Failure(f"{names(ended)} exited without a fault")
+            pays = any(one.host in hosts and one.time_ms > began * 1000 for one in self.bank.payments())
+            return pays and all(customer.last_acknowledged > count for customer, count in sent.items())
 
         wait_until(f"{names(hosts)} serve", serves)
         return f"{names(hosts)} serve after {time.time() - began:.0f} s"
@@ -56,26 +61,32 @@ class Trial:
         wait_until(f"n{victim} exits", lambda: victim not in self.bank.running())
         self.start(victim)
 
+    @SCENARIOS.add()
     def kill(self) -> str:
+        """The process that has the singleton and the store's leader is killed."""
         victim = self.choose_victim()
         self.bank.kill(victim)
         service = self.await_service(self.bank.others(victim))
         self.replace(victim)
         return service
 
+    @SCENARIOS.add()
     def partition(self) -> str:
+        """It is cut off, and must report the loss of its lease."""
         victim = self.choose_victim()
         logged = len(self.bank.log(victim))
         self.bank.network.cut([victim], self.bank.others(victim))
         service = self.await_service(self.bank.others(victim))
         # The sample's own CheckLease would hide a missing callback from the judge of overlaps.
         if "Lease has been lost" not in self.bank.log(victim)[logged:]:
-            raise AssertionError(f"n{victim} did not report the loss of the singleton's lease")
+            raise Failure(f"n{victim} did not report the loss of the singleton's lease")
         self.bank.network.heal()
         self.replace(victim)
         return service
 
+    @SCENARIOS.add()
     def pause(self) -> str:
+        """It is paused until the others serve without it."""
         victim = self.choose_victim()
         self.bank.nodes[victim].send(signal.SIGSTOP)
         service = self.await_service(self.bank.others(victim))
@@ -83,17 +94,20 @@ class Trial:
         self.replace(victim)
         return service
 
+    @SCENARIOS.add()
     def rolling_restart(self) -> str:
+        """Each process in turn stops in order, and starts again."""
         services = []
         for host in self.bank.hosts:
-            self.bank.stop(host)
-            if code := self.bank.nodes[host].process.returncode:
-                raise AssertionError(f"n{host} stopped with exit code {code}")
+            if code := self.bank.stop(host):
+                raise Failure(f"n{host} stopped with exit code {code}")
             services.append(self.await_service(self.bank.others(host)))
             self.start(host)
         return ", ".join(services)
 
+    @SCENARIOS.add()
     def kill_all(self) -> str:
+        """All are killed. This is last, so that the judges see only what was recovered from the data folders."""
         self.bank.kill(*self.bank.hosts)
         return self.start(*self.bank.hosts)
 
@@ -105,60 +119,39 @@ class Trial:
         histories = [history_of(account, self.customers) for account in ACCOUNTS]
         acknowledged = sum(reply is not None for history in histories for reply in history.replies.values())
         stored = sum(len(history.stored) for history in histories)
-        for find, claim in ((lost, f"none of {acknowledged} acknowledged deposits is lost"),
-                            (surplus, f"none of {stored} stored deposits is repeated or invented"),
-                            (wrong_balances, "every balance agrees with the journal")):
+        for find, claim in (
+            (lost, f"none of {acknowledged} acknowledged deposits is lost"),
+            (surplus, f"none of {stored} stored deposits is repeated or invented"),
+            (wrong_balances, "every balance agrees with the journal"),
+        ):
             yield verdict(claim, [violation for history in histories for violation in find(history)])
         payments = self.bank.payments()
         instances = {payment.instance for payment in payments}
         yield verdict(f"{len(instances)} singletons made {len(payments)} payments, never at once", overlaps(payments))
 
 
-# kill-all is last, so that the judges see only what was recovered from the data folders.
-FAULTS = {"kill": Trial.kill, "partition": Trial.partition, "pause": Trial.pause,
-          "rolling-restart": Trial.rolling_restart, "kill-all": Trial.kill_all}
-
-
 def verdict(claim: str, violations: Sequence[object]) -> Verdict:
     return not violations, f"{claim}: {len(violations)} violations, such as {violations[0]}" if violations else claim
 
 
-def run(bank: Bank, faults: Sequence[str]) -> Iterator[Verdict]:
-    trial = Trial(bank)
-    for customer in trial.customers:
-        customer.start()
-    try:
+def execute(faults: Sequence[str], work: pathlib.Path) -> Iterator[Verdict]:
+    output(sys.executable, "-Bm", "unittest", "subjects.bank.judges_test", PYTHONPATH=str(ROOT / "tests/chaos"))
+    yield True, "the judges reject wrong histories"
+    checks = ROOT / "tests/packages/checks.sh"
+    output("bash", "-c", BUILD, checks, work / "build", seconds=BUILD_SECONDS)
+    with Bank(work / "build", work) as bank:
+        trial = Trial(bank)
+        for customer in trial.customers:
+            customer.start()
         yield True, f"start: {trial.start(*bank.hosts)}"
         for name in faults:
-            yield True, f"{name}: {FAULTS[name](trial)}"
+            yield True, f"{name}: {SCENARIOS[name].steps(trial)}"
         yield from trial.judge()
-    except (AssertionError, OSError, ErrorReply) as error:
-        yield False, str(error)
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser()
-    parser.add_argument("build", type=pathlib.Path, help="the folder of Bank.dll")
-    parser.add_argument("faults", nargs="*", default=list(FAULTS), help=f"by default: {' '.join(FAULTS)}")
-    arguments = parser.parse_args()
-    if unknown := set(arguments.faults) - set(FAULTS):
-        parser.error(f"unknown fault: {' '.join(unknown)}")
-    if not is_permitted():
-        print("skipped: network namespaces are not permitted here\n0 passed, 0 failed")
-        return 0
-    work = pathlib.Path(tempfile.mkdtemp(prefix="kvstore-bank-"))
-    results = []
-    with contextlib.closing(Bank(arguments.build.resolve(), work)) as bank:
-        for holds, text in run(bank, arguments.faults):
-            print(f"{'ok' if holds else 'FAIL':6}{text}", flush=True)
-            results.append(holds)
-    if all(results):
-        shutil.rmtree(work)
-    else:
-        print(f"the logs are in {work}")
-    print(f"{results.count(True)} passed, {results.count(False)} failed")
-    return 0 if all(results) else 1
+def run(arguments: Namespace, report: Report) -> None:
+    with report.workspace("bank") as work:
+        report.each(execute(arguments.scenarios, work))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+SUBJECT = Subject(SCENARIOS, run)

@@ -1,122 +1,115 @@
-"""Fails the leader under load, and reports what the clients saw; see ./failover."""
+"""The leader of three nodes fails again and again, under counters, locks and job queues.
 
-import argparse
+No acknowledged write may be lost or applied twice, the lock may never have two holders, and a client of the other two
+nodes may see no error. At level leader the run fails. --libraries adds the programs of tests/clients/queues on those
+two nodes; .ci/long installs what they need. Needs root.
+"""
+
 import collections
-import os
+import itertools
 import random
-import shutil
 import signal
 import statistics
-import sys
-import tempfile
 import time
 
-from chaos import Node
-from libraries import PROGRAMS, Library
-from network import Network, is_permitted
-from workloads import Connection, Consumer, ErrorReply, workloads_at
+from harness.cluster import QUICK_DOWNING, Cluster, Layout
+from harness.goals import short_pause
+from harness.subject import Scenarios, Subject, add_list, add_seed
+from harness.verdicts import say
+from harness.waiting import PATIENCE_SECONDS, holds_within, wait_until
+from harness.workloads import (
+    Consumer,
+    Counter,
+    FencedLocker,
+    Locker,
+    Producer,
+    Transactor,
+    check_clients,
+    progress,
+    stop_clients,
+)
+
+from .libraries import PROGRAMS, Library
 
 HOSTS = (1, 2, 3)
 FAULTS = ("kill", "pause", "isolate", "one-way")
-PATIENCE_SECONDS = 120
 # Enough calls for each client to overlap with the others.
 PROGRESS = 20
 # A fault lasts up to this much longer than its failover, so that some outlast kv.consistency.timeout.
 MAX_EXTRA_SECONDS = 4
 
 Round = collections.namedtuple("Round", "fault victim start end")
+SCENARIOS = Scenarios()
 
 
-def holds_in_time(condition):
-    until = time.monotonic() + PATIENCE_SECONDS
-    while time.monotonic() < until:
-        try:
-            if condition():
-                return True
-        except (OSError, ErrorReply):
-            pass
-        time.sleep(0.1)
-    return False
-
-
-def wait_until(condition, expectation):
-    if not holds_in_time(condition):
-        raise TimeoutError(f"not within {PATIENCE_SECONDS} s: {expectation}")
-
-
-class Run:
-    def __init__(self, arguments, network, work):
-        self.random = random.Random(arguments.seed)
-        self.network = network
+class Run(Cluster):
+    def __init__(self, arguments, work):
         settings = [f"kv.consistency.{kind}={arguments.level}" for kind in ("read", "write", "conditional")]
-        self.nodes = [Node(network, host, len(HOSTS), work, settings, fakes_time=False) for host in HOSTS]
-        self.workloads = {kind: [kind(network, host) for host in HOSTS] for kind in workloads_at(arguments.level)}
-        self.clients = [client for clients in self.workloads.values() for client in clients]
-        self.libraries = []
-        self.rounds = []
+        super().__init__(Layout(len(HOSTS), level="mixed", settings=(QUICK_DOWNING, *settings)), work)
+        self.random = random.Random(arguments.seed)
+        fenced = [] if arguments.level in ("one", "leader") else [FencedLocker]
+        kinds = (Counter, Transactor, Locker, *fenced, Producer, Consumer)
+        self.clients = [kind(host, node.connect) for kind in kinds for host, node in self.nodes.items()]
+        self.libraries, self.rounds = [], []
 
-    def ask(self, host, command):
-        with Connection(self.network.address(host)) as connection:
-            return connection.ask(command)
+    def __exit__(self, *_):
+        for library in self.libraries:
+            library.close()
+        super().__exit__()
 
-    def leader(self):
+    def common_leader(self):
         """The leader's host, once all nodes are members and follow it."""
-        infos = [dict(line.partition(":")[::2] for line in self.ask(host, "INFO").splitlines()) for host in HOSTS]
-        views = {(info.get("leader"), info.get("kvstore_members_reachable")) for info in infos}
-        return next((node.number for node in self.nodes if views == {(node.name, str(len(HOSTS)))}), None)
+        views = {(info.get("leader"), info.get("kvstore_members_reachable")) for info in map(self.info, HOSTS)}
+        return next((host for host in HOSTS if views == {(f"n{host}", str(len(HOSTS)))}), None)
 
     def await_progress(self, except_on=None):
-        goals = [(client, len(client.results) + PROGRESS) for client in self.clients if client.node != except_on]
-        wait_until(lambda: all(len(client.results) >= goal for client, goal in goals), "the clients make progress")
+        if not progress((client for client in self.clients if client.node != except_on), PROGRESS):
+            raise TimeoutError("the clients make no progress")
 
-    def start(self):
-        for node in self.nodes:
-            node.start()
-        for node in self.nodes:
-            node.await_serving()
-        wait_until(lambda: self.leader() and all(self.ask(host, "SET ready 1") for host in HOSTS), "writes succeed")
+    def start_load(self):
+        self.start(*HOSTS)
+        self.await_whole()
+        wait_until("writes succeed", lambda: all(self.ask(host, "SET ready 1") for host in HOSTS))
         for client in self.clients:
             client.start()
 
     def choose_victim(self):
         # The libraries know one address each, so their nodes must stay.
         if self.libraries:
-            wait_until(lambda: self.leader() == 1 or not self.ask(1, "KVCLUSTER LEADER n1"), "n1 leads")
+            self.make_leader(1)
         self.await_progress()
-        leaders = []
-        wait_until(lambda: leaders.append(self.leader()) or leaders[-1], "the nodes agree on a leader")
-        return self.nodes[leaders[-1] - 1]
+        return wait_until("the nodes agree on a leader", self.common_leader)
 
     def fail_leader(self, fault, turn):
         victim = self.choose_victim()
-        sides = [[victim.number], [host for host in HOSTS if host != victim.number]]
+        node, sides = self.nodes[victim], [[victim], self.others(victim)]
         start = time.monotonic()
         if fault == "kill":
-            victim.kill()
+            node.kill()
         elif fault == "pause":
-            victim.send(signal.SIGSTOP)
+            node.send(signal.SIGSTOP)
         elif fault == "isolate":
             self.network.cut(*sides)
         else:
             self.network.cut_one_way(*(sides if turn % 2 else reversed(sides)))
         try:
-            self.await_progress(except_on=victim.number)
+            self.await_progress(except_on=victim)
             if fault == "kill":
-                victim.start()
+                node.start()
             else:
                 time.sleep(self.random.uniform(0, MAX_EXTRA_SECONDS))
-                victim.send(signal.SIGCONT)
+                node.send(signal.SIGCONT)
                 self.network.heal()
             self.await_progress()
-            wait_until(self.leader, f"{victim.name} is back")
+            wait_until(f"{node.name} is back", self.common_leader)
         finally:
-            self.rounds.append(Round(fault, victim.number, start, time.monotonic()))
+            self.rounds.append(Round(fault, victim, start, time.monotonic()))
 
     def pause_in(self, one):
         """The longest call of a client of the majority. A consumer's includes its wait for a job."""
-        return max((call.end - call.start
-                    for client in self.clients if client.node != one.victim and not isinstance(client, Consumer)
-                    for call in reversed(client.calls) if call.end >= one.start and call.start <= one.end), default=0)
+        clients = [client for client in self.clients if client.node != one.victim and not isinstance(client, Consumer)]
+        calls = [call for client in clients for call in client.calls if call.end >= one.start and call.start <= one.end]
+        return max((call.end - call.start for call in calls), default=0)
 
     def check_errors(self):
         errors = collections.Counter()
@@ -129,94 +122,55 @@ class Run:
         return not errors, f"{sum(errors.values())} errors at clients of the majority{details}"
 
     def check(self):
-        for client in self.clients:
-            client.is_over = True
         for library in self.libraries:
             library.producer.terminate()
-        for client in self.clients:
-            client.join()
+        stop_clients(self.clients)
         yield self.check_errors()
-        with Connection(self.network.address(1)) as connection:
-            for kind, clients in self.workloads.items():
-                yield kind.check(clients, connection)
-        holds_in_time(lambda: not any(library.lost() for library in self.libraries))
+        yield from check_clients(self.clients, self.nodes[1])
+        holds_within(PATIENCE_SECONDS, lambda: not any(library.lost() for library in self.libraries))
         for library in self.libraries:
             yield library.check()
             library.close()
-        yield holds_in_time(lambda: len({self.ask(host, "DEBUG DIGEST") for host in HOSTS}) == 1), "the nodes converge"
-
-    def close(self):
-        for library in self.libraries:
-            library.close()
-        for node in self.nodes:
-            if node.process:
-                node.kill()
+        wait_until("the nodes converge", lambda: len({self.ask(host, "DEBUG DIGEST") for host in HOSTS}) == 1)
+        yield True, "the nodes converge"
 
 
-def execute(arguments, network, work):
-    """Yields each check as (passed, text)."""
-    run = Run(arguments, network, work)
+@SCENARIOS.add()
+def rounds(run, arguments):
+    """In each of --rounds, the leader is killed, paused, isolated and cut off in one direction."""
     try:
-        run.start()
-        run.libraries.extend(Library(name, network, work) for name in arguments.libraries)
-        wait_until(lambda: all(library.jobs("ran") for library in run.libraries), "each library runs a job")
-        for turn in range(arguments.rounds):
-            for fault in arguments.faults:
-                run.fail_leader(fault, turn)
-                last = run.rounds[-1]
-                print(f"      {time.strftime('%T')} {fault} of n{last.victim}: a pause of {run.pause_in(last):.2f} s, "
-                      f"whole again after {last.end - last.start:.1f} s", flush=True)
-        for fault in arguments.faults:
-            pauses = [run.pause_in(one) for one in run.rounds if one.fault == fault]
-            print(f"      {fault}, {len(pauses)} times: the majority paused for {min(pauses):.2f} to "
-                  f"{max(pauses):.2f} s, median {statistics.median(pauses):.2f} s")
-        yield from run.check()
-    except TimeoutError as error:
+        run.start_load()
+        run.libraries.extend(Library(name, run.network, run.work) for name in arguments.libraries)
+        wait_until("each library runs a job", lambda: all(library.jobs("ran") for library in run.libraries))
+        for turn, fault in itertools.product(range(arguments.rounds), arguments.faults):
+            run.fail_leader(fault, turn)
+            last = run.rounds[-1]
+            say(f"{fault} of n{last.victim}: pause {run.pause_in(last):.2f} s, whole in {last.end - last.start:.1f} s")
+    except TimeoutError:
         yield run.check_errors()
-        yield False, str(error)
-    finally:
-        run.close()
+        raise
+    for fault in arguments.faults:
+        pauses = [run.pause_in(one) for one in run.rounds if one.fault == fault]
+        text = (
+            f"{fault}, {len(pauses)} times: pauses from {min(pauses):.2f} s, median {statistics.median(pauses):.2f} s"
+        )
+        yield short_pause(f"{text}, longest", max(pauses))
+    yield from run.check()
 
 
-def list_of(choices):
-    def parse(text):
-        if not set(text.split(",")) <= set(choices):
-            raise argparse.ArgumentTypeError(f"'{text}' is not a list of {','.join(choices)}")
-        return text.split(",")
-    return parse
-
-
-def main():
-    parser = argparse.ArgumentParser()
+def add_options(parser):
+    add_seed(parser)
+    add_list(parser, "--faults", FAULTS, FAULTS)
+    add_list(parser, "--libraries", PROGRAMS, ())
     parser.add_argument("--rounds", type=int, default=20)
-    parser.add_argument("--faults", type=list_of(FAULTS), default=FAULTS)
-    parser.add_argument("--libraries", type=list_of(PROGRAMS), default=())
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
     parser.add_argument("--level", default="linearizable")
-    parser.add_argument("--keep")
-    arguments = parser.parse_args()
-    if not is_permitted():
-        print("skipped: network namespaces are not permitted here: run as root, with --cap-add SYS_ADMIN,NET_ADMIN")
-        print("0 passed, 0 failed")
-        return 0
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    if arguments.keep:
-        os.makedirs(arguments.keep, exist_ok=True)
-    work = tempfile.mkdtemp(prefix="kvstore-failover-", dir=arguments.keep and os.path.abspath(arguments.keep))
-    print(f"seed {arguments.seed}, level {arguments.level}, {arguments.rounds} rounds, in {work}", flush=True)
-    network, verdicts = Network(len(HOSTS) + 1), collections.Counter()
-    try:
-        network.enter(0)
-        for passed, text in execute(arguments, network, work):
-            print("ok   " if passed else "FAIL ", text, flush=True)
-            verdicts[passed] += 1
-    finally:
-        network.close()
-        if not arguments.keep:
-            shutil.rmtree(work, ignore_errors=True)
-    print(f"{verdicts[True]} passed, {verdicts[False]} failed")
-    return 1 if verdicts[False] else 0
+    parser.add_argument("--keep", metavar="FOLDER", help="leaves the logs there")
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def run(arguments, report):
+    say(f"seed {arguments.seed}, level {arguments.level}, {arguments.rounds} rounds")
+    with report.workspace("failover", parent=arguments.keep) as work, Run(arguments, work) as cluster:
+        report.each(rounds(cluster, arguments))
+
+
+SUBJECT = Subject(SCENARIOS, run, add_options)

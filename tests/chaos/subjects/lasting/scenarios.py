@@ -1,43 +1,26 @@
-"""The fixed scenarios of ./lasting. Each gets a whole cluster under load, led by n1, and yields its verdicts."""
+"""The fixed scenarios. Each gets a whole cluster under load, led by n1, and yields its verdicts."""
 
-import dataclasses
 import itertools
 import secrets
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
-import lasting_faults as faults
-from lasting_cluster import SECRET, Cluster, holds_within, names, wait_until
-from lasting_load import MAX_PAUSE_SECONDS, Load, Verdict
-from workloads import ErrorReply
-
-Steps = Callable[[Cluster, Load], Iterator[Verdict]]
+from harness import faults
+from harness.cluster import SECRET, Cluster, names
+from harness.connection import ErrorReply
+from harness.goals import PAUSE_GOAL_SECONDS, STUCK_SECONDS, measured, reached, short_pause
+from harness.load import Load
+from harness.subject import Scenarios
+from harness.verdicts import Verdict
+from harness.waiting import holds_within, wait_until
 
 # Longer than the failure detector and the split brain resolver need together.
 DOWNING_SECONDS = 35
 BATCH_KEYS = 500
 MEGABYTE = 1_000_000
 
-
-@dataclasses.dataclass(frozen=True)
-class Scenario:
-    steps: Steps
-    level: str
-    settings: tuple[str, ...] = ()
-    fakes_time: bool = False
-    size: int | None = None
-    groups: int = 1
-
-
-SCENARIOS: dict[str, Scenario] = {}
-
-
-def scenario(*settings: str, level: str = "linearizable", fakes_time: bool = False,
-             size: int | None = None, registry: dict[str, Scenario] = SCENARIOS) -> Callable[[Steps], Steps]:
-    def register(steps: Steps) -> Steps:
-        registry[steps.__name__.replace("_", "-")] = Scenario(steps, level, settings, fakes_time, size)
-        return steps
-    return register
+SCENARIOS = Scenarios()
+scenario = SCENARIOS.add
 
 
 def spare_hosts(cluster: Cluster) -> list[int]:
@@ -46,9 +29,9 @@ def spare_hosts(cluster: Cluster) -> list[int]:
 
 
 def readiness(cluster: Cluster, expected: list[int]) -> Verdict:
-    holds_within(MAX_PAUSE_SECONDS, lambda: all(map(cluster.is_ready, expected)))
+    in_time, text = reached("ready", lambda: all(map(cluster.is_ready, expected)), PAUSE_GOAL_SECONDS, STUCK_SECONDS)
     ready = list(filter(cluster.is_ready, cluster.running()))
-    return ready == expected, f"ready: {names(ready)}"
+    return in_time and ready == expected, f"{text}: {names(ready)}"
 
 
 def resumes(cluster: Cluster, load: Load, watch_seconds: float = 0) -> Iterator[Verdict]:
@@ -104,8 +87,8 @@ def two_clusters(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     with faults.cut(cluster, [1], cluster.others(1)):
         cluster.ask(2, "KVCLUSTER DOWN n1")
         cluster.ask(1, *(f"KVCLUSTER DOWN n{host}" for host in cluster.others(1)))
-        wait_until("two clusters", lambda: sum(
-            int(cluster.info(host)["kvstore_members"]) for host in (1, 2)) == len(cluster.hosts))
+        size = len(cluster.hosts)
+        wait_until("two clusters", lambda: sum(int(cluster.info(host)["kvstore_members"]) for host in (1, 2)) == size)
         cluster.network.cut([3], cluster.others(1, 3))
         cluster.kill(3, *spare_hosts(cluster))
         time.sleep(2)  # Longer than the leader timeout, so that neither side has a majority.
@@ -117,17 +100,17 @@ def two_clusters(cluster: Cluster, load: Load) -> Iterator[Verdict]:
 def one_link(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """The link between the leader and n3 fails. One end must serve; the other serves or is not ready."""
     ends, since = [1, 3], time.monotonic()
-    sizes, misled_seconds = [], 0
+    sizes, misled_seconds = [], 0.0
     with faults.cut(cluster, [1], [3]):
         while time.monotonic() < since + 2 * DOWNING_SECONDS:
             time.sleep(1)
             sizes.append(int(cluster.info(2)["kvstore_members"]))
-            recently = time.monotonic() - MAX_PAUSE_SECONDS - 1
-            misled_seconds += any(not load.judge_pause([end], recently)[0] and cluster.is_ready(end) for end in ends)
+            for end in ends:
+                if (silence := load.silence([end])) > misled_seconds and cluster.is_ready(end):
+                    misled_seconds = silence
         worse = max(ends, key=lambda end: load.pause([end], since))
         yield load.judge_pause(cluster.others(worse), since)
-        yield misled_seconds == 0, (f"n{worse} paused {load.pause([worse], since)[0]:.1f} s, "
-                                        f"ready without serving for {misled_seconds} s")
+        yield short_pause(f"n{worse} paused {load.pause([worse], since)[0]:.1f} s, ready but silent", misled_seconds)
     removals = sum(max(0, before - after) for before, after in itertools.pairwise(sizes))
     yield removals <= 1, f"{removals} removals seen by n2"
 
@@ -193,7 +176,7 @@ def churn(cluster: Cluster, load: Load) -> Iterator[Verdict]:
         yield True, f"{done} keys set and deleted"
     except (ErrorReply, TimeoutError) as error:
         yield False, f"after {done} keys, with {cluster.ask(1, 'DBSIZE')} stored: {str(error)[:60]}"
-    time.sleep(2 * MAX_PAUSE_SECONDS)
+    time.sleep(2 * PAUSE_GOAL_SECONDS)
     yield load.judge_pause(cluster.others(3), since)
     yield readiness(cluster, cluster.others(3))
     yield doctor_names(cluster, 3, "disk", "sync", "space")
@@ -235,7 +218,7 @@ def new_disks(cluster: Cluster, load: Load) -> Iterator[Verdict]:
         cluster.kill(host)
         cluster.wipe(host)
         cluster.start(host)
-        wait_until(f"n{host} is ready", lambda: cluster.is_ready(host))
+        wait_until(f"n{host} is ready", lambda at=host: cluster.is_ready(at))
         is_short, pause = load.judge_pause(cluster.others(host), since)
         yield is_short, f"n{host} ready after {time.monotonic() - since:.0f} s, {pause}"
     yield from resumes(cluster, load)
@@ -273,7 +256,8 @@ def wake(cluster: Cluster, _: Load) -> Iterator[Verdict]:
     cluster.ask(1, "SET brief 1 PX 1000")
     wait_until("the key expires", lambda: cluster.ask(1, "GET brief") is None)
     seconds = time.monotonic() - since
-    yield 0.9 < seconds < 2, f"a new key with PX 1000 lived {seconds:.1f} s"
+    is_in_time, text = measured("a new key with PX 1000 lived", seconds, 2)
+    yield seconds > 0.9 and is_in_time, text
 
 
 def flip_bit(cluster: Cluster, host: int, text: str) -> None:
@@ -341,6 +325,7 @@ def damage_of_two(cluster: Cluster, load: Load) -> Iterator[Verdict]:
 @scenario()
 def new_secret(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """The cluster secret changes in three rounds of restarts. Afterwards the old one is refused."""
+
     def restart_with(host: int, secret: str, accepted: str) -> None:
         cluster.stop(host)
         cluster.nodes[host].environment |= {"KV__CLUSTER__SECRET": secret, "KV__CLUSTER__ACCEPTED_SECRET": accepted}
@@ -350,10 +335,10 @@ def new_secret(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     for settings, host in itertools.product(((old, new), (new, old), (new, "")), cluster.hosts):
         since = time.monotonic()
         restart_with(host, *settings)
-        wait_until(f"n{host} is ready", lambda: cluster.is_ready(host))
+        wait_until(f"n{host} is ready", lambda at=host: cluster.is_ready(at))
         load.await_progress()
         pauses.append(load.pause(cluster.others(host), since)[0])
-    yield max(pauses) <= MAX_PAUSE_SECONDS, f"{len(pauses)} restarts, longest pause {max(pauses):.1f} s"
+    yield short_pause(f"{len(pauses)} restarts, longest pause", max(pauses))
     logs = "".join(map(cluster.log, cluster.hosts))
     yield not any(text in logs for text in (old, new, "different secret")), "the logs show no secret and no refusal"
     restart_with(3, old, "")

@@ -1,14 +1,18 @@
-"""The scenarios of ./lasting in which nodes are slow, although their disks work and their links are up."""
+"""The scenarios in which nodes are slow, although their disks work and their links are up."""
 
 import contextlib
 import time
 from collections.abc import Iterator
 
-import lasting_faults as faults
-from lasting_cluster import Cluster, holds_within
-from lasting_load import Load, Verdict
-from lasting_scenarios import doctor_names, scenario
-from workloads import ErrorReply
+from harness import faults
+from harness.cluster import Cluster
+from harness.connection import ErrorReply
+from harness.goals import reached
+from harness.load import Load
+from harness.verdicts import Verdict
+from harness.waiting import holds_within
+
+from .scenarios import doctor_names, scenario
 
 WATCH_SECONDS = 25
 
@@ -16,8 +20,7 @@ WATCH_SECONDS = 25
 def limps(cluster: Cluster, load: Load, running_ms: int, period_ms: int) -> Iterator[Verdict]:
     with faults.starved(cluster, 1, running_ms, period_ms):
         since = time.monotonic()
-        has_moved = holds_within(WATCH_SECONDS, lambda: cluster.leader(seen_by=2) in cluster.others(1))
-        yield has_moved, f"leader n{cluster.leader(seen_by=2)} after {time.monotonic() - since:.1f} s"
+        yield reached("another leader", lambda: cluster.leader(seen_by=2) in cluster.others(1), WATCH_SECONDS)
         time.sleep(5)
         yield load.judge_pause(cluster.others(1), since)
         yield doctor_names(cluster, 1, "lagging")

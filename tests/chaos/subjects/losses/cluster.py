@@ -1,27 +1,23 @@
-"""The nodes of ./losses, whose settings change between starts, and their operator."""
+"""Nodes whose settings change between starts, and their operator."""
 
 import pathlib
 import re
-import shlex
 import shutil
-import subprocess
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from lasting_cluster import PATIENCE_SECONDS, Cluster, Layout, holds_within, names, wait_until
-from network import Network
-from workloads import ErrorReply
+from harness.build import run_program
+from harness.cluster import QUICK_DOWNING, Cluster, Layout, names
+from harness.connection import Command, ErrorReply
+from harness.network import Network
+from harness.verdicts import Failure, require
+from harness.waiting import holds_within, wait_until
 
 MOST_NODES = 5
 KEYS = 100
-# For a result that is due once the nodes have met. Only a failing row waits this long.
+# For a result that is due once the nodes have met. Only a failing scenario waits this long.
 RESULT_SECONDS = 60
-QUICK = ("akka.cluster.seed-node-timeout=3s", "akka.cluster.split-brain-resolver.stable-after=8s")
-
-
-def expect(holds: object, failure: str) -> None:
-    if not holds:
-        raise AssertionError(failure)
+QUICK = ("akka.cluster.seed-node-timeout=3s", QUICK_DOWNING)
 
 
 def keys(prefix: str) -> list[str]:
@@ -29,19 +25,9 @@ def keys(prefix: str) -> list[str]:
 
 
 class OperatedCluster(Cluster):
-    def __init__(self, build: pathlib.Path, work: pathlib.Path) -> None:
-        super().__init__(Layout(build, MOST_NODES, False, "mixed", QUICK, False), work)
+    def __init__(self, checkout: pathlib.Path, work: pathlib.Path) -> None:
+        super().__init__(Layout(MOST_NODES, level="mixed", settings=QUICK, checkout=checkout), work)
         self.notes: list[str] = []
-        # Each row chooses its own seeds and voters, or none.
-        self.commands = {host: re.sub(r" --seed \S+| --set kv.consistency.voters=\d+", "", shlex.join(node.command))
-                         for host, node in self.nodes.items()}
-
-    def configure(self, hosts: Sequence[int], *settings: str, seeds: Sequence[int] | None = None) -> None:
-        """For the next start. By default the hosts are the seeds too."""
-        options = [f"--seed {Network.address(seed)}:4053" for seed in (hosts if seeds is None else seeds)]
-        options += [f"--set {setting}" for setting in settings]
-        for host in hosts:
-            self.nodes[host].command = shlex.split(" ".join([self.commands[host], *options]))
 
     def start(self, *hosts: int) -> None:
         """Returns when the nodes answer, since a damaged one may never finish its recovery."""
@@ -62,9 +48,7 @@ class OperatedCluster(Cluster):
         return self.running()
 
     def await_voters(self, *hosts: int) -> None:
-        wait_until(f"{names(hosts)} are ready and the voters", lambda: all(
-            self.is_ready(host) and " ".join(sorted(self.ask(host, "KVDATA VOTERS"))) == names(hosts)
-            and not self.ask(host, "KVDATA VOTERS PENDING") for host in hosts))
+        wait_until(f"{names(hosts)} vote", lambda: all(self.is_ready(h) and self.has_voters(h, hosts) for h in hosts))
 
     def is_forgotten(self, host: int) -> bool:
         return any("forgotten" in one and f"n{host}" in one for one in self.ask(1, "KVDATA REPLICAS"))
@@ -84,16 +68,16 @@ class OperatedCluster(Cluster):
     def set_aside(self, host: int) -> list[pathlib.Path]:
         return list(self.folder(host).glob("set-aside-*.kvb"))
 
-    def reply(self, host: int, level: str, *commands: str | list[str]) -> Any:
+    def reply(self, host: int, level: str, *commands: Command) -> Any:
         """The last reply, or the error."""
         try:
             return self.ask(host, f"CONSISTENCY {level}", *commands)
         except (OSError, ErrorReply) as error:
             return error
 
-    def expect_reply(self, host: int, level: str, command: str | list[str], wanted: object, what: str) -> None:
+    def expect_reply(self, host: int, level: str, command: Command, wanted: object, what: str) -> None:
         if not holds_within(RESULT_SECONDS, lambda: self.reply(host, level, command) == wanted):
-            raise AssertionError(f"{what}: n{host} answers '{self.reply(host, level, command)}', not '{wanted}'")
+            raise Failure(f"{what}: n{host} answers '{self.reply(host, level, command)}', not '{wanted}'")
 
     def write(self, host: int, prefix: str, level: str = "linearizable") -> None:
         command = ["MSET", *(word for key in keys(prefix) for word in (key, "x"))]
@@ -112,13 +96,11 @@ class OperatedCluster(Cluster):
 
     def kv(self, host: int, arguments: str, must_succeed: bool = True) -> str:
         """Runs kv on that node's machine, and adds its output to operator.log."""
-        command = ["ip", "netns", "exec", self.network.names[host], self.layout.program("KvStore.Cli", "kv")]
-        ran = subprocess.run([*command, *arguments.split()], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                             stderr=subprocess.STDOUT, text=True, check=False, timeout=PATIENCE_SECONDS)
+        code, text = run_program(*self.network.launcher(host), self.kv_program, *arguments.split())
         with open(self.work / "operator.log", "a", encoding="utf-8") as log:
-            log.write(f"n{host}$ kv {arguments}\n{ran.stdout}\n")
-        expect(ran.returncode == 0 or not must_succeed, f"kv {arguments} failed: {ran.stdout.strip()}")
-        return ran.stdout
+            log.write(f"n{host}$ kv {arguments}\n{text}\n")
+        require(code == 0 or not must_succeed, f"kv {arguments} failed: {text.strip()}")
+        return text
 
     def advises(self, host: int, pattern: str) -> str | None:
         """The first match in the output of kv doctor. INFO has the same text, and is cheaper to poll."""
@@ -140,8 +122,8 @@ class OperatedCluster(Cluster):
 
         def is_decided() -> bool:
             discarded = [host for host in side if self.set_aside(host)]
-            expect(not discarded, f"{names(discarded)} set the data aside without asking")
-            expect(not self.advises(side[0], "kv keep --at 0.0.0.0"), "the doctor's kv keep names no node")
+            require(not discarded, f"{names(discarded)} set the data aside without asking")
+            require(not self.advises(side[0], "kv keep --at 0.0.0.0"), "the doctor's kv keep names no node")
             # Before the clusters have met, this is refused.
             if self.advises(side[0], "kv cluster heal"):
                 self.kv(side[0], "cluster heal", must_succeed=False)

@@ -1,29 +1,26 @@
-"""The rows of ./losses. Each raises AssertionError if the cluster does the wrong thing."""
+"""Each scenario forms its own cluster, and raises Failure if that does the wrong thing."""
 
 import time
-from collections.abc import Callable
 
-from lasting_cluster import LINEARIZABLE, PATIENCE_SECONDS, holds_within, wait_until
-from losses_cluster import KEYS, RESULT_SECONDS, OperatedCluster, expect, keys
-from network import Network
-from workloads import Connection
+from harness.cluster import LINEARIZABLE
+from harness.network import Network
+from harness.subject import Scenarios
+from harness.verdicts import require
+from harness.waiting import PATIENCE_SECONDS, holds_within, wait_until
+
+from .cluster import KEYS, RESULT_SECONDS, OperatedCluster, keys
 
 THREE = (1, 2, 3)
 THREE_VOTERS = "kv.consistency.voters=3"
 SAFE = (*LINEARIZABLE, THREE_VOTERS)
 FORGETFUL = (THREE_VOTERS, "kv.replication.forget-after=10s")
-# How long a row watches for something that must not happen: several rounds of statuses.
+# How long a scenario watches for something that must not happen: several rounds of statuses.
 WATCH_SECONDS = 8
 # Many messages of a merge, and far less than the largest atomic write.
 MEMBERS = 100_000
 
-Row = Callable[[OperatedCluster], None]
-ROWS: dict[str, Row] = {}
-
-
-def row(steps: Row) -> Row:
-    ROWS[steps.__name__.replace("_", "-")] = steps
-    return steps
+SCENARIOS = Scenarios()
+scenario = SCENARIOS.add()
 
 
 def meet_written_pair(cluster: OperatedCluster) -> None:
@@ -47,7 +44,7 @@ def lose_two_disks(cluster: OperatedCluster, *settings: str) -> None:
     cluster.wipe(2)
 
 
-@row
+@scenario
 def added_pair(cluster: OperatedCluster) -> None:
     """Two empty nodes are added to one with data, start first, and take a write."""
     cluster.form([3])
@@ -57,14 +54,14 @@ def added_pair(cluster: OperatedCluster) -> None:
     meet_written_pair(cluster)
 
 
-@row
+@scenario
 def emptied_pair(cluster: OperatedCluster) -> None:
     """Two nodes lose their disks, start first, and take a write. After kv keep, nothing else is needed."""
     lose_two_disks(cluster)
     meet_written_pair(cluster)
 
 
-@row
+@scenario
 def waiting_pair(cluster: OperatedCluster) -> None:
     """With kv.cluster.wait-for-seeds, that pair waits for the third node, and says so."""
     lose_two_disks(cluster, "kv.cluster.wait-for-seeds=on")
@@ -75,20 +72,20 @@ def waiting_pair(cluster: OperatedCluster) -> None:
     cluster.start(1)
 
     def explains() -> object:
-        expect(cluster.count(1, "old") != 0, "the empty pair serves")
+        require(cluster.count(1, "old") != 0, "the empty pair serves")
         return reason in cluster.log(2)[logged:] and cluster.advises(1, reason)
 
     wait_until("the log and the doctor name n3", explains)
-    expect(cluster.advises(1, "wait-for-seeds = off"), "the doctor does not say how to go on")
+    require(cluster.advises(1, "wait-for-seeds = off"), "the doctor does not say how to go on")
     cluster.start(3)
     cluster.expect_keys("old")
     # Most votes were on the lost disks, and n3 cannot know that it has every commit.
-    wait_until("n3 commits", lambda: not cluster.obey(3, r"kv keep(?: --at [\w.:]*\w)?|kv forget n\d")
-               and cluster.ask(3, "SET probe x"))
+    remedy = r"kv keep(?: --at [\w.:]*\w)?|kv forget n\d"
+    wait_until("n3 commits", lambda: not cluster.obey(3, remedy) and cluster.ask(3, "SET probe x"))
     cluster.expect_commits("after the doctor's commands")
 
 
-@row
+@scenario
 def isolated_seed(cluster: OperatedCluster) -> None:
     """The first seed starts empty and cut off. The only setting is the level linearizable."""
     cluster.form(THREE, "kv.consistency.level=linearizable")
@@ -98,14 +95,14 @@ def isolated_seed(cluster: OperatedCluster) -> None:
     cluster.network.cut([1], [2, 3])
     cluster.start(1)
     wait_until("n1 forms a cluster", lambda: cluster.info(1)["kvstore_members_reachable"] == "1")
-    expect(not holds_within(2 * WATCH_SECONDS, lambda: cluster.ask(1, "SET new x")), "n1 commits alone")
-    expect(cluster.reply(1, "linearizable", "EXISTS old:0") != 0, "n1 reads a committed key as missing")
+    require(not holds_within(2 * WATCH_SECONDS, lambda: cluster.ask(1, "SET new x")), "n1 commits alone")
+    require(cluster.reply(1, "linearizable", "EXISTS old:0") != 0, "n1 reads a committed key as missing")
     cluster.network.heal()
     cluster.keep_if_asked([2, 3], lambda: cluster.count(1, "old") == KEYS)
     expect_whole(cluster, "old")
 
 
-@row
+@scenario
 def old_copy(cluster: OperatedCluster) -> None:
     """An old copy of the first voter, and a node without a vote, commit and then meet the majority."""
     cluster.form([1])
@@ -127,7 +124,7 @@ def old_copy(cluster: OperatedCluster) -> None:
     expect_whole(cluster, "majority")
 
 
-@row
+@scenario
 def outdated_folder(cluster: OperatedCluster) -> None:
     """A node starts on a copy from before a deletion, and the operator follows the doctor."""
     cluster.form(THREE, THREE_VOTERS)
@@ -149,12 +146,12 @@ def outdated_folder(cluster: OperatedCluster) -> None:
                 cluster.start(4)
                 cluster.await_voters(4)
             cluster.kv(2, command.removeprefix("kv ").replace("SCRATCH", f"{Network.address(4)}:6100"))
-        expect((back := cluster.count(2, "deleted")) == 0, f"the remedy restored {back} deleted keys")
+        require((back := cluster.count(2, "deleted")) == 0, f"the remedy restored {back} deleted keys")
         path.unlink(missing_ok=True)
     wait_until("the doctor finds no problems", lambda: "no problems" in cluster.kv(2, "doctor", must_succeed=False))
 
 
-@row
+@scenario
 def renewed_session(cluster: OperatedCluster) -> None:
     """A cut-off node renews keys. The majority deletes some, lets one expire, and forgets that node."""
     cluster.form(THREE, *FORGETFUL)
@@ -164,18 +161,18 @@ def renewed_session(cluster: OperatedCluster) -> None:
         cluster.expect_reply(3, "leader", f"EXPIRE {key} 7200", 1, f"renewing {key}")
     cluster.write(3, "returned", "one")
     cluster.ask(1, "CONSISTENCY linearizable", "DEL session", "LPOP jobs 2")
-    wait_until("n3 is forgotten, and the lease expires",
-               lambda: cluster.is_forgotten(3) and not cluster.ask(1, "EXISTS lease"))
+    wait_until("n3 is forgotten", lambda: cluster.is_forgotten(3))
+    wait_until("the lease expires", lambda: not cluster.ask(1, "EXISTS lease"))
     cluster.await_collection(1, 2)
     cluster.network.heal()
     cluster.expect_keys("returned")
     for host in THREE:
         cluster.expect_reply(host, "one", "EXISTS lease", 1, "the renewed lease")
-        expect(cluster.ask(host, "EXISTS session jobs") == 0, f"deleted keys are back on n{host}")
-    expect(any("lease" in cluster.kv(host, "conflicts") for host in THREE), "kv conflicts omits the restored key")
+        require(cluster.ask(host, "EXISTS session jobs") == 0, f"deleted keys are back on n{host}")
+    require(any("lease" in cluster.kv(host, "conflicts") for host in THREE), "kv conflicts omits the restored key")
 
 
-@row
+@scenario
 def interrupted_merge(cluster: OperatedCluster) -> None:
     """A forgotten node returns with a large RENAME, and dies while it sends that."""
     cluster.form(THREE, *FORGETFUL)
@@ -189,7 +186,9 @@ def interrupted_merge(cluster: OperatedCluster) -> None:
 
     def is_renamed(host: int) -> bool:
         sizes = cluster.ask(host, "CONSISTENCY one", "MULTI", "SCARD source", "SCARD target", "EXEC")
-        expect(sorted(sizes) == [0, MEMBERS], f"n{host} has {sizes[0]} members in the source, {sizes[1]} in the target")
+        require(
+            sorted(sizes) == [0, MEMBERS], f"n{host} has {sizes[0]} members in the source, {sizes[1]} in the target"
+        )
         return sizes[1] == MEMBERS
 
     # A thin link makes the merge last for seconds.
@@ -203,7 +202,7 @@ def interrupted_merge(cluster: OperatedCluster) -> None:
     wait_until("all nodes have the renamed key", lambda: all(map(is_renamed, THREE)))
 
 
-@row
+@scenario
 def uncommitted_flush(cluster: OperatedCluster) -> None:
     """A cut-off leader runs FLUSHALL in a transaction that never commits."""
     cluster.form(THREE, *SAFE)
@@ -217,7 +216,7 @@ def uncommitted_flush(cluster: OperatedCluster) -> None:
         cluster.expect_commits("before the cut")
         cluster.network.cut([1], [2, 3])
         reply = cluster.reply(1, "linearizable", "MULTI", "FLUSHALL", "EXEC")
-        expect(isinstance(reply, Exception), "the cut-off leader committed")
+        require(isinstance(reply, Exception), "the cut-off leader committed")
         return str(reply).startswith("TIMEOUT needed ack")
 
     # A leader that has noticed the cut refuses the transaction instead.
@@ -226,8 +225,8 @@ def uncommitted_flush(cluster: OperatedCluster) -> None:
     cluster.network.heal()
     cluster.expect_keys("new")
     expect_whole(cluster, "old")
-    expect(not holds_within(WATCH_SECONDS, lambda: not all(cluster.ask(host, "FT._LIST") for host in THREE)),
-           "the index was dropped")
+    is_dropped = holds_within(WATCH_SECONDS, lambda: not all(cluster.ask(host, "FT._LIST") for host in THREE))
+    require(not is_dropped, "the index was dropped")
 
 
 def roll(cluster: OperatedCluster, voters: int) -> None:
@@ -238,14 +237,14 @@ def roll(cluster: OperatedCluster, voters: int) -> None:
         cluster.expect_commits(f"after the restart of n{host} with {voters} voters")
 
 
-@row
+@scenario
 def raise_to_three(cluster: OperatedCluster) -> None:
     """kv.consistency.voters goes from 1 to 3, with commits between the restarts."""
     cluster.form(THREE, *LINEARIZABLE, "kv.consistency.voters=1")
     roll(cluster, 3)
 
 
-@row
+@scenario
 def raise_to_five(cluster: OperatedCluster) -> None:
     """It goes from 3 to 5 in the same way, and then two nodes are added."""
     cluster.form(THREE, *SAFE)
@@ -256,21 +255,21 @@ def raise_to_five(cluster: OperatedCluster) -> None:
     cluster.expect_commits("on five nodes")
 
 
-@row
+@scenario
 def shrink_to_one(cluster: OperatedCluster) -> None:
     """Five nodes leave and are forgotten one by one, until one is left."""
     cluster.form([*THREE, 4, 5], *LINEARIZABLE, "kv.consistency.voters=5")
     cluster.write(1, "old")
     for host in (5, 4, 3, 2):
         cluster.kv(1, f"cluster leave n{host}")
-        wait_until(f"n{host} leaves", lambda h=host: h not in cluster.running()
-                   and cluster.info(1)["kvstore_members"] == str(h - 1))
+        cluster.nodes[host].await_exit()
+        wait_until(f"n{host} leaves", lambda left=host - 1: cluster.info(1)["kvstore_members"] == str(left))
         cluster.kv(1, f"forget n{host} --yes")
         cluster.expect_commits(f"after n{host} was forgotten")
     cluster.expect_keys("old")
 
 
-@row
+@scenario
 def surplus_vote(cluster: OperatedCluster) -> None:
     """One voter of four is forgotten, another dies while that vote is dropped, and the first returns."""
     cluster.form([*THREE, 4], *LINEARIZABLE, *FORGETFUL)
@@ -278,12 +277,12 @@ def surplus_vote(cluster: OperatedCluster) -> None:
     cluster.kill(4)
     # The change may take only milliseconds, so this polls without a pause.
     until = time.monotonic() + PATIENCE_SECONDS
-    with Connection(Network.address(1)) as connection:
+    with cluster.nodes[1].connect() as connection:
         while not (pending := connection.ask("KVDATA VOTERS PENDING")) and time.monotonic() < until:
             if any("forgotten" in one for one in connection.ask("KVDATA REPLICAS")):
                 until = min(until, time.monotonic() + WATCH_SECONDS)
     cluster.kill(3)
-    expect(cluster.is_forgotten(4), "n4 was not forgotten")
+    require(cluster.is_forgotten(4), "n4 was not forgotten")
     cluster.notes.append(f"n3 died {'during' if pending else 'outside'} a change of the voters")
     cluster.start(4)
     expect_whole(cluster, "old")

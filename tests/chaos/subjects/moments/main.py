@@ -1,29 +1,27 @@
-"""Restores past moments of a load of transfers into a scratch node, and checks them; see ./moments."""
+"""Random past moments of a load of transfers restore with the right totals.
 
-import argparse
+Runs on loopback, and restores each moment into a scratch node.
+"""
+
 import bisect
 import contextlib
 import datetime
 import http.client
 import json
-import os
 import pathlib
 import random
 import re
-import shutil
-import signal
-import subprocess
-import sys
-import tempfile
 import time
+from argparse import ArgumentParser, Namespace
 from collections.abc import Iterator
 
-from chaos import HOST, ROOT
-from lasting_cluster import PATIENCE_SECONDS, wait_until
-from lasting_load import Verdict
-from moves import Repeater, TwoGroups, connect, run
-from soak_cluster import GROUP_SIZE, LIGHT, LOOPBACK, PORTS, Node, fields, require_free_ports
-from workloads import Connection, ErrorReply
+from harness.connection import Connection, ErrorReply
+from harness.loopback import GROUP_SIZE, GROUPS_OF_THREE, LIGHT, PORTS, LoopbackCluster, add_loopback_options
+from harness.node import LOOPBACK, Node
+from harness.repeater import Repeater
+from harness.subject import Scenarios, Subject
+from harness.verdicts import Report, Verdict
+from harness.waiting import PATIENCE_SECONDS, wait_until
 
 BANKS, ACCOUNTS, BALANCE = 32, 8, 1000
 KEYS = BANKS * (ACCOUNTS + 1)
@@ -33,6 +31,7 @@ MARKER_SECONDS = 0.01
 TOLERANCE_SECONDS = 2
 SMALL_BYTES = 512 << 20
 LIBRARY = "#!lua name=bank\nredis.register_function('one', function() return 1 end)"
+SCENARIOS = Scenarios()
 
 
 class Bank:
@@ -51,8 +50,8 @@ class Bank:
         (payer, payee), amount = random.sample(self.accounts, 2), random.randint(1, 99)
         self.sent.append(time.time())
         try:
-            connection.ask("MULTI", f"DECRBY {payer} {amount}", f"INCRBY {payee} {amount}", f"INCR {self.counter}",
-                           "EXEC")
+            changes = f"DECRBY {payer} {amount}", f"INCRBY {payee} {amount}", f"INCR {self.counter}"
+            connection.ask("MULTI", *changes, "EXEC")
             self.answered.append(time.time())
         except ErrorReply as error:
             # It may or may not have been applied, and the bounds of the counter allow both.
@@ -66,44 +65,33 @@ class Bank:
             yield f"{self.counter} is {count} (expected {least} to {most}), with a total of {sum(balances)}"
 
 
-class Banks(TwoGroups):
-    def __init__(self, arguments: argparse.Namespace, settings: tuple[str, ...]) -> None:
-        super().__init__(arguments, settings)
+class Banks(LoopbackCluster):
+    def __init__(self, arguments: Namespace, work: pathlib.Path) -> None:
+        level = [f"kv.consistency.level={arguments.level}"] if arguments.level else []
+        super().__init__(arguments, work, *GROUPS_OF_THREE, *level, "kv.log.segment=1m")
         self.banks = [Bank(number) for number in range(BANKS)]
-        self.scratch = Node("scratch", arguments.port, arguments.work)
-
-    def kv(self, node: Node, *words: str) -> str:
-        command = [self.arguments.kv, *words, "--at", str(node.port), "--timeout", str(PATIENCE_SECONDS)]
-        done = subprocess.run(command, capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL)
-        if done.returncode:
-            raise ErrorReply(f"kv {' '.join(words)}: {done.stdout}{done.stderr}")
-        return done.stdout
 
     @contextlib.contextmanager
     def under_load(self, nodes: list[Node]) -> Iterator[list[float]]:
         """Yields a list, which afterwards has random moments of the load."""
-        # Each bank has one client, so its transfers are in order.
-        clients = [Repeater(node, 0.005, lambda to, _, own=self.banks[n::len(nodes)]: random.choice(own).transfer(to))
-                   for n, node in enumerate(nodes)]
-        moments, began = [], time.time()
-        for client in clients:
-            client.start()
-        try:
+        moments, began, clients = [], time.time(), []
+        with contextlib.ExitStack() as stack:
+            for number, node in enumerate(nodes):
+                # Each bank has one client, so its transfers are in order.
+                own = self.banks[number :: len(nodes)]
+                clients.append(Repeater(node, 0.005, lambda to, _, own=own: random.choice(own).transfer(to)))
+                stack.enter_context(clients[-1])
             yield moments
             moments += sorted(random.uniform(began, time.time()) for _ in range(self.arguments.moments))
-        finally:
-            for client in clients:
-                client.stopped.set()
-                client.join()
         if errors := "".join(client.error for client in clients):
             raise ErrorReply(f"a transfer failed{errors}")
 
     def faults(self, moment: float, lag: float) -> list[str]:
         until = datetime.datetime.fromtimestamp(moment, datetime.UTC).isoformat(timespec="milliseconds")
-        path = pathlib.Path(self.arguments.work, "moment.kvb")
+        path = self.work / "moment.kvb"
         path.unlink(missing_ok=True)
         self.kv(self.nodes[0], "restore", "--until", until, "--output", str(path))
-        with connect(self.scratch) as connection:
+        with self.scratch.connect(PATIENCE_SECONDS) as connection:
             connection.ask("FLUSHALL", "FUNCTION FLUSH")
             self.kv(self.scratch, "restore", str(path))
             faults = [fault for bank in self.banks for fault in bank.faults(connection, moment, lag)]
@@ -121,10 +109,12 @@ class Banks(TwoGroups):
         yield from ((False, fault) for fault in wrong[:3])
 
 
+@SCENARIOS.add()
 def three_nodes(cluster: Banks) -> Iterator[Verdict]:
-    cluster.grow("g1")
+    """Three nodes take snapshots, and one of them is killed."""
+    cluster.add_group()
     wait_until("there is history", lambda: times_in(cluster.kv(cluster.nodes[0], "history")))
-    with connect(cluster.nodes[0]) as connection:
+    with cluster.nodes[0].connect(PATIENCE_SECONDS) as connection:
         connection.ask("FT.CREATE clients PREFIX 1 client: SCHEMA name TAG", ["FUNCTION", "LOAD", LIBRARY])
         for bank in cluster.banks:
             bank.open(connection)
@@ -136,25 +126,24 @@ def three_nodes(cluster: Banks) -> Iterator[Verdict]:
             node.ask("BGSAVE")
         victim.kill()
         cluster.start(victim)
-        wait_until("the node is back", lambda: cluster.is_whole("g1"))
+        wait_until("the node is back", lambda: cluster.is_whole({"g1": GROUP_SIZE}))
     yield from cluster.judge(moments, MARKER_SECONDS)
 
 
+@SCENARIOS.add()
 def rebalance(cluster: Banks) -> Iterator[Verdict]:
-    def state() -> dict:
-        return fields(cluster.shards()["rebalance"])
-
-    cluster.grow("g1", "g2")
-    before = state()["number"]
+    """Half of the slots move to a second group."""
+    cluster.add_group()
     with cluster.under_load(cluster.nodes[::GROUP_SIZE]) as moments:
-        wait_until("the rebalance starts", lambda: state()["number"] > before or cluster.nodes[0].ask("KVSHARDS START"))
-        wait_until("the rebalance ends", lambda: (now := state())["number"] > before and not now["running"])
-    yield not state()["error"], state()["error"] or "moved"
+        error = cluster.nodes[0].move_slots()
+    yield not error, error or "moved"
     yield from cluster.judge(moments, TOLERANCE_SECONDS)
 
 
+@SCENARIOS.add()
 def flush(cluster: Banks) -> Iterator[Verdict]:
-    with connect(cluster.nodes[-1]) as connection:
+    """FLUSHALL is undone with the moment that kv history prints."""
+    with cluster.nodes[-1].connect(PATIENCE_SECONDS) as connection:
         for bank in cluster.banks:
             bank.transfer(connection)
         connection.ask("FLUSHALL")
@@ -163,60 +152,45 @@ def flush(cluster: Banks) -> Iterator[Verdict]:
     yield from cluster.judge([moment], -TOLERANCE_SECONDS)
 
 
+@SCENARIOS.add()
 def small_node(cluster: Banks) -> Iterator[Verdict]:
     """The console previews a restore whose keys are in one range, and fill half of the node's memory."""
+
     def preview() -> dict:
         with contextlib.closing(http.client.HTTPConnection(LOOPBACK, web_port, timeout=PATIENCE_SECONDS)) as web:
             order = json.dumps({"until": "latest", "mode": "merge", "dryRun": True})
             web.request("POST", "/api/v1/restore", order, {"Content-Type": "application/json"})
             return json.loads(web.getresponse().read().splitlines()[-1])
 
-    node, web_port = cluster.scratch, cluster.arguments.port + PORTS - 1
+    node, web_port = cluster.scratch, cluster.first_port + PORTS - 1
     node.kill()
-    node.start(cluster.arguments.host, [f"kv.web.port={web_port}"], DOTNET_GCTotalPhysicalMemory=f"{SMALL_BYTES:x}")
+    node.environment["DOTNET_GCTotalPhysicalMemory"] = f"{SMALL_BYTES:x}"
+    node.configure(cluster.arguments.host, [f"kv.web.port={web_port}"]).start()
     wait_until("the node serves", lambda: node.ask("INCR probe"))
     wait_until("a small preview works", lambda: "result" in preview())
-    with connect(node) as connection:
+    with node.connect(PATIENCE_SECONDS) as connection:
         for number in range(SMALL_BYTES // 2 // 100_000):
             connection.ask(*(["SET", f"{{one}}{number}:{n}", "x" * 1000] for n in range(100)))
     answer = str(preview())
     yield "too little free memory" in answer, answer[:120]
-    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
-    peak = 1024 * int(re.search(r"VmHWM:\s*(\d+)", status)[1])
-    yield peak < SMALL_BYTES, f"peak {peak >> 20} of {SMALL_BYTES >> 20} MiB"
+    yield 0 < node.peak_bytes() < SMALL_BYTES, f"peak {node.peak_bytes() >> 20} of {SMALL_BYTES >> 20} MiB"
 
 
 def times_in(text: str) -> list[float]:
     return [datetime.datetime.fromisoformat(found).timestamp() for found in re.findall(r"[\d-]{10}T[\d:.]+Z", text)]
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--host", default=os.path.dirname(HOST), help="the folder of KvStore.Host")
-    parser.add_argument("--kv", default=os.path.join(ROOT, "src/KvStore.Cli/bin/Release/net10.0/kv"), help="its path")
-    parser.add_argument("--port", type=int, default=24700, help="the first of the ports")
+def add_options(parser: ArgumentParser) -> None:
+    add_loopback_options(parser)
     parser.add_argument("--level", help="kv.consistency.level")
     parser.add_argument("--moments", type=int, default=50, help="how many to restore of each load")
-    arguments = parser.parse_args()
-    require_free_ports(arguments.port)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    arguments.work = tempfile.mkdtemp(prefix="kvstore-moments-")
-    level = [f"kv.consistency.level={arguments.level}"] if arguments.level else []
-    cluster = Banks(arguments, (*LIGHT, *level, "kv.log.segment=1m", f"kv.consistency.voters={GROUP_SIZE}",
-                                f"kv.replication-factor={GROUP_SIZE}"))
-    try:
-        cluster.scratch.start(arguments.host, LIGHT)
-        results = [run(scenario, cluster) for scenario in (three_nodes, rebalance, flush, small_node)]
-    finally:
-        for node in (cluster.scratch, *cluster.nodes):
-            node.kill()
-    if all(results):
-        shutil.rmtree(arguments.work)
-    else:
-        print(f"logs in {arguments.work}")
-    print(f"{sum(results)} passed, {results.count(False)} failed")
-    return 0 if all(results) else 1
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def run(arguments: Namespace, report: Report) -> None:
+    with report.workspace("moments") as work, Banks(arguments, work) as cluster:
+        cluster.scratch.configure(arguments.host, LIGHT).start()
+        for name in arguments.scenarios:
+            report.line(name, SCENARIOS[name].steps(cluster))
+
+
+SUBJECT = Subject(SCENARIOS, run, add_options, needs_root=False, is_sequence=True)

@@ -1,46 +1,57 @@
-"""Overloads nodes with heavy clients, beside the light load of ./lasting; see ./overload."""
+"""Light clients get exact answers without a pause, while heavy ones overload nodes of 1 GB.
 
-import argparse
-import dataclasses
-import functools
+Each scenario runs at two levels, with one group and with two, unless the options choose. KV_LOAD_SECONDS shortens its
+20 s of load. Needs root, redis-benchmark and an idle machine.
+"""
+
+import itertools
 import os
-import sys
 import time
+from argparse import ArgumentParser, Namespace
 from collections.abc import Iterator
 
-import lasting
-import lasting_faults as faults
-import overload_clients as heavy
-from lasting_cluster import Cluster, holds_within, names
-from lasting_load import MAX_PAUSE_SECONDS, LeaderCounter, Load, Verdict
-from lasting_scenarios import Scenario, scenario
-from network import Network
-from overload_soak import soak
-from workloads import Connection, Counter
+from harness import faults
+from harness.benchmarks import benchmarks
+from harness.cluster import Cluster, names
+from harness.connection import Connection, encode
+from harness.goals import PAUSE_GOAL_SECONDS, measured, reached
+from harness.load import Load
+from harness.network import Network
+from harness.subject import Scenarios, Subject
+from harness.trial import add_random_options, run_trial
+from harness.verdicts import Report, Verdict
+from harness.waiting import holds_within
+from harness.workloads import Counter, LeaderCounter
+
+from . import clients as heavy
+from .soak import soak
 
 LOAD_SECONDS = float(os.environ.get("KV_LOAD_SECONDS", "20"))
 COMMANDS = 600_000
 # The fewest clients that reach this share of the peak rate saturate the cluster.
 SATURATED_SHARE = 0.9
-MIN_USEFUL_SHARE = 0.8
-SCENARIOS: dict[str, Scenario] = {}
+SLOWDOWN_GOAL = 1.25
+LIGHT_PAUSE_GOAL_SECONDS = 1
+JOIN_GOAL_SECONDS = 60
+SCENARIOS = Scenarios()
+overload = SCENARIOS.add
 
-overload = functools.partial(scenario, registry=SCENARIOS)
 
-
-def endures(cluster: Cluster, load: Load, work: Iterator[Verdict], max_pause_seconds: float = 1) -> Iterator[Verdict]:
+def endures(
+    cluster: Cluster, load: Load, work: Iterator[Verdict], goal: float = LIGHT_PAUSE_GOAL_SECONDS
+) -> Iterator[Verdict]:
     """Judges the nodes and their light clients while some work is done."""
+
     def leader_changes() -> int:
         return sum(cluster.log(host).count("command leader:") for host in cluster.hosts)
 
     since, before = time.monotonic(), leader_changes()
     yield from work
-    seconds, details = load.pause(cluster.hosts, since)
+    yield load.judge_pause(cluster.hosts, since, goal)
     yield cluster.running() == cluster.hosts, f"running: {names(cluster.running())}"
-    peak = heavy.peak_bytes(cluster)
+    peak = cluster.peak_bytes()
     yield peak < heavy.MEMORY_BYTES, f"peak {peak >> 20} MiB"
     yield leader_changes() == before, f"{leader_changes() - before} changes of a node's leader"
-    yield seconds <= max_pause_seconds, f"pause {seconds:.1f} s" + f" ({details})" * (seconds > max_pause_seconds)
     errors = sum(bool(call.error) for client in load.clients for call in client.calls if call.end >= since)
     repeated = load.repeated_numbers(LeaderCounter) + load.repeated_numbers(Counter)
     yield errors + repeated == 0, f"{errors} errors, {repeated} repeated numbers"
@@ -48,7 +59,7 @@ def endures(cluster: Cluster, load: Load, work: Iterator[Verdict], max_pause_sec
 
 def measure(cluster: Cluster, hosts: list[int], options: str, seconds: float) -> tuple[float, int]:
     """The total rate of one benchmark at each host, and how many of them failed."""
-    with heavy.benchmarks(cluster, hosts, options) as running:
+    with benchmarks(cluster, hosts, options) as running:
         # Thousands of clients take a while to connect.
         holds_within(30, lambda: all(one.rate() or one.has_failed() for one in running))
         time.sleep(seconds)
@@ -62,7 +73,7 @@ def flood(cluster: Cluster, hosts: list[int], options: str) -> Iterator[Verdict]
 
 def pipeline(commands: list[str], expected: list[object]) -> Iterator[Verdict]:
     """Sends all commands to a follower before it reads a reply."""
-    requests, began = "".join(f"{Connection.encode(command)}\r\n" for command in commands).encode(), time.monotonic()
+    requests, began = b"".join(map(encode, commands)), time.monotonic()
     with Connection(Network.address(2)) as connection:
         connection.socket.sendall(requests)
         wrong = sum(connection.read() != reply for reply in expected)
@@ -104,10 +115,10 @@ def long_pipeline(cluster: Cluster, load: Load) -> Iterator[Verdict]:
 
 @overload()
 def long_transaction(cluster: Cluster, load: Load) -> Iterator[Verdict]:
-    """MULTI, 600,000 SETs and EXEC. It is atomic, so the others may wait for up to 5 s."""
+    """MULTI, 600,000 SETs and EXEC. It is atomic, so the others have a goal of 5 s."""
     commands = ["MULTI", *(f"SET {{job}}{number} 1" for number in range(COMMANDS)), "EXEC"]
     replies: list[object] = ["OK", *["QUEUED"] * COMMANDS, ["OK"] * COMMANDS]
-    return endures(cluster, load, pipeline(commands, replies), MAX_PAUSE_SECONDS)
+    return endures(cluster, load, pipeline(commands, replies), PAUSE_GOAL_SECONDS)
 
 
 @overload()
@@ -119,7 +130,8 @@ def slow_subscribers(cluster: Cluster, load: Load) -> Iterator[Verdict]:
 
 @overload()
 def many_clients(cluster: Cluster, load: Load) -> Iterator[Verdict]:
-    """The rate of SET at ten times the saturating number of clients, as a share of the peak."""
+    """The rate of SET at ten times the saturating number of clients, compared with the peak."""
+
     def rate(clients: int) -> float:
         total, failed = measure(cluster, cluster.hosts, f"-t set -c {clients}", LOAD_SECONDS / 5)
         if failed or not total:
@@ -131,8 +143,8 @@ def many_clients(cluster: Cluster, load: Load) -> Iterator[Verdict]:
         rates = {clients: rate(clients) for clients in (4, 8, 16, 32, 64, 128, 256)}
         peak = max(rates.values())
         enough = min(clients for clients, total in rates.items() if total >= SATURATED_SHARE * peak)
-        share = rate(10 * enough) / peak
-        yield share >= MIN_USEFUL_SHARE, f"{share:.2f} of the peak of {peak:.0f}/s at 10 x {enough} clients a node"
+        slowdown = peak / rate(10 * enough)
+        yield measured(f"10 x {enough} clients a node divide {peak:.0f}/s by", slowdown, SLOWDOWN_GOAL, "x")
 
     return endures(cluster, load, compare())
 
@@ -144,41 +156,36 @@ def joining_node(cluster: Cluster, load: Load) -> Iterator[Verdict]:
         cluster.ask(1, ["SET", f"key:{number:012}", "x" * 100_000])
     cluster.stop(3)
     cluster.wipe(3)
-    with heavy.benchmarks(cluster, cluster.others(3), "-t set -c 50 -d 100000 -r 1000") as running:
+    with benchmarks(cluster, cluster.others(3), "-t set -c 50 -d 100000 -r 1000") as running:
         since = time.monotonic()
         cluster.start(3)
-        is_ready = holds_within(60, lambda: cluster.is_ready(3))
-        yield is_ready, f"n3 is {'ready' if is_ready else 'not ready'} after {time.monotonic() - since:.0f} s"
+        yield reached("n3 is ready", lambda: cluster.is_ready(3), JOIN_GOAL_SECONDS)
         time.sleep(LOAD_SECONDS / 4)
         failed = sum(one.has_failed() for one in running)
         yield not failed, f"{failed} benchmarks failed"
         yield load.judge_pause(cluster.others(3), since)
     yield cluster.running() == cluster.hosts, f"running: {names(cluster.running())}"
-    yield (peak := heavy.peak_bytes(cluster)) < heavy.MEMORY_BYTES, f"peak {peak >> 20} MiB"
+    yield (peak := cluster.peak_bytes()) < heavy.MEMORY_BYTES, f"peak {peak >> 20} MiB"
 
 
-def runs(arguments: argparse.Namespace) -> Iterator[tuple[str, Scenario]]:
-    """Each scenario at both levels, with one group and with two, unless the options choose."""
-    for name in SCENARIOS if "all" in arguments.scenarios else filter(SCENARIOS.get, arguments.scenarios):
-        for groups in [arguments.groups] if arguments.groups else [1, 2]:
-            for level in [arguments.level] if arguments.level else ["default", "linearizable"]:
-                yield name, dataclasses.replace(SCENARIOS[name], level=level, groups=groups)
-    if "soak" in arguments.scenarios or arguments.minutes is not None:
-        levels = [arguments.level] if arguments.level else ["mixed", "linearizable"]
-        minutes = 30 if arguments.minutes is None else arguments.minutes
-        print(f"seed {arguments.seed}, {minutes:g} minutes", flush=True)
-        steps = functools.partial(soak, kinds=arguments.faults, minutes=minutes / len(levels), seed=arguments.seed)
-        for level in levels:
-            yield "soak", Scenario(steps, level, groups=arguments.groups or 1)
+overload()(soak)
 
 
-def main() -> int:
-    os.environ["DOTNET_GCTotalPhysicalMemory"] = f"{heavy.MEMORY_BYTES:x}"
-    parser = lasting.parser_of(SCENARIOS)
+def add_options(parser: ArgumentParser) -> None:
+    add_random_options(parser)
     parser.add_argument("--groups", type=int, choices=(1, 2), help="default: both, and 1 for 'soak'")
-    arguments = lasting.parse(parser, [*SCENARIOS, "soak"])
-    return lasting.run_all(runs(arguments), arguments)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def run(arguments: Namespace, report: Report) -> None:
+    os.environ["DOTNET_GCTotalPhysicalMemory"] = f"{heavy.MEMORY_BYTES:x}"
+    for name in arguments.scenarios:
+        is_soak = name == "soak"
+        levels = [arguments.level] if arguments.level else ["mixed" if is_soak else "default", "linearizable"]
+        sizes = [arguments.groups] if arguments.groups else [1] if is_soak else [1, 2]
+        minutes = (30 if arguments.minutes is None else arguments.minutes) / len(levels)
+        more = (arguments.faults, minutes, arguments.seed) if is_soak else ()
+        for groups, level in itertools.product(sizes, levels):
+            run_trial(name, SCENARIOS[name], arguments, report, *more, groups=groups, level=level)
+
+
+SUBJECT = Subject(SCENARIOS, run, add_options, open_ended="soak")

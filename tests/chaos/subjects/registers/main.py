@@ -1,86 +1,34 @@
-"""Clients of registers on real nodes that are killed, stopped and cut off; see ./run."""
+"""Registers are linearizable while nodes are killed, paused and cut off, and their clocks are set.
 
-import argparse
+Clients of all nodes read, write and swap registers, and kv-sim judges the histories. At level one the run fails.
+Needs root. Clocks are set only if libfaketime is installed.
+"""
+
 import collections
-import glob
-import os
+import itertools
+import pathlib
 import random
-import re
-import shutil
-import signal
-import socket
 import subprocess
-import sys
-import tempfile
 import threading
 import time
 
-from network import Network, is_permitted
+from harness import faults
+from harness.build import output_of
+from harness.cluster import QUICK_DOWNING, Cluster, Layout, names
+from harness.connection import ErrorReply
+from harness.node import FAKETIME
+from harness.subject import Scenarios, Subject, add_seed
+from harness.verdicts import say
+from harness.workloads import stop_clients
 
-ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
-NODE_FOLDER = os.environ.get("KV_NODE_FOLDER", os.path.join(ROOT, "src/KvStore.Host/bin/Release/net10.0"))
-HOST = os.path.join(NODE_FOLDER, "KvStore.Host")
-CHECK = ["dotnet", os.path.join(ROOT, "sim/KvStore.Simulator/bin/Release/net10.0/kv-sim.dll"), "check"]
-
-# Sets the clock of one process, and not the machine's.
-FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+CHECK = ["dotnet", output_of("sim/KvStore.Simulator") / "kv-sim.dll", "check"]
 MOST_SECONDS_OFF = 20
 
 REGISTERS = 6
 # Operations of unknown outcome stay open for ever, and the search for an order grows with them: new registers then.
 REGISTER_SECONDS = 8
 REPLY_SECONDS = 12
-START_SECONDS = 60
-
-
-class Node:
-    def __init__(self, network, number, nodes, work, more=(), fakes_time=True, program=(HOST,), has_seeds=True):
-        self.number = number
-        self.name = f"n{number}"
-        seeds = [word for i in range(1, nodes + 1) if has_seeds for word in ("--seed", f"{network.address(i)}:4053")]
-        settings = (f'kv.data-folder="{work}"', f'akka.remote.dot-netty.tcp.hostname="{network.address(number)}"',
-                    'kv.gateway.host="0.0.0.0"', "kv.protected-mode=off", "kv.web.enabled=off",
-                    f"kv.consistency.voters={nodes}", "akka.cluster.split-brain-resolver.stable-after=8s", *more)
-        self.command = ["ip", "netns", "exec", network.names[number], *program, "node", "--name", self.name, *seeds,
-                        *(word for setting in settings for word in ("--set", setting))]
-        self.log = os.path.join(work, self.name + ".log")
-        self.clock = os.path.join(work, self.name + ".clock")
-        self.process = None
-        self.environment = dict(os.environ)
-        if FAKETIME and fakes_time:
-            self.environment |= {"LD_PRELOAD": FAKETIME[0], "FAKETIME_TIMESTAMP_FILE": self.clock,
-                                 "FAKETIME_CACHE_DURATION": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
-            # Otherwise libfaketime ends every timed wait on the monotonic clock at once, and the node's threads spin.
-            self.environment["FAKETIME_FORCE_MONOTONIC_FIX"] = "0"
-            self.set_clock(0)
-
-    def start(self):
-        with open(self.log, "a", encoding="utf-8") as output:
-            self.process = subprocess.Popen(self.command, stdout=output, stderr=subprocess.STDOUT,
-                                            stdin=subprocess.DEVNULL, env=self.environment)
-
-    def await_serving(self):
-        until = time.monotonic() + START_SECONDS
-        while time.monotonic() < until:
-            with open(self.log, encoding="utf-8") as log:
-                if "ready: serving" in log.read():
-                    return
-            time.sleep(0.1)
-        with open(self.log, encoding="utf-8") as log:
-            raise RuntimeError(f"{self.name} is not serving after {START_SECONDS} s. Its log:\n{log.read()}")
-
-    def set_clock(self, seconds):
-        """Sets the clock on the wall so many seconds ahead of the machine's, within a second."""
-        with open(self.clock + ".new", "w", encoding="utf-8") as file:
-            file.write(f"{seconds:+.3f}")
-        os.replace(self.clock + ".new", self.clock)
-
-    def send(self, number):
-        self.process.send_signal(number)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
+SCENARIOS = Scenarios()
 
 
 class History:
@@ -88,6 +36,7 @@ class History:
 
     def __init__(self):
         self.lock = threading.Lock()
+        self.numbers = itertools.count(1)
         self.events = {}
         self.outcomes = {":ok": 0, ":fail": 0, ":info": 0}
 
@@ -101,62 +50,36 @@ class History:
 class Client(threading.Thread):
     """One operation at a time on any node."""
 
-    def __init__(self, number, network, nodes, level, history, numbers, seed):
+    def __init__(self, number, nodes, level, history, seed):
         super().__init__(daemon=True)
-        self.level = level
-        self.number = number
-        self.network = network
-        self.nodes = nodes
-        self.history = history
-        self.numbers = numbers
+        self.number, self.nodes, self.level, self.history = number, nodes, level, history
         self.random = random.Random(seed)
         self.began = time.monotonic()
-        self.connection = None
-        self.node = None
         self.reads = collections.Counter()
         self.seen = {}
         self.is_over = False
 
     def run(self):
-        self.network.enter(0)
         while not self.is_over:
-            if self.connection is None and not self.connect():
+            try:
+                self.visit(self.random.choice(self.nodes))
+            except (OSError, ErrorReply):
                 time.sleep(0.1)
-                continue
-            epoch = int((time.monotonic() - self.began) / REGISTER_SECONDS)
-            self.operate(f"register:{epoch}:{self.random.randrange(REGISTERS)}")
-            if self.random.random() < 0.05:
-                self.leave()
 
-    def connect(self):
-        try:
-            self.node = self.random.randrange(1, self.nodes + 1)
-            self.connection = socket.create_connection((self.network.address(self.node), 6100), timeout=1)
-            self.connection.settimeout(REPLY_SECONDS)
-            return self.ask("CONSISTENCY", self.level) == b"+OK"
-        except OSError:
-            self.leave()
-            return False
+    def visit(self, node):
+        with node.connect(seconds=1) as connection:
+            connection.socket.settimeout(REPLY_SECONDS)
+            connection.ask(f"CONSISTENCY {self.level}")
+            while not self.is_over:
+                epoch = int((time.monotonic() - self.began) / REGISTER_SECONDS)
+                register = f"register:{epoch}:{self.random.randrange(REGISTERS)}"
+                if not self.operate(node, connection, register) or self.random.random() < 0.05:
+                    return
 
-    def leave(self):
-        if self.connection:
-            self.connection.close()
-        self.connection = None
-
-    def ask(self, *words):
-        self.connection.sendall(b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(w), w.encode()) for w in words))
-        reply = b""
-        # A value is a line behind its length.
-        while reply.count(b"\r\n") < (2 if reply[:1] == b"$" and reply[:3] != b"$-1" else 1):
-            data = self.connection.recv(4096)
-            if not data:
-                raise ConnectionError("closed")
-            reply += data
-        return reply[:-2]
-
-    def operate(self, register):
+    def operate(self, node, connection, register):
+        """Returns whether the operation was answered."""
         draw = self.random.random()
-        value = next(self.numbers)
+        value = next(self.history.numbers)
         known = self.seen.get(register)
         if draw < 0.45:
             call, words = ":read\tnil", ("GET", register)
@@ -165,143 +88,95 @@ class Client(threading.Thread):
         else:
             call, words = f":cas\t[{known} {value}]", ("CAS", register, str(known), str(value))
         self.history.add(register, self.number, ":invoke", call)
-        kind, call = self.outcome(register, words, call)
-        self.history.add(register, self.number, kind, call)
-
-    def outcome(self, register, words, call):
-        lost = call.split("\t")[0] + "\t:timed-out"
         try:
-            reply = self.ask(*words)
-        except OSError:
-            self.leave()
-            return ":info", lost
-        if reply[:1] == b"-":
-            # Only this says that it was executed; all others were refused before.
-            is_unknown = reply.startswith(b"-TIMEOUT")
-            self.leave()
-            return (":info" if is_unknown else ":fail"), lost
+            reply = connection.ask(words)
+        except (OSError, ErrorReply) as error:
+            # Of the error replies, only this one may follow the command's execution.
+            is_unknown = isinstance(error, OSError) or str(error).startswith("TIMEOUT")
+            lost = call.split("\t")[0] + "\t:timed-out"
+            self.history.add(register, self.number, ":info" if is_unknown else ":fail", lost)
+            return False
         if words[0] == "GET":
-            found = None if reply == b"$-1" else int(reply.split(b"\r\n")[1])
-            self.seen[register] = found
-            self.reads[self.node] += 1
-            return ":ok", f":read\t{'nil' if found is None else found}"
-        return (":fail" if reply == b":0" else ":ok"), call
+            self.seen[register] = reply
+            self.reads[node.name] += 1
+            call = f":read\t{'nil' if reply is None else int(reply)}"
+        self.history.add(register, self.number, ":fail" if reply == 0 else ":ok", call)
+        return True
 
 
-def disturb(network, nodes, rng, until, faults):
-    """One fault after the other, with a rest between them."""
+def disturb(cluster, rng, until):
+    """One fault after the other, with a rest between them. Yields their descriptions."""
     kinds = ("kill", "stop", "isolate", "halves", *(["clock"] if FAKETIME else []))
-    while time.monotonic() < until:
+    while time.monotonic() < until and not cluster.died():
         time.sleep(rng.uniform(1, 4))
-        victim = rng.choice(nodes)
-        kind = rng.choice(kinds)
-        seconds = rng.uniform(1, 7)
-        faults.append(f"{kind} {victim.name} for {seconds:.1f} s")
+        host, kind, seconds = rng.choice(cluster.hosts), rng.choice(kinds), rng.uniform(1, 7)
+        yield f"{kind} n{host} for {seconds:.1f} s"
         if kind == "kill":
-            victim.kill()
+            cluster.kill(host)
             time.sleep(seconds / 2)
-            victim.start()
+            cluster.nodes[host].start()
         elif kind == "stop":
-            victim.send(signal.SIGSTOP)
-            time.sleep(seconds)
-            victim.send(signal.SIGCONT)
+            with faults.paused(cluster, host):
+                time.sleep(seconds)
         elif kind == "clock":
-            victim.set_clock(rng.uniform(-MOST_SECONDS_OFF, MOST_SECONDS_OFF))
+            cluster.nodes[host].set_clock(rng.uniform(-MOST_SECONDS_OFF, MOST_SECONDS_OFF))
         else:
-            hosts = list(range(1, len(nodes) + 1))
+            hosts = list(cluster.hosts)
             rng.shuffle(hosts)
             size = 1 if kind == "isolate" else len(hosts) // 2
-            network.cut(hosts[:size], hosts[size:])
-            time.sleep(seconds)
-            network.heal()
-
-
-class Numbers:
-    def __init__(self):
-        self.lock = threading.Lock()
-        self.last = 0
-
-    def __next__(self):
-        with self.lock:
-            self.last += 1
-            return self.last
+            with faults.cut(cluster, hosts[:size], hosts[size:]):
+                time.sleep(seconds)
 
 
 def judge(history, folder):
-    """Writes a file for each register, and has kv-sim check them; those that are not linearizable, and how many are."""
-    files = []
-    for register, events in history.events.items():
-        path = os.path.join(folder, re.sub(r"\W", "-", register) + ".log")
-        with open(path, "w", encoding="utf-8") as file:
-            file.writelines(events)
-        files.append(path)
+    """Writes a file for each register, and has kv-sim check them."""
+    files = [folder / f"{register.replace(':', '-')}.log" for register in history.events]
+    for path, events in zip(files, history.events.values(), strict=True):
+        path.write_text("".join(events))
     checked = subprocess.run([*CHECK, *files], capture_output=True, text=True, check=False)
-    bad = [line for line in checked.stdout.splitlines() if not line.endswith(" linearizable")]
-    return len(files), bad, checked.stderr
+    lines = checked.stdout.splitlines()
+    bad = [line for line in lines if not line.endswith(" linearizable")]
+    text = f"{len(lines) - len(bad)} of {len(files)} registers are linearizable"
+    if bad or len(lines) != len(files) or not files:
+        return False, "\n".join([text, *bad, checked.stderr[:4000]])
+    return True, text
 
 
-def run(arguments, work, folder):
-    rng = random.Random(arguments.seed)
-    network = Network(arguments.nodes + 1)
-    nodes = [Node(network, i, arguments.nodes, work) for i in range(1, arguments.nodes + 1)]
-    try:
-        for node in nodes:
-            node.start()
-        for node in nodes:
-            node.await_serving()
-        history, numbers, faults = History(), Numbers(), []
-        clients = [Client(i, network, arguments.nodes, arguments.level, history, numbers, rng.random())
-                   for i in range(arguments.clients)]
-        for client in clients:
-            client.start()
-        disturb(network, nodes, rng, time.monotonic() + arguments.seconds, faults)
-        for client in clients:
-            client.is_over = True
-        for client in clients:
-            client.join(2 * REPLY_SECONDS)
-        count, bad, why = judge(history, folder)
-        print(f"{len(faults)} faults, {history.outcomes[':ok']} operations done, {history.outcomes[':fail']} refused, "
-              f"{history.outcomes[':info']} of unknown outcome")
-        reads = {node.name: sum(client.reads[node.number] for client in clients) for node in nodes}
-        print("reads answered:", ", ".join(f"{count} by {name}" for name, count in reads.items()))
-        for line in bad:
-            print(line)
-        if bad:
-            print(why[:4000])
-            print("\n".join(faults))
-        return count - len(bad), len(bad) + (not all(reads.values()))
-    finally:
-        for node in nodes:
-            if node.process and node.process.poll() is None:
-                node.send(signal.SIGCONT)
-                node.kill()
-        network.close()
+@SCENARIOS.add()
+def random_faults(cluster, arguments):
+    """One short fault after another, for --seconds."""
+    rng, history, nodes = random.Random(arguments.seed), History(), list(cluster.nodes.values())
+    cluster.start(*cluster.hosts)
+    cluster.await_whole()
+    clients = [Client(number, nodes, arguments.level, history, rng.random()) for number in range(arguments.clients)]
+    for client in clients:
+        client.start()
+    done = list(disturb(cluster, rng, time.monotonic() + arguments.seconds))
+    (cluster.work / "faults.log").write_text("\n".join(done))
+    stop_clients(clients)
+    yield not cluster.died(), f"{len(done)} faults; died by themselves: {names(cluster.died())}"
+    say("{} operations done, {} refused, {} of unknown outcome".format(*history.outcomes.values()))
+    reads = {node.name: sum(client.reads[node.name] for client in clients) for node in nodes}
+    yield all(reads.values()), "reads answered: " + ", ".join(f"{count} by {name}" for name, count in reads.items())
+    folder = pathlib.Path(arguments.keep or cluster.work)
+    folder.mkdir(parents=True, exist_ok=True)
+    yield judge(history, folder)
 
 
-def main():
-    parser = argparse.ArgumentParser()
+def add_options(parser):
+    add_seed(parser)
     parser.add_argument("--nodes", type=int, default=3)
     parser.add_argument("--seconds", type=int, default=300)
     parser.add_argument("--clients", type=int, default=8)
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
     parser.add_argument("--level", default="linearizable")
-    parser.add_argument("--keep")
-    arguments = parser.parse_args()
-    if not is_permitted():
-        print("skipped: network namespaces are not permitted here: run as root, with --cap-add SYS_ADMIN,NET_ADMIN")
-        print("0 passed, 0 failed")
-        return 0
-    work = tempfile.mkdtemp(prefix="kvstore-chaos-")
-    folder = arguments.keep or work
-    os.makedirs(folder, exist_ok=True)
-    print(f"seed {arguments.seed}, {arguments.nodes} nodes, {arguments.seconds} s", flush=True)
-    try:
-        passed, failed = run(arguments, work, folder)
-    finally:
-        shutil.rmtree(work, ignore_errors=True)
-    print(f"{passed} passed, {failed} failed")
-    return 1 if failed or not passed else 0
+    parser.add_argument("--keep", metavar="FOLDER", help="leaves the histories there, as Jepsen logs registers")
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def run(arguments, report):
+    say(f"seed {arguments.seed}, {arguments.nodes} nodes, {arguments.seconds} s")
+    layout = Layout(arguments.nodes, level="mixed", settings=(QUICK_DOWNING,), fakes_time=bool(FAKETIME))
+    with report.workspace("registers") as work, Cluster(layout, work) as cluster:
+        report.each(random_faults(cluster, arguments))
+
+
+SUBJECT = Subject(SCENARIOS, run, add_options)

@@ -1,25 +1,29 @@
-"""Grows and shrinks a cluster under a judged load; see ./resize."""
+"""A cluster grows and shrinks under load, without a lost write or an error at the nodes that stay.
 
-import argparse
+Runs on loopback.
+"""
+
 import math
-import os
+import pathlib
 import shutil
-import signal
-import subprocess
-import sys
-import tempfile
 import time
+from argparse import ArgumentParser, Namespace
 from collections.abc import Iterator
 
-from chaos import HOST, ROOT
-from lasting_cluster import PATIENCE_SECONDS, wait_until
-from lasting_load import LINEARIZABLE, MAX_PAUSE_SECONDS, LeaderCounter, Verdict, Writer
-from soak_cluster import LIGHT, LOOPBACK, Cluster, Failure, Node, require, require_free_ports
-from workloads import Client, Connection, ErrorReply
+from harness.build import run_program
+from harness.connection import Connection
+from harness.goals import short_pause
+from harness.loopback import LoopbackCluster, add_loopback_options
+from harness.node import LOOPBACK, Node
+from harness.subject import Scenarios, Subject, add_settings
+from harness.verdicts import Report, Verdict, require, together
+from harness.waiting import wait_until
+from harness.workloads import LINEARIZABLE_CLIENTS, Client, LeaderCounter, Writer, check_clients, progress, stop_clients
 
 # The first node has neither these nor seeds.
 OF_LATER_NODES = ("kv.consistency.voters=3", "kv.cluster.wait-for-majority=on")
 UNUSABLE_FOLDER = 4
+SCENARIOS = Scenarios()
 
 
 class ExactLeaderCounter(LeaderCounter):
@@ -33,57 +37,47 @@ class ExactLeaderCounter(LeaderCounter):
         return is_bounded and is_exact, f"{text}; {len(values)} acknowledged, {len(set(values))} distinct"
 
 
-KINDS = [*LINEARIZABLE, Writer, ExactLeaderCounter]
+KINDS = [*LINEARIZABLE_CLIENTS, Writer, ExactLeaderCounter]
 
 
-class Walk(Cluster):
-    def __init__(self, arguments: argparse.Namespace) -> None:
-        super().__init__(arguments, (*LIGHT, *arguments.set))
+class Walk(LoopbackCluster):
+    def __init__(self, arguments: Namespace, work: pathlib.Path) -> None:
+        super().__init__(arguments, work, *arguments.set)
         self.clients: list[Client] = []
         self.removed_at: dict[str, float] = {}
 
-    def start(self, node: Node, is_old: bool = False) -> None:
+    def start(self, node: Node) -> None:
         seeds = [] if node is self.nodes[0] else self.nodes[:1]
-        node.start(self.arguments.host, (*(OF_LATER_NODES if seeds else ()), *self.new_settings), seeds)
+        node.configure(self.arguments.host, (*(OF_LATER_NODES if seeds else ()), *self.settings), seeds).start()
 
     def load(self, node: Node) -> None:
         wait_until(f"{node.name} serves", lambda: node.info()["loading"] == "0")
         for kind in KINDS:
-            client = kind(None, node.name)
-            client.connect, client.think_seconds = node.connect, self.arguments.think_ms / 1000
-            client.level = "linearizable" if kind in LINEARIZABLE else None
+            client = kind(node.name, node.connect)
+            client.think_seconds = self.arguments.think_ms / 1000
+            client.level = "linearizable" if kind in LINEARIZABLE_CLIENTS else None
             client.start()
             self.clients.append(client)
 
-    def is_whole(self) -> bool:
-        try:
-            self.require_whole({"g1": len(self.running())})
-        except Failure:
-            return False
-        return True
-
     def settle(self) -> None:
-        wait_until("exactly the running nodes vote", self.is_whole)
-        goals = [(client, len(client.results) + 10) for client in self.clients if not client.is_over]
-        wait_until("all clients are served", lambda: all(len(client.results) >= goal for client, goal in goals))
+        wait_until("exactly the running nodes vote", lambda: self.is_whole({"g1": len(self.running())}))
+        require(progress((client for client in self.clients if not client.is_over), 10), "some clients are not served")
 
     def grow(self, count: int) -> None:
         for node in [self.add() for _ in range(count)]:
             self.load(node)
         self.settle()
 
-    def ask_to_remove(self, node: Node, at: Node) -> subprocess.CompletedProcess:
-        command = [self.arguments.kv, "cluster", "remove", node.name, "--yes", "--at", f"{LOOPBACK}:{at.port}"]
-        return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL,
-                              text=True, timeout=PATIENCE_SECONDS, check=False)
+    def ask_to_remove(self, node: Node, at: Node) -> tuple[int, str]:
+        return run_program(self.arguments.kv, "cluster", "remove", node.name, "--yes", "--at", f"{LOOPBACK}:{at.port}")
 
     def remove(self, node: Node, at: Node, as_leader: bool = False) -> None:
         if as_leader:
-            wait_until(f"{node.name} leads",
-                       lambda: at.ask(f"KVCLUSTER LEADER {node.name}") and at.ask("KVCLUSTER LEADER") == node.name)
+            lead = f"KVCLUSTER LEADER {node.name}"
+            wait_until(f"{node.name} leads", lambda: at.ask(lead) and at.ask("KVCLUSTER LEADER") == node.name)
         self.removed_at[node.name] = time.monotonic()
-        result = self.ask_to_remove(node, at)
-        require(result.returncode == 0, result.stdout)
+        code, text = self.ask_to_remove(node, at)
+        require(code == 0, text)
         self.require_exit(node, 0)
         for client in self.clients:
             client.is_over |= client.node == node.name
@@ -91,30 +85,21 @@ class Walk(Cluster):
 
     @staticmethod
     def require_exit(node: Node, expected: int) -> None:
-        code, node.process = node.process.wait(PATIENCE_SECONDS), None
+        code = node.await_exit()
         require(code == expected, f"{node.name} exited with {code} instead of {expected}")
 
     def judge_calls(self, title: str, since: float) -> Verdict:
-        calls = [(client, call) for client in self.clients for call in client.calls
-                 if since <= call.end < self.removed_at.get(client.node, math.inf)]
+        calls = [(client, call) for client in self.clients for call in client.calls if since <= call.end]
+        calls = [(client, call) for client, call in calls if call.end < self.removed_at.get(client.node, math.inf)]
         errors = [f"{type(client).__name__} on {client.node}: {call.error}" for client, call in calls if call.error]
         longest = max((call.end - call.start for _, call in calls), default=0)
-        text = (f"{title} in {time.monotonic() - since:.0f} s: {len(calls)} calls, {len(errors)} errors, "
-                f"the longest took {longest:.1f} s")
-        return not errors and longest <= MAX_PAUSE_SECONDS, "\n        ".join([text, *errors[:5]])
-
-    def stop_load(self) -> None:
-        for client in self.clients:
-            client.is_over = True
-        for client in self.clients:
-            client.join()
-
-    def judge_data(self, node: Node) -> list[Verdict]:
-        with node.connect() as connection:
-            return [kind.check([one for one in self.clients if type(one) is kind], connection) for kind in KINDS]
+        text = f"{title} in {time.monotonic() - since:.0f} s: {len(calls)} calls, {len(errors)} errors"
+        return together((not errors, ", ".join([text, *errors[:5]])), short_pause("the longest took", longest))
 
 
-def run(walk: Walk) -> Iterator[Verdict]:
+@SCENARIOS.add()
+def up_and_down(walk: Walk) -> Iterator[Verdict]:
+    """From one node to three and five, and back one by one. The survivor restarts, and a removed node joins it."""
     nodes = walk.nodes
     stages = {
         "1 node": lambda: walk.grow(1),
@@ -124,7 +109,7 @@ def run(walk: Walk) -> Iterator[Verdict]:
         "4 -> 3, the leader and only seed, asked there": lambda: walk.remove(nodes[0], at=nodes[0], as_leader=True),
         "3 -> 2, asked there": lambda: walk.remove(nodes[3], at=nodes[3]),
         "2 -> 1, the leader": lambda: walk.remove(nodes[1], at=nodes[2], as_leader=True),
-        "the load ends": walk.stop_load,
+        "the load ends": lambda: stop_clients(walk.clients),
     }
     since = time.monotonic()
     for title, stage in stages.items():
@@ -132,61 +117,37 @@ def run(walk: Walk) -> Iterator[Verdict]:
         began, since = since, time.monotonic()
         yield walk.judge_calls(title, began)
     removed, survivor = nodes[1:3]
-    yield walk.ask_to_remove(removed, survivor).returncode == 0, "a repeated removal succeeds"
-    yield "is the last node" in walk.ask_to_remove(survivor, survivor).stdout, "the last node is refused"
+    yield walk.ask_to_remove(removed, survivor)[0] == 0, "a repeated removal succeeds"
+    yield "is the last node" in walk.ask_to_remove(survivor, survivor)[1], "the last node is refused"
     walk.start(removed)
     walk.require_exit(removed, UNUSABLE_FOLDER)
 
     survivor.kill()
     walk.start(survivor)
     wait_until("the survivor commits alone", lambda: commit(survivor))
-    yield from walk.judge_data(survivor)
+    yield from check_clients(walk.clients, survivor)
 
-    shutil.rmtree(removed.folder)
-    removed.start(walk.arguments.host, (*OF_LATER_NODES, *walk.new_settings), [survivor])
+    shutil.rmtree(removed.volume)
+    removed.configure(walk.arguments.host, (*OF_LATER_NODES, *walk.settings), [survivor]).start()
     walk.settle()
     yield commit(removed), "a removed node joins again with an empty folder"
 
 
 def commit(node: Node) -> bool:
-    with node.connect() as connection:
-        return connection.ask("CONSISTENCY linearizable", "SET probe 1") == "OK"
+    return node.ask("CONSISTENCY linearizable", "SET probe 1") == "OK"
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--host", default=os.path.dirname(HOST), help="the folder of KvStore.Host")
-    parser.add_argument("--kv", default=os.path.join(ROOT, "src/KvStore.Cli/bin/Release/net10.0/kv"), help="its path")
-    parser.add_argument("--port", type=int, default=23600, help="the first of the ports")
+def add_options(parser: ArgumentParser) -> None:
+    add_loopback_options(parser)
+    add_settings(parser)
     parser.add_argument("--think-ms", type=float, default=10, help="each client's pause between two calls")
-    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting for all nodes")
-    arguments = parser.parse_args()
-    require_free_ports(arguments.port)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    arguments.work = tempfile.mkdtemp(prefix="kvstore-resize-")
-    walk, results = Walk(arguments), []
-
-    def report(holds: bool, text: str) -> None:
-        results.append(holds)
-        print("ok   " if holds else "FAIL ", text, flush=True)
-
-    try:
-        for verdict in run(walk):
-            report(*verdict)
-    except (Failure, OSError, ErrorReply, subprocess.TimeoutExpired) as error:
-        report(False, f"{error} {getattr(error, 'output', '')}")
-        walk.save_state()
-    finally:
-        for node in walk.nodes:
-            node.kill()
-    failed = results.count(False)
-    if failed:
-        print(f"logs in {arguments.work}")
-    else:
-        shutil.rmtree(arguments.work)
-    print(f"{len(results) - failed} passed, {failed} failed")
-    return min(failed, 1)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def run(arguments: Namespace, report: Report) -> None:
+    with report.workspace("resize") as work, Walk(arguments, work) as walk:
+        report.each(up_and_down(walk))
+        if report.failed:
+            walk.save_state()
+
+
+SUBJECT = Subject(SCENARIOS, run, add_options, needs_root=False)

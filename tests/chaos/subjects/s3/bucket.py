@@ -1,4 +1,4 @@
-"""SeaweedFS on loopback for ./s3, behind a relay that injects faults."""
+"""SeaweedFS on loopback, behind a relay that injects faults."""
 
 import contextlib
 import http.client
@@ -9,7 +9,7 @@ import re
 import subprocess
 import threading
 
-from soak_cluster import ENVIRONMENT, LOOPBACK
+from harness.node import LOOPBACK
 
 KEY, SECRET, TOKEN = "made-up-key", "made-up-secret", "made-up-token"
 # The relay also plays the Security Token Service. The padding makes the body arrive in several reads.
@@ -21,14 +21,14 @@ ROLE = f"""<AssumeRoleWithWebIdentityResponse>{" " * 4_000_000}<AssumeRoleWithWe
 
 def isolate(port, work):
     """Keeps all child processes away from real credentials, proxies and instance metadata."""
-    for name in list(ENVIRONMENT):
+    for name in list(os.environ):
         if name.upper().startswith("AWS_") or name.upper().endswith("_PROXY"):
-            del ENVIRONMENT[name]
+            del os.environ[name]
     absent = os.path.join(work, "absent")
     # By name, because the SDK uses path-style URLs for an address without being asked.
-    ENVIRONMENT.update(AWS_ACCESS_KEY_ID=KEY, AWS_SECRET_ACCESS_KEY=SECRET, AWS_REGION="eu-west-1",
-                       AWS_ENDPOINT_URL_S3=f"http://localhost:{port}", AWS_EC2_METADATA_DISABLED="true",
-                       AWS_CONFIG_FILE=absent, AWS_SHARED_CREDENTIALS_FILE=absent, HOME=work, TMPDIR=work)
+    os.environ.update(AWS_ENDPOINT_URL_S3=f"http://localhost:{port}", AWS_EC2_METADATA_DISABLED="true")
+    os.environ.update(AWS_ACCESS_KEY_ID=KEY, AWS_SECRET_ACCESS_KEY=SECRET, AWS_REGION="eu-west-1")
+    os.environ.update(AWS_CONFIG_FILE=absent, AWS_SHARED_CREDENTIALS_FILE=absent, HOME=work, TMPDIR=work)
 
 
 class Relay(http.server.BaseHTTPRequestHandler):
@@ -72,28 +72,27 @@ class Bucket(http.server.ThreadingHTTPServer):
         self.requests, self.refuses, self.answers = [], None, threading.Event()
         self.answers.set()
         config = os.path.join(work, "s3.json")
+        user = {"name": "kv", "actions": ["Admin"], "credentials": [{"accessKey": KEY, "secretKey": SECRET}]}
         with open(config, "w", encoding="utf-8") as file:
-            json.dump({"identities": [
-                {"name": "anonymous", "actions": ["Admin"]},
-                {"name": "kv", "actions": ["Admin"], "credentials": [{"accessKey": KEY, "secretKey": SECRET}]}]}, file)
-        command = [weed, "server", f"-dir={work}", f"-ip={LOOPBACK}", f"-ip.bind={LOOPBACK}", "-master.telemetry=false",
-                   "-master.volumeSizeLimitMB=256", "-volume.max=30", "-s3", f"-s3.ip.bind={LOOPBACK}",
-                   f"-s3.config={config}", "-s3.port.iceberg=0", f"-s3.localSocket={work}/s3.sock",
-                   f"-filer.localSocket={work}/filer.sock"]
+            json.dump({"identities": [{"name": "anonymous", "actions": ["Admin"]}, user]}, file)
+        command = [weed, "server", f"-dir={work}", f"-ip={LOOPBACK}", f"-ip.bind={LOOPBACK}", "-master.telemetry=false"]
+        command += ["-master.volumeSizeLimitMB=256", "-volume.max=30", f"-filer.localSocket={work}/filer.sock", "-s3"]
+        command += [f"-s3.ip.bind={LOOPBACK}", f"-s3.config={config}", f"-s3.localSocket={work}/s3.sock"]
+        command += ["-s3.port.iceberg=0"]
         for at, part in enumerate(("s3", "master", "volume", "filer")):
             command += [f"-{part}.port={port + 1 + at}", f"-{part}.port.grpc={port + 5 + at}"]
         with open(os.path.join(work, "weed.log"), "w", encoding="utf-8") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, cwd=work, env=ENVIRONMENT)
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, cwd=work)
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def use_role(self):
         """Later processes get their credentials as a service account in Kubernetes does."""
-        token = os.path.join(ENVIRONMENT["HOME"], "token")
+        token = os.path.join(os.environ["HOME"], "token")
         with open(token, "w", encoding="utf-8") as file:
             file.write(TOKEN)
-        del ENVIRONMENT["AWS_ACCESS_KEY_ID"], ENVIRONMENT["AWS_SECRET_ACCESS_KEY"]
-        ENVIRONMENT.update(AWS_WEB_IDENTITY_TOKEN_FILE=token, AWS_ROLE_ARN="arn:aws:iam::000000000000:role/made-up",
-                           AWS_ENDPOINT_URL_STS=f"http://localhost:{self.server_port}")
+        del os.environ["AWS_ACCESS_KEY_ID"], os.environ["AWS_SECRET_ACCESS_KEY"]
+        os.environ.update(AWS_WEB_IDENTITY_TOKEN_FILE=token, AWS_ROLE_ARN="arn:aws:iam::000000000000:role/made-up")
+        os.environ.update(AWS_ENDPOINT_URL_STS=f"http://localhost:{self.server_port}")
 
     def send(self, method, path, body=None, headers=None):
         with contextlib.closing(http.client.HTTPConnection(LOOPBACK, self.server_port + 1, timeout=60)) as connection:
@@ -107,6 +106,6 @@ class Bucket(http.server.ThreadingHTTPServer):
             raise OSError(f"listing {query} failed: {body}")
         return re.findall("<Key>(.*?)</Key>", body.decode())
 
-    def kill(self):
+    def close(self):
         self.process.kill()
         self.process.wait()

@@ -1,49 +1,40 @@
-"""The scenario of ./s3."""
+"""Backups and the archive in a bucket survive failed uploads, an outage, the uploader's death and a total loss.
 
-import argparse
+Needs SeaweedFS, and root: its network namespace has only loopback, so that no mistake can reach a real bucket.
+"""
+
 import contextlib
 import os
 import re
 import shutil
-import signal
-import subprocess
-import sys
-import tempfile
 import time
 
-from s3_bucket import Bucket
-from soak_cluster import ENVIRONMENT, LIGHT, LOOPBACK, Failure, Node, require, require_free_ports
-from workloads import ErrorReply
+from harness.build import KV, NODE_FOLDER, output
+from harness.goals import measured, short_pause
+from harness.loopback import LIGHT
+from harness.network import enter_loopback_only
+from harness.node import LOOPBACK, Node
+from harness.subject import Scenarios, Subject
+from harness.waiting import wait_until
 
-BUILD = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../src/KvStore.{}/bin/Release/net10.0")
+from .bucket import Bucket
+
 ARCHIVE = "s3://bucket/archive"
 SETTINGS = (*LIGHT, f'kv.archive.folder="{ARCHIVE}"', "kv.log.segment=1m")
 SCHEDULE = ('kv.backup.folder="s3://bucket/scheduled"', "kv.backup.interval=2s", "kv.backup.keep=2")
 # Together they take three parts of an upload.
 LARGE = {f"large{number}": f"{number:05}" * 100_000 for number in range(40)}
-
-
-def wait_for(what, condition):
-    deadline = time.monotonic() + 120
-    while time.monotonic() < deadline:
-        with contextlib.suppress(OSError, ErrorReply):
-            if result := condition():
-                return result
-        time.sleep(0.2)
-    raise Failure(f"timed out waiting for {what}")
+SCENARIOS = Scenarios()
 
 
 def kv(node, *words, fails=False, **variables):
-    done = subprocess.run([os.path.join(BUILD.format("Cli"), "kv"), *words, "--at", f"{LOOPBACK}:{node.port}"],
-                          env={**ENVIRONMENT, **variables}, text=True, capture_output=True, timeout=120, check=False)
-    require(done.returncode == int(fails), f"kv {words} ended with {done.returncode}: {done.stdout}{done.stderr}")
-    return done.stdout + done.stderr
+    return output(KV, *words, "--at", f"{LOOPBACK}:{node.port}", exit_code=int(fails), **variables)
 
 
 def start(nodes, settings):
     for node in nodes:
-        node.start(BUILD.format("Host"), settings, nodes[:1])
-    wait_for("the nodes", lambda: all(node.ask("DBSIZE") == 0 for node in nodes))
+        node.configure(NODE_FOLDER, settings, nodes[:1]).start()
+    wait_until("the nodes serve", lambda: all(node.ask("DBSIZE") == 0 for node in nodes))
 
 
 def has_large_values(node):
@@ -61,8 +52,10 @@ def tick(node, seconds):
     return times
 
 
-def backups(bucket, node):
-    url = "s3://bucket/a b+ü"
+@SCENARIOS.add()
+def backups(bucket, nodes, _):
+    """An upload fails, and a backup of three parts is restored."""
+    node, url = nodes[0], "s3://bucket/a b+ü"
     for key, value in LARGE.items():
         node.ask(["SET", key, value])
     bucket.refuses = "partNumber=2"
@@ -80,33 +73,35 @@ def backups(bucket, node):
     yield has_large_values(node) and "partNumber=3" in str(bucket.requests), "a backup of three parts is restored"
 
 
+@SCENARIOS.add()
 def archive(bucket, nodes, new):
-    wait_for("the archive", lambda: bucket.keys("prefix=archive/"))
+    """The bucket hangs and refuses, the uploader dies, and then all folders are lost."""
+    wait_until("the archive", lambda: bucket.keys("prefix=archive/"))
     bucket.answers.clear()
     ticks = tick(nodes[0], 6)
-    yield len(ticks) > 30, f"clients write while the bucket hangs: {len(ticks)} of at most 120 times"
+    yield measured("while the bucket hangs, clients write once in", 6 / len(ticks), 0.2)
     bucket.refuses = ""
     bucket.answers.set()
     leader = next(node for node in nodes if node.name == nodes[0].info()["leader"])
-    wait_for("the error", lambda: leader.info()["archive_last_error"])
+    wait_until("the error", lambda: leader.info()["archive_last_error"])
     yield "archiving fails" in kv(leader, "doctor", fails=True), "the doctor reports the outage"
     # The next leader has to upload what this one could not.
     leader.kill()
     bucket.refuses = None
-    survivor = next(node for node in nodes if node.process)
-    wait_for("a new leader", lambda: survivor.ask("INCR probe"))
+    survivor = next(node for node in nodes if node.should_run)
+    wait_until("a new leader", lambda: survivor.ask("INCR probe"))
     ticks += tick(survivor, 25)
     for node in nodes:
         node.kill()
-        shutil.rmtree(node.folder)
+        shutil.rmtree(node.volume)
 
     bucket.use_role()
     start([new], (*SETTINGS, *SCHEDULE))
     old = "s3://bucket/archive/" + next(key for key in bucket.keys("prefix=archive/") if "/n" in key).split("/")[1]
-    first = wait_for("a scheduled backup", lambda: bucket.keys("prefix=scheduled/"))[0]
-    kept = wait_for("pruning", lambda: first not in (keys := bucket.keys("prefix=scheduled/")) and keys)
+    first = wait_until("a scheduled backup", lambda: bucket.keys("prefix=scheduled/"))[0]
+    kept = wait_until("pruning", lambda: first not in (keys := bucket.keys("prefix=scheduled/")) and keys)
     yield len(kept) in (2, 3), "scheduled backups are taken and pruned, under an assumed role"
-    wait_for("the new archive", lambda: re.search(r"/fresh-[^/]*/end", str(bucket.keys("prefix=archive/"))))
+    wait_until("the new archive", lambda: re.search(r"/fresh-[^/]*/end", str(bucket.keys("prefix=archive/"))))
     yield old in kv(new, "history", ARCHIVE, fails=True), "two clusters under one prefix are told apart"
     for number in range(1000):
         bucket.send("PUT", f"{old.removeprefix('s3:/')}/filler{number}", b"")
@@ -115,46 +110,34 @@ def archive(bucket, nodes, new):
     yield history.count("restorable from") == 1 and "warning" not in history, f"no gap: {history.splitlines()[:2]}"
     kv(new, "restore", old, "--until", "latest")
     restored = [float(value) for value in new.ask("LRANGE ticks 0 -1")]
-    yield restored == ticks[:len(restored)] and has_large_values(new), "the bucket brings back the deleted cluster"
-    lost = ticks[-1] - max(restored, default=0)
-    yield lost <= 10, f"at most the last 10 s are lost: {lost:.1f} s"
+    yield restored == ticks[: len(restored)] and has_large_values(new), "the bucket brings back the deleted cluster"
+    yield short_pause("the archive lagged by", ticks[-1] - max(restored, default=0), goal=10)
 
 
-def run(bucket, nodes):
-    start(nodes[:3], SETTINGS)
-    wait_for("SeaweedFS", lambda: bucket.send("PUT", "/bucket")[0] in (200, 409))
-    wait_for("a volume", lambda: bucket.send("PUT", "/bucket/probe", b"x")[0] == 200)
-    yield from backups(bucket, nodes[0])
-    yield from archive(bucket, nodes[:3], nodes[3])
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser()
+def add_options(parser):
     parser.add_argument("--weed", required=True, help="the path of SeaweedFS's program")
     parser.add_argument("--port", type=int, default=24700, help="the first of the ports")
-    arguments = parser.parse_args()
-    require_free_ports(arguments.port)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    work, results = tempfile.mkdtemp(prefix="kvstore-s3-"), []
-    nodes = [Node(name, arguments.port + 2 * at, work) for at, name in enumerate(("n1", "n2", "n3", "fresh"))]
-    bucket = Bucket(os.path.abspath(arguments.weed), arguments.port + 10, work)
-    try:
-        for holds, text in run(bucket, nodes):
-            results.append(holds)
-            print("ok   " if holds else "FAIL ", text, flush=True)
-    except (Failure, OSError, ErrorReply, subprocess.TimeoutExpired) as error:
-        results.append(False)
-        print("FAIL ", error)
-    finally:
-        for process in (*nodes, bucket):
-            process.kill()
-    if all(results):
-        shutil.rmtree(work)
-    else:
-        print(f"logs in {work}")
-    print(f"{results.count(True)} passed, {results.count(False)} failed")
-    return int(not all(results))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def execute(arguments, work):
+    *nodes, new = (
+        Node(name, work, port=arguments.port + 2 * at) for at, name in enumerate(("n1", "n2", "n3", "fresh"))
+    )
+    with contextlib.ExitStack() as stack:
+        bucket = Bucket(os.path.abspath(arguments.weed), arguments.port + 10, str(work))
+        for end in (bucket.close, *(node.kill for node in (*nodes, new))):
+            stack.callback(end)
+        start(nodes, SETTINGS)
+        wait_until("SeaweedFS", lambda: bucket.send("PUT", "/bucket")[0] in (200, 409))
+        wait_until("a volume", lambda: bucket.send("PUT", "/bucket/probe", b"x")[0] == 200)
+        for name in arguments.scenarios:
+            yield from SCENARIOS[name].steps(bucket, nodes, new)
+
+
+def run(arguments, report):
+    enter_loopback_only()
+    with report.workspace("s3") as work:
+        report.each(execute(arguments, work))
+
+
+SUBJECT = Subject(SCENARIOS, run, add_options, is_sequence=True)

@@ -1,72 +1,46 @@
-"""The nodes of ./search, and the ways to load and measure them."""
+"""The nodes, and the ways to load and measure them."""
 
-import argparse
+import contextlib
 import pathlib
-import re
 import subprocess
-import threading
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator
 
-from lasting_cluster import holds_within, wait_until
-from soak_cluster import LIGHT, LOOPBACK, Cluster, Node, require
-from workloads import THINK_SECONDS, ErrorReply
+from harness.connection import Command, Connection, ErrorReply, encode
+from harness.loopback import LoopbackCluster
+from harness.node import LOOPBACK, Node
+from harness.repeater import Repeater
+from harness.verdicts import Verdict, require
+from harness.waiting import wait_until
+from harness.workloads import THINK_SECONDS
 
-Command = Sequence[str | bytes | int]
 BUILD_SECONDS = 3600
 MIB = 1 << 20
 
 
-def encode(command: Command) -> bytes:
-    words = [word if isinstance(word, bytes) else str(word).encode() for word in command]
-    return b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%b\r\n" % (len(word), word) for word in words)
-
-
-class Bystanders:
+@contextlib.contextmanager
+def bystanders(
+    nodes: list[Node], commands: list[Command], is_right: Callable[[list], bool]
+) -> Iterator[list[Repeater]]:
     """One client on each node repeats some commands, and checks the last reply."""
+    request = b"".join(map(encode, commands))
 
-    def __init__(self, nodes: list[Node], commands: list[Command], is_right: Callable[[list], bool]) -> None:
-        self.commands, self.is_right = commands, is_right
-        self.seconds: list[float] = []
-        self.errors: list[str] = []
-        self.is_over = threading.Event()
-        self.threads = [threading.Thread(target=self.repeat, args=(node,), daemon=True) for node in nodes]
+    def call(connection: Connection, _: int) -> None:
+        connection.socket.sendall(request)
+        if not is_right(reply := [connection.read() for _ in commands][-1]):
+            raise ErrorReply(f"the wrong reply {reply}")
 
-    def __enter__(self) -> "Bystanders":
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.is_over.set()
-        for thread in self.threads:
-            thread.join()
-
-    def __str__(self) -> str:
-        return f"{len(self.seconds)} answered, the slowest in {max(self.seconds, default=0):.2f} s" + "".join(
-            f", then {error}" for error in self.errors[:1])
-
-    def were_served(self) -> bool:
-        return bool(self.seconds) and not self.errors
-
-    def repeat(self, node: Node) -> None:
-        request = b"".join(map(encode, self.commands))
-        try:
-            with node.connect() as connection:
-                while not self.is_over.wait(10 * THINK_SECONDS):
-                    began = time.monotonic()
-                    connection.socket.sendall(request)
-                    if not self.is_right(reply := [connection.read() for _ in self.commands][-1]):
-                        raise ErrorReply(f"the wrong reply {reply}")
-                    self.seconds.append(time.monotonic() - began)
-        except (OSError, ErrorReply) as error:
-            self.errors.append(f"{node.name}: {error}")
+    with contextlib.ExitStack() as stack:
+        yield [stack.enter_context(Repeater(node, 10 * THINK_SECONDS, call)) for node in nodes]
 
 
-class SearchCluster(Cluster):
-    def __init__(self, arguments: argparse.Namespace) -> None:
-        super().__init__(arguments, (*LIGHT, *arguments.set))
+def served(what: str, clients: list[Repeater]) -> Verdict:
+    calls, errors = sum(client.calls for client in clients), "".join(client.error for client in clients)
+    slowest = max(client.longest for client in clients)
+    return calls > 0 and not errors, f"{calls} {what} answered, the slowest in {slowest:.2f} s{errors}"
 
+
+class SearchCluster(LoopbackCluster):
     @property
     def node(self) -> Node:
         return self.nodes[-1]
@@ -74,8 +48,8 @@ class SearchCluster(Cluster):
     def scaled(self, size: int) -> int:
         return round(size * self.arguments.scale)
 
-    def start(self, node: Node, is_old: bool = False) -> None:
-        node.start(self.arguments.host, self.new_settings, self.nodes[:1])
+    def start(self, node: Node) -> None:
+        node.configure(self.arguments.host, self.settings, self.nodes[:1]).start()
         wait_until(f"{node.name} serves", lambda: node.info()["loading"] == "0")
 
     def form(self) -> None:
@@ -86,7 +60,7 @@ class SearchCluster(Cluster):
     def pipe(self, requests: Iterable[bytes], may_fail: bool = False) -> None:
         """Sends requests as fast as the node takes them, and waits for the indexes."""
         command = ["redis-cli", "-h", LOOPBACK, "-p", str(self.node.port), "--pipe", "--pipe-timeout", "600"]
-        log = pathlib.Path(self.arguments.work, "pipe.log")
+        log = self.work / "pipe.log"
         with log.open("wb") as to, subprocess.Popen(command, stdin=subprocess.PIPE, stdout=to, stderr=to) as client:
             assert client.stdin
             client.stdin.writelines(requests)
@@ -98,20 +72,19 @@ class SearchCluster(Cluster):
 
     def define(self, command: str) -> None:
         self.node.ask(command)
-        for node in self.nodes:
-            wait_until(f"{node.name} has the definition",
-                       lambda n=node: n.ask("FT.INFO i")[:8] == self.node.ask("FT.INFO i")[:8])
+        definition = self.node.ask("FT.INFO i")[:8]
+        wait_until("all have the definition", lambda: all(n.ask("FT.INFO i")[:8] == definition for n in self.nodes))
         self.settle()
 
     def settle(self) -> None:
-        def is_idle(info: dict[str, str]) -> bool:
+        def is_idle(node: Node) -> bool:
+            info = node.info()
             return all(info.get(name, "0") == "0" for name in ("search_backlog_keys", "search_unlinked_vectors"))
 
-        require(holds_within(BUILD_SECONDS, lambda: len({node.ask("DBSIZE") for node in self.nodes}) == 1
-                             and all(is_idle(node.info()) for node in self.nodes)), "indexing does not end")
+        def is_settled() -> bool:
+            return len({node.ask("DBSIZE") for node in self.nodes}) == 1 and all(map(is_idle, self.nodes))
 
-    def proc(self, name: str) -> pathlib.Path:
-        return pathlib.Path("/proc", str(self.node.process.pid), name)
+        wait_until("indexing ends", is_settled, BUILD_SECONDS)
 
     def cpu_seconds(self) -> float:
         # The id of a process's CPU clock, as clock_getcpuclockid computes it.
@@ -126,11 +99,8 @@ class SearchCluster(Cluster):
             times.append(self.cpu_seconds() - began)
         return min(times)
 
-    def peak_mib(self) -> int:
-        return int(re.findall(r"VmHWM:\s*(\d+)", self.proc("status").read_text())[0]) // 1024
-
     def watch_memory(self) -> Callable[[], int]:
         """The result says by how many MiB the resident memory has risen at most."""
-        self.proc("clear_refs").write_text("5")
-        before = self.peak_mib()
-        return lambda: self.peak_mib() - before
+        pathlib.Path(f"/proc/{self.node.process.pid}/clear_refs").write_text("5")
+        before = self.node.peak_bytes()
+        return lambda: (self.node.peak_bytes() - before) // MIB

@@ -1,53 +1,42 @@
-"""Runs each row of ./search on new nodes, and prints its verdict."""
+"""Search stays up and cheap under imports, new fields, restarts and memory limits.
 
-import argparse
-import os
+Runs on loopback. Needs redis-cli and Debian's dict-gcide, and an idle machine to meet its goals.
+"""
+
+import pathlib
 import shutil
-import signal
-import sys
-import tempfile
+from argparse import ArgumentParser, Namespace
+from collections.abc import Iterator
 
-from chaos import HOST
-from search_cluster import SearchCluster
-from search_rows import ROWS
-from soak_cluster import Failure, require_free_ports
-from workloads import ErrorReply
+from harness.loopback import add_loopback_options
+from harness.subject import Scenario, Subject, add_settings
+from harness.verdicts import Report, Verdict
 
-
-def run(name: str, arguments: argparse.Namespace) -> bool:
-    arguments.work = tempfile.mkdtemp(prefix=f"kvstore-search-{name}-")
-    cluster = SearchCluster(arguments)
-    try:
-        cluster.form()
-        holds, text = ROWS[name](cluster)
-    except (Failure, OSError, ErrorReply) as error:
-        holds, text = False, str(error)
-    finally:
-        for node in cluster.nodes:
-            node.kill()
-    shutil.rmtree(arguments.work if holds else os.path.join(arguments.work, "data"), ignore_errors=True)
-    print(f"ok    {name}: {text}" if holds else f"FAIL  {name}: {text}; logs in {arguments.work}", flush=True)
-    return holds
+from .cluster import SearchCluster
+from .scenarios import SCENARIOS
 
 
-def main() -> int:
-    rows = "".join(f"\n  {name:11}{row.__doc__}" for name, row in ROWS.items())
-    parser = argparse.ArgumentParser(epilog="rows:" + rows, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("rows", nargs="*", metavar="ROW", help="see below (default: all)")
+def add_options(parser: ArgumentParser) -> None:
+    add_loopback_options(parser)
+    add_settings(parser)
     parser.add_argument("--scale", type=float, default=1, help="multiplies the sizes")
     parser.add_argument("--nodes", type=int, default=1, help="writes go to the last one")
-    parser.add_argument("--host", default=os.path.dirname(HOST), help="the folder of KvStore.Host")
-    parser.add_argument("--port", type=int, default=23800, help="the first of the ports")
-    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting for all nodes")
-    arguments = parser.parse_args()
-    for name in set(arguments.rows) - set(ROWS):
-        parser.error(f"unknown row '{name}'; --help lists them")
-    require_free_ports(arguments.port)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    failed = [name for name in arguments.rows or ROWS if not run(name, arguments)]
-    print(f"{len(arguments.rows or ROWS) - len(failed)} passed, {len(failed)} failed")
-    return min(len(failed), 1)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def execute(scenario: Scenario, arguments: Namespace, work: pathlib.Path) -> Iterator[Verdict]:
+    try:
+        with SearchCluster(arguments, work, *arguments.set) as cluster:
+            cluster.form()
+            yield from scenario.steps(cluster)
+    finally:
+        # Too large to keep with the logs.
+        shutil.rmtree(work / "data", ignore_errors=True)
+
+
+def run(arguments: Namespace, report: Report) -> None:
+    for name in arguments.scenarios:
+        with report.workspace(name) as work:
+            report.line(name, execute(SCENARIOS[name], arguments, work))
+
+
+SUBJECT = Subject(SCENARIOS, run, add_options, needs_root=False)

@@ -1,4 +1,4 @@
-"""The checks that run beside the faults of ./soak: of memory, and of scheduled backups."""
+"""The checks that run beside the faults: of memory, and of scheduled backups."""
 
 import calendar
 import collections
@@ -6,21 +6,19 @@ import contextlib
 import glob
 import os
 import statistics
-import subprocess
 import threading
 import time
 
-from soak_cluster import LIGHT, Failure, Node, require
-from soak_workloads import Archive
-from workloads import ErrorReply
+from harness.build import output
+from harness.connection import ErrorReply
+from harness.loopback import LIGHT
+from harness.verdicts import Failure, require, say
+
+from .workloads import Archive
 
 MB = 1 << 20
 # The bound of every wait. It is generous, because the machine may be busy.
 PATIENCE_SECONDS = 300
-
-
-def say(text, mark=""):
-    print(f"{mark:5} {time.strftime('%T')} {text}\n", end="", flush=True)
 
 
 class Periodic(threading.Thread):
@@ -50,10 +48,10 @@ class Memory(Periodic):
     WARM_SECONDS = 120
     MIN_SAMPLES = 36
 
-    def __init__(self, cluster, work):
+    def __init__(self, cluster):
         super().__init__()
         self.cluster = cluster
-        self.path = os.path.join(work, "memory.csv")
+        self.path = cluster.work / "memory.csv"
         self.columns = ("node_name", "process_id", "uptime_in_seconds", "local_keys", "tombstones", *self.SLACK_BYTES)
         self.samples = collections.defaultdict(list)
         self.record("time", *self.columns)
@@ -80,8 +78,9 @@ class Memory(Periodic):
         for name, samples in judged:
             third, is_level, texts = len(samples) // 3, True, []
             for field, slack in self.SLACK_BYTES.items():
-                early, late = (statistics.median(one[field] for one in part)
-                               for part in (samples[:third], samples[-third:]))
+                early, late = (
+                    statistics.median(one[field] for one in part) for part in (samples[:third], samples[-third:])
+                )
                 is_level &= late <= early * self.GROWTH + slack
                 texts.append(f"{field} {early / MB:.1f} to {late / MB:.1f} MB")
             yield is_level, f"{name} over {len(samples) * self.INTERVAL_SECONDS // 60} min: {', '.join(texts)}"
@@ -92,15 +91,13 @@ class Backups(Periodic):
 
     KEEP = 5
 
-    def __init__(self, arguments):
+    def __init__(self, cluster):
         super().__init__()
-        self.arguments = arguments
-        self.folder = os.path.join(arguments.work, "backups")
-        self.links = os.path.join(arguments.work, "restored")
-        self.settings = (f'kv.backup.folder="{self.folder}"', f"kv.backup.interval={arguments.backup_seconds}s",
-                         f"kv.backup.keep={self.KEEP}")
-        self.scratch = Node("scratch", arguments.port, arguments.work)
-        self.max_gap = arguments.backup_seconds + PATIENCE_SECONDS
+        self.cluster, self.scratch, interval = cluster, cluster.scratch, cluster.arguments.backup_seconds
+        self.folder, self.links = cluster.work / "backups", cluster.work / "restored"
+        self.settings = f'kv.backup.folder="{self.folder}"', f"kv.backup.interval={interval}s"
+        self.settings += (f"kv.backup.keep={self.KEEP}",)
+        self.max_gap = interval + PATIENCE_SECONDS
         self.banks = []
         self.seen = set()
         self.restored = 0
@@ -108,7 +105,7 @@ class Backups(Periodic):
 
     def start_scratch(self):
         os.makedirs(self.links)
-        self.scratch.start(self.arguments.host, (*LIGHT, "kv.durability=off"))
+        self.scratch.configure(self.cluster.arguments.host, (*LIGHT, "kv.durability=off")).start()
 
     def watch(self, banks):
         self.banks = banks
@@ -120,7 +117,7 @@ class Backups(Periodic):
         self.seen.update(found)
         # The nodes delete old backups.
         links = [os.path.join(self.links, name) for name in found]
-        for name, link in zip(found, links):
+        for name, link in zip(found, links, strict=True):
             os.link(os.path.join(self.folder, name), link)
             self.found_at = time.monotonic()
         require(time.monotonic() < self.found_at + self.max_gap, f"no backup was taken for {self.max_gap} s")
@@ -130,14 +127,9 @@ class Backups(Periodic):
             except Failure as failure:
                 raise Failure(f"{link}: {failure}") from failure
 
-    def kv(self, *words):
-        done = subprocess.run([self.arguments.kv, *words], capture_output=True, text=True, check=False,
-                              stdin=subprocess.DEVNULL, timeout=PATIENCE_SECONDS)
-        require(done.returncode == 0, f"kv {words[0]} exited with {done.returncode}: {done.stdout}{done.stderr}")
-
     def restore(self, path):
-        self.kv("backup", "--check", path)
-        self.kv("restore", path, "--replace", "--at", str(self.scratch.port), "--timeout", str(PATIENCE_SECONDS))
+        output(self.cluster.arguments.kv, "backup", "--check", path, seconds=PATIENCE_SECONDS)
+        self.cluster.kv(self.scratch, "restore", path, "--replace", seconds=PATIENCE_SECONDS)
         taken_at = calendar.timegm(time.strptime(path.rpartition("-")[2], "%Y%m%dT%H%M%SZ.kvb"))
         taken_at += time.monotonic() - time.time()
         # A founder takes its first backup before there is any data.

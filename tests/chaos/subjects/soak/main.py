@@ -1,21 +1,24 @@
-"""The course of the soak and its faults; see ./soak."""
+"""Two groups of three nodes look after themselves under a light load, without a repair command.
 
-import argparse
+Banks, queues and sessions run at level linearizable, on loopback. Nothing acknowledged may be lost or applied twice,
+each group must return to three voters, memory must stay level, and every scheduled backup must restore exactly.
+"""
+
 import collections
 import os
+import pathlib
 import random
 import shutil
-import signal
-import sys
-import tempfile
 import time
 
-from chaos import NODE_FOLDER, ROOT
-from failover import list_of
-from soak_checks import PATIENCE_SECONDS, Backups, Memory, say
-from soak_cluster import GROUP_SIZE, PORTS, Cluster, Failure, fields, require, require_free_ports
-from soak_workloads import Archive, Bank, Client, Queue, Sessions
-from workloads import ErrorReply
+from harness.connection import ErrorReply, fields
+from harness.loopback import GROUP_SIZE, GROUPS_OF_THREE, LIGHT, LoopbackCluster, add_loopback_options
+from harness.subject import Scenarios, Subject, add_list, add_seed
+from harness.verdicts import Failure, require, say
+from harness.workloads import stop_clients
+
+from .checks import PATIENCE_SECONDS, Backups, Memory
+from .workloads import Archive, Bank, Client, Queue, Sessions
 
 FAULTS = ("replace", "empty", "kill", "return", "return_late", "rebalance")
 CLIENTS = {Bank: 6, Queue: 4, Sessions: 2}
@@ -23,23 +26,36 @@ CLIENTS = {Bank: 6, Queue: 4, Sessions: 2}
 FORGET_SECONDS = 40
 # Keys per second: a move then takes long enough to be disturbed.
 THROTTLE = 150
-MAX_PAUSE_SECONDS = 8
+MAX_REST_SECONDS = 8
 # The clients write at full speed just before a kill, so that it meets commands in flight.
 BURST_SECONDS = 0.3
+# The backlog and the log are small, so that a light load fills the one and compacts the other.
+SETTINGS = (*LIGHT, *GROUPS_OF_THREE, "kv.consistency.level=linearizable", "kv.log.fsync=always")
+SETTINGS += ("kv.replication.backlog=1m", "kv.log.segment=1m", "kv.log.snapshot-after=1m")
+SETTINGS += ("akka.cluster.split-brain-resolver.stable-after=10s",)
+SCENARIOS = Scenarios()
+
+
+class UpgradedCluster(LoopbackCluster):
+    def start(self, node):
+        """A founder first runs the previous build, which would stop at a setting that it does not know."""
+        if self.arguments.previous and not node.process and len(self.nodes) <= GROUP_SIZE:
+            node.configure(self.arguments.previous, SETTINGS, self.running() or [node]).start()
+        else:
+            super().start(node)
 
 
 class Soak:
-    def __init__(self, arguments):
-        self.arguments = arguments
-        self.random = random.Random(arguments.seed)
-        self.backups = Backups(arguments) if arguments.backup_seconds else None
-        self.cluster = Cluster(arguments, (f"kv.replication.forget-after={FORGET_SECONDS}s",
-                                           *(self.backups.settings if self.backups else ())))
-        self.clients = [kind(f"{kind.__name__.lower()}{i}", self.cluster, arguments.seed,
-                             sum(CLIENTS.values()) / arguments.rate)
-                        for kind, count in CLIENTS.items() for i in range(count)]
+    def __init__(self, cluster):
+        self.cluster, self.arguments = cluster, cluster.arguments
+        seed, think_seconds = self.arguments.seed, sum(CLIENTS.values()) / self.arguments.rate
+        self.random = random.Random(seed)
+        self.backups = Backups(cluster) if self.arguments.backup_seconds else None
+        cluster.settings += self.backups.settings if self.backups else ()
+        numbered = [(kind, i) for kind, count in CLIENTS.items() for i in range(count)]
+        self.clients = [kind(f"{kind.__name__.lower()}{i}", cluster, seed, think_seconds) for kind, i in numbered]
         self.banks = [client for client in self.clients if isinstance(client, Bank)]
-        self.memory = Memory(self.cluster, arguments.work)
+        self.memory = Memory(cluster)
         self.threads = [*self.clients, self.memory, *filter(None, [self.backups])]
         self.sizes = {"g1": GROUP_SIZE}
         self.spared = None
@@ -49,7 +65,7 @@ class Soak:
             has_crashed = thread.ident and not thread.is_alive() and not thread.is_over
             require(not thread.failure and not has_crashed, thread.failure or f"{thread.name} has crashed")
         for node in self.cluster.running():
-            require(node.process.poll() is None, f"{node.name} exited with {node.process.returncode}; see {node.log}")
+            require(node.is_alive(), f"{node.name} exited with {node.process.returncode}; see {node.log}")
 
     def eventually(self, action, seconds=PATIENCE_SECONDS):
         """Repeats an action until it raises nothing, and returns its result."""
@@ -66,10 +82,11 @@ class Soak:
         def attempt():
             with self.spared.connect() as connection:
                 return action(connection)
+
         return self.eventually(attempt)
 
     def pause(self):
-        time.sleep(self.random.uniform(1, MAX_PAUSE_SECONDS))
+        time.sleep(self.random.uniform(1, MAX_REST_SECONDS))
 
     def await_whole(self, **sizes):
         self.eventually(lambda: self.cluster.require_whole(self.sizes | sizes))
@@ -80,14 +97,17 @@ class Soak:
         for client in self.clients:
             client.audit_after = now
         for one in self.clients:
-            self.eventually(lambda: require(one.stepped_at > one.audited_at > now,
-                                            f"{one.name} makes no progress: {dict(one.errors)}"))
+            self.eventually(
+                lambda one=one: require(
+                    one.stepped_at > one.audited_at > now, f"{one.name} makes no progress: {dict(one.errors)}"
+                )
+            )
         lost = self.with_connection(Archive.lost)
         require(not lost, f"{len(lost)} keys are lost, such as {lost[:3]}")
 
     def found(self):
         for _ in range(GROUP_SIZE):
-            self.cluster.add(is_old=bool(self.arguments.previous))
+            self.cluster.add()
         # A leak shows only in a process that lives long.
         self.spared = self.cluster.nodes[-1]
         self.await_whole()
@@ -108,7 +128,7 @@ class Soak:
         for node in self.random.sample(self.cluster.running(), GROUP_SIZE):
             require(self.eventually(self.protocols) == {old}, f"the protocol has changed before {node.name} is new")
             say(f"upgrading {node.name}")
-            node.stop(PATIENCE_SECONDS)
+            require(node.stop() == 0, f"{node.name} did not stop cleanly; see {node.log}")
             self.cluster.start(node)
             self.await_whole()
             self.audit()
@@ -129,17 +149,14 @@ class Soak:
         say(f"started the spare {node.name} at port {node.port}")
 
     def move_slots(self, plan="", meanwhile=lambda: None):
-        def state():
-            return fields(self.cluster.shards()["rebalance"])
-
         def finished():
-            now = state()
+            now = self.spared.rebalance()
             require(now["number"] > before and (now["error"] or not now["running"]), f"the rebalance is at {now}")
             return now
 
-        before = self.eventually(state)["number"]
+        before = self.eventually(self.spared.rebalance)["number"]
         start = f"KVSHARDS START THROTTLE {THROTTLE} {plan}"
-        self.eventually(lambda: state()["number"] > before or self.spared.ask(start))
+        self.eventually(lambda: self.spared.rebalance()["number"] > before or self.spared.ask(start))
         say(f"started a rebalance {plan}".strip())
         meanwhile()
         error = self.eventually(finished)["error"]
@@ -152,9 +169,12 @@ class Soak:
         node = self.random.choice([one for one in self.eventually(self.cluster.groups)[group] if one != self.spared])
         # Otherwise the spared node would soon lead for good.
         if self.random.random() < 0.5:
-            self.eventually(lambda: require(
-                node.info()["is_leader"] == "1" or not node.ask(f"KVCLUSTER LEADER {node.name}"),
-                f"{node.name} does not become the leader"))
+            self.eventually(
+                lambda: require(
+                    node.info()["is_leader"] == "1" or not node.ask(f"KVCLUSTER LEADER {node.name}"),
+                    f"{node.name} does not become the leader",
+                )
+            )
         role = "the leader" if self.eventually(node.info)["is_leader"] == "1" else "a follower"
         Client.hurry.set()
         time.sleep(BURST_SECONDS)
@@ -174,7 +194,7 @@ class Soak:
 
     def fault_empty(self, group):
         node = self.kill_in(group)
-        os.rename(node.folder, f"{node.folder}-until-{time.strftime('%d-%H%M%S')}")
+        os.rename(node.volume, f"{node.volume}-until-{time.strftime('%d-%H%M%S')}")
         say(f"emptied the disk of {node.name}")
         self.pause()
         self.restart(node)
@@ -212,7 +232,7 @@ class Soak:
         plans, dead = ("DRAIN g2", "UNDRAIN g2"), []
         disturbed = self.random.choice(plans)
         for plan in plans:
-            self.move_slots(plan, lambda: plan == disturbed and dead.append(self.kill_in(group)))
+            self.move_slots(plan, lambda now=plan: now == disturbed and dead.append(self.kill_in(group)))
             if plan == disturbed and self.random.random() < 0.5:
                 self.restart(dead[0])
             elif plan == disturbed:
@@ -228,16 +248,18 @@ class Soak:
         action(*arguments)
         self.await_whole()
         self.audit()
-        return True, (f"{name}: three voters a group and all data after {time.monotonic() - began:.0f} s; "
-                      f"errors: {dict(self.errors() - errors) or 'none'}")
+        return True, (
+            f"{name}: three voters a group and all data after {time.monotonic() - began:.0f} s; "
+            f"errors: {dict(self.errors() - errors) or 'none'}"
+        )
 
     def errors(self):
         return sum((collections.Counter(dict(client.errors)) for client in self.clients), collections.Counter())
 
-    def execute(self):
-        """Yields each check as (passed, text)."""
+    @SCENARIOS.add()
+    def upgrade_and_faults(self):
+        """Three nodes are upgraded and get a second group. Then nodes are killed, replaced, emptied and return late."""
         until = time.monotonic() + 60 * self.arguments.minutes
-        require_free_ports(self.arguments.port)
         yield self.perform("founding", self.found)
         if self.arguments.previous:
             yield self.perform("upgrade", self.upgrade)
@@ -255,84 +277,60 @@ class Soak:
     def check(self):
         if self.backups:
             before = self.backups.restored
-            self.eventually(lambda: require(self.backups.restored > before, "no backup follows the last fault"),
-                            self.backups.max_gap)
-        self.stop_threads()
+            self.eventually(
+                lambda: require(self.backups.restored > before, "no backup follows the last fault"),
+                self.backups.max_gap,
+            )
+        stop_clients(self.threads)
         self.require_no_failure()
         for kind in CLIENTS:
             clients = [client for client in self.clients if isinstance(client, kind)]
             for client in clients:
                 with self.spared.connect() as connection:
                     client.audit(connection)
-            yield True, (f"{kind.__name__}: {sum(one.acknowledged for one in clients)} acknowledged writes and "
-                         f"{sum(one.unknown for one in clients)} of unknown outcome; none is lost or repeated")
+            yield (
+                True,
+                (
+                    f"{kind.__name__}: {sum(one.acknowledged for one in clients)} acknowledged writes and "
+                    f"{sum(one.unknown for one in clients)} of unknown outcome; none is lost or repeated"
+                ),
+            )
         self.eventually(self.cluster.require_converged)
         yield True, "the nodes converge, and collect every tombstone"
         yield from self.memory.check()
         if self.backups:
             yield True, f"all {self.backups.restored} backups restore exactly"
 
-    def stop_threads(self):
-        for thread in self.threads:
-            thread.is_over = True
-        for thread in self.threads:
-            thread.join()
 
-    def close(self):
-        for thread in self.threads:
-            thread.is_over = True
-        for node in (*self.cluster.nodes, *([self.backups.scratch] if self.backups else [])):
-            node.kill()
-
-
-def parse_arguments():
-    parser = argparse.ArgumentParser(prog="tests/chaos/soak")
+def add_options(parser):
+    add_loopback_options(parser)
+    add_seed(parser)
+    add_list(parser, "--faults", FAULTS, FAULTS)
     add = parser.add_argument
     add("--minutes", type=float, default=60, help="no fault begins later, but each runs at least once")
-    add("--seed", type=int, default=random.randrange(1 << 30))
-    add("--faults", type=list_of(FAULTS), default=FAULTS, help=",".join(FAULTS))
     add("--rate", type=int, default=8, help="writes per second, of all clients together")
-    add("--host", default=NODE_FOLDER, help="the folder of KvStore.Host")
-    add("--previous", help="the folder of an earlier release; without it, there is no upgrade")
-    add("--kv", default=os.path.join(ROOT, "src/KvStore.Cli/bin/Release/net10.0/kv"))
+    add("--previous", type=pathlib.Path, help="the folder of an earlier release; without it, there is no upgrade")
     add("--backup-seconds", type=int, default=180, help="the interval of each node's backups; 0 turns them off")
-    add("--port", type=int, default=23200, help=f"the first of {PORTS} free ports")
     add("--work", help="keeps logs and data in a new folder there; by default only a failed run keeps them")
-    arguments = parser.parse_args()
-    if arguments.rate < 1 or arguments.backup_seconds < 0:
-        parser.error("--rate must be at least 1, and --backup-seconds at least 0")
-    hosts = [os.path.join(folder, "KvStore.Host") for folder in (arguments.host, arguments.previous) if folder]
+
+
+def run(arguments, report):
+    require(arguments.rate >= 1, "--rate must be at least 1")
+    require(arguments.backup_seconds >= 0, "--backup-seconds must be at least 0")
+    hosts = [folder / "KvStore.Host" for folder in (arguments.host, arguments.previous) if folder]
     for program in (*hosts, *([arguments.kv] if arguments.backup_seconds else [])):
-        if not shutil.which(program):
-            parser.error(f"{program} is not a program; build it first")
-    return arguments
-
-
-def main():
-    arguments = parse_arguments()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    keep = arguments.work and os.path.abspath(arguments.work)
-    if keep:
-        os.makedirs(keep, exist_ok=True)
-    arguments.work = tempfile.mkdtemp(prefix="kvstore-soak-", dir=keep)
-    print(f"seed {arguments.seed}, {arguments.minutes:g} minutes, in {arguments.work}", flush=True)
-    soak, verdicts, began = Soak(arguments), collections.Counter(), time.monotonic()
-    try:
-        for passed, text in soak.execute():
-            say(text, "ok" if passed else "FAIL")
-            verdicts[passed] += 1
-    except (Failure, OSError, ErrorReply) as failure:
-        say(failure, "FAIL")
-        verdicts[False] += 1
-        soak.cluster.save_state()
-    finally:
-        soak.close()
+        require(shutil.which(program), f"{program} is not a program; build it first")
+    began, forget = time.monotonic(), f"kv.replication.forget-after={FORGET_SECONDS}s"
+    with report.workspace("soak", parent=arguments.work) as work:
+        say(f"seed {arguments.seed}, {arguments.minutes:g} minutes, in {work}")
+        with UpgradedCluster(arguments, work, *SETTINGS, forget) as cluster:
+            soak = Soak(cluster)
+            report.each(soak.upgrade_and_faults())
+            for thread in soak.threads:
+                thread.is_over = True
+            if report.failed:
+                cluster.save_state()
     say(f"all processes together used {sum(os.times()[:4]) / (time.monotonic() - began):.2f} cores")
-    if not keep and not verdicts[False]:
-        shutil.rmtree(arguments.work)
-    print(f"{verdicts[True]} passed, {verdicts[False]} failed")
-    return 1 if verdicts[False] else 0
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+SUBJECT = Subject(SCENARIOS, run, add_options, needs_root=False)

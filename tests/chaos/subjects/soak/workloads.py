@@ -1,4 +1,4 @@
-"""The clients of ./soak. Each is the only writer of its keys, so it knows what they may contain.
+"""The clients. Each is the only writer of its keys, so it knows what they may contain.
 
 A write is acknowledged, refused, or of unknown outcome. The last kind may take effect once, at any later time.
 """
@@ -9,8 +9,9 @@ import random
 import threading
 import time
 
-from soak_cluster import Failure, fields, require
-from workloads import NOT_APPLIED, ErrorReply
+from harness.connection import ErrorReply, fields
+from harness.verdicts import Failure, require
+from harness.workloads import NOT_APPLIED
 
 REFUSALS = (*NOT_APPLIED, "CLUSTERDOWN", "TRYAGAIN", "UNAVAILABLE", "MISCONF", "EXECABORT")
 # A client then audits its keys through another node.
@@ -115,8 +116,12 @@ class Bank(Client):
             series.append(Transfer(payer, payee, amount, float("inf")))
             self.series.append([])
 
-        begin(connection, f"DECRBY {payer} {amount}", f"HINCRBY {self.counts} {len(self.series) - 1} 1",
-              f"INCRBY {payee} {amount}")
+        begin(
+            connection,
+            f"DECRBY {payer} {amount}",
+            f"HINCRBY {self.counts} {len(self.series) - 1} 1",
+            f"INCRBY {payee} {amount}",
+        )
         with self.lock:
             reply = self.write(connection, "EXEC", end_series)
             series.append(Transfer(payer, payee, amount, time.monotonic()))
@@ -133,8 +138,10 @@ class Bank(Client):
         with self.lock:
             for number, series in enumerate(self.series):
                 count, least = int(counts.get(str(number), 0)), sum(one.acknowledged_at <= as_of for one in series)
-                require(least <= count <= len(series),
-                        f"series {number} has {count} transfers, not {least} to {len(series)}")
+                require(
+                    least <= count <= len(series),
+                    f"series {number} has {count} transfers, not {least} to {len(series)}",
+                )
                 for transfer in series[:count]:
                     expected[transfer.payer] -= transfer.amount
                     expected[transfer.payee] += transfer.amount
@@ -246,7 +253,7 @@ class Sessions(Client):
     def audit(self, connection):
         sent = time.monotonic()
         values = connection.ask(["MGET", *self.bounds]) if self.bounds else []
-        for (key, (exists_until, gone_from)), value in zip(self.bounds.items(), values):
+        for (key, (exists_until, gone_from)), value in zip(self.bounds.items(), values, strict=True):
             if value is None:
                 require(exists_until < time.monotonic() + self.stepped_seconds(), f"{key} is lost")
             else:
@@ -266,4 +273,5 @@ class Archive:
 
     @classmethod
     def lost(cls, connection):
-        return [key for key, value in zip(cls.KEYS, connection.ask(["MGET", *cls.KEYS])) if value != key]
+        values = connection.ask(["MGET", *cls.KEYS])
+        return [key for key, value in zip(cls.KEYS, values, strict=True) if value != key]

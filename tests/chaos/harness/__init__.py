@@ -1,0 +1,1 @@
+"""The library for tests on real nodes. See tests/README.md."""
