@@ -19,8 +19,6 @@ from .workloads import (
 )
 
 THINK_SECONDS = 0.25
-
-
 LEVELS = {"linearizable": LINEARIZABLE_CLIENTS, "default": DEFAULT_CLIENTS}
 LEVELS["mixed"] = LINEARIZABLE_CLIENTS + DEFAULT_CLIENTS
 
@@ -88,13 +86,10 @@ class Load:
         return len(numbers) - len(set(numbers))
 
     def judge_safety(self) -> list[Verdict]:
+        def digests() -> set[tuple[int, str]]:
+            return {(self.cluster.group_of(host)[0], self.cluster.ask(host, "DEBUG DIGEST")) for host in hosts}
+
         stop_clients(self.clients)
         hosts = self.cluster.running()
-        wait_until(
-            "the nodes converge",
-            lambda: (
-                self.cluster.layout.groups
-                == len({(self.cluster.group_of(host)[0], self.cluster.ask(host, "DEBUG DIGEST")) for host in hosts})
-            ),
-        )
+        wait_until("the nodes converge", lambda: len(digests()) == self.cluster.layout.groups)
         return check_clients(self.clients, self.cluster.nodes[hosts[0]])
