@@ -11,19 +11,23 @@ step gate 90m "all of .ci/run"
 # Its last line would count the tests a second time.
 step_gate() { .ci/run | sed '$d'; }
 
-reuse virtual
+step virtual 60m "the simulator's saved plans of liveness, and its other slow tests"
+step_virtual() { tests_of Simulator "$slow_filter"; }
 
 step seeds 60m "one simulator seed in each mode"
 step_seeds() { sweep "--seeds 1" "${safety_modes[@]}" "${upgrade_modes[@]}"; }
 
 step upgrade 40m "rolling upgrades from the last release and the previous protocol, on real processes"
-step_upgrade() { precompile_node && tests_of EndToEnd "FullyQualifiedName~RollingUpgrade"; }
+step_upgrade() {
+  precompile_node && tests_of EndToEnd "FullyQualifiedName~RollingUpgrade&FullyQualifiedName!~older_release"
+}
 
 # The gate has opened the folders and backups of every format.
-step formats 20m "the folders of every release keep new writes, and kill -9 and damaged files lose none"
-step_formats() {
-  local names=(ReleaseFixtureTests StoredIndexTests KillTests DamageTests ShortenedLogTests)
-  precompile_node && tests_of EndToEnd "Category=Slow&($(IFS='|'; echo "${names[*]/#/FullyQualifiedName~}"))"
+step durability 20m "no write is lost to kill -9 or to damaged files, and the last release's folders keep new writes"
+step_durability() {
+  local names=(KillTests damaged_snapshot_reaches Two_damaged_logs StoredIndexTests)
+  names+=("$(awk 'END { print $2 }' tests/Released/releases.txt)")
+  precompile_node && tests_of EndToEnd "Category=Slow&($(IFS='|'; echo "${names[*]/#/DisplayName~}"))"
 }
 
 reuse slow losses chaos

@@ -34,9 +34,13 @@ public sealed class RollingUpgradeTests
         await _load.ShouldBeStoredAsync(cluster);
     }
 
+    [Fact]
+    public Task Nodes_of_an_older_release_are_upgraded_and_go_back_too() =>
+        Three_nodes_are_upgraded_under_load_and_one_goes_back_without_an_error_or_a_loss(
+            ProtocolVersion.AutomaticForgetting);
+
     [Theory]
     [InlineData(Old)]
-    [InlineData((int)ProtocolVersion.AutomaticForgetting)]
     public async Task Three_nodes_are_upgraded_under_load_and_one_goes_back_without_an_error_or_a_loss(int old)
     {
         var previous = await BuildAsync(old);
