@@ -1,5 +1,5 @@
-# The release check's selection from long-steps.sh. It must stay within three times the gate's time, so a new check
-# belongs there, unless it guards one of the promises to users.
+# The release check's selection from long-steps.sh. It must stay within three times the gate's time, so add a check
+# here only if it guards stored data or the upgrade.
 step_names=()
 
 # reuse NAME...: takes steps as they are.
@@ -9,7 +9,7 @@ reuse install
 
 step gate 90m "all of .ci/run"
 # Its last line would count the tests a second time.
-step_gate() { .ci/run | sed '$d'; }
+step_gate() { .ci/run | sed -u '$d'; }
 
 step virtual 60m "the simulator's saved plans of liveness, and its other slow tests"
 step_virtual() { tests_of Simulator "$slow_filter"; }
