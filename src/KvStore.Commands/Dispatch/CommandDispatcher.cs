@@ -75,6 +75,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
         _blocking = TryBegin(batch, session) && session.Remote is null ? _longScripts.Blocking : null;
+        _admission.Reads.Confirm(session);
         _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
         _views.Replica.Data.IgnoresUses = session.IgnoresUses;
         var status = RunAndRecover(batch, session);
@@ -93,9 +94,9 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         if (batch.Next != 0 || session.Waiting is not null)
             return false;
         session.UpdateLevels();
-        (session.IsCaughtUp, session.ExtraBarriers) = (false, 0);
+        (session.IsCaughtUp, session.ExtraBarriers, session.QueriesOnLeader) = (false, 0, false);
         session.Read = null;
-        (session.PrefersLeader, session.QueriesOnLeader, session.SkipsLeader) = (false, false, false);
+        session.Barrier = null;
         return true;
     }
 

@@ -27,14 +27,16 @@ internal sealed partial class Admission(
     Placement placement,
     CommandCounters counters,
     RunningTransaction running,
-    BatchBudget budget)
+    BatchBudget budget,
+    Fallback fallback)
 {
     private readonly Groups _groups = views.Replica.Groups;
     private readonly ClientWrites _writes = views.Replica.Data.Writes;
     private readonly Leadership _leadership = views.Replica.Leadership;
     private readonly Sequencer _sequencer = views.Replica.Quorum.Sequencer;
     private readonly EvictionWaits _eviction = new(views.Replica.Data.Writes);
-    private readonly LeaderPreference _preference = new(views);
+
+    public CaughtUpReads Reads { get; } = new(views.Replica);
 
     /// <summary>Reads the node's state for a run of a batch.</summary>
     /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
@@ -70,10 +72,9 @@ internal sealed partial class Admission(
             checks |= Checks.Removal;
         if (waiters.HasOffers)
             checks |= Checks.Offer;
-        if (_preference.ResetsCounter(spec, context.Arguments, session))
-            checks |= Checks.OwnLevel;
         return checks == Checks.None
-            && PlaceOf(CommandLevels.Of(spec, context.Arguments, session.Levels)) == VerdictKind.Run
+            && PlaceOf(CommandLevels.Of(spec, context.Arguments, session.PreferredLevels), spec, in context)
+                == VerdictKind.Run
                 ? Checks.None
                 : checks | Checks.Place;
     }
@@ -111,9 +112,7 @@ internal sealed partial class Admission(
             return held;
         if (checks.Has(Checks.SeveralKeys) && !_groups.IsRouting)
             placement.Crossings.OnCommand(spec, context.Arguments, session);
-        var level = checks.Has(Checks.OwnLevel)
-            ? LevelOf(spec, context.Arguments, session)
-            : CommandLevels.Of(spec, context.Arguments, session.Levels);
+        var level = LevelOf(spec, context.Arguments, session);
         if (checks.Has(Checks.OwnLevel)
             && CommandLevels.RefusalOf(spec, context.Arguments, session.Levels) is { } unsupported)
             return Verdict.Refuse(unsupported, spec.Role);
@@ -123,26 +122,20 @@ internal sealed partial class Admission(
             return Verdict.Wait;
         if (checks.Has(Checks.Offer) && level <= ConsistencyLevel.Leader && WaitsForOffer(spec, ref context))
             return Verdict.Wait;
-        var kind = checks.Has(Checks.Place) ? PlaceOf(level) : VerdictKind.Run;
+        var kind = checks.Has(Checks.Place) ? PlaceOf(level, spec, in context) : VerdictKind.Run;
         return kind == VerdictKind.Wait && !WaitsForRound(spec, ref context) ? Verdict.Run : new Verdict(kind);
     }
 
-    /// <summary>The level of a command on this node's data: that of a blind write may depend on it.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    /// <summary>The level of a command in this node's group now.</summary>
     public ConsistencyLevel LevelOf(CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
-        CommandLevels.Of(spec, arguments, session) is var level && level == ConsistencyLevel.One
-        && (_preference.Applies(spec, arguments, session) || QueriesOnLeader(spec))
+        fallback.LevelIn(_groups.Name, spec, arguments, session) is var level
+        && level == ConsistencyLevel.One && QueriesOnLeader(spec)
             ? ConsistencyLevel.Leader
             : level;
 
     /// <summary>Whether a command is a query that would wait here for indexes which the leader may have.</summary>
     public bool QueriesOnLeader(CommandSpec spec) =>
         spec.Has(CommandFlags.Query) && isRebuildingIndexes() && _leadership.Followed is not null;
-
-    /// <summary>Whether a command can run on this node's data when there is no leader.</summary>
-    public bool MayRunWithoutLeader(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        CommandLevels.Of(spec, arguments, session) == ConsistencyLevel.One
-        && !_preference.IsRequired(spec, arguments, session);
 
     /// <summary>Whether a later command of a pipeline passes the checks that only its client's node makes.</summary>
     public bool MaySendAhead(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
@@ -221,11 +214,16 @@ internal sealed partial class Admission(
 
     // Wait means that a command runs here, but that a round may be in its way.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private VerdictKind PlaceOf(ConsistencyLevel level) => level == ConsistencyLevel.One ? VerdictKind.Run
+    private VerdictKind PlaceOf(ConsistencyLevel level, CommandSpec spec, ref readonly CommandContext context) =>
+        level == ConsistencyLevel.One ? VerdictKind.Run
         : level > ConsistencyLevel.Leader ? VerdictKind.ToRound
-        : !_leadership.IsLeading ? VerdictKind.ToLeader
+        : !_leadership.IsLeading ? (IsCaughtUpRead(spec, in context) ? VerdictKind.Run : VerdictKind.ToLeader)
         : _sequencer.IsRecovering() || _sequencer.Undecided is not null ? VerdictKind.Wait
         : VerdictKind.Run;
+
+    private bool IsCaughtUpRead(CommandSpec spec, ref readonly CommandContext context) =>
+        context.Session.IsCaughtUp && spec.Has(CommandFlags.ReadOnly) && !spec.MayWrite && !QueriesOnLeader(spec)
+        && !Reads.FindsExpiredKey(spec, context.Arguments, context.Session);
 
     private bool IsRouted(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         (_groups.IsActive && !placement.RunsHere(spec, arguments, session))

@@ -10,9 +10,10 @@ internal static class CommandLevels
 {
     /// <summary>The level of a connection's command. An EXEC that only reads runs where its watch is.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static ConsistencyLevel Of(CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
-        Of(spec, arguments, session.Levels) is var level
-        && level >= ConsistencyLevel.Leader && spec.Role != TransactionRole.Queued && !NeedsLeader(spec, session)
+    public static ConsistencyLevel Of(
+        CommandSpec spec, in RequestArguments arguments, ClientSession session, ConsistencyLevels levels) =>
+        Of(spec, arguments, levels) is var level && level >= ConsistencyLevel.Leader
+        && spec.Role != TransactionRole.Queued && !NeedsLeader(spec, session, levels)
             ? ConsistencyLevel.One
             : level;
 
@@ -42,12 +43,13 @@ internal static class CommandLevels
             : ConsistencyLevel.One;
 
     // WATCH inside MULTI, and EXEC outside, are errors on any node.
-    private static bool NeedsLeader(CommandSpec spec, ClientSession session) => spec.Has(CommandFlags.Watches)
-        ? session.Transaction is null
-        : session.Transaction is { IsAborted: false } transaction
-            && (transaction.MayWrite || session.Watch is { RemoteNumber: > 0 }
-                || session.Levels.OfReads(transaction.HasOrderedRead) == ConsistencyLevel.Leader
-                || session.Levels.Strongest > ConsistencyLevel.Leader);
+    private static bool NeedsLeader(CommandSpec spec, ClientSession session, ConsistencyLevels levels) =>
+        spec.Has(CommandFlags.Watches)
+            ? session.Transaction is null
+            : session.Transaction is { IsAborted: false } transaction
+                && (transaction.MayWrite || session.Watch is { RemoteNumber: > 0 }
+                    || levels.OfReads(transaction.HasOrderedRead) == ConsistencyLevel.Leader
+                    || levels.Strongest > ConsistencyLevel.Leader);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool IsReadModifyWrite(CommandSpec spec, in RequestArguments arguments) =>

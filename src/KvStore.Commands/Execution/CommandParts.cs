@@ -43,9 +43,10 @@ public sealed class CommandParts
         Placement = new(table, views.Replica, views.Server);
         Budget = new(views.Replica);
         Removals = new(views.Replica.Groups);
+        Fallback = new(views);
         Admission = new(
             views, () => Limits, () => IsRebuildingIndexes, Pause, Removals, Waiters, Placement, Statistics.Counters,
-            Running, Budget);
+            Running, Budget, Fallback);
         Sentinel = new(views.Replica);
         LongScripts = new(views.Replica);
         Settings = new(
@@ -129,6 +130,8 @@ public sealed class CommandParts
     internal EncodingLimits Encodings { get; } = new();
 
     internal Admission Admission { get; }
+
+    internal Fallback Fallback { get; }
 
     internal BatchBudget Budget { get; }
 

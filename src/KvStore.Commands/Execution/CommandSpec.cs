@@ -135,16 +135,11 @@ public sealed class CommandSpec : CommandShape
     /// <summary>True for EVAL, FCALL and their variants.</summary>
     internal bool IsScript => Name is "eval" or "eval_ro" or "evalsha" or "evalsha_ro" or "fcall" or "fcall_ro";
 
-    internal bool IsReadOnlyScript => Has(CommandFlags.ReadOnly) && IsScript;
-
     /// <summary>For a write that depends on what it finds only with some options: whether it has one of them.</summary>
     internal Func<RequestArguments, bool>? IsConditional { get; init; }
 
-    /// <summary>True for a blind delete. Its reply counts what it has found, so it prefers the leader.</summary>
+    /// <summary>True for a blind delete, which needs the leader for a list, set or stream.</summary>
     internal bool IsDelete { get; init; }
-
-    /// <summary>Set for a blind write that can reset a counter, and then prefers the leader.</summary>
-    internal Assignments? Assigns { get; init; }
 
     /// <inheritdoc/>
     public override bool MayWrite => Writes || ExecutesOthers;
@@ -218,7 +213,6 @@ public sealed class CommandSpec : CommandShape
             | If(MayUseSeveralKeys, Checks.SeveralKeys)
             | If(IsDelete || Role != TransactionRole.Queued || Has(CommandFlags.Query | CommandFlags.OnlyLinearizable),
                 Checks.OwnLevel)
-            | If(IsReadOnlyScript, Checks.OwnLevel)
             | If(Has(CommandFlags.Blocking), Checks.Blocking)
             // EXEC and FLUSHALL, which have no keys, may change definitions too.
             | If(Has(CommandFlags.Defines) || !HasKeys, Checks.Definitions);

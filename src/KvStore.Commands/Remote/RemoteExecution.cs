@@ -31,6 +31,7 @@ public sealed class RemoteExecution
     private readonly OutgoingLinks _outgoing;
     private readonly NodeChooser _nodes;
     private readonly Rounds _rounds;
+    private readonly LeaderBarriers _barriers;
     private readonly Retries _retries;
     private readonly Repeats _repeats;
     private readonly Scatterer _scatterer;
@@ -52,12 +53,16 @@ public sealed class RemoteExecution
             (link, id) => OpenSession(parts, link, id));
         parts.Memory.LinkBytes = () => _incoming.BacklogBytes;
         _outgoing = new(replica, _transport, _nodes);
-        _retries = new(replica, _nodes, blocked);
 
         var reads = new LocalTracking(tracking);
-        var writer = new RequestWriter(_transport, reads, parts.Views.Time);
+        var writer = new RequestWriter(_transport, reads, parts.Fallback, parts.Views.Time);
         var targets = new Targets(
-            replica, admission, _nodes, _outgoing, session => new(++_lastClient, session, replica, blocked, tracking));
+            replica, admission, parts.Fallback, _nodes, _outgoing,
+            session => new(++_lastClient, session, replica, blocked, tracking));
+        _barriers = new(
+            replica, _transport, _outgoing, parts.Fallback,
+            group => new(group, targets.RoutesOf(new(id: 0, "", "", connectedAtMs: 0)), parts, _nodes, targets, writer));
+        _retries = new(replica, _nodes, blocked, _barriers);
         _repeats = new(replica, _nodes, _outgoing, writer);
         _outgoing.Repeat = _repeats.Add;
         _scatterer = new(replica.Groups, targets, writer, _retries);
@@ -67,10 +72,11 @@ public sealed class RemoteExecution
         _holdsReads = () => parts.Waiters.HasOffers || waiters.HasReadyForRound || parts.Removals.Count > 0;
         Router = new(
             replica, placement, admission, blocked, targets, _retries, writer,
-            new(replica, placement, admission, targets, writer), _scatterer, _nodeCalls, _reads);
+            new(replica, placement, admission, parts.Fallback, targets, writer), _scatterer, _nodeCalls, _reads,
+            _barriers);
         Replies = new(
             parts.Executor, parts.Statistics, blocked, replica.Leadership.Forwards, targets, _retries, reads,
-            _scatterer);
+            admission.Reads, _scatterer);
         (tracking.Started, tracking.Stopped) = (_tracking.OnStarted, _tracking.OnStopped);
         replica.Groups.MapChanged += (_, _) => _retries.OnMapChanged();
     }
@@ -117,6 +123,7 @@ public sealed class RemoteExecution
         _incoming.Settle();
         _rounds.Settle();
         _outgoing.Settle();
+        _barriers.Settle();
         _repeats.Settle();
         _retries.Settle();
         _reads.Settle();
@@ -132,6 +139,7 @@ public sealed class RemoteExecution
     public void Flush(Action? beforeRound = null)
     {
         _reads.Flush();
+        _barriers.Flush();
         if (_replica.Quorum.ReadAnswers.AreDue)
             _replica.Quorum.ReadAnswers.Send(_replica.Groups.Map.Epoch, _holdsReads());
         // Before the round, so that the requests of this node's own clients join it.
@@ -152,6 +160,7 @@ public sealed class RemoteExecution
         _nodes.Tick();
         _nodeCalls.Tick();
         _outgoing.Tick(passedMs);
+        _barriers.Tick();
         _incoming.Tick(passedMs);
         _rounds.Tick();
         _repeats.Tick();

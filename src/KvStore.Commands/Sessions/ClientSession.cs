@@ -209,11 +209,14 @@ public sealed class ClientSession
     /// <summary>How many voters stand behind what it reads and writes.</summary>
     public ConsistencyLevels Levels { get; private set; }
 
+    /// <inheritdoc cref="ConsistencyLevels.Preferred"/>
+    internal ConsistencyLevels PreferredLevels { get; private set; }
+
     /// <summary>The levels with which connections begin: <c>kv.consistency</c>.</summary>
     public ConsistencyLevels DefaultLevels
     {
         get;
-        init => Levels = field = value;
+        init => (field, Levels, PreferredLevels) = (value, value, value.Preferred);
     }
 
     /// <summary>Its state on other nodes; null until a command is sent to one.</summary>
@@ -243,14 +246,11 @@ public sealed class ClientSession
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 
-    /// <summary>True once a replica has handed back a command of the current batch for its leader.</summary>
-    internal bool PrefersLeader { get; set; }
+    /// <summary>The barrier for the current batch's reads, until the batch has seen how it ended.</summary>
+    internal ISuspension? Barrier { get; set; }
 
-    /// <summary>The same for a query, because that replica is rebuilding its indexes.</summary>
+    /// <summary>True once a replica that rebuilds its indexes has handed back a query of the current batch.</summary>
     internal bool QueriesOnLeader { get; set; }
-
-    /// <summary>True once the leader has failed a write of the current batch that can do without it.</summary>
-    internal bool SkipsLeader { get; set; }
 
     /// <summary>The other nodes' replies to the command that is about to run here.</summary>
     internal IReadOnlyList<ReadOnlyMemory<byte>> Gathered { get; set; } = [];
@@ -271,8 +271,13 @@ public sealed class ClientSession
     internal ChosenLevels Chosen { get; set; }
 
     /// <summary>Takes the levels that its client has chosen, else that of its user, else those of the node.</summary>
-    internal void UpdateLevels() =>
-        Levels = Chosen.Over(User.Rules.Level is { } level ? new ConsistencyLevels(level, level) : DefaultLevels);
+    internal void UpdateLevels()
+    {
+        var levels = Chosen.Over(
+            User.Rules.Level is { } level ? new(level, level) { Local = LocalCommands.All } : DefaultLevels);
+        if (levels != Levels)
+            (Levels, PreferredLevels) = (levels, levels.Preferred);
+    }
 
     /// <summary>
     /// Sets back all that a client can choose for its connection, but for the library that it told: RESET.

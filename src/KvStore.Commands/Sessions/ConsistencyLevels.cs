@@ -10,6 +10,18 @@ namespace KvStore.Commands.Sessions;
 public readonly record struct ConsistencyLevels(
     ConsistencyLevel Read, ConsistencyLevel Write, ConsistencyLevel Conditional = ConsistencyLevel.One)
 {
+    /// <summary><c>kv.consistency.local</c>: the commands at level one that do not prefer the leader.</summary>
+    public LocalCommands Local { get; init; }
+
+    /// <summary>The levels that apply while there is a leader. Without one, commands fall back to these.</summary>
+    internal ConsistencyLevels Preferred => Local == LocalCommands.All || OfConditionals == ConsistencyLevel.One
+        ? this
+        : this with
+        {
+            Read = Local == LocalCommands.Reads ? Read : Stronger(Read, ConsistencyLevel.Leader),
+            Write = Stronger(Write, ConsistencyLevel.Leader),
+        };
+
     /// <summary>The level of a write that depends on what it finds.</summary>
     internal ConsistencyLevel OfConditionals => Conditional > Write ? Conditional : Write;
 
@@ -35,11 +47,19 @@ public readonly record struct ConsistencyLevels(
 internal readonly record struct ChosenLevels(
     ConsistencyLevel? Read, ConsistencyLevel? Write, ConsistencyLevel? Conditional)
 {
+    /// <summary>Set by READONLY. Unlike a level, it cannot lower a guarantee.</summary>
+    public bool ReadsLocally { get; init; }
+
     // A client that chooses its write level chooses it for all writes, so the default of leader does not raise it.
     public ConsistencyLevels Over(ConsistencyLevels defaults) => new(
         Read ?? defaults.Read,
         Write ?? defaults.Write,
         Conditional ?? (Write is not null && defaults.Conditional == ConsistencyLevel.Leader
             ? ConsistencyLevel.One
-            : defaults.Conditional));
+            : defaults.Conditional))
+    {
+        Local = Write == ConsistencyLevel.One ? LocalCommands.All
+            : defaults.Local == LocalCommands.Off && (Read == ConsistencyLevel.One || ReadsLocally) ? LocalCommands.Reads
+            : defaults.Local,
+    };
 }

@@ -168,7 +168,10 @@ internal static class NodeSettingsReader
         Levels = new ConsistencyLevels(
             DefaultLevel(config, "kv.consistency.read"),
             DefaultLevel(config, "kv.consistency.write"),
-            Level(config, "kv.consistency.conditional")),
+            Level(config, "kv.consistency.conditional"))
+        {
+            Local = Local(config, "kv.consistency.local"),
+        },
     };
 
     private static string CheckOtherHost(string host) => IPAddress.TryParse(host.TrimStart('-'), out _)
@@ -253,6 +256,14 @@ internal static class NodeSettingsReader
     public static ConsistencyLevel Level(Config config, string path) =>
         LevelNames.Find(Text(config, path)) ?? throw new NodeSettingsException(
             $"{path} is '{Text(config, path)}'; it may be one, leader, quorum, all or linearizable.");
+
+    private static LocalCommands Local(Config config, string path) => Text(config, path).ToLowerInvariant() switch
+    {
+        "off" or "no" or "false" => LocalCommands.Off,
+        "reads" => LocalCommands.Reads,
+        "all" => LocalCommands.All,
+        _ => throw new NodeSettingsException($"{path} is '{Text(config, path)}'; it may be off, reads or all."),
+    };
 
     private static string Text(Config config, string path) =>
         config.GetString(path) ?? throw new NodeSettingsException($"{path} is missing.");

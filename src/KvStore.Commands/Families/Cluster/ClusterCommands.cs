@@ -42,6 +42,10 @@ internal static class ClusterCommands
         context.Reply.Ok();
     }
 
+    public static void ReadOnly(ref CommandContext context) => SetReadsLocally(ref context, readsLocally: true);
+
+    public static void ReadWrite(ref CommandContext context) => SetReadsLocally(ref context, readsLocally: false);
+
     public static CommandMethod InClusterMode(CommandMethod method) => (ref context) =>
     {
         if (context.Server.IsClusterMode)
@@ -54,4 +58,11 @@ internal static class ClusterCommands
         context.Server.IsClusterMode
             ? "ERR this subcommand is not supported; use 'kv cluster', 'kv shards' and 'kv rebalance'"u8
             : "ERR This instance has cluster support disabled"u8);
+
+    private static void SetReadsLocally(ref CommandContext context, bool readsLocally)
+    {
+        context.Session.Chosen = context.Session.Chosen with { ReadsLocally = readsLocally };
+        context.Session.UpdateLevels();
+        context.Reply.Ok();
+    }
 }

@@ -25,9 +25,9 @@ internal static class ClusterTable
             Difference = "Subcommands that are not listed here return an error. Use kv to change the cluster.",
             Subcommands = [.. ClusterSubcommands(), .. TopologySubcommands()],
         },
-        Mode("readonly", Always | Fast, "Allow reads from replicas, which every node of a group does anyway"),
-        Mode("readwrite", Always | Fast, "Undo READONLY"),
-        Mode("asking", Fast, "Follow an ASK redirection, which is never sent"),
+        Mode("readonly", Always | Fast, ClusterCommands.ReadOnly, "Let this node answer reads without the leader"),
+        Mode("readwrite", Always | Fast, ClusterCommands.ReadWrite, "Undo READONLY"),
+        Mode("asking", Fast, static (ref context) => context.Reply.Ok(), "Follow an ASK redirection, which is never sent"),
         new(Group, "kvcluster", -2, Extension, NoKey, ContainerCommands.Container)
         {
             Summary = "A container for cluster membership commands",
@@ -36,8 +36,8 @@ internal static class ClusterTable
         },
     ];
 
-    private static CommandSpec Mode(string name, CommandFlags flags, string summary) =>
-        new(Group, name, 1, flags, NoKey, ClusterCommands.InClusterMode(static (ref context) => context.Reply.Ok()))
+    private static CommandSpec Mode(string name, CommandFlags flags, CommandMethod method, string summary) =>
+        new(Group, name, 1, flags, NoKey, ClusterCommands.InClusterMode(method))
         {
             Summary = summary,
             Since = "3.0.0",

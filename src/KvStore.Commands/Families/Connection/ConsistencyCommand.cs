@@ -27,7 +27,7 @@ internal static class ConsistencyCommand
         {
             if (!TryLevel(ref context, at++, out var both))
                 return;
-            chosen = new ChosenLevels(both, both, Conditional: ConsistencyLevel.One);
+            chosen = chosen with { Read = both, Write = both, Conditional = ConsistencyLevel.One };
         }
         for (; at < context.Count; at += 2)
         {

@@ -17,7 +17,6 @@ internal static class HashTable
     [
         new(Group, "hset", -4, Write | DenyOom | Fast | Blind, OneKey, HashCommands.Set)
         {
-            Assigns = Assignments.Fields,
             Syntax = "key field value [field value ...]",
             Summary = "Set the string value of a hash field",
             Since = Since2,
@@ -25,7 +24,6 @@ internal static class HashTable
         },
         new(Group, "hmset", -4, Write | DenyOom | Fast | Blind, OneKey, HashCommands.MultiSet)
         {
-            Assigns = Assignments.Fields,
             Syntax = "key field value [field value ...]",
             Summary = "Set multiple hash fields to multiple values",
             Since = Since2,
@@ -58,7 +56,6 @@ internal static class HashTable
         },
         new(Group, "hdel", -3, Write | Fast | Blind, OneKey, HashCommands.Delete)
         {
-            IsDelete = true,
             Syntax = "key field [field ...]",
             Summary = "Delete one or more hash fields",
             Since = Since2,

@@ -110,7 +110,6 @@ internal static class StringTable
     [
         new(Group, "set", -3, Write | DenyOom | Blind, OneKey, SetCommand.Set)
         {
-            Assigns = Assignments.OneString,
             Syntax = $"key value [NX | XX | {Conditions} | IFVERSION version] [GET | VERSION] {Expiry}",
             Summary = "Set the string value of a key",
             Difference = "also takes `IFVERSION`, with a version from GETV, or 0 for an absent key; "
@@ -119,7 +118,6 @@ internal static class StringTable
         },
         new(Group, "put", 3, Write | DenyOom | Extension | Blind, OneKey, SetCommand.Put)
         {
-            Assigns = Assignments.OneString,
             Syntax = "key value",
             Summary = "Set a key; in a text line the value is the rest of the line",
         },
@@ -135,21 +133,18 @@ internal static class StringTable
         },
         new(Group, "setex", 4, Write | DenyOom | Blind, OneKey, SetCommand.SetForSeconds)
         {
-            Assigns = Assignments.ExpiringString,
             Syntax = "key seconds value",
             Summary = "Set the value and expiration of a key",
             Since = "2.0.0",
         },
         new(Group, "psetex", 4, Write | DenyOom | Blind, OneKey, SetCommand.SetForMilliseconds)
         {
-            Assigns = Assignments.ExpiringString,
             Syntax = "key milliseconds value",
             Summary = "Set the value and expiration in milliseconds of a key",
             Since = "2.6.0",
         },
         new(Group, "mset", -3, Write | DenyOom | Blind, KeysAndValues, MultipleKeyCommands.MultiSet)
         {
-            Assigns = Assignments.Strings,
             Syntax = "key value [key value ...]",
             Summary = "Set multiple keys to multiple values",
             Since = "1.0.1",

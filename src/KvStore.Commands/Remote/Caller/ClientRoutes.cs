@@ -144,8 +144,9 @@ internal sealed class ClientRoutes(
         if (handle.Outcome is null || handle.IsClosed)
             throw new CorruptStateException("A request was sent to a remote session that is busy or closed.");
         (handle.Outcome, handle.Unrepeatable, handle.IsBarrier, handle.IsWithdrawn) = (null, 0, isBarrier, false);
-        (handle.IsOptional, handle.HasScript, handle.TransferredKeys) = (false, false, null);
+        (handle.Ticks, handle.HasScript, handle.TransferredKeys) = (0, false, null);
         handle.Items.Clear();
+        handle.MayRepeat.Clear();
         // The next read must not show an earlier state than this request does.
         session.Read = null;
         Turn = null;

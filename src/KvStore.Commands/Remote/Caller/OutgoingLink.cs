@@ -167,6 +167,29 @@ internal sealed class OutgoingLink(
             transport.End(link);
     }
 
+    /// <summary>Counts a tick for its requests to the leader, and returns whether one has waited for a whole.</summary>
+    public bool AwaitsLeader()
+    {
+        var awaits = false;
+        foreach (var handle in _handles.Values)
+            awaits |= handle is { Outcome: null, Target: Target.Leader, BlockedAs: 0 } && ++handle.Ticks > 1;
+        return awaits;
+    }
+
+    /// <summary>Takes back the requests that can do without the leader, as soon as they cannot run any more.</summary>
+    public void WithdrawOptional()
+    {
+        var optional = _handles.Values.Where(static handle => handle is { Outcome: null, IsOptional: true });
+        foreach (var handle in optional.ToList())
+        {
+            if (handle.Replies.Count > 0)
+                Finish(handle, RunOutcome.Lost);
+            else if (handle is { IsWithdrawn: false, Unrepeatable: > 0 })
+                Cancel(handle, Cancellation.Withdrawn);
+            handle.IsWithdrawn |= handle is { Outcome: null, Unrepeatable: > 0 };
+        }
+    }
+
     /// <summary>Ends the link, and the requests that are in flight.</summary>
     public void End()
     {

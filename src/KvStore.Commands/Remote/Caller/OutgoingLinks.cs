@@ -20,6 +20,8 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
     /// <summary>Takes a request for a round that may have been committed without a reply.</summary>
     public Action<SessionHandle> Repeat { get; set; } = null!;
 
+    public Dictionary<IncarnationId, OutgoingLink>.ValueCollection All => _links.Values;
+
     /// <summary>The connections that wait for a link's <see cref="RequestCredit"/>.</summary>
     public IEnumerable<ClientSession> Held => _links.Values.SelectMany(static link => link.Credit.Waiting);
 

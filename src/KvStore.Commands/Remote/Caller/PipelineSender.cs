@@ -24,7 +24,7 @@ namespace KvStore.Commands.Remote.Caller;
 /// </list>
 /// </summary>
 internal sealed class PipelineSender(
-    Replica replica, Placement placement, Admission admission, Targets targets, RequestWriter writer)
+    Replica replica, Placement placement, Admission admission, Fallback fallback, Targets targets, RequestWriter writer)
 {
     private readonly Groups _groups = replica.Groups;
 
@@ -112,17 +112,12 @@ internal sealed class PipelineSender(
         var (session, first) = (client.Session, _shares[0]);
         var only = StaysInGroup(context.Spec) || context.IsClusterClient ? first : null;
         _refusesWrites = context.Server.WriteRefusal is not null;
-        // The reset of a counter must not fail with the leader, so nothing that needs the leader shares its request.
-        var isReset = context.Spec.Assigns is not null && first.Target == Target.Leader
-            && admission.MayRunWithoutLeader(context.Spec, context.Arguments, session);
         for (var at = batch.Next; at < batch.Count && batch[at].IsText == batch[at - 1].IsText; at++)
         {
             if (client.HasAnswered(at))
                 continue;
             var arguments = batch.ArgumentsOf(in batch[at]);
             if (SpecOf(batch, at) is not { } spec || !admission.MaySendAhead(spec, arguments, session))
-                return;
-            if (isReset && !(IsSimple(spec) && admission.MayRunWithoutLeader(spec, arguments, session)))
                 return;
             if (spec.Role == TransactionRole.Begins)
             {
@@ -136,7 +131,7 @@ internal sealed class PipelineSender(
                 || (_groups.IsRouting ? ShareOf(spec, placement.Of(spec, arguments, session)) : first) is not { } share
                 || (only is not null && share != only))
                 return;
-            var level = targets.LevelIn(share.Group, spec, arguments, session, canFallBack: isReset);
+            var level = targets.LevelIn(share.Group, spec, arguments, session);
             share.IsClosed |= _count > 1 && HandsOver(spec) && FollowsOtherWrites(share, spec);
             share.Add(at, at, spec, Admit(share, level, spec.MayWrite, spec.Has(CommandFlags.Fast)));
             only = StaysInGroup(spec) ? share : only;
@@ -163,7 +158,8 @@ internal sealed class PipelineSender(
 
         if (_groups.IsRouting && ShareOf(exec, scope) != share)
             return false;
-        var target = Admit(share, transaction.LevelAt(session.Levels), transaction.MayWrite, isFast);
+        var level = transaction.LevelAt(fallback.LevelsIn(share.Group, session));
+        var target = Admit(share, level, transaction.MayWrite, isFast);
         share.Add(transaction.Multi, transaction.Exec, exec, target);
         return !share.IsClosed;
     }
@@ -213,23 +209,19 @@ internal sealed class PipelineSender(
         handle.Items.AddRange(items);
         handle.HasScript = session.Tracking is not null && HasScript(batch, handle.Items, queued);
         writer.Begin(handle, in context);
-        handle.IsOptional = queued is null && handle is { Target: Target.Leader, Link.IsPeer: true };
         if (queued is not null)
-            writer.Add(queued, isFollowed: count > 1);
+            writer.Add(context.Spec, queued, isFollowed: count > 1);
         for (var i = queued is null ? 0 : 1; i < count; i++)
         {
             var (spec, arguments) = (SpecOf(batch, items[i])!, batch.ArgumentsOf(in batch[items[i]]));
             if (spec.Role == TransactionRole.Begins && PipelinedTransaction.At(batch, items[i]) is { } transaction)
             {
                 writer.Add(batch, transaction);
-                handle.IsOptional &= transaction.LevelAt(session.Levels) == ConsistencyLevel.One
-                    && !transaction.MayWrite;
                 i += transaction.Acknowledgements;
                 continue;
             }
 
             writer.Add(spec, arguments);
-            handle.IsOptional = handle.IsOptional && admission.MayRunWithoutLeader(spec, arguments, session);
         }
 
         if (!replica.Window.IsLight(writer.Length) && CostOf(batch, share, count, session) is > 0 and var bytes)
@@ -267,7 +259,8 @@ internal sealed class PipelineSender(
         spec.ExecutesOthers && spec.Name is "eval" or "eval_ro" or "exec";
 
     private static bool HandsOver(CommandSpec spec) =>
-        (spec.Has(CommandFlags.Leader) && !spec.IsOrderedRead) || spec.IsDelete || spec.ExecutesOthers;
+        (spec.Has(CommandFlags.Leader) && !spec.IsOrderedRead) || spec.IsDelete || spec.Name == "hdel"
+        || spec.ExecutesOthers;
 
     /// <summary>The commands of a pipeline for one group.</summary>
     private sealed class Share

@@ -12,8 +12,8 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Remote.Caller;
 
 /// <summary>
-/// Answers commands with the replies of other nodes. It has the one rule for failures: a write is sent again only if
-/// it is known not to have run, and otherwise its outcome is reported as unknown.
+/// Answers commands with the replies of other nodes. It has the one rule for failures: a write that may have run is
+/// reported as in doubt, unless it only prefers the leader. Every other command is admitted again.
 /// </summary>
 internal sealed class ReplyRelay(
     CommandExecutor executor,
@@ -23,6 +23,7 @@ internal sealed class ReplyRelay(
     Targets targets,
     Retries retries,
     LocalTracking reads,
+    CaughtUpReads caughtUp,
     Scatterer scatterer)
 {
     private static readonly byte[] LeaderLost = Line(Errors.LeaderLost);
@@ -80,10 +81,9 @@ internal sealed class ReplyRelay(
         if (isAnswered)
             return Relay(reply, client, ref context);
         return first is null or { IsBarrier: true, Outcome: RunOutcome.Ran }
-            || HasFailedOptional(first)
             || (session.Waiting is BlockedClient waiter && blocked.EndOf(waiter) != WaitEnd.None)
             ? null
-            : retries.AfterBounce(first, ref context);
+            : retries.AfterBounce(new(first), isOptional: first.MayRepeat is [true, ..], ref context);
     }
 
     private Verdict Join(ClientRoutes client, ReplyClaim? claim, ref CommandContext context)
@@ -101,9 +101,7 @@ internal sealed class ReplyRelay(
 
     private void TakeReplies(CommandBatch batch, SessionHandle handle)
     {
-        // They are blind writes and reads, so running them again in order leaves the same data.
-        handle.Client.Session.SkipsLeader |= HasFailedOptional(handle);
-        var answered = HasFailedOptional(handle) ? 0 : StoreReplies(batch, handle);
+        var answered = StoreReplies(batch, handle);
         if (handle.Target == Target.Leader)
             NoteLeaderCall(handle, answered);
         else if (answered > 0 && handle is { Target: Target.Round, Client.IsInBlockingCommand: false })
@@ -128,6 +126,8 @@ internal sealed class ReplyRelay(
             var first = i;
             i += transaction?.Acknowledgements ?? 0;
             var (at, hasReply) = (items[i], i < replies.Count);
+            if (handle.IsRepeated(i))
+                continue;
             var calls = hasReply ? handle.Calls?[i].ToLookup(static call => call.Step) : null;
             // EXEC gets the shares of its queued commands.
             var microseconds = share * Math.Max(i - first, 1);
@@ -158,9 +158,6 @@ internal sealed class ReplyRelay(
         : handle.Client.IsInBlockingCommand ? 0
         : (float)(statistics.MicrosecondsSince(handle.SentAt) / handle.Replies.Count);
 
-    private static bool HasFailedOptional(SessionHandle handle) =>
-        handle is { IsOptional: true, Outcome: RunOutcome.Lost or RunOutcome.Overdue or RunOutcome.Unreached };
-
     private bool NeedsLeader(CommandBatch batch, int at, PipelinedTransaction? transaction, SessionHandle handle)
     {
         var (session, spec) = (handle.Client.Session, PipelineSender.SpecOf(batch, at)!);
@@ -173,11 +170,12 @@ internal sealed class ReplyRelay(
     {
         handle.Client.EndTransfer(handle);
         forwards.Failed += handle is { Outcome: RunOutcome.Lost, Unrepeatable: > 0, IsOptional: false } ? 1 : 0;
-        if (handle.Replies.Count == 0 && handle is not { IsBarrier: true, Outcome: RunOutcome.Ran })
+        if (handle.Replies.Count == 0 ? handle is not { IsBarrier: true, Outcome: RunOutcome.Ran } : answered == 0)
             return;
 
         // The round trip began after the whole batch had arrived, so it is a barrier for the batch's later reads.
         handle.Client.Session.IsCaughtUp |= handle.Link.IsPeer && !handle.Client.IsInBlockingCommand;
+        caughtUp.Confirm(handle.Client.Session);
         if (!handle.Client.IsInBlockingCommand)
             statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, Math.Max(answered, 1));
     }

@@ -12,7 +12,7 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Remote.Caller;
 
 /// <summary>Writes requests in <see cref="RequestFormat"/>, one at a time.</summary>
-internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads, TimeProvider time)
+internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads, Fallback fallback, TimeProvider time)
 {
     private readonly List<(CommandSpec Spec, RequestArguments Arguments)> _tracked = [];
     private SessionHandle _handle = null!;
@@ -52,7 +52,11 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
             && context.Replica.Upgrades.Active >= ProtocolVersion.LastingFaults;
         to.Byte((byte)(session.Database + (session.IgnoresUses ? RequestFormat.IgnoresUses : 0)
             + (isMonitored ? RequestFormat.IsMonitored : 0)));
-        WriteLevels(to, session.Levels, isScanning: handle.Target == Target.Cursor);
+        // A leader that has lost its role since then hands back even the commands that only prefer it.
+        var levels = handle.Target is Target.Leader or Target.Replica
+            ? fallback.LevelsIn(handle.Link.Group, session)
+            : session.Levels;
+        WriteLevels(to, levels, isScanning: handle.Target == Target.Cursor);
         to.Int64(++handle.Client.Requests);
         to.Int64(session.Watch?.RemoteNumber ?? 0);
         if (!region.IsEmpty)
@@ -76,20 +80,27 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
             RaiseLevel(CommandLevels.Of(spec, arguments, _handle.Client.Session.Levels));
         if (spec.MayWrite)
             _handle.Unrepeatable = _commands;
+        NoteRepeatable(spec, arguments);
     }
 
     /// <summary>Adds a later transaction from MULTI to EXEC. The callee queues it, and answers each command.</summary>
     public void Add(CommandBatch batch, PipelinedTransaction transaction)
     {
+        var mayRepeat = transaction.LevelAt(_handle.Client.Session.Levels) == ConsistencyLevel.One;
         for (var at = transaction.Multi; at <= transaction.Exec; at++, _commands++)
+        {
             Write(PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]));
+            if (_handle.Target == Target.Leader)
+                _handle.MayRepeat.Add(mayRepeat);
+        }
+
         RaiseLevel(_handle.Client.Session.Levels.Strongest);
         if (transaction.MayWrite)
             _handle.Unrepeatable = _commands;
     }
 
     /// <summary>Adds the transaction that this node has queued, as the first command. It has one reply.</summary>
-    public void Add(Transaction transaction, bool isFollowed)
+    public void Add(CommandSpec exec, Transaction transaction, bool isFollowed)
     {
         _commands++;
         RequestFormat.WriteCommand(transport.Frame, Exec);
@@ -107,6 +118,25 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
 
         if (isFollowed)
             RequestFormat.WriteCommand(transport.Frame, Exec);
+        NoteRepeatable(exec, Exec);
+        if (_handle is { Target: Target.Leader, Unrepeatable: > 0 })
+            _handle.MayRepeat[0] = false;
+    }
+
+    /// <summary>Writes a request without a connection or commands, for which the handle was asked.</summary>
+    public void WriteBarrier(SessionHandle handle)
+    {
+        handle.SentAt = time.GetTimestamp();
+        if (handle.SentRules is null)
+            WriteClient(handle, address: "", name: [], rules: handle.SentRules = []);
+        var to = transport.BeginFrame(FrameKind.Run, handle.Id);
+        to.Byte((byte)RequestFlags.ForLeader);
+        to.Byte(0);
+        WriteLevels(to, default, isScanning: false);
+        to.Int64(++handle.Client.Requests);
+        to.Int64(0);
+        transport.EndFrame(handle.Link.Link);
+        transport.AppendPosition(handle.Link.Link);
     }
 
     public void End()
@@ -171,12 +201,24 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         var user = session.User.Forwarded;
         if (ReferenceEquals(handle.SentRules, user.Permissions))
             return;
-        var to = transport.BeginFrame(FrameKind.Client, handle.Id);
-        to.ShortText(session.Address);
-        to.Block(user.Name);
-        to.Block(session.User.MayDoAll ? [] : user.Permissions);
         handle.SentRules = user.Permissions;
+        WriteClient(handle, session.Address, user.Name, session.User.MayDoAll ? [] : user.Permissions);
+    }
+
+    private void WriteClient(SessionHandle handle, string address, ReadOnlySpan<byte> name, ReadOnlySpan<byte> rules)
+    {
+        var to = transport.BeginFrame(FrameKind.Client, handle.Id);
+        to.ShortText(address);
+        to.Block(name);
+        to.Block(rules);
         transport.EndFrame(handle.Link.Link);
+    }
+
+    // Decided now, since the keys of a delete are gone once it has run.
+    private void NoteRepeatable(CommandSpec spec, RequestArguments arguments)
+    {
+        if (_handle.Target == Target.Leader)
+            _handle.MayRepeat.Add(fallback.MayRepeat(_handle.Link.Group, spec, arguments, _handle.Client.Session));
     }
 
     // End and Repeat fill in all but the client.

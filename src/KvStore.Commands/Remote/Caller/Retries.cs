@@ -13,7 +13,7 @@ namespace KvStore.Commands.Remote.Caller;
 /// or two nodes disagree about the map or the leader. They are admitted again when either changes, or with the next
 /// tick. Used on the store's turn.
 /// </summary>
-internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients blocked)
+internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients blocked, LeaderBarriers barriers)
 {
     /// <summary>A fence takes milliseconds unless a node has failed.</summary>
     private const long MaxFenceMs = 5_000;
@@ -50,6 +50,8 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     /// <summary>Has a command wait until its target has a node, unless that is overdue.</summary>
     public Verdict AwaitNode(string group, Target target, ref CommandContext context)
     {
+        if (target == Target.Leader)
+            barriers.Want(group);
         var isDown = !nodes.IsUp(group);
         var missingMs = nodes.NoteMissing(group, isDown ? Target.Replica : target);
         if (missingMs >= MaxMsWhenStopping && context.Server.Stopping)
@@ -72,33 +74,33 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     }
 
     /// <summary>Reacts to a request that has not run a command. Null if that may be admitted again now.</summary>
-    public Verdict? AfterBounce(SessionHandle handle, ref CommandContext context)
+    /// <param name="bounce">The request.</param>
+    /// <param name="isOptional">True if the command can do without the leader.</param>
+    /// <param name="context">The command.</param>
+    public Verdict? AfterBounce(Bounce bounce, bool isOptional, ref CommandContext context)
     {
-        var (session, nowMs, node, group) = (context.Session, _groups.RunningMs, handle.Link.Node, handle.Link.Group);
+        var (session, nowMs, node, group) = (context.Session, _groups.RunningMs, bounce.Link.Node, bounce.Link.Group);
         var count = nowMs - session.Bounces.LastMs > ForgetAfterMs ? 1 : session.Bounces.Count + 1;
-        var needsLeader = handle.Outcome == RunOutcome.NeedsLeader;
+        var needsLeader = bounce.Outcome == RunOutcome.NeedsLeader;
         session.Bounces = count > MaxRetries ? default : new(count, nowMs);
-        if (handle.Outcome == RunOutcome.Overdue
-            || (handle is { Outcome: RunOutcome.Unreached, Link.Link.IsStalled: true }
-                && handle.Target is Target.Leader or Target.Round))
-        {
-            var isForLeader = handle.Target is Target.Leader or Target.Round;
-            return Refuse(isForLeader ? NoLeader(handle.Target) : Errors.GroupDown(group), ref context);
-        }
-
+        var isForLeader = bounce.Target is Target.Leader or Target.Round;
+        if (bounce.Target == Target.Leader && bounce.Outcome != RunOutcome.Ran)
+            barriers.Want(group);
+        if (!isOptional && (bounce.Outcome == RunOutcome.Overdue
+            || (bounce is { Outcome: RunOutcome.Unreached, Link.Link.IsStalled: true } && isForLeader)))
+            return Refuse(isForLeader ? NoLeader(bounce.Target) : Errors.GroupDown(group), ref context);
         if (count > MaxRetries)
-            return Refuse(needsLeader ? NoLeader(handle.Target) : Errors.SlotMoving, ref context);
+            return Refuse(needsLeader ? NoLeader(bounce.Target) : Errors.SlotMoving, ref context);
 
-        session.PrefersLeader |= needsLeader && LeaderPreference.MayBeHandedBack(context.Spec);
         session.QueriesOnLeader |= needsLeader && context.Spec.Has(CommandFlags.Query);
-        var epoch = handle.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : handle.Epoch;
+        var epoch = bounce.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : bounce.Epoch;
         if (epoch > _groups.Map.Epoch)
             _groups.FetchMap(node);
         else if (epoch < _groups.Map.Epoch && _offered.Add(node))
             _groups.OfferMap(node);
 
         // The retry must follow the offer, which leaves with this turn.
-        var isOutdated = epoch > _groups.Map.Epoch || (needsLeader && nodes.LeaderOf(group, handle.Target) == node);
+        var isOutdated = epoch > _groups.Map.Epoch || (needsLeader && nodes.LeaderOf(group, bounce.Target) == node);
         return isOutdated || count > QuickRetries ? Wait(ref context) : null;
     }
 

@@ -5,7 +5,6 @@ using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller;
@@ -29,13 +28,10 @@ internal sealed class Router(
     PipelineSender pipelines,
     Scatterer scatterer,
     NodeCalls nodeCalls,
-    FollowerReads reads)
+    FollowerReads reads,
+    LeaderBarriers barriers)
 {
-    /// <summary>After this many, a batch reads anyway, so that a long repair cannot starve it.</summary>
-    private const int MaxExtraBarriers = 32;
-
     private readonly TrackingTransfer _transfer = new(admission, targets, writer);
-    private byte[] _name = [];
 
     /// <summary>Ends a remote session's run before its current command. Its caller sends the rest elsewhere.</summary>
     public static Verdict HandBack(ref CommandContext context, bool needsLeader = false)
@@ -97,27 +93,39 @@ internal sealed class Router(
             return Verdict.Refuse(refusal, spec.Role);
         if (kind == VerdictKind.ToRound)
             return Send(batch, own, Target.Round, ref context);
-        if (LeaderPreference.MayApply(spec, context.Arguments) && !targets.HasLeader(own, Target.Leader)
-            && admission.MayRunWithoutLeader(spec, context.Arguments, session))
-            return Verdict.Run;
         var runsThere = transaction is null
-            ? spec.MayWrite || spec.Has(CommandFlags.Watches) || ReadsExpiredKey(in context)
-                || (spec.IsReadOnlyScript && session.Levels.Read == ConsistencyLevel.One)
+            ? spec.MayWrite || spec.Has(CommandFlags.Watches)
+                || (session.IsCaughtUp && admission.Reads.FindsExpiredKey(spec, context.Arguments, session))
             : transaction.MayWrite || session.Watch is { RemoteNumber: > 0 };
         if (runsThere && context.Server.WriteRefusal is null)
             return _transfer.TryBegin(ref context) ? Verdict.Wait : Send(batch, own, Target.Leader, ref context);
-        if (session.Levels.OfReads(transaction?.HasOrderedRead ?? spec.IsOrderedRead) != ConsistencyLevel.Leader
-            || MayRead(session))
-            return Verdict.Run;
+        // A node that cannot log writes refuses them itself.
+        return session.IsCaughtUp || (runsThere && session.Levels.Read != ConsistencyLevel.Leader)
+            ? Verdict.Run
+            : AwaitBarrier(ref context);
+    }
 
-        // A read runs here after a barrier, so that large replies and cursors stay on this node.
-        var client = targets.RoutesOf(session);
-        if (targets.SessionAt(own, Target.Leader, client) is not { } handle)
-            return retries.AwaitNode(own, Target.Leader, ref context);
-        client.Ask(handle, isBarrier: true);
-        writer.Begin(handle, in context);
-        writer.End();
-        context.Suspend(client);
+    // A read runs here after a barrier, so that large replies and cursors stay on this node.
+    private Verdict AwaitBarrier(ref CommandContext context)
+    {
+        var (session, own) = (context.Session, replica.Groups.Name);
+        var wait = session.Barrier as BarrierWait;
+        if (wait is not { IsOver: false })
+        {
+            session.Barrier = null;
+            if (wait?.Failure is { } bounce)
+            {
+                var level = CommandLevels.Of(context.Spec, context.Arguments, session, session.Levels);
+                if (retries.AfterBounce(bounce, isOptional: level == ConsistencyLevel.One, ref context) is { } verdict)
+                    return verdict;
+            }
+
+            if (!targets.HasLeader(own, Target.Leader))
+                return retries.AwaitNode(own, Target.Leader, ref context);
+            wait = barriers.Join(session);
+        }
+
+        context.Suspend(wait);
         return Verdict.Wait;
     }
 
@@ -207,24 +215,5 @@ internal sealed class Router(
         }
 
         return blocked.WaitElsewhere(context.Session, () => handle.Client.Cancel(Cancellation.Withdrawn));
-    }
-
-    // Another barrier fetches the writes that are missing before those that came out of order.
-    private bool MayRead(ClientSession session) =>
-        session.IsCaughtUp && (!replica.Leadership.HasWritesOutOfOrder || ++session.ExtraBarriers > MaxExtraBarriers);
-
-    // The leader may have renewed the key in time, and only it can tell. XREAD stays here, where it can wait.
-    private bool ReadsExpiredKey(ref readonly CommandContext context)
-    {
-        if (!context.Session.IsCaughtUp || !context.Spec.Has(CommandFlags.ReadOnly)
-            || context.Spec.Has(CommandFlags.Blocking))
-            return false;
-        foreach (var i in context.Spec.KeysIn(context.Arguments))
-        {
-            if (replica.Data.Live.HasExpired(new StorageKey(context.Session.Database, context[i]).In(ref _name)))
-                return true;
-        }
-
-        return false;
     }
 }

@@ -70,8 +70,14 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if it has no command of the client, and fetches the leader's position.</summary>
     public bool IsBarrier { get; set; }
 
-    /// <summary>True if its commands only prefer the leader, and run here if that fails.</summary>
-    public bool IsOptional { get; set; }
+    /// <summary>For each command of a request to a leader: whether it may run again, with or without one.</summary>
+    public List<bool> MayRepeat { get; } = [];
+
+    /// <summary>True if all its commands may.</summary>
+    public bool IsOptional => MayRepeat.Count > 0 && !MayRepeat.Contains(item: false);
+
+    /// <summary>The ticks that its request has been in flight.</summary>
+    public int Ticks { get; set; }
 
     /// <summary>The keys of its part of a command.</summary>
     public KeyRegion Region { get; set; }
@@ -123,4 +129,10 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
 
     /// <summary>True if its requests run in this node's own rounds.</summary>
     public bool IsInOwnRound => Target == Target.Round && Link.Link.IsLocal;
+
+    /// <summary>Whether a command of its ended request is admitted again, although the leader may have run it.</summary>
+    /// <param name="command">Its place in the request.</param>
+    public bool IsRepeated(int command) =>
+        Outcome != RunOutcome.Ran && command < MayRepeat.Count && MayRepeat[command]
+        && command >= Replies.Count - (Outcome == RunOutcome.Failed ? 1 : 0);
 }

@@ -11,27 +11,23 @@ namespace KvStore.Commands.Remote.Caller;
 internal sealed class Targets(
     Replica replica,
     Admission admission,
+    Fallback fallback,
     NodeChooser nodes,
     OutgoingLinks links,
     Func<ClientSession, ClientRoutes> createRoutes)
 {
     public ClientRoutes RoutesOf(ClientSession session) => (ClientRoutes)(session.Routes ??= createRoutes(session));
 
-    /// <summary>A command's level in a group. Only a replica knows whether its data calls for the leader.</summary>
-    /// <remarks>The reset of a counter prefers the leader only in a request that can fall back to this node.</remarks>
-    public ConsistencyLevel LevelIn(
-        string group, CommandSpec spec, RequestArguments args, ClientSession session, bool canFallBack) =>
-        (session.PrefersLeader && LeaderPreference.MayBeHandedBack(spec)
-            && CommandLevels.Of(spec, args, session) == ConsistencyLevel.One)
-        || (session.QueriesOnLeader && spec.Has(CommandFlags.Query) && session.Levels.Read == ConsistencyLevel.One)
+    /// <summary>A command's level in a group now.</summary>
+    public ConsistencyLevel LevelIn(string group, CommandSpec spec, RequestArguments args, ClientSession session) =>
+        session.QueriesOnLeader && spec.Has(CommandFlags.Query) && session.Levels.Read == ConsistencyLevel.One
             ? ConsistencyLevel.Leader
-        : group == replica.Groups.Name && (canFallBack || spec.Assigns is null) ? admission.LevelOf(spec, args, session)
-        : CommandLevels.Of(spec, args, session);
+        : group == replica.Groups.Name ? admission.LevelOf(spec, args, session)
+        : fallback.LevelIn(group, spec, args, session);
 
     /// <summary>The target of a command, or of its part, in a group.</summary>
-    public Target Of(
-        string group, CommandSpec spec, RequestArguments arguments, ClientSession session, bool canFallBack = true) =>
-        LevelIn(group, spec, arguments, session, canFallBack) switch
+    public Target Of(string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        LevelIn(group, spec, arguments, session) switch
         {
             > ConsistencyLevel.Leader => Target.Round,
             ConsistencyLevel.Leader when !(group == replica.Groups.Name && replica.Leadership.IsLeading) =>

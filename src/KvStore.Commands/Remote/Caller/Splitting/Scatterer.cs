@@ -33,7 +33,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
             context.Session.QueriesOnLeader = true;
         var verdict = !gather.Error.IsEmpty ? Fail(gather, ref context)
             : bounced is null ? Send(client, gather, ref context)
-            : retries.AfterBounce(bounced, ref context) ?? Send(client, gather, ref context);
+            : retries.AfterBounce(new(bounced), bounced.IsOptional, ref context) ?? Send(client, gather, ref context);
         if (verdict.Kind == VerdictKind.Wait)
             client.Gather = gather;
         return verdict.Kind == VerdictKind.Refuse && gather.HasRun && context.Spec.Writes
@@ -49,7 +49,8 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         {
             foreach (var handle in client.Asked)
             {
-                var reply = handle.Replies.Count > 0 ? handle.Replies[0]
+                var reply = handle.IsRepeated(command: 0) ? default
+                    : handle.Replies.Count > 0 ? handle.Replies[0]
                     : handle.Outcome == RunOutcome.Lost && context.Spec.Writes ? ReplyRelay.UnknownOutcome(handle)
                     : default;
                 if (reply.IsEmpty)
@@ -107,7 +108,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         var (handles, spec) = (new List<SessionHandle>(parts.Count), gather.PartSpec ?? context.Spec);
         foreach (var part in parts)
         {
-            var target = targets.Of(part.Group, spec, part.Arguments, context.Session, canFallBack: false);
+            var target = targets.Of(part.Group, spec, part.Arguments, context.Session);
             if (targets.SessionAt(part.Group, target, client) is not { } handle)
                 return retries.AwaitNode(part.Group, target, ref context);
             handles.Add(handle);

@@ -1,0 +1,163 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
+
+namespace KvStore.Commands.Remote.Caller;
+
+/// <summary>The reads that share one barrier. They had all arrived before it was sent.</summary>
+internal sealed class BarrierWait : IAdmissionWait
+{
+    /// <summary>A connection has one batch at a time, so the limit of clients bounds this.</summary>
+    public List<ClientSession> Readers { get; } = [];
+
+    /// <summary>How its request ended, if it has not run.</summary>
+    public Bounce? Failure { get; set; }
+
+    public bool IsOver { get; set; }
+
+    public bool IsBlocked => false;
+
+    public bool IsWoken => true;
+}
+
+/// <summary>
+/// An empty request to a group's leader, which ends once this node has the leader's position, like Raft's ReadIndex.
+/// One is in flight at a time. It has two uses:
+/// <list type="bullet">
+/// <item>The reads of this node's group wait for it, and then run here.</item>
+/// <item>It tests a leader for which a command waits. If no barrier ends in time for a leader timeout, commands
+/// <see cref="Fallback">fall back</see> to a replica until one does.</item>
+/// </list>
+/// </summary>
+internal sealed class LeaderBarrier(
+    string group, ClientRoutes routes, CommandParts parts, NodeChooser nodes, Targets targets, RequestWriter writer)
+{
+    private readonly Replica _replica = parts.Views.Replica;
+    private BarrierWait _next = new();
+    private (BarrierWait Wait, SessionHandle Handle, long AtMs)? _sent;
+
+    // Since when the leader has been awaited without a timely answer; null while it is not awaited.
+    private long? _wantedSinceMs;
+
+    // After a failure, a barrier without readers waits for the next tick or leader.
+    private bool _hasFailed;
+
+    /// <summary>True if <see cref="Flush"/> has something to do.</summary>
+    public bool IsDue => _sent is null && (_next.Readers.Count > 0 || (_wantedSinceMs is not null && !_hasFailed));
+
+    private long NowMs => _replica.Groups.RunningMs;
+
+    private bool IsLeading => group == _replica.Groups.Name && _replica.Leadership.IsLeading;
+
+    /// <summary>Has the leader tested, because a command waits for it.</summary>
+    public void Want() => _wantedSinceMs ??= NowMs;
+
+    /// <summary>Adds a batch to the next barrier. It is woken when that ends, or when the leader is skipped.</summary>
+    public BarrierWait Join(ClientSession session)
+    {
+        Want();
+        _next.Readers.Add(session);
+        session.Barrier = _next;
+        return _next;
+    }
+
+    /// <summary>Sends one barrier for all reads that have arrived since the last.</summary>
+    public void Flush()
+    {
+        if (!IsDue)
+            return;
+        var wait = _next;
+        _next = new();
+        if (targets.SessionAt(group, Target.Leader, routes) is not { } handle)
+        {
+            _hasFailed = true;
+            End(wait, isCaughtUp: false);
+            return;
+        }
+
+        routes.Ask(handle, isBarrier: true);
+        writer.WriteBarrier(handle);
+        _sent = (wait, handle, NowMs);
+    }
+
+    /// <summary>Ends the barrier that has its answer. Call it after every input.</summary>
+    public void Settle()
+    {
+        if (_sent is not ({ } wait, { Outcome: { } outcome } handle, var sentMs))
+            return;
+        _sent = null;
+        routes.ClearAsked();
+        _hasFailed = outcome != RunOutcome.Ran;
+        if (_hasFailed)
+            wait.Failure = new(handle);
+        else if (!IsLate(sentMs))
+            OnLeaderFound();
+        if (!_hasFailed && wait.Readers.Count > 0)
+            parts.Statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, wait.Readers.Count);
+        End(wait, isCaughtUp: !_hasFailed);
+    }
+
+    /// <summary>Call it with each tick, and when the leader has changed.</summary>
+    public void Update()
+    {
+        _hasFailed = false;
+        if (_sent is ({ } wait, { Outcome: null } handle, _) && handle.Link.Node != nodes.LeaderOf(group))
+        {
+            // A barrier changes nothing, so it need not outwait the lease of a former leader.
+            _sent = null;
+            routes.Close();
+            routes.ClearAsked();
+            End(wait, isCaughtUp: false);
+        }
+
+        if (IsLeading)
+        {
+            OnLeaderFound();
+        }
+        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && parts.Fallback.Skipped.Add(group))
+        {
+            Wake(_sent?.Wait);
+            Wake(_next);
+        }
+    }
+
+    private void OnLeaderFound()
+    {
+        _wantedSinceMs = _next.Readers.Count > 0 ? NowMs : null;
+        parts.Fallback.Skipped.Remove(group);
+        nodes.NoteFound(group, Target.Leader);
+    }
+
+    // A leader in a long command is waited for, as one Redis would be.
+    private bool IsLate(long sinceMs) =>
+        NowMs - sinceMs - _replica.Administration.Settings.LeaderTimeoutMs is >= 0 and var overMs
+        && overMs >= (nodes.LeaderOf(group, Target.Round) is not { } leader ? 0
+            : group == _replica.Groups.Name ? _replica.Health.PatienceMs
+            : _replica.Health.Of(leader).PatienceMs);
+
+    private void End(BarrierWait wait, bool isCaughtUp)
+    {
+        wait.IsOver = true;
+        foreach (var session in wait.Readers)
+        {
+            // A reader that has fallen back may be in its next batch.
+            if (session.Barrier == wait)
+                session.IsCaughtUp |= isCaughtUp;
+        }
+
+        Wake(wait);
+    }
+
+    private void Wake(BarrierWait? wait)
+    {
+        if (wait is null)
+            return;
+        foreach (var session in wait.Readers)
+        {
+            if (session.Waiting == wait)
+                parts.Blocked.Wake(session);
+        }
+    }
+}
