@@ -1,3 +1,4 @@
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Simulator.Disk;
@@ -31,7 +32,7 @@ internal static class CalmPlan
             // A new node misses the first publications. With a tiny backlog it can catch up too slowly for its clients.
             Replica = calm.Replica with { BacklogBytes = CalmBacklogBytes, BackfillBytes = defaults.BackfillBytes },
             Schedule = [.. LeaderPlan.Maintenance(plan).Where(f => f.Kind == FaultKind.MoveLeader || MayRestart(plan))],
-            Workload = plan.Workload with { HasDefaultLevels = false, Patience = LeaderPlan.LongPatience },
+            Workload = plan.Workload with { Local = LocalCommands.Off, Patience = LeaderPlan.LongPatience },
         };
     }
 

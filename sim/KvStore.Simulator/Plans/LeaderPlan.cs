@@ -1,4 +1,6 @@
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Runtime;
@@ -36,13 +38,14 @@ internal static class LeaderPlan
             Faulty = faulty,
             Schedule = [.. plan.Schedule.Where(fault => fault.At < faulty)],
             // An eviction would look like a client's deletion.
-            Replica = plan.Replica with { Eviction = EvictionPolicy.NoEviction },
+            Replica = WithEagerLeader(plan.Replica with { Eviction = EvictionPolicy.NoEviction }, plan.Seed),
             Workload = plan.Workload with
             {
                 OneNode = false,
                 Think = TimeSpan.FromMilliseconds(thinkMs),
                 Level = ConsistencyLevel.Leader,
                 HasDefaultLevels = random.Next(2) == 0,
+                Local = (plan.Seed % 7) switch { 5 => LocalCommands.Reads, 6 => LocalCommands.All, _ => default },
                 Fields = random.Next(6) == 0,
                 Patience = random.Next(4) == 0 ? plan.Workload.Patience : LongPatience,
             },
@@ -99,6 +102,10 @@ internal static class LeaderPlan
         {
             var fault = Draw(at, random.Next(3) == 0 ? FaultKind.RollingRestart : FaultKind.MoveLeader, 0, random);
 
+            // A leader that an operator has chosen would not follow its clients.
+            if (fault.Kind == FaultKind.MoveLeader && plan.Replica.FollowClientsMs < ReplicaSettings.UsualFollowClientsMs)
+                continue;
+
             // Two handovers may overlap. An unbroken series of them would be an outage that the operator asked for.
             if (at - beforeLast < DelaysOfThreeHandovers * plan.Links.MeanDelay.TotalMilliseconds)
                 continue;
@@ -106,6 +113,10 @@ internal static class LeaderPlan
             yield return fault;
         }
     }
+
+    // Clients change nodes at random, so in a third of the seeds the leader follows whichever has the most of them.
+    private static ReplicaSettings WithEagerLeader(ReplicaSettings settings, long seed) =>
+        seed % 3 == 0 ? settings with { FollowClientsMs = 1_000, FollowClientsPercent = 35 } : settings;
 
     private static RunPlan WithFailoversOnly(RunPlan plan, Random random)
     {

@@ -68,7 +68,7 @@ internal static class PlanText
 
     private static string Clients(WorkloadPlan load) =>
         Invariant(
-            $"{load.Clients}{(load.OneNode ? " of one node" : "")}{(load.Level == ConsistencyLevel.One ? "" : $" at level {load.Level}")}{(load.HasDefaultLevels ? " for read-modify-write commands" : "")}{(load.HasWeakClients ? " and 2 below" : "")}, {load.Keys} keys{(load.Collections ? " and collections" : "")}{(load.Chunks ? " and chunked strings" : "")}, {load.Think.TotalMilliseconds} ms between operations, values up to {load.MaxValueBytes} bytes, patience {load.Patience.TotalMilliseconds} ms, {(load.FlushRarity == 0 ? "no FLUSHALL" : $"one write in {load.FlushRarity} a FLUSHALL")}");
+            $"{load.Clients}{(load.OneNode ? " of one node" : "")}{(load.Level == ConsistencyLevel.One ? "" : $" at level {load.Level}")}{(load.HasDefaultLevels ? $" for read-modify-write commands (local: {load.Local})" : "")}{(load.HasWeakClients ? " and 2 below" : "")}, {load.Keys} keys{(load.Collections ? " and collections" : "")}{(load.Chunks ? " and chunked strings" : "")}, {load.Think.TotalMilliseconds} ms between operations, values up to {load.MaxValueBytes} bytes, patience {load.Patience.TotalMilliseconds} ms, {(load.FlushRarity == 0 ? "no FLUSHALL" : $"one write in {load.FlushRarity} a FLUSHALL")}");
 
     private static string Count(int count, string noun) => Invariant($"{count} {noun}{(count == 1 ? "" : "s")}");
 

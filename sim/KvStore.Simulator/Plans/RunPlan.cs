@@ -200,8 +200,11 @@ internal sealed record WorkloadPlan
     /// <summary>The number of hash tags that keys are spread over; 0 if keys have none.</summary>
     public int Tags { get; init; }
 
-    /// <summary>True if only read-modify-write commands run at <see cref="Level"/>, and the rest at one.</summary>
+    /// <summary>True if only read-modify-write commands need <see cref="Level"/>, and the rest have level one.</summary>
     public bool HasDefaultLevels { get; init; }
+
+    /// <summary>Which of the rest stay on their node. A saved plan that does not say so keeps them all there.</summary>
+    public LocalCommands Local { get; init; } = LocalCommands.All;
 
     /// <summary>True if commands may run on another node than their client's.</summary>
     [JsonIgnore]
@@ -215,8 +218,12 @@ internal sealed record WorkloadPlan
     [JsonIgnore]
     public bool HasMultiKeyHistories => IsStrong && FlushRarity == 0;
 
+    /// <summary>True if plain writes go to the leader, and may run again when that is lost.</summary>
+    [JsonIgnore]
+    public bool RepeatsPlainWrites => (HasDefaultLevels || HasWeakClients) && Local != LocalCommands.All;
+
     /// <summary>The levels of a client's connection.</summary>
     [JsonIgnore]
     public ConsistencyLevels Levels =>
-        HasDefaultLevels ? new(ConsistencyLevel.One, ConsistencyLevel.One, Level) : new(Level, Level);
+        HasDefaultLevels ? new(ConsistencyLevel.One, ConsistencyLevel.One, Level) { Local = Local } : new(Level, Level);
 }

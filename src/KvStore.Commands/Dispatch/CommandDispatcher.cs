@@ -80,6 +80,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         _views.Replica.Data.IgnoresUses = session.IgnoresUses;
         var status = RunAndRecover(batch, session);
         waited?.EndTurn();
+        if (status == BatchStatus.Done && session is { HasUsedLeader: true, Remote: null })
+            _views.Replica.Leadership.CountClientBatch();
         session.KnownNumber = _views.Replica.Status.LastNumber;
         _views.Replica.Data.IgnoresUses = false;
         // A reply that was rolled back must not keep its memory while the connection waits.
@@ -95,6 +97,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             return false;
         session.UpdateLevels();
         (session.IsCaughtUp, session.ExtraBarriers, session.QueriesOnLeader) = (false, 0, false);
+        session.HasUsedLeader = false;
         session.Read = null;
         session.Barrier = null;
         return true;

@@ -214,12 +214,16 @@ internal sealed partial class Admission(
 
     // Wait means that a command runs here, but that a round may be in its way.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private VerdictKind PlaceOf(ConsistencyLevel level, CommandSpec spec, ref readonly CommandContext context) =>
-        level == ConsistencyLevel.One ? VerdictKind.Run
-        : level > ConsistencyLevel.Leader ? VerdictKind.ToRound
-        : !_leadership.IsLeading ? (IsCaughtUpRead(spec, in context) ? VerdictKind.Run : VerdictKind.ToLeader)
-        : _sequencer.IsRecovering() || _sequencer.Undecided is not null ? VerdictKind.Wait
-        : VerdictKind.Run;
+    private VerdictKind PlaceOf(ConsistencyLevel level, CommandSpec spec, ref readonly CommandContext context)
+    {
+        if (level == ConsistencyLevel.One)
+            return VerdictKind.Run;
+        context.Session.HasUsedLeader = true;
+        return level > ConsistencyLevel.Leader ? VerdictKind.ToRound
+            : !_leadership.IsLeading ? (IsCaughtUpRead(spec, in context) ? VerdictKind.Run : VerdictKind.ToLeader)
+            : _sequencer.IsRecovering() || _sequencer.Undecided is not null ? VerdictKind.Wait
+            : VerdictKind.Run;
+    }
 
     private bool IsCaughtUpRead(CommandSpec spec, ref readonly CommandContext context) =>
         context.Session.IsCaughtUp && spec.Has(CommandFlags.ReadOnly) && !spec.MayWrite && !QueriesOnLeader(spec)

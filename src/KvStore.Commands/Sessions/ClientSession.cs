@@ -246,6 +246,9 @@ public sealed class ClientSession
     /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
     internal bool IsCaughtUp { get; set; }
 
+    /// <summary>True once a command of the current batch has needed or preferred this group's leader.</summary>
+    internal bool HasUsedLeader { get; set; }
+
     /// <summary>The barrier for the current batch's reads, until the batch has seen how it ended.</summary>
     internal ISuspension? Barrier { get; set; }
 

@@ -84,7 +84,7 @@ public sealed partial class Replica
                 Data.Reads.Receive(read);
                 break;
             case ValuesRequest or ValuesReply:
-            case QuorumMessage or LeaderMove or GroupMessage or LinkMessage:
+            case QuorumMessage or LeaderMove or ClientLoad or GroupMessage or LinkMessage:
             case DefinitionsQuestion or DefinitionsStored or PartMessage:
                 break;
             default:

@@ -126,6 +126,19 @@ internal sealed class RejoiningRuntime : INodeRuntime
 
     public void CountSent(int sizeBytes) => _endpoint?.Backlog.CountSent(sizeBytes);
 
+    public bool TrySendDirect(Address member, object message, Func<object, byte[]> encode) =>
+        _endpoint?.TrySendDirect(member, encode(message)) == true;
+
+    public void ReceiveDirect(Func<byte[], object> decode)
+    {
+        var members = new MemberAddresses();
+        _endpoint?.OnDirect = (from, content) =>
+        {
+            if (members.Contains(Membership.Cluster, from))
+                _store?.Tell(decode(content.ToArray()), ActorRefs.NoSender);
+        };
+    }
+
     private async Task RunAsync()
     {
         // With port 0 the system has chosen one, by which the others know this node.

@@ -8,8 +8,7 @@ namespace KvStore.Engine.Membership;
 internal sealed class StoreProxy(Func<IActorRef?> store) : UntypedActor
 {
     private readonly Cluster _cluster = Cluster.Get(Context.System);
-    private ClusterEvent.CurrentClusterState? _state;
-    private HashSet<Address> _members = [];
+    private readonly MemberAddresses _members = new();
 
     /// <summary>The actor to start as <c>/user/node</c>. It starts the proxy, and passes it to the source.</summary>
     public static Props ParentProps(Func<IActorRef?> store, TaskCompletionSource<IActorRef> started) =>
@@ -18,9 +17,7 @@ internal sealed class StoreProxy(Func<IActorRef?> store) : UntypedActor
     // The store's own publications come back with a local sender, and are dropped like those of strangers.
     protected override void OnReceive(object message)
     {
-        if (_cluster.State is var state && !ReferenceEquals(state, _state))
-            (_state, _members) = (state, [.. state.Members.Select(static member => member.Address)]);
-        if (_members.Contains(Sender.Path.Address))
+        if (_members.Contains(_cluster, Sender.Path.Address))
             store()?.Forward(message);
     }
 

@@ -44,6 +44,21 @@ public interface INodeRuntime
     /// </summary>
     void CountSent(int sizeBytes);
 
+    /// <summary>
+    /// Sends a message to the store of a member without the engine's envelopes, at most once. The receiver must have
+    /// called <see cref="ReceiveDirect"/>. False if the transport cannot do that now, or at all.
+    /// </summary>
+    /// <param name="member">The member.</param>
+    /// <param name="message">The message.</param>
+    /// <param name="encode">Turns it into bytes.</param>
+    bool TrySendDirect(Address member, object message, Func<object, byte[]> encode) => false;
+
+    /// <summary>Has the store get such messages of other members, without a sender.</summary>
+    /// <param name="decode">Turns bytes into a message, or throws <see cref="FormatException"/>.</param>
+    void ReceiveDirect(Func<byte[], object> decode)
+    {
+    }
+
     /// <summary>Tells the downing rule, if there is one, what the store knows of the members.</summary>
     /// <param name="votesIn">Returns the group in which a member may vote, or null. Called on any thread.</param>
     /// <param name="isUnheard">Whether a member's store has fallen silent. Called on any thread.</param>

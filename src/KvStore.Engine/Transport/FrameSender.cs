@@ -25,8 +25,8 @@ internal sealed class FrameSender(
     private const int MaxCorkedBytes = 1024;
 
     private readonly Lock _gate = new();
-    private readonly Queue<ReadOnlyMemory<byte>> _queue = new();
-    private readonly List<ReadOnlyMemory<byte>> _batch = [];
+    private readonly Queue<(FrameKind Kind, ReadOnlyMemory<byte> Content)> _queue = new();
+    private readonly List<(FrameKind Kind, ReadOnlyMemory<byte> Content)> _batch = [];
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _queuedBytes;
     private long _takenBytes;
@@ -54,7 +54,8 @@ internal sealed class FrameSender(
     /// <summary>Queues a message, which must not change afterwards.</summary>
     /// <param name="message">The content of one frame.</param>
     /// <param name="turns">Where the write may wait for the end of a batch; null to write at once.</param>
-    public void Send(ReadOnlyMemory<byte> message, LoopTurns? turns = null)
+    /// <param name="kind">The kind of the frame.</param>
+    public void Send(ReadOnlyMemory<byte> message, LoopTurns? turns = null, FrameKind kind = FrameKind.Message)
     {
         lock (_gate)
         {
@@ -63,7 +64,7 @@ internal sealed class FrameSender(
                 counters.AddDropped(1);
                 return;
             }
-            _queue.Enqueue(message);
+            _queue.Enqueue((kind, message));
             _queuedBytes += message.Length;
             // Of the peers that get a publication, this one has a client waiting.
             if (turns is { SendsMayWait: false } && _isWriting && !_isUrgentQueued)
@@ -138,11 +139,11 @@ internal sealed class FrameSender(
         var bytes = 0;
         lock (_gate)
         {
-            while (_queue.TryPeek(out var next) && (bytes == 0 || bytes + next.Length <= MaxWriteBytes))
+            while (_queue.TryPeek(out var next) && (bytes == 0 || bytes + next.Content.Length <= MaxWriteBytes))
             {
                 _batch.Add(_queue.Dequeue());
-                _queuedBytes -= next.Length;
-                bytes += FrameOverheadBytes + next.Length;
+                _queuedBytes -= next.Content.Length;
+                bytes += FrameOverheadBytes + next.Content.Length;
             }
             _takenBytes += bytes;
             mayWait = !_isUrgentQueued && bytes <= MaxCorkedBytes;
@@ -156,10 +157,10 @@ internal sealed class FrameSender(
 
     private void Frame(Span<byte> buffer)
     {
-        foreach (var message in _batch)
+        foreach (var (kind, message) in _batch)
         {
             var frame = buffer[..(FrameOverheadBytes + message.Length)];
-            frame[Frames.LengthBytes] = (byte)FrameKind.Message;
+            frame[Frames.LengthBytes] = (byte)kind;
             message.Span.CopyTo(frame[(Frames.LengthBytes + 1)..]);
             FrameChecksum.Seal(frame);
             buffer = buffer[frame.Length..];

@@ -40,6 +40,15 @@ internal sealed class PeerAssociation(
         return true;
     }
 
+    /// <summary>Sends a Direct frame after the store's earlier messages; false until the peer has answered.</summary>
+    public bool TrySendDirect(byte[] content)
+    {
+        if (_data is not { } data || !Answered.IsCompleted || _closing.Task.IsCompleted)
+            return false;
+        data.Sender.Send(content, LoopTurns.Current, FrameKind.Direct);
+        return true;
+    }
+
     [Obsolete("Obsolete in Akka.NET, which calls it all the same.")]
     public override void Disassociate() => Close();
 

@@ -18,6 +18,9 @@ internal sealed class PeerConnection(
     public FrameSender Sender { get; } =
         new(stream, new Cork(network.Socket), context.MaxQueuedBytes, counters, network);
 
+    /// <summary>Takes the content of each Direct frame, and must copy what it keeps; null to refuse those.</summary>
+    public Action<ReadOnlySpan<byte>>? OnDirect { get; set; }
+
     /// <summary>
     /// Whether a message is a sign of life that would wait although the network works: behind much data that is making
     /// progress, or behind a write that only the store's busy loop can start or continue.
@@ -116,9 +119,13 @@ internal sealed class PeerConnection(
             for (; reader.TryRead(out var frame); count++)
             {
                 var body = FrameChecksum.Verify(frame);
-                if (body[0] != (byte)FrameKind.Message)
-                    throw new FormatException($"A frame of kind {body[0]} where a message was expected.");
-                onMessage(body[1..]);
+                var deliver = (FrameKind)body[0] switch
+                {
+                    FrameKind.Message => onMessage,
+                    FrameKind.Direct when OnDirect is not null => OnDirect,
+                    _ => throw new FormatException($"A frame of kind {body[0]} where a message was expected."),
+                };
+                deliver(body[1..]);
             }
         }
         finally

@@ -20,6 +20,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
     private readonly Lock _gate = new();
     private readonly HashSet<PeerAssociation> _running = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<PeerIdentity, PeerAssociation> _inbound = [];
+    private readonly Dictionary<Address, PeerAssociation> _outbound = [];
     private TaskCompletionSource<IAssociationEventListener> _akka = NewAkkaSource();
     private bool _isAttached;
 
@@ -53,6 +54,9 @@ internal sealed class PeerEndpoint : Setup, IDisposable
 
     /// <summary>Receives the sender and the content of each outside message.</summary>
     public Action<Address, byte[]>? OnOutside { get; set; }
+
+    /// <summary>Receives the sender and the content of each Direct frame, and must copy what it keeps.</summary>
+    public Action<Address, ReadOnlySpan<byte>>? OnDirect { get; set; }
 
     /// <summary>Receives the address of a peer whose association has ended and whose port is closed.</summary>
     public Action<Address>? OnStopped { get; set; }
@@ -115,6 +119,15 @@ internal sealed class PeerEndpoint : Setup, IDisposable
             return _inbound.Any(call => call.Key.Address == peer && call.Value.Silence < within);
     }
 
+    /// <summary>Sends a Direct frame, which may be lost; false if Akka has no open association with that peer.</summary>
+    public bool TrySendDirect(Address to, byte[] content)
+    {
+        PeerAssociation? association;
+        lock (_gate)
+            association = _outbound.GetValueOrDefault(to);
+        return content.Length <= Context.MaxMessageBytes && association?.TrySendDirect(content) == true;
+    }
+
     /// <summary>Sends a message to a node that need not be in this cluster. It may be lost.</summary>
     public void TellOutside(Address to, byte[] content) =>
         _ = Loop.RunAsync(() => _dialer.TellOutsideAsync(to, content, _closing.Token));
@@ -173,6 +186,8 @@ internal sealed class PeerEndpoint : Setup, IDisposable
         if (association is null)
             throw new RefusedException("it opens a data connection without a control connection");
         await call.AcceptAsync();
+        var from = call.Hello.Sender.Address;
+        call.Connection.OnDirect = content => OnDirect?.Invoke(from, content);
         await association.RunDataAsync(call.Connection);
     }
 
@@ -200,11 +215,19 @@ internal sealed class PeerEndpoint : Setup, IDisposable
         PeerConnection control,
         PeerConnection data)
     {
+        var peer = association.RemoteAddress.WithProtocol(Address.Protocol);
+        lock (_gate)
+            _outbound[peer] = association;
         await using (control)
         await using (data)
             await Task.WhenAll(association.RunDataAsync(data), RunAsync(association, akka));
+        lock (_gate)
+        {
+            if (_outbound.GetValueOrDefault(peer) == association)
+                _outbound.Remove(peer);
+        }
         if (OnStopped is { } report && akka == Volatile.Read(ref _akka))
-            await _dialer.ProbeAsync(association.RemoteAddress.WithProtocol(Address.Protocol), report, _closing.Token);
+            await _dialer.ProbeAsync(peer, report, _closing.Token);
     }
 
     private async Task RunAsync(PeerAssociation association, TaskCompletionSource<IAssociationEventListener> akka)

@@ -46,6 +46,7 @@ internal enum FrameKind : byte
     Part = 6,
     Challenge = 7,
     Proof = 8,
+    Direct = 9,
 }
 
 /// <summary>

@@ -1,4 +1,6 @@
+using KvStore.Core.Replication.Messages;
 using KvStore.Engine.Seam;
+using KvStore.Protocol.Peer;
 
 namespace KvStore.Node.Replication;
 
@@ -15,6 +17,7 @@ internal sealed class ClusterLink
     {
         (_runtime, _store) = (runtime, store);
         _membership = runtime.Attach(store);
+        runtime.ReceiveDirect(PeerCodec.DecodeDirect);
         Mediator = DistributedPubSub.Get(_membership.System).Mediator;
     }
 
@@ -54,6 +57,10 @@ internal sealed class ClusterLink
     /// <summary>Publishes only to the subscribers in this process, through the mediator's actor for a topic.</summary>
     public void PublishLocally(string topic, object message) =>
         System.ActorSelection($"{Mediator.Path.ToStringWithoutAddress()}/{topic}").Tell(message, Self);
+
+    /// <inheritdoc cref="INodeRuntime.TrySendDirect"/>
+    public bool TrySendDirect(Address member, LinkMessage message) =>
+        _runtime.TrySendDirect(member, message, PeerCodec.EncodeDirect);
 
     /// <summary>Sends to the store of one member.</summary>
     public void Send(ICanTell store, object message, int sizeBytes)

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Leader;
 
 namespace KvStore.Node.Reporting;
 
@@ -6,10 +7,18 @@ namespace KvStore.Node.Reporting;
 internal sealed class LeaderLog(ILoggingAdapter log, Replica replica)
 {
     private string? _last;
+    private LoadMove? _move;
 
     /// <summary>Called with every tick.</summary>
     public void Observe()
     {
+        if (replica.Leadership.LastLoadMove is { } move && !ReferenceEquals(move, _move))
+        {
+            log.Info(
+                "handing the leadership to {0}, whose clients send {1} % of the requests "
+                + "(kv.consistency.leader-follows-clients)", move.Successor, move.Percent);
+            _move = move;
+        }
         if (replica.Leadership.LeaderName is not { } name || name == _last)
             return;
         if (_last is null)

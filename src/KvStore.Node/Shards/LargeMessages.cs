@@ -45,7 +45,7 @@ internal sealed class LargeMessages(ClusterLink link, Replica replica)
         {
             if (item is not null && (IsLarge(sizeBytes) || _queues.GetValueOrDefault(address) is { IsEmpty: false }))
                 QueueTo(address).Add(item, SenderTo(store));
-            else
+            else if (!TrySendDirect(address, message))
                 link.Send(store, message, sizeBytes);
         }
     }
@@ -98,6 +98,11 @@ internal sealed class LargeMessages(ClusterLink link, Replica replica)
 
     private static bool IsSignOfLife(PeerMessage message) =>
         message is ReplicaStatus or NodeHeartbeat or StillBusy or DiskReport or ReachReport or LongScript;
+
+    // A client waits for each message of a link, and the envelopes would cost more than the command.
+    private bool TrySendDirect(Address address, PeerMessage message) =>
+        message is LinkMessage ofLink && replica.Upgrades.Active >= ProtocolVersion.OneRedis
+        && link.TrySendDirect(address, ofLink);
 
     private bool IsLarge(int sizeBytes) =>
         sizeBytes > WindowBytes && replica.Upgrades.Active >= ProtocolVersion.LastingFaults;

@@ -8,6 +8,7 @@ namespace KvStore.Protocol.Peer;
 /// <code>
 /// move  successor 8
 /// busy  replica 8
+/// load  replica 8, batches per second 8
 /// disk  replica 8, condition 1, delay-ms 8, is-stuck 1, asks-peers 1
 /// reach replica 8, receiver 8, sequence 8, sent 8, echo 8, state 1, is in core 1, coverage 4 × 4, followers 4,
 ///       majority leader 8, voters; from protocol 17: receiver lags 1, sender is busy 1, backlog-ms 8
@@ -27,6 +28,14 @@ internal static class LeaderFormats
             (byte)'m',
             static (to, move) => to.Incarnation(move.Successor),
             static (ref from) => new(from.Incarnation())),
+        new ByteFormat<PeerMessage, ClientLoad>(
+            (byte)'V',
+            static (to, load) =>
+            {
+                to.Incarnation(load.Replica);
+                to.Int64(load.BatchesPerSecond);
+            },
+            static (ref from) => new(from.Incarnation(), from.Number())),
         new ByteFormat<PeerMessage, DiskReport>((byte)'d', Write, ReadDiskReport),
         new ByteFormat<PeerMessage, ReachReport>(
             (byte)'h', Write, ReadReport, static report => ReportBytes + (report.Voters.Count * sizeof(ulong))),

@@ -44,6 +44,25 @@ public static class PeerCodec
         return to;
     }
 
+    /// <summary>Encodes a message of a link for a frame without an envelope: its manifest, then its bytes.</summary>
+    /// <exception cref="ArgumentException">No peer message.</exception>
+    public static byte[] EncodeDirect(object message)
+    {
+        var (format, typed) = (Formats.Of(message), (LinkMessage)message);
+        var to = new ByteWriter((2 * sizeof(byte)) + format.SizeOf(typed));
+        to.Byte(format.Key);
+        to.Byte(typed.SinceProtocol);
+        format.Write(to, typed);
+        return to.ToArray();
+    }
+
+    /// <summary>Decodes the bytes of <see cref="EncodeDirect"/>, which must not be changed afterwards.</summary>
+    /// <exception cref="FormatException">The bytes are no message of a link.</exception>
+    public static LinkMessage DecodeDirect(byte[] bytes) =>
+        bytes is [var letter, ..] && Read(bytes.AsMemory(1), Manifests[letter], HybridClock.Limit) is LinkMessage link
+            ? link
+            : throw new FormatException("A direct frame has no message of a link.");
+
     /// <summary>About how many bytes a message has when it is encoded.</summary>
     public static int SizeOf(PeerMessage message) => Formats.Of(message).SizeOf(message);
 
@@ -53,7 +72,10 @@ public static class PeerCodec
     /// <param name="clockLimit">A message with a time from here on is refused, as
     /// <see cref="HybridClock.LimitAt"/> says.</param>
     /// <exception cref="FormatException">The bytes are not that message, or of another version.</exception>
-    public static PeerMessage Decode(byte[] bytes, string manifest, ulong clockLimit = HybridClock.Limit)
+    public static PeerMessage Decode(byte[] bytes, string manifest, ulong clockLimit = HybridClock.Limit) =>
+        Read(bytes, manifest, clockLimit);
+
+    private static PeerMessage Read(ReadOnlyMemory<byte> bytes, string manifest, ulong clockLimit)
     {
         var from = new ByteReader(bytes, "message between replicas") { ClockLimit = clockLimit };
         var version = from.Byte();

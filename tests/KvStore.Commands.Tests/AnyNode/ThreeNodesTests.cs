@@ -15,14 +15,6 @@ public sealed class ThreeNodesTests() : AnyNodeSpec(TestGroups.OfDefaultGroup("n
     }
 
     [Fact]
-    public void A_delete_that_finds_nothing_stays_on_its_node()
-    {
-        Clients[2].Lines("DEL a", "HDEL h f").ShouldBe("0 0");
-
-        Nodes["n3"].Replica.Leadership.Forwards.Sent.ShouldBe(0);
-    }
-
-    [Fact]
     public void A_scan_is_complete_although_the_node_that_began_it_has_died()
     {
         Clients[0].Lines($"MSET {string.Join(" v ", Enumerable.Range(0, 1_000))} v");

@@ -5,6 +5,8 @@ namespace KvStore.Commands.Tests.Forwarding;
 
 public sealed class ForwardedCommandTests : IDisposable
 {
+    private const string LocalLevels = "CONSISTENCY one CONDITIONAL leader";
+
     private static readonly string[] Mixed =
     [
         "INCR n", "SET s text", "INCR s", "GET n", "SET n 5 NX", "SET n 6 XX GET", "HINCRBY h f 2", "HGETALL h",
@@ -53,8 +55,9 @@ public sealed class ForwardedCommandTests : IDisposable
     }
 
     [Fact]
-    public void Plain_reads_and_blind_writes_stay_local()
+    public void Plain_reads_and_blind_writes_can_stay_local()
     {
+        _nodes.Lines(Follower, LocalLevels);
         _nodes.Lines(Follower, "SET k v", "HSET h f v", "GET k", "DEL absent", "MULTI", "HLEN h", "EXEC")
             .ShouldBe("OK 1 v 0 OK QUEUED 1");
         Requests.ShouldBe(0);
@@ -74,7 +77,7 @@ public sealed class ForwardedCommandTests : IDisposable
         _nodes.Cluster.Loses = (_, to, m) => m is Mutations && to == Leader.Replica.Incarnation && !isLost
             && (isLost = true);
 
-        _nodes.Lines(Follower, "SET n 10", "INCR n").ShouldBe("OK 11");
+        _nodes.Lines(Follower, LocalLevels, "SET n 10", "INCR n").ShouldBe("OK OK 11");
     }
 
     [Fact]
@@ -91,7 +94,7 @@ public sealed class ForwardedCommandTests : IDisposable
     public void Reads_at_level_leader_see_the_latest_write_after_one_barrier_for_the_batch()
     {
         _nodes.Lines(Leader, "SET k new");
-        _nodes.Lines(Follower, "GET k").ShouldBe("(nil)");
+        _nodes.Lines(Follower, LocalLevels, "GET k").ShouldBe("OK (nil)");
 
         _nodes.Lines(Follower, "CONSISTENCY READ leader", "GET k", "DBSIZE").ShouldBe("OK new 1");
         Requests.ShouldBe(1);
@@ -124,7 +127,7 @@ public sealed class ForwardedCommandTests : IDisposable
         _nodes.Cluster.DeliverAll();
         _nodes.Lines(Leader, "PEXPIRE k 60000").ShouldBe("1");
         _nodes.Cluster.NowMs += 100;
-        _nodes.Lines(Follower, "GET k").ShouldBe("(nil)");
+        _nodes.Lines(Follower, LocalLevels, "GET k").ShouldBe("OK (nil)");
 
         _nodes.Lines(Follower, "CONSISTENCY READ leader", "GET k").ShouldBe("OK v");
     }
@@ -187,7 +190,7 @@ public sealed class ForwardedCommandTests : IDisposable
         _nodes.Lines(_nodes.Other, "INCR linked");
         _nodes.Cluster.Crash(Leader.Replica);
 
-        var replies = _nodes.Send(_nodes.Other, "INCR a\nGET a\nSET c 1\nINCR b\nPING\nINCR a\n").Split('\n');
+        var replies = _nodes.Send(_nodes.Other, "INCR a\nGETEX a\nSETNX c 1\nINCR b\nPING\nINCR a\n").Split('\n');
         replies[..4].ShouldAllBe(static r => r.StartsWith("ERR TIMEOUT ") && r.EndsWith("may have been applied"));
         replies[4..].ShouldBe(["PONG", "1", ""]);
     }
@@ -217,7 +220,7 @@ public sealed class ForwardedCommandTests : IDisposable
     [Fact]
     public void A_follower_whose_memory_has_filled_since_MULTI_discards_the_transaction()
     {
-        _nodes.Lines(Follower, "SET a 1", "MULTI", "INCR a").ShouldBe("OK OK QUEUED");
+        _nodes.Lines(Follower, LocalLevels, "SET a 1", "MULTI", "INCR a").ShouldBe("OK OK OK QUEUED");
         Follower.Replica.Administration.ChangeMemoryLimit(1, EvictionPolicy.NoEviction);
 
         _nodes.Lines(Follower, "EXEC", "GET a").ShouldMatch("^ERR EXECABORT .* because of: OOM .* 1$");
@@ -237,7 +240,7 @@ public sealed class ForwardedCommandTests : IDisposable
     public void A_run_whose_replies_fill_the_output_goes_on_with_another_request()
     {
         var value = new string('v', 600_000);
-        _nodes.Send(Follower, TestStore.Encode("SET", "k", value));
+        _nodes.Send(Leader, TestStore.Encode("SET", "k", value));
         var get = TestStore.Encode("GETEX", "k");
 
         _nodes.Send(Follower, get + get + get + TestStore.Encode("INCR", "n"))

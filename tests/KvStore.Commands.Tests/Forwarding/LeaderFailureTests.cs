@@ -54,6 +54,7 @@ public sealed class LeaderFailureTests : IDisposable
         var leader = _nodes["n1"].Replica.Incarnation;
         _nodes.Net.Loses = (_, to, message) => message is Mutations or TransferChunk && to == leader;
         var startedMs = _nodes.Net.NowMs;
+        _client.Lines("CONSISTENCY WRITE one CONDITIONAL leader");
         _client.Lines("SET n 1", "INCR n", "SET plain 1", "INCR n").ShouldMatch("^OK ERR NOLEADER [^E]* OK ERR NOLEADER");
         (_nodes.Net.NowMs - startedMs).ShouldBeLessThan(6_000, "the pipeline waits once");
         _nodes.Net.Loses = static (_, _, _) => false;

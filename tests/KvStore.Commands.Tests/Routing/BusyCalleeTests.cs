@@ -18,7 +18,7 @@ public sealed class BusyCalleeTests
         var (caller, callee) = (nodes["g1-1"].Replica, nodes["g2-3"].Replica);
         callee.Health.IsBusy = isBusy;
         nodes.Run(2_000);
-        clients.ForEach(client => client.Lines(write));
+        clients.ForEach(client => client.Lines("CONSISTENCY one", write));
 
         nodes.Net.Loses = (from, to, message) => from == callee.Incarnation && to == caller.Incarnation
             && message is ReachReport or LinkSegment { Number: > 0 };

@@ -11,6 +11,7 @@ public sealed class ConnectionStateTests : RoutingSpec
     [Fact]
     public void WAIT_reports_the_lowest_count_of_the_groups_that_were_written_to()
     {
+        Client.Lines("CONSISTENCY one");
         Client.Lines($"SET {Near} 1", $"SET {Far} 1", "WAIT 1 0", "WAITAOF 1 1 0").ShouldBe("OK OK 1 1 1");
         foreach (var (group, key) in new[] { ("g1", Near), ("g2", Far) })
         {
@@ -40,6 +41,7 @@ public sealed class ConnectionStateTests : RoutingSpec
         var token = Client.Lines($"SET {Far} 1", "SESSION")["OK ".Length..];
         token.ShouldMatch(@"^g1\.[\w-]+\.g2\.[\w-]+$");
         TestClient[] readers = [Groups.Connect("g1-2"), Groups.Connect("g1-2")];
+        Array.ForEach(readers, static reader => reader.Lines("CONSISTENCY one"));
         readers.Select(reader => reader.Lines($"SESSION {token} 0")[..2]).Order().ShouldBe(["ER", "OK"]);
         Groups.Delays = static (_, _) => false;
         readers.ShouldAllBe(reader => reader.Lines($"SESSION {token}", $"GET {Far}") == "OK 1");
@@ -63,7 +65,7 @@ public sealed class ConnectionStateTests : RoutingSpec
         Groups["g1-2"].Store.Parts.Tracking.MaxKeys = 1;
         TestClient[] readers = [Groups.Connect("g2-1"), Groups.Connect("g2-1")];
         foreach (var reader in readers)
-            reader.Resp("HELLO 3", "CLIENT TRACKING ON", $"GET {Near}");
+            reader.Resp("HELLO 3", "CONSISTENCY one", "CLIENT TRACKING ON", $"GET {Near}");
         Client.Resp("HELLO 3", $"INCR {{{Near}}}linked", "CLIENT TRACKING ON");
         Client.Resp("MULTI", $"GET {{{Near}}}read", $"INCR {{{Near}}}linked", "EXEC").ShouldContain(":2");
         string.Concat(readers.Select(static reader => reader.TakePushes())).ShouldEndWith(Near);

@@ -29,6 +29,7 @@ public sealed class FailureTests : RoutingSpec
     [Fact]
     public void After_a_lost_link_a_write_has_an_unknown_outcome_and_only_later_reads_are_sent_again()
     {
+        Client.Lines("CONSISTENCY one");
         Groups.Net.Kill(HostOfClient().Replica);
         Client.Lines($"GET {Far}", $"SET {Far} 1", $"SET {Near} 1", $"GET {Far}")
             .ShouldMatch(@"^(ERR TIMEOUT [^;]*; the command may have been applied ){2}OK \(nil\)$");
@@ -72,7 +73,7 @@ public sealed class FailureTests : RoutingSpec
     public void Connections_are_spread_over_the_nodes_of_a_group()
     {
         for (var i = 0; i < 4; i++)
-            Groups.Connect("g1-1").Lines($"GET {Far}");
+            Groups.Connect("g1-1").Lines("CONSISTENCY one", $"GET {Far}");
         Groups.Hosts.Select(static host => host.Store.Parts.Statistics.Counters.Misses).ShouldBe([0, 0, 2, 2]);
     }
 

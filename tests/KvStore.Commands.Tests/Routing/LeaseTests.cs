@@ -8,6 +8,7 @@ public sealed class LeaseTests : RoutingSpec
     [Fact]
     public void A_write_that_was_given_up_does_not_run_after_a_later_one()
     {
+        Client.Lines("CONSISTENCY one");
         var host = HostOfClient();
         var (node, late) = (host.Replica.Incarnation, new List<PeerMessage>());
         Groups.Paused = host;

@@ -73,7 +73,8 @@ public sealed class PartialPartitionTests
             client.Lines("INCR n");
             nodes.Run(2_000);
             nodes.Net.Loses = (from, to, message) => (from == sick || to == sick)
-                && (message is ReachReport or LinkSegment { Number: > 0 } || (losesResets && message is LinkReset));
+                && (message is ReachReport || (from == sick && message is LinkSegment { Number: > 0 })
+                    || (losesResets && message is LinkReset));
             var sinceMs = nodes.Net.NowMs;
             client.Lines("INCR n").ShouldStartWith("ERR TIMEOUT");
             return nodes.Net.NowMs - sinceMs;
@@ -93,7 +94,7 @@ public sealed class PartialPartitionTests
 
         // Connections take the replicas in turn.
         for (var i = 0; i < 3; i++)
-            groups.Connect("g1-4").Lines($"SET {key} v").ShouldBe("OK");
+            groups.Connect("g1-4").Lines("CONSISTENCY one", $"SET {key} v").ShouldBe("OK OK");
 
         (groups.Net.NowMs - sinceMs).ShouldBeInRange(300, 1_000);
     }

@@ -126,6 +126,7 @@ public sealed class PipelinedTransactionTests : PipelinedTransactionSpec
     public void An_overdue_request_refuses_each_EXEC_and_runs_no_queued_command()
     {
         var client = Connect();
+        client.Lines("CONSISTENCY WRITE one");
         Nodes.Net.Loses = static (_, _, message) => message is Mutations or TransferChunk;
 
         client.Lines(["SET k 1", .. Repeat("MULTI; SET k 2; EXEC", 3), "GET k"])

@@ -40,6 +40,25 @@ public sealed class GoldenBytesTests
         Should.Throw<FormatException>(() => PeerCodec.Decode(bytes, "c")).Message.ShouldContain("out of order");
     }
 
+    [Fact]
+    public void A_direct_frame_is_the_manifest_and_the_bytes_of_a_message_of_a_link()
+    {
+        foreach (var message in PeerCodecTests.Samples)
+        {
+            byte[] frame = [(byte)PeerCodec.Manifest(message)[0], .. PeerCodec.Encode(message)];
+            if (message is not LinkMessage)
+            {
+                Should.Throw<FormatException>(() => PeerCodec.DecodeDirect(frame));
+                continue;
+            }
+
+            PeerCodec.EncodeDirect(message).ShouldBe(frame);
+            PeerCodec.EncodeDirect(PeerCodec.DecodeDirect(frame)).ShouldBe(frame);
+        }
+
+        Should.Throw<FormatException>(static () => PeerCodec.DecodeDirect([]));
+    }
+
     private static string Describe(PeerMessage message) =>
         $"{message.GetType().Name} '{PeerCodec.Manifest(message)}'\n"
         + string.Concat(PeerCodec.Encode(message).Chunk(BytesPerLine)

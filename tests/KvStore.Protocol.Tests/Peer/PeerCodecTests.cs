@@ -152,6 +152,7 @@ public sealed class PeerCodecTests
                 new(new(9), "n", new(8), 7, new(3), true, true, Forgotten: true) { Cutoff = new(4, new(8)) })),
         new ReplicaStatus(new(7), "", "", Ready: true, 0, Vector) { Leader = new(1, new(2), 3, true, false) },
         new LeaderMove(new(9)),
+        new ClientLoad(new(9), 50_000),
     ];
 
     private static readonly PeerMessage[] OfVersion7 =

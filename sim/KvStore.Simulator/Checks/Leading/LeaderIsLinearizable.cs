@@ -9,7 +9,7 @@ namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
 /// Within a <see cref="StablePeriod"/>, a cluster at level leader behaves as one node: each key's history is
-/// linearizable, and transactions and scripts are atomic across keys.
+/// linearizable, and transactions and scripts are atomic across keys. Without faults, so does one at the default levels.
 /// </summary>
 internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 {
@@ -17,8 +17,8 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 
     public override string Name => "the leader is linearizable";
 
-    public override bool Applies => View.Plan.Workload is { UsesLeader: true, IsStrong: false, HasDefaultLevels: false }
-        && (View.Plan.IsCalm || !View.Plan.Workload.Collections);
+    public override bool Applies => View.Plan.Workload is { UsesLeader: true, IsStrong: false } clients
+        && (View.Plan.IsCalm || clients is { HasDefaultLevels: false, Collections: false });
 
     // A history shows a missed write only if a client uses that key in time, so each handover is also checked directly.
     public override void OnAccepted(Written written)
@@ -29,6 +29,8 @@ internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
         if (_last.TryGetValue(group, out var last) && last.Origin != written.Origin)
         {
             Checked();
+            if (View.Cluster.Running.Any(static m => m.Process!.Replica?.Leadership.LastLoadMove is not null))
+                View.Coverage.Hit("check a leader that has followed its clients");
             var status = View.Cluster.Running.Select(static m => m.Process!.Replica)
                 .First(replica => replica?.Incarnation == written.Origin)!.Status;
             if (Math.Max(status.Vector()[last.Origin].Number, status.Collected[last.Origin].Number) < last.Number)

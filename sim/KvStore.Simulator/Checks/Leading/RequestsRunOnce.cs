@@ -7,6 +7,7 @@ namespace KvStore.Simulator.Checks.Leading;
 /// <summary>
 /// No forwarded or routed request runs twice, on one node or on two. Clients send each value once, so no value has a
 /// piece twice, and only one mutation may end with it. A command that changes a deadline may write it again.
+/// Under faults, a plain write that only prefers the leader may run again, but never after its client has the reply.
 /// <see cref="Collections.ElementsAreDeliveredOnce"/> checks pushes.
 /// </summary>
 internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
@@ -46,9 +47,15 @@ internal sealed class RequestsRunOnce(RunView view) : Invariant(view)
             return;
         if (_renewals.Any(renewal => renewal.Arguments[1] == Covering.KeyOf(written.Key)))
             Omit("writes that a renewal may have repeated");
-        else
+        else if (!MayRunAgain(writer))
             Fail($"{writer} ran twice: {first} and {written}");
     }
+
+    private bool MayRunAgain(ClientOperation writer) =>
+        View.Plan is { IsCalm: false, Workload: { RepeatsPlainWrites: true } clients }
+        && (clients.HasDefaultLevels || writer.IsWeak) && writer.Reply is null
+        && (writer.Command is "MSET" or "HSET" or "HMSET" or "SETEX" or "PSETEX" or "PUT"
+            || (writer.Command == "SET" && writer.Arguments is { Length: 3 } or [_, _, _, "PX" or "EX" or "PXAT", _]));
 
     private static bool HasTwice(ReadOnlySpan<char> value, long number)
     {

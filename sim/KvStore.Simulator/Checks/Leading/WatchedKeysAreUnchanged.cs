@@ -37,8 +37,8 @@ internal sealed class WatchedKeysAreUnchanged(RunView view) : Invariant(view)
         // A write from before the period may reach the leader at any time, but then loses to those of the period.
         if (!period.IsFirst && !(WriterOf(inTransaction) is { } writer && writer.Call >= period.From))
             return;
-        // At the default levels any node flushes, and the leader may hear of it late.
-        if (View.Plan.Workload is { HasDefaultLevels: true, FlushRarity: > 0 }
+        // At the default levels a node without a leader flushes, and the leader may hear of it late.
+        if (View.Plan is { IsCalm: false, Workload: { HasDefaultLevels: true, FlushRarity: > 0 } }
             && (WriterOf(afterWatch) is null || WriterOf(inTransaction) is null))
         {
             Omit("absent keys, where any node may flush");

@@ -55,7 +55,8 @@ internal sealed class LeaderBarriers(
             if (link.AwaitsLeader())
                 Want(link.Group);
             if (fallback.Skips(link.Group))
-                link.WithdrawOptional();
+                link.GiveUpOptional();
+            link.EndGivenUp();
         }
     }
 

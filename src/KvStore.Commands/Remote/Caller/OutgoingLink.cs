@@ -23,6 +23,7 @@ internal sealed class OutgoingLink(
     private readonly PositionQueue<(SessionHandle Handle, RunOutcome Outcome, long Attempt)> _replies =
         new(replica, isStrict: group == replica.Groups.Name);
 
+    private readonly List<SessionHandle> _givenUp = [];
     private long _lastHandle;
     private long _lastBlocked;
     private long _strandedMs;
@@ -52,7 +53,7 @@ internal sealed class OutgoingLink(
     public bool HasState => _handles.Values.Any(static handle =>
         handle.TrackingVersion != 0 || handle.Client.Session.Watch is { RemoteNumber: > 0 });
 
-    public bool IsIdle => _handles.Values.All(static handle => handle.Outcome is not null);
+    public bool IsIdle => _givenUp.Count == 0 && _handles.Values.All(static handle => handle.Outcome is not null);
 
     /// <summary>
     /// True if the node has never answered, and another can take the requests. Without a lease none can have run, so
@@ -176,18 +177,30 @@ internal sealed class OutgoingLink(
         return awaits;
     }
 
-    /// <summary>Takes back the requests that can do without the leader, as soon as they cannot run any more.</summary>
-    public void WithdrawOptional()
+    /// <summary>Closes the sessions whose requests can do without the leader. A write ends once it cannot run.</summary>
+    public void GiveUpOptional()
     {
-        var optional = _handles.Values.Where(static handle => handle is { Outcome: null, IsOptional: true });
-        foreach (var handle in optional.ToList())
+        foreach (var handle in _handles.Values.Where(static h => h is { Outcome: null, IsOptional: true }).ToList())
         {
-            if (handle.Replies.Count > 0)
+            Close(handle);
+            handle.Client.OnSessionLost(handle);
+            if (handle is { Unrepeatable: > 0, Replies.Count: 0 })
+            {
+                _givenUp.Add(handle);
+                link.Fence();
+            }
+            else
+            {
                 Finish(handle, RunOutcome.Lost);
-            else if (handle is { IsWithdrawn: false, Unrepeatable: > 0 })
-                Cancel(handle, Cancellation.Withdrawn);
-            handle.IsWithdrawn |= handle is { Outcome: null, Unrepeatable: > 0 };
+            }
         }
+    }
+
+    /// <summary>Ends the writes that were given up, if the link's fence holds.</summary>
+    public void EndGivenUp()
+    {
+        if (_givenUp.Count > 0 && link.IsFenced)
+            LoseGivenUp();
     }
 
     /// <summary>Ends the link, and the requests that are in flight.</summary>
@@ -196,6 +209,7 @@ internal sealed class OutgoingLink(
         DeliverAll(static _ => true);
         Credit.End();
         transport.End(link);
+        LoseGivenUp();
 
         // Blocked commands keep their order at the next leader.
         var handles = _handles.Values.OrderBy(static handle => handle.BlockedAs).ToList();
@@ -221,6 +235,13 @@ internal sealed class OutgoingLink(
         var open = _handles.Values.Where(static handle => handle is { Target: Target.Round, Outcome: null });
         foreach (var handle in open.OrderBy(static handle => handle.BlockedAs).ToList())
             Finish(handle, RunOutcome.InDoubt);
+    }
+
+    private void LoseGivenUp()
+    {
+        foreach (var handle in _givenUp.Where(static handle => handle.Outcome is null))
+            Finish(handle, RunOutcome.Lost);
+        _givenUp.Clear();
     }
 
     // A bad link may carry just enough not to be lost, while the group has long gone on without its node.

@@ -11,6 +11,7 @@ internal sealed class Elector(
     private readonly MedianTime _median = new(context, peers);
     private readonly Takeover _takeover = new(context, peers, causality, scheduler, links);
     private readonly Hysteresis _outranked = new(context.Times.GraceMs);
+    private bool _isChosen;
     private long _claims;
     private long _claimedAtMs = -1;
 
@@ -22,6 +23,11 @@ internal sealed class Elector(
 
     /// <summary>Set while the node is being removed.</summary>
     public bool IsRetiring { get; set; }
+
+    public Demand Demand { get; } = new(context);
+
+    /// <summary>The last follower that this replica has handed over to for its share of the load.</summary>
+    public LoadMove? LastLoadMove { get; private set; }
 
     public LeaderView View => context.Leader;
 
@@ -61,6 +67,8 @@ internal sealed class Elector(
         // The verdict holds for a while, or crossed statuses could keep reversing it.
         foreach (var peer in peers.All.Where(IsDispensable))
             peer.IgnoredUntilMs = RunningMs + context.Settings.StatusIntervalMs;
+        Demand.Tick();
+        _isChosen &= IsEligible;
         // Only another leader clears the verdict, or each failed handover would cost the grace time again.
         if (IsClaiming)
             YieldToBetter();
@@ -86,6 +94,7 @@ internal sealed class Elector(
     public void HandOver(IncarnationId successor)
     {
         _health.Forgive(successor);
+        _isChosen = successor == Self;
         if (IsClaiming && IsCandidate(peers.Find(successor)))
             Follow(successor, term: 0);
     }
@@ -140,6 +149,19 @@ internal sealed class Elector(
             _outranked.Fill(context.TickMs + (_health.IsBusy ? 0 : context.PausedMs));
         if (best is not null && _outranked.IsOn)
             Follow(best.Replica, term: 0);
+        else if (best is null && !_isChosen)
+            YieldToClients();
+    }
+
+    // The load only breaks a tie of ranks. A node without a vote is often distant, and would slow commits down.
+    private void YieldToClients()
+    {
+        if (Demand.Favourite is not { } node || peers.Find(node) is not { } peer
+            || !IsCandidate(peer) || peers.IsForgotten(peer) || peer.Leader.Leader != Self || !_health.Votes(node)
+            || peer.Health.State != HealthState.Healthy || links.Of(node)?.Rank != links.Own.Rank)
+            return;
+        LastLoadMove = new(peer.Name, Demand.Percent);
+        Follow(node, term: 0);
     }
 
     // The leader that a majority follows without this replica. Hearsay counts only for one that is out of reach.

@@ -41,6 +41,9 @@ public sealed class Leadership
     /// <summary>The requests that this node has sent to leaders, and has run as one.</summary>
     public ForwardCounters Forwards { get; } = new();
 
+    /// <summary>The last handover of this replica to its clients' node. Each has its own instance.</summary>
+    public LoadMove? LastLoadMove => _election.LastLoadMove;
+
     /// <summary>The name of the leader as this replica sees it; null during an election.</summary>
     public string? LeaderName => _election.IsClaiming ? _context.Identity.Name : _election.Followed?.Name;
 
@@ -97,6 +100,9 @@ public sealed class Leadership
 
     private IncarnationId Self => _context.Identity.Incarnation;
 
+    /// <summary>Counts a batch of one of this node's clients that has needed the leader.</summary>
+    public void CountClientBatch() => _election.Demand.Batches++;
+
     /// <summary>Whether a node of any group answers in time, and a majority of its voters follows it.</summary>
     public bool HasMajority(IncarnationId node) => Connectivity.HasMajority(node);
 
@@ -111,22 +117,29 @@ public sealed class Leadership
             || _recent.MayTouch(leader, number, key);
     }
 
-    /// <summary>Asks the leader to hand over to a node. <see cref="LeaderName"/> shows when it has.</summary>
+    /// <summary>
+    /// Asks the leader to hand over to a node, which then does not follow the clients. <see cref="LeaderName"/> shows
+    /// when it has.
+    /// </summary>
     /// <returns>Null if the request was made, otherwise why not.</returns>
     public string? MoveTo(string name)
     {
-        if (name == LeaderName)
-            return null;
         var peer = _peers.All.FirstOrDefault(p => p.Name == name && _peers.IsLive(p));
         var isSelf = name == _context.Identity.Name;
+        if (name == LeaderName)
+            return Choose(Followed ?? Self);
         if (!isSelf && peer is null)
             return $"'{name}' is not the name of a node that is reachable and serving";
         if (!(isSelf ? _election.View : peer!.Leader).IsEligible)
             return $"{name} cannot lead, because it is loading, stopping or refusing writes, its disk is slow, "
                 + "or its clock is wrong";
-        var successor = isSelf ? Self : peer!.Replica;
-        if (LeaderName is null)
-            return "an election is in progress; try again in a moment";
+        return LeaderName is null
+            ? "an election is in progress; try again in a moment"
+            : Choose(isSelf ? Self : peer!.Replica);
+    }
+
+    private string? Choose(IncarnationId successor)
+    {
         _context.Outbox.BroadcastAtOnce(new LeaderMove(successor));
         _election.HandOver(successor);
         return null;
@@ -157,6 +170,10 @@ public sealed class Leadership
             case ReachReport report:
                 if (_peers.Find(report.Replica) is not null)
                     _election.Update();
+                break;
+            case ClientLoad load:
+                if (_peers.Find(load.Replica) is not null)
+                    _election.Demand.OnReport(load);
                 break;
             case LeaderMove move:
                 _election.HandOver(move.Successor);

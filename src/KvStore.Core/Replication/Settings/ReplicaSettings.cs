@@ -3,6 +3,9 @@ namespace KvStore.Core.Replication.Context;
 /// <summary>The bounds and intervals of a <see cref="Replica"/>.</summary>
 public sealed record ReplicaSettings
 {
+    /// <summary>The default of <see cref="FollowClientsMs"/>. Shorter turns of an alternating load move nothing.</summary>
+    public const long UsualFollowClientsMs = 20_000;
+
     /// <summary>The node's name, for people; <c>kv.node.name</c>.</summary>
     public string Name { get; init; } = "node";
 
@@ -107,6 +110,15 @@ public sealed record ReplicaSettings
     /// <c>kv.consistency.leader-timeout</c>.
     /// </summary>
     public long LeaderTimeoutMs { get; init; } = 1_500;
+
+    /// <summary>
+    /// The leader hands over to a follower that has had nearly all of the load for this long; 0 for never.
+    /// <c>kv.consistency.leader-follows-clients</c>.
+    /// </summary>
+    public long FollowClientsMs { get; init; } = UsualFollowClientsMs;
+
+    /// <summary>The share of the load that counts as nearly all.</summary>
+    public int FollowClientsPercent { get; init; } = 90;
 
     /// <summary>The bound on each wait of a forwarded command. It outlasts a failover.</summary>
     public long ForwardTimeoutMs => Math.Max(5_000, 3 * LeaderTimeoutMs);

@@ -34,6 +34,9 @@ internal abstract class Gather
     /// <summary>The parts that remain to be run under a map; none once the command is complete.</summary>
     public abstract List<Part> Split(SlotMap map, ref readonly CommandContext context);
 
+    /// <summary>Whether its part for a group goes to the leader if there is one, whatever its level.</summary>
+    public virtual bool AsksLeaderOf(string group, ref readonly CommandContext context) => false;
+
     /// <summary>The connection's writes in a group, if its part needs to know them.</summary>
     public virtual VersionVector? WritesIn(string group, ref readonly CommandContext context) => null;
 

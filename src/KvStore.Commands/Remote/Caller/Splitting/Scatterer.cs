@@ -108,7 +108,9 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         var (handles, spec) = (new List<SessionHandle>(parts.Count), gather.PartSpec ?? context.Spec);
         foreach (var part in parts)
         {
-            var target = targets.Of(part.Group, spec, part.Arguments, context.Session);
+            var target = gather.AsksLeaderOf(part.Group, in context) && targets.HasLeader(part.Group, Target.Leader)
+                ? Target.Leader
+                : targets.Of(part.Group, spec, part.Arguments, context.Session);
             if (targets.SessionAt(part.Group, target, client) is not { } handle)
                 return retries.AwaitNode(part.Group, target, ref context);
             handles.Add(handle);

@@ -41,6 +41,11 @@ internal sealed class SessionGather(ClientRoutes client) : Gather
         return parts;
     }
 
+    /// <summary>A token must cover the connection's writes, which another group's replica may not have yet.</summary>
+    public override bool AsksLeaderOf(string group, ref readonly CommandContext context) =>
+        context.Count == 1 && group != context.Replica.Groups.Name
+        && client.Find(group, Target.Leader) is { IsClosed: false };
+
     /// <inheritdoc/>
     public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply) =>
         _replies[handle.Link.Group] = Encoding.Latin1.GetString(RespValues.ElementsOf(reply).Span).TrimEnd();

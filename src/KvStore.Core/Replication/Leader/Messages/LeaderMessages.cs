@@ -17,6 +17,18 @@ public readonly record struct LeaderView(
 public sealed record LeaderMove(IncarnationId Successor) : PeerMessage;
 
 /// <summary>
+/// A follower tells its leader how much its clients use it, so that the role can move to them. It is sent once a second
+/// while they do. If several in a row are lost, the sender counts as idle.
+/// </summary>
+/// <param name="Replica">The sender.</param>
+/// <param name="BatchesPerSecond">The batches of its clients that needed the leader.</param>
+public sealed record ClientLoad(IncarnationId Replica, long BatchesPerSecond) : PeerMessage
+{
+    /// <inheritdoc/>
+    public override byte SinceProtocol => ProtocolVersion.OneRedis;
+}
+
+/// <summary>
 /// The sender is alive, but a long command keeps it from sending its status. If several in a row are lost, its
 /// followers elect another leader.
 /// </summary>

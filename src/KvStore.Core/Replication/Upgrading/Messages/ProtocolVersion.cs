@@ -18,11 +18,14 @@ public static class ProtocolVersion
     /// <summary>Adds the report of a peer's health, and linearizable reads at followers.</summary>
     public const byte PeerHealth = 17;
 
+    /// <summary>Adds <see cref="ClientLoad"/>, and messages of links without the envelopes of Akka.Remote.</summary>
+    public const byte OneRedis = 18;
+
     /// <summary>The oldest version that this build speaks. It is active until a cluster agrees on another.</summary>
     public const byte Oldest = RollingUpgrades;
 
     /// <summary>The newest version that this build speaks.</summary>
-    public const byte Newest = PeerHealth;
+    public const byte Newest = OneRedis;
 }
 
 /// <summary>The protocol versions of one node. Each is at least the one before it.</summary>
