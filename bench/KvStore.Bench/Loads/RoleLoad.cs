@@ -30,7 +30,10 @@ internal sealed record RoleLoad(ILoad Load, bool ToLeader) : ILoad
     {
         Server? leader = null;
         await Launcher.AwaitAsync("a node leads", async () => (leader = await FindLeaderAsync(nodes)) is not null);
-        return leader!;
+        // A chosen leader does not move to the follower that is being measured.
+        var name = await Resp.CallAsync(leader!.Port, "KVCLUSTER", "LEADER");
+        await Resp.CallAsync(leader.Port, "KVCLUSTER", "LEADER", name.ToString());
+        return leader;
     }
 
     private static async Task<Server?> FindLeaderAsync(List<Server> nodes)

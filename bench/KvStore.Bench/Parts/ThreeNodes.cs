@@ -10,6 +10,7 @@ internal static class ThreeNodes
     private const string Replicas = "replicas";
     private const string Commits = "commits";
     private const string Delay = "delay";
+    private const string Hop = "hop";
 
     // The JIT optimises a method after twice 4,096 calls. Code that runs once a batch gets them from one client.
     private const int WarmUpBatches = 9000;
@@ -37,6 +38,7 @@ internal static class ThreeNodes
         new(Replicas, "Three nodes beside a primary with two replicas", CompareReplicasAsync) { Alias = "replicated" },
         new(Commits, "Three nodes at level linearizable beside one Redis that syncs each write", CompareCommitsAsync),
         new(Delay, "Three nodes with a round trip of about 1 ms between them", CompareDelayedAsync),
+        new(Hop, "Plain reads and writes through the leader, as by default, and on their own node", CompareHopAsync),
     ];
 
     private static Contender[] Committing =>
@@ -69,6 +71,27 @@ internal static class ThreeNodes
             AtLeader(new ListLoad(Set16 with { Command = "rpop" })),
             AtLeader(Set with { ValueBytes = 102_400, Requests = 3000, Keys = 1000 }),
         ]);
+
+    private static Task<List<Figure>> CompareHopAsync(Bench bench)
+    {
+        RedisLoad[] many = [Set, Set16, Set with { Command = "get" }, Set16 with { Command = "get" }];
+        return CompareAsync(
+            bench,
+            Hop,
+            [
+                Contender.Redis(Peer.Redis, Workload.ReplicatedRedis, 2),
+                Contender.KvStore(Workload.ThreeLogs, 3),
+                Contender.KvStore($"{Workload.ThreeLogs}, local", 3, "kv.consistency.local=all") with { OnBuild = null },
+            ],
+            [
+                .. many.Select(AtLeader),
+                .. many.Select(AtFollower),
+                AtFollower(OneClient),
+                AtFollower(OneClient with { Command = "get" }),
+                // A queue with one address ends up at the leader, which follows its clients.
+                .. Jobs().Take(1).Select(static jobs => jobs with { ToLeader = true }),
+            ]);
+    }
 
     private static Task<List<Figure>> CompareCommitsAsync(Bench bench) => CompareAsync(
         bench,
