@@ -28,7 +28,7 @@ public sealed partial class StoreActorTests : NodeSpec
     public async Task A_mutation_of_a_peer_is_applied_and_not_published_again()
     {
         await using var a = await StartNodeAsync("kv.node.name = a");
-        await using var b = await StartNodeAsync("kv.node.name = b", join: a);
+        await using var b = await StartNodeAsync("kv.node.name = b, kv.consistency.local = all", join: a);
         var topic = await SubscribeToMutationsAsync(a);
         await AwaitSubscriptionsKnownAsync(of: a, at: b);
 
