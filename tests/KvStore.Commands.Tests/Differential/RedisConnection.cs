@@ -35,6 +35,13 @@ internal sealed class RedisConnection(Socket socket) : IDisposable
         return Read();
     }
 
+    /// <summary>Sends commands as one pipeline, which must be small enough for the socket's buffer.</summary>
+    public RespValue[] CallAll(string[][] commands)
+    {
+        socket.Send(Encoding.Latin1.GetBytes(string.Concat(commands.Select(TestStore.Encode))));
+        return Array.ConvertAll(commands, _ => Read());
+    }
+
     public RespValue Read() => RespValue.Read(_replies);
 
     public void Dispose() => _replies.Dispose();
