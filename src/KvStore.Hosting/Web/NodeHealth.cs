@@ -71,6 +71,16 @@ internal static class NodeHealth
         return reasons;
     }
 
+    /// <summary>Why a proxy should not prefer the node; empty when it is ready and leads its group.</summary>
+    /// <param name="status">The store's last report; null before it has begun.</param>
+    /// <param name="silence">How long ago that was.</param>
+    public static IReadOnlyList<string> NotLeading(NodeStatus? status, TimeSpan silence) => status?.Leader switch
+    {
+        null or { IsSelf: true } => Unready(status, silence),
+        { Name: { } name } when name != status.Name => [.. Unready(status, silence), $"the leader is {name}"],
+        _ => [.. Unready(status, silence), "the node's group has no leader"],
+    };
+
     private static string Silent(TimeSpan silence) => $"the store has not answered for {silence.TotalSeconds:F0} s";
 
     // ERR and MISCONF are for clients.

@@ -90,6 +90,7 @@ internal sealed class WebServer : IAsyncDisposable
         Map("/health/live", context => WriteHealthAsync(
             context, "alive", NodeHealth.Dead(_node.Status, Silence) is { } reason ? [reason] : []));
         MapHealth("ready", NodeHealth.Unready);
+        MapHealth("leader", NodeHealth.NotLeading);
         MapHealth("serving", NodeHealth.NotServing);
     }
 

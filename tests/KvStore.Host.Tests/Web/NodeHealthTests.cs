@@ -26,6 +26,19 @@ public sealed class NodeHealthTests
     }
 
     [Fact]
+    public void Only_a_ready_node_that_leads_passes_the_leader_check()
+    {
+        var leader = Well with { Leader = new() { Name = Well.Name, IsSelf = true } };
+        NodeHealth.NotLeading(leader, TimeSpan.Zero).ShouldBeEmpty();
+        NodeHealth.NotLeading(leader, TimeSpan.FromSeconds(9)).ShouldBe(["the store has not answered for 9 s"]);
+        NodeHealth.NotLeading(Well with { Leader = new() { Name = "other" } }, TimeSpan.Zero)
+            .ShouldBe(["the leader is other"]);
+        NodeHealth.NotLeading(Well with { Leader = default }, TimeSpan.Zero)
+            .ShouldBe(["the node's group has no leader"]);
+        NodeHealth.NotLeading(status: null, TimeSpan.Zero).ShouldBe(["the node is starting"]);
+    }
+
+    [Fact]
     public void Only_a_disk_or_clock_that_is_worse_than_its_peers_makes_a_node_unready()
     {
         Reasons(Well with { Upkeep = new() { Disks = [new(Well.Name, "slow", IsFault: true)] } }).ShouldBe(["slow"]);

@@ -62,6 +62,9 @@ public sealed class NodeStateTests
         (await api.GetAsync("keys")).Outcome.ShouldBe("403 FORBIDDEN");
         (await api.GetAsync("/health/live")).Outcome.ShouldBe("200");
         (await api.GetAsync("/metrics")).Outcome.ShouldBe("200");
+        await Eventually.AreTrueAsync(
+            async () => (await api.GetAsync("/health/leader")).Outcome == "200",
+            static () => "a lone node does not pass /health/leader");
     }
 
     [Fact]
