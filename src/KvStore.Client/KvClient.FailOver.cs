@@ -15,7 +15,7 @@ public sealed partial class KvClient
     private int _connections;
 
     /// <inheritdoc/>
-    void IFailOver.SendAgain(Request request) => Submit(request);
+    void IFailOver.SendAgain(Request request) => Submit(request, isRepeat: true);
 
     /// <inheritdoc/>
     bool IFailOver.IsPassedOver(KvEndpoint node, Reply refusal) =>
@@ -23,20 +23,22 @@ public sealed partial class KvClient
         refusal.Bytes.Span.StartsWith("LOADING "u8) || _endpoints.TryPassOver(node);
 
     /// <summary>Sends a request to the node of the moment, or has it wait for the next one.</summary>
-    internal void Submit(Request request)
+    internal void Submit(Request request, bool isRepeat = false)
     {
-        if (_connection is { } connection && connection.TrySend(request))
+        if (_held is null && _connection is { } connection && connection.TrySend(request))
             return;
         lock (_gate)
         {
             if (_isClosed)
                 request.Fail(new ObjectDisposedException(nameof(KvClient)));
-            else if (_connection is { } next && next.TrySend(request))
+            else if (_held is null && _connection is { } next && next.TrySend(request))
                 return;
             else if (_options.LocalNode?.Demand() is { } ended)
                 request.Fail(ended);
-            else if (_waiting.Count >= _options.MaxWaiting)
-                request.Fail(TooManyQueued(_waiting.Count));
+            else if (_waiting.Count + (_held?.Count ?? 0) is var count && count >= _options.MaxWaiting)
+                request.Fail(TooManyQueued(count));
+            else if (_held is { } held && !isRepeat)
+                held.Enqueue(request);
             else
                 Wait(request);
         }
@@ -55,6 +57,7 @@ public sealed partial class KvClient
         if (cancellation.IsCancellationRequested)
             return Task.FromCanceled<T>(cancellation);
         var request = new Command<T>(command, convert, this, isRead, cancellation) { Span = span };
+        _leaderSearch?.OnCommand(command);
         Submit(request);
         if (!isRead)
             PendingWrites?.Add(request.Task);
@@ -98,7 +101,9 @@ public sealed partial class KvClient
             {
                 var connection = await _endpoints.ConnectAsync(onPush: null, _disposed.Token).ConfigureAwait(false);
                 Use(connection);
-                await connection.Retired.WaitAsync(_disposed.Token).ConfigureAwait(false);
+                if (_leaderSearch is { } search)
+                    await FollowLeaderAsync(search).ConfigureAwait(false);
+                await _connection!.Retired.WaitAsync(_disposed.Token).ConfigureAwait(false);
                 _connection = null;
             }
         }
@@ -116,16 +121,21 @@ public sealed partial class KvClient
         }
     }
 
-    // What has waited goes first.
     private void Use(KvConnection connection)
     {
         lock (_gate)
         {
             InvalidateCursors();
-            while (_waiting.TryPeek(out var request) && (request.IsCompleted || connection.TrySend(request)))
-                _waiting.Dequeue();
-            _connection = connection;
+            SendWaiting(connection);
         }
+    }
+
+    // What has waited goes first. The caller holds _gate.
+    private void SendWaiting(KvConnection connection)
+    {
+        while (_waiting.TryPeek(out var request) && (request.IsCompleted || connection.TrySend(request)))
+            _waiting.Dequeue();
+        _connection = connection;
     }
 
     private void GiveUp()

@@ -77,6 +77,8 @@ public sealed partial class KvClient
         var options = _options.Copy();
         options.Consistency = KvConsistency.Linearizable;
         options.ReplyTimeout = LockReplyTimeout;
+        // A renewal must not be held for a move, nor return to a leader that has lost its majority.
+        options.PrefersLeader = false;
         return options;
     }
 

@@ -4,9 +4,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace KvStore.Client;
 
 /// <summary>
-/// A client of the whole cluster, for all callers of a process. It talks to one node at a time, and goes on with the
-/// next when that is lost, loads or refuses. What was not executed is sent to the next node by itself; what may have
-/// been is not, and throws <see cref="KvReplyLostException"/>.
+/// A client of the whole cluster, for all callers of a process. It talks to one node at a time, preferably the leader,
+/// and goes on with the next when that is lost, loads or refuses. What was not executed is sent to the next node by
+/// itself; what may have been is not, and throws <see cref="KvReplyLostException"/>.
 /// </summary>
 public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, IDisposable
 {
@@ -66,6 +66,7 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
         (_options, _parent) = (options, parent);
         PendingWrites = options.DiscoversNodes || parent is not null ? new() : null;
         _endpoints = new Endpoints(options);
+        _leaderSearch = options.SeeksLeader && options.Endpoints.Count > 1 ? new(options, _endpoints) : null;
         _subscriptions = new Subscriptions(options, _disposed.Token);
         var period = options.FailOverTimeout / 8;
         _patience = options.TimeoutClock.CreateTimer(

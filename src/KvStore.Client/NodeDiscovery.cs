@@ -1,9 +1,9 @@
 namespace KvStore.Client;
 
 /// <summary>
-/// Asks the cluster for its groups, and keeps a client for each. Every such client begins at a random node of its
-/// group, which spreads the clients of an application. Slots whose nodes cannot be reached at their
-/// advertised addresses stay with the seed.
+/// Asks the cluster for its groups, and keeps a client for each. Every such client begins at its group's leader, or
+/// without that preference at a random node, which spreads the clients of an application. Slots whose nodes cannot be
+/// reached at their advertised addresses stay with the seed.
 /// </summary>
 /// <param name="seed">The client of the configured endpoints.</param>
 /// <param name="router">Gets the routes.</param>
@@ -111,7 +111,7 @@ internal sealed class NodeDiscovery(KvClient seed, KeyRouter router)
         if (client is null)
         {
             var shuffled = nodes.ToArray();
-            _random.Shuffle(shuffled);
+            _random.Shuffle(shuffled.AsSpan(_options.SeeksLeader ? 1 : 0));
             client = new KvClient(_options.For(shuffled), seed);
         }
         _clients[client] = _options.Time.GetTimestamp();

@@ -194,7 +194,7 @@ public sealed class FailOverTests
     }
 
     private static KvClient Client(params FakeNode[] nodes) =>
-        new(new KvClientOptions { Endpoints = [.. nodes.Select(static n => n.Endpoint)] });
+        new(new KvClientOptions { Endpoints = [.. nodes.Select(static n => n.Endpoint)], PrefersLeader = false });
 
     /// <summary>What a command is told that has waited for so long, and for which the node was tried in vain.</summary>
     private static async Task<string> GiveUpAsync(KvEndpoint node, TimeSpan timeout)

@@ -22,7 +22,7 @@ public sealed class SubscriptionTests
     {
         using var first = new FakeNode(Confirm);
         using var second = new FakeNode(request => Confirm(request) + Message("news", "from the second"));
-        await using var client = new KvClient($"{first.Endpoint}, {second.Endpoint}");
+        await using var client = new KvClient($"{first.Endpoint}, {second.Endpoint}, prefersLeader=false");
         await using var news = await client.SubscribeAsync("news");
         first.Dispose();
         (await TakeAsync(news, 1)).ShouldBe(["news: from the second"]);

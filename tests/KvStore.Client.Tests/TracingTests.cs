@@ -98,7 +98,7 @@ public sealed class TracingTests : IDisposable
     public async Task A_read_that_fails_over_has_one_span_with_the_last_node()
     {
         using var lost = new FakeNode(static _ => FakeNode.Hangup);
-        await using var client = new KvClient($"{lost.Endpoint},{_node.Endpoint}");
+        await using var client = new KvClient($"{lost.Endpoint},{_node.Endpoint},prefersLeader=false");
         await client.GetAsync("a");
         lost.Received.ShouldContain("GET a");
         _spans.ShouldHaveSingleItem().GetTagItem("server.port").ShouldBe(_node.Endpoint.Port);

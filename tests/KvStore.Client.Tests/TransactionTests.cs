@@ -91,7 +91,7 @@ public sealed class TransactionTests
             "EXEC" => "*1\r\n:1\r\n",
             _ => Queued,
         });
-        await using var client = new KvClient($"{first.Endpoint}, {second.Endpoint}");
+        await using var client = new KvClient($"{first.Endpoint}, {second.Endpoint}, prefersLeader=false");
         await client.PingAsync();
         first.Pong = loading;
         first.Answer = static request => request switch

@@ -21,6 +21,13 @@ internal sealed class VirtualTime : TimeProvider
         return timer;
     }
 
+    /// <summary>Whether a timer that fires once is due after exactly this time.</summary>
+    public bool HasDelay(TimeSpan time)
+    {
+        lock (_timers)
+            return _timers.Exists(timer => timer.Period <= TimeSpan.Zero && timer.Due == _now + time);
+    }
+
     /// <summary>Moves the clock without firing timers, as a pause of the process does.</summary>
     public void Pause(TimeSpan time) => _now += time;
 
@@ -43,20 +50,20 @@ internal sealed class VirtualTime : TimeProvider
 
     private sealed class Timer(VirtualTime time, Action callback) : ITimer
     {
-        private TimeSpan _period;
+        public TimeSpan Period { get; private set; }
 
         public TimeSpan Due { get; private set; }
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            _period = period;
+            Period = period;
             Due = dueTime == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : time._now + dueTime;
             return true;
         }
 
         public void Fire()
         {
-            Due = _period > TimeSpan.Zero ? Due + _period : TimeSpan.MaxValue;
+            Due = Period > TimeSpan.Zero ? Due + Period : TimeSpan.MaxValue;
             callback();
         }
 

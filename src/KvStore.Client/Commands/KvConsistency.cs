@@ -3,7 +3,7 @@ namespace KvStore.Client;
 /// <summary>How many nodes stand behind an answer.</summary>
 public enum KvConsistency
 {
-    /// <summary>The one that is asked.</summary>
+    /// <summary>The one that is asked, without the leader. This is weaker than choosing no level.</summary>
     One,
 
     /// <summary>The same as <see cref="Linearizable"/>.</summary>

@@ -12,6 +12,9 @@ internal sealed class Endpoints
     /// <summary>Within this time a node that refuses writes is passed over once.</summary>
     private static readonly TimeSpan BetweenPasses = TimeSpan.FromSeconds(5);
 
+    /// <summary>For this long, a node that was passed over is not returned to, even if it leads.</summary>
+    private static readonly TimeSpan AvoidedFor = TimeSpan.FromMinutes(1);
+
     private readonly KvClientOptions _options;
     private readonly KvEndpoint[] _nodes;
     private readonly Random _random;
@@ -72,6 +75,21 @@ internal sealed class Endpoints
         Volatile.Write(ref passedAt, _options.Time.GetTimestamp());
         return _nodes.Length > 1;
     }
+
+    /// <summary>The other nodes, beginning after this one, except those that have recently refused writes.</summary>
+    public IEnumerable<KvEndpoint> AlternativesTo(KvEndpoint node) =>
+        from index in Enumerable.Range(Array.IndexOf(_nodes, node) + 1, _nodes.Length - 1)
+        let at = index % _nodes.Length
+        let passedAt = Volatile.Read(ref _passedAt[at])
+        where passedAt == 0 || _options.Time.GetElapsedTime(passedAt) >= AvoidedFor
+        select _nodes[at];
+
+    /// <summary>Has the next <see cref="ConnectAsync"/> begin after a node to which the client has moved.</summary>
+    public void ContinueAfter(KvEndpoint node) => _next = Array.IndexOf(_nodes, node) + 1;
+
+    /// <summary>Connects to one of the nodes; null if it does not serve.</summary>
+    public Task<KvConnection?> TryConnectAsync(KvEndpoint node, CancellationToken cancellation) =>
+        TryConnectAsync(Array.IndexOf(_nodes, node), onPush: null, cancellation);
 
     private async Task<KvConnection?> TryConnectAsync(
         int at, Func<Reply, ValueTask>? onPush, CancellationToken cancellation)

@@ -10,6 +10,7 @@ public sealed class KvClientOptions
 
     /// <summary>
     /// The nodes, of which the client talks to one at a time: the first that takes it, and the next when that is lost.
+    /// See also <see cref="PrefersLeader"/>.
     /// </summary>
     public IList<KvEndpoint> Endpoints
     {
@@ -19,9 +20,17 @@ public sealed class KvClientOptions
 
     /// <summary>
     /// Whether the client asks <see cref="Endpoints"/> for the cluster's nodes, and sends each command straight to a
-    /// node of its key's group. It chooses one node of each group at random. Leave it off behind a load balancer.
+    /// node of its key's group: the leader, or without <see cref="PrefersLeader"/> a random one. Leave it off behind a
+    /// load balancer.
     /// </summary>
     public bool DiscoversNodes { get; set; }
+
+    /// <summary>
+    /// Whether the client moves to the one of its <see cref="Endpoints"/> that leads a group, which saves each command
+    /// a hop. It is on by default, and has no effect at <see cref="KvConsistency.One"/>. Turn it off to stay at a near
+    /// node that answers locally.
+    /// </summary>
+    public bool PrefersLeader { get; set; } = true;
 
     /// <summary>The user, where nodes ask for one.</summary>
     public string? User { get; set; }
@@ -55,8 +64,8 @@ public sealed class KvClientOptions
 
     /// <summary>
     /// The level of every command; null for the defaults of the user or node. Unless an operator has changed them,
-    /// those are <see cref="KvConsistency.Leader"/> for read-modify-write commands and <see cref="KvConsistency.One"/>
-    /// for the others.
+    /// commands go through the leader, and plain reads and writes fall back to a replica while there is none.
+    /// <see cref="KvConsistency.One"/> is not that default: with it, the node that is asked answers alone.
     /// </summary>
     public KvConsistency? Consistency { get; set; }
 
@@ -100,6 +109,9 @@ public sealed class KvClientOptions
         get => ConnectCallback is not null && Time == TimeProvider.System ? field : Time;
         set;
     } = new PoolClock();
+
+    /// <summary>Whether <see cref="PrefersLeader"/> has an effect.</summary>
+    internal bool SeeksLeader => PrefersLeader && Consistency != KvConsistency.One && LocalNode is null;
 
     /// <summary>The embedded node that <see cref="ConnectCallback"/> connects to, if it does.</summary>
     internal ILocalNode? LocalNode { get; set; }

@@ -70,6 +70,13 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
     /// <summary>Completes when the connection takes no more commands, whichever side ended it.</summary>
     internal Task Retired => _retired.Task;
 
+    /// <summary>While it is set, <see cref="TrySend"/> refuses the requests that can go to another node.</summary>
+    internal bool IsPaused
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     private protected override TimeProvider Time => _options.Time;
 
     /// <summary>Connects to a node.</summary>
@@ -135,7 +142,7 @@ public sealed partial class KvConnection : KvCommands, IDisposable, IAsyncDispos
     {
         lock (_gate)
         {
-            if (_end is not null || _last is not null)
+            if (_end is not null || _last is not null || (IsPaused && request.CanFailOver))
                 return false;
             if (_queued.Count >= _options.MaxWaiting)
             {

@@ -44,6 +44,7 @@ internal sealed class NamedOptions
         options.ConnectTimeout = TakeTime("connectTimeout", options.ConnectTimeout);
         options.ReplyTimeout = TakeTime("asyncTimeout", TakeTime("syncTimeout", options.ReplyTimeout));
         options.DiscoversNodes = TakeFlag("discoversNodes");
+        options.PrefersLeader = TakeFlag("prefersLeader", otherwise: true);
         options.Consistency = TakeLevel("consistency");
         // A misspelled "ssl" would send the password in clear text. An @ suggests a URL that lacks its scheme.
         if (_values.Any(o => !IsIgnored(o.Key) && (HasSecret || o.Value.Contains('@', StringComparison.Ordinal))))
@@ -56,12 +57,14 @@ internal sealed class NamedOptions
 
     private string? TakeText(string name) => _values.Remove(name, out var text) && text.Length > 0 ? text : null;
 
-    private bool TakeFlag(string name) => _values.Remove(name, out var text) && text.ToLowerInvariant() switch
-    {
-        "true" or "yes" or "1" => true,
-        "false" or "no" or "0" => false,
-        _ => throw Malformed($"{name} must be true or false"),
-    };
+    private bool TakeFlag(string name, bool otherwise = false) =>
+        (_values.Remove(name, out var text) ? text.ToLowerInvariant() : null) switch
+        {
+            null => otherwise,
+            "true" or "yes" or "1" => true,
+            "false" or "no" or "0" => false,
+            _ => throw Malformed($"{name} must be true or false"),
+        };
 
     private int? TakeInteger(string name) => TakeText(name) switch
     {

@@ -40,6 +40,9 @@ internal abstract class Request(IFailOver? failOver, bool isRead)
     /// <summary>The name of a caller's command.</summary>
     public virtual KvValue Name => default;
 
+    /// <summary>False for a request that belongs to its connection.</summary>
+    public bool CanFailOver => failOver is not null;
+
     /// <summary>True once no caller waits for it any more.</summary>
     public abstract bool IsCompleted { get; }
 

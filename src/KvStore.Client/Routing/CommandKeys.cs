@@ -42,5 +42,5 @@ internal readonly record struct CommandKeys(int First, int Step = 0, bool UsesAl
     }
 
     public static bool Is(KvValue word, string name) =>
-        name.Equals(word.ToString(), StringComparison.OrdinalIgnoreCase);
+        word.Length == name.Length && name.Equals(word.ToString(), StringComparison.OrdinalIgnoreCase);
 }
