@@ -53,7 +53,7 @@ services:
     command: ["--set", "akka.remote.dot-netty.tcp.public-hostname=n3", "--name", "n3", "--seed", "n1:4053", "--seed", "n2:4053", "--seed", "n3:4053"]
     ports: ["127.0.0.1:6102:6100", "127.0.0.1:8082:8080"]
     volumes: ["n3:/data"]
-  # One address for clients that know only one: localhost:6379 leads to a node that is ready.
+  # One address for clients that know only one: localhost:6379 leads to the leader, or else to a ready node.
   proxy:
     image: haproxy:3.0-alpine
     restart: unless-stopped

@@ -72,6 +72,14 @@ nodeSelector: {}
 tolerations: []
 podAnnotations: {}
 
+# The Service RELEASE-leader: HAProxy sends new connections to a leader, or without one to any ready node.
+leaderService:
+  enabled: false
+  image: haproxy:3.0-alpine
+  replicas: 2
+  # HAProxy ignores the search path of DNS, so it needs the pods' full names.
+  clusterDomain: cluster.local
+
 # Whether the nodes answer as Redis Sentinel on port 26100.
 sentinel: false
 # Other settings of docs/reference/settings.md, such as {kv.limits.eviction: allkeys-lru}. Put no secrets here.

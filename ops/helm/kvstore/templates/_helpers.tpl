@@ -61,6 +61,10 @@ tolerations: {{ toJson . }}
 
 {{- define "kvstore.container" -}}
 image: {{ include "kvstore.image" . }}
+{{ include "kvstore.restrictions" . }}
+{{- end }}
+
+{{- define "kvstore.restrictions" -}}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
