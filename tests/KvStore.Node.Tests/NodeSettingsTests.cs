@@ -33,6 +33,7 @@ public sealed class NodeSettingsTests
     [InlineData("kv.limits.value = 513m", "kv.limits.value")]
     [InlineData("kv.limits.subscriber = 1k", "kv.limits.subscriber")]
     [InlineData("kv.consistency.write = two", "kv.consistency.write is 'two'; it may be one, leader, quorum, all")]
+    [InlineData("kv.consistency.local = on", "kv.consistency.local is 'on'; it may be off, reads or all")]
     [InlineData("kv.consistency.level = safe", "kv.consistency.level is 'safe'; it may be one, leader, quorum, all")]
     [InlineData("kv.consistency.voters = 0", "kv.consistency.voters")]
     [InlineData("kv.notify-keyspace-events = KEq", "kv.notify-keyspace-events: Invalid event class character")]

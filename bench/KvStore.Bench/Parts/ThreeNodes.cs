@@ -81,7 +81,7 @@ internal static class ThreeNodes
             [
                 Contender.Redis(Peer.Redis, Workload.ReplicatedRedis, 2),
                 Contender.KvStore(Workload.ThreeLogs, 3),
-                Contender.KvStore($"{Workload.ThreeLogs}, local", 3, "kv.consistency.local=all") with { OnBuild = null },
+                Contender.KvStore("KvStore × 3, local", 3, "kv.consistency.local=all") with { OnBuild = null },
             ],
             [
                 .. many.Select(AtLeader),

@@ -21,6 +21,9 @@ internal static class LeaderPlan
 
     private const int MaxFaultyMs = 45_000;
 
+    /// <summary>A leader can then follow its clients many times in a run.</summary>
+    private const int EagerFollowMs = 1_000;
+
     /// <summary>In mean delays of a message. A handover with a new term takes up to about 24.</summary>
     private const int DelaysOfThreeHandovers = 70;
 
@@ -103,7 +106,7 @@ internal static class LeaderPlan
             var fault = Draw(at, random.Next(3) == 0 ? FaultKind.RollingRestart : FaultKind.MoveLeader, 0, random);
 
             // A leader that an operator has chosen would not follow its clients.
-            if (fault.Kind == FaultKind.MoveLeader && plan.Replica.FollowClientsMs < ReplicaSettings.UsualFollowClientsMs)
+            if (fault.Kind == FaultKind.MoveLeader && plan.Replica.FollowClientsMs == EagerFollowMs)
                 continue;
 
             // Two handovers may overlap. An unbroken series of them would be an outage that the operator asked for.
@@ -116,7 +119,7 @@ internal static class LeaderPlan
 
     // Clients change nodes at random, so in a third of the seeds the leader follows whichever has the most of them.
     private static ReplicaSettings WithEagerLeader(ReplicaSettings settings, long seed) =>
-        seed % 3 == 0 ? settings with { FollowClientsMs = 1_000, FollowClientsPercent = 35 } : settings;
+        seed % 3 == 0 ? settings with { FollowClientsMs = EagerFollowMs, FollowClientsPercent = 35 } : settings;
 
     private static RunPlan WithFailoversOnly(RunPlan plan, Random random)
     {

@@ -200,7 +200,7 @@ internal sealed record WorkloadPlan
     /// <summary>The number of hash tags that keys are spread over; 0 if keys have none.</summary>
     public int Tags { get; init; }
 
-    /// <summary>True if only read-modify-write commands need <see cref="Level"/>, and the rest have level one.</summary>
+    /// <summary>True if only read-modify-write commands need <see cref="Level"/>; the rest have level one.</summary>
     public bool HasDefaultLevels { get; init; }
 
     /// <summary>Which of the rest stay on their node. A saved plan that does not say so keeps them all there.</summary>

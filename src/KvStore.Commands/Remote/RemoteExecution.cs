@@ -60,8 +60,7 @@ public sealed class RemoteExecution
             replica, admission, parts.Fallback, _nodes, _outgoing,
             session => new(++_lastClient, session, replica, blocked, tracking));
         _barriers = new(
-            replica, _transport, _outgoing, parts.Fallback,
-            group => new(group, targets.RoutesOf(new(id: 0, "", "", connectedAtMs: 0)), parts, _nodes, targets, writer));
+            replica, _transport, _outgoing, parts.Fallback, group => new(group, parts, _nodes, targets, writer));
         _retries = new(replica, _nodes, blocked, _barriers);
         _repeats = new(replica, _nodes, _outgoing, writer);
         _outgoing.Repeat = _repeats.Add;

@@ -59,7 +59,8 @@ internal readonly record struct ChosenLevels(
             : defaults.Conditional))
     {
         Local = Write == ConsistencyLevel.One ? LocalCommands.All
-            : defaults.Local == LocalCommands.Off && (Read == ConsistencyLevel.One || ReadsLocally) ? LocalCommands.Reads
-            : defaults.Local,
+            : defaults.Local != LocalCommands.Off ? defaults.Local
+            : Read == ConsistencyLevel.One || ReadsLocally ? LocalCommands.Reads
+            : LocalCommands.Off,
     };
 }

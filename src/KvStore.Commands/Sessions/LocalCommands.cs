@@ -9,6 +9,6 @@ public enum LocalCommands : byte
     /// <summary>Reads, which may then be stale.</summary>
     Reads,
 
-    /// <summary>Reads and plain writes. Each node applies a write and then sends it on, and the last one wins.</summary>
+    /// <summary>Reads and plain writes. Each node applies a write and then sends it on; the last one wins.</summary>
     All,
 }

@@ -119,7 +119,7 @@ internal sealed class PeerEndpoint : Setup, IDisposable
             return _inbound.Any(call => call.Key.Address == peer && call.Value.Silence < within);
     }
 
-    /// <summary>Sends a Direct frame, which may be lost; false if Akka has no open association with that peer.</summary>
+    /// <summary>Sends a Direct frame, which may be lost; false without an open association.</summary>
     public bool TrySendDirect(Address to, byte[] content)
     {
         PeerAssociation? association;

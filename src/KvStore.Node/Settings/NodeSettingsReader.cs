@@ -72,8 +72,9 @@ internal static class NodeSettingsReader
                 ProtocolLimit = Number(config, "kv.cluster.protocol-limit", 0, byte.MaxValue),
                 QuorumTimeoutMs = Milliseconds(config, "kv.consistency.timeout", 1_000),
                 LeaderTimeoutMs = Milliseconds(config, "kv.consistency.leader-timeout", 1_500, 10_000),
-                FollowClientsMs =
-                    config.ReadSwitch("kv.consistency.leader-follows-clients") ? ReplicaSettings.UsualFollowClientsMs : 0,
+                FollowClientsMs = config.ReadSwitch("kv.consistency.leader-follows-clients")
+                    ? ReplicaSettings.UsualFollowClientsMs
+                    : 0,
                 Name = Text(config, "kv.node.name"),
                 MemoryLimitBytes = MemoryLimit(config),
                 Eviction = ReadEviction(config),

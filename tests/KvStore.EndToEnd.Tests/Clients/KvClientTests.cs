@@ -157,12 +157,14 @@ public sealed partial class KvClientTests : IAsyncLifetime
         cluster.Members.Count.ShouldBe(3);
         cluster.Members.ShouldAllBe(static member => member.IsReachable && member.Status == "up");
         cluster.Members.ShouldContain(member => member.Address == cluster.Self);
+        await using var one = new KvClient($"{_cluster.Endpoints[0]},consistency=one");
+        await using var two = new KvClient($"{_cluster.Endpoints[1]},consistency=one");
         var round = 0;
         await Eventually.AreTrueAsync(
             async () =>
             {
                 var key = string.Create(CultureInfo.InvariantCulture, $"both:{round++}");
-                await Task.WhenAll(_one.SetAsync(key, "one"), _two.SetAsync(key, "two"));
+                await Task.WhenAll(one.SetAsync(key, "one"), two.SetAsync(key, "two"));
                 return (await _one.GetConflictsAsync()).Length > 0;
             },
             static () => "no two writes of one key met");

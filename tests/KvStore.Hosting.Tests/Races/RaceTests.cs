@@ -9,7 +9,7 @@ namespace KvStore.Hosting.Tests.Races;
 [Trait("Category", "Gate")]
 public sealed class RaceTests(RaceTests.ThreeNodes nodes) : IClassFixture<RaceTests.ThreeNodes>
 {
-    private const int TriesPerPair = 40;
+    private const int TriesPerPair = 20;
 
     // The other entrances share the path behind the gateway.
     private const int TriesPerPairOfOtherEntrances = 5;

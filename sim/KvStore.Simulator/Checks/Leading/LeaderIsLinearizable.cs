@@ -9,7 +9,7 @@ namespace KvStore.Simulator.Checks.Leading;
 
 /// <summary>
 /// Within a <see cref="StablePeriod"/>, a cluster at level leader behaves as one node: each key's history is
-/// linearizable, and transactions and scripts are atomic across keys. Without faults, so does one at the default levels.
+/// linearizable, and transactions and scripts are atomic across keys. Without faults, the default levels do too.
 /// </summary>
 internal sealed class LeaderIsLinearizable(RunView view) : Invariant(view)
 {

@@ -42,6 +42,8 @@ internal static class ClusterCommands
         context.Reply.Ok();
     }
 
+    public static void Asking(ref CommandContext context) => context.Reply.Ok();
+
     public static void ReadOnly(ref CommandContext context) => SetReadsLocally(ref context, readsLocally: true);
 
     public static void ReadWrite(ref CommandContext context) => SetReadsLocally(ref context, readsLocally: false);

@@ -27,7 +27,7 @@ internal static class ClusterTable
         },
         Mode("readonly", Always | Fast, ClusterCommands.ReadOnly, "Let this node answer reads without the leader"),
         Mode("readwrite", Always | Fast, ClusterCommands.ReadWrite, "Undo READONLY"),
-        Mode("asking", Fast, static (ref context) => context.Reply.Ok(), "Follow an ASK redirection, which is never sent"),
+        Mode("asking", Fast, ClusterCommands.Asking, "Follow an ASK redirection, which is never sent"),
         new(Group, "kvcluster", -2, Extension, NoKey, ContainerCommands.Container)
         {
             Summary = "A container for cluster membership commands",

@@ -6,22 +6,6 @@ using KvStore.Core.Replication.Consistency;
 
 namespace KvStore.Commands.Remote.Caller;
 
-/// <summary>The reads that share one barrier. They had all arrived before it was sent.</summary>
-internal sealed class BarrierWait : IAdmissionWait
-{
-    /// <summary>A connection has one batch at a time, so the limit of clients bounds this.</summary>
-    public List<ClientSession> Readers { get; } = [];
-
-    /// <summary>How its request ended, if it has not run.</summary>
-    public Bounce? Failure { get; set; }
-
-    public bool IsOver { get; set; }
-
-    public bool IsBlocked => false;
-
-    public bool IsWoken => true;
-}
-
 /// <summary>
 /// An empty request to a group's leader, which ends once this node has the leader's position, like Raft's ReadIndex.
 /// One is in flight at a time. It has two uses:
@@ -32,9 +16,12 @@ internal sealed class BarrierWait : IAdmissionWait
 /// </list>
 /// </summary>
 internal sealed class LeaderBarrier(
-    string group, ClientRoutes routes, CommandParts parts, NodeChooser nodes, Targets targets, RequestWriter writer)
+    string group, CommandParts parts, NodeChooser nodes, Targets targets, RequestWriter writer)
 {
     private readonly Replica _replica = parts.Views.Replica;
+
+    // Its requests belong to no connection.
+    private readonly ClientRoutes _routes = targets.RoutesOf(new(id: 0, "", "", connectedAtMs: 0));
     private BarrierWait _next = new();
     private (BarrierWait Wait, SessionHandle Handle, long AtMs)? _sent;
 
@@ -70,14 +57,14 @@ internal sealed class LeaderBarrier(
             return;
         var wait = _next;
         _next = new();
-        if (targets.SessionAt(group, Target.Leader, routes) is not { } handle)
+        if (targets.SessionAt(group, Target.Leader, _routes) is not { } handle)
         {
             _hasFailed = true;
             End(wait, isCaughtUp: false);
             return;
         }
 
-        routes.Ask(handle, isBarrier: true);
+        _routes.Ask(handle, isBarrier: true);
         writer.WriteBarrier(handle);
         _sent = (wait, handle, NowMs);
     }
@@ -88,7 +75,7 @@ internal sealed class LeaderBarrier(
         if (_sent is not ({ } wait, { Outcome: { } outcome } handle, var sentMs))
             return;
         _sent = null;
-        routes.ClearAsked();
+        _routes.ClearAsked();
         _hasFailed = outcome != RunOutcome.Ran;
         if (_hasFailed)
             wait.Failure = new(handle);
@@ -107,8 +94,8 @@ internal sealed class LeaderBarrier(
         {
             // A barrier changes nothing, so it need not outwait the lease of a former leader.
             _sent = null;
-            routes.Close();
-            routes.ClearAsked();
+            _routes.Close();
+            _routes.ClearAsked();
             End(wait, isCaughtUp: false);
         }
 

@@ -7,7 +7,11 @@ namespace KvStore.Commands.Remote.Caller;
 
 /// <summary>The <see cref="LeaderBarrier"/> of each group whose leader this node has waited for.</summary>
 internal sealed class LeaderBarriers(
-    Replica replica, LinkTransport transport, OutgoingLinks links, Fallback fallback, Func<string, LeaderBarrier> create)
+    Replica replica,
+    LinkTransport transport,
+    OutgoingLinks links,
+    Fallback fallback,
+    Func<string, LeaderBarrier> create)
 {
     private readonly Dictionary<string, LeaderBarrier> _barriers = new(StringComparer.Ordinal);
     private long _leaderChanges;

@@ -177,7 +177,7 @@ internal sealed class OutgoingLink(
         return awaits;
     }
 
-    /// <summary>Closes the sessions whose requests can do without the leader. A write ends once it cannot run.</summary>
+    /// <summary>Gives up the requests that can do without the leader. A write ends once it cannot run.</summary>
     public void GiveUpOptional()
     {
         foreach (var handle in _handles.Values.Where(static h => h is { Outcome: null, IsOptional: true }).ToList())

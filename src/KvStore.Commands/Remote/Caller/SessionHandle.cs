@@ -130,7 +130,7 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if its requests run in this node's own rounds.</summary>
     public bool IsInOwnRound => Target == Target.Round && Link.Link.IsLocal;
 
-    /// <summary>Whether a command of its ended request is admitted again, although the leader may have run it.</summary>
+    /// <summary>Whether a command of its ended request is admitted again, although it may have run.</summary>
     /// <param name="command">Its place in the request.</param>
     public bool IsRepeated(int command) =>
         Outcome != RunOutcome.Ran && command < MayRepeat.Count && MayRepeat[command]

@@ -150,7 +150,8 @@ internal sealed class Link(LinkAddress address, int maxSegmentBytes, Func<long> 
             _repeatAfterMs = FirstRepeatMs;
         SilentMs = 0;
         // A callee that does not hear its caller gets no newer lease, so the caller can soon do without it.
-        if (!address.IsFromCaller || segment.Acknowledged >= Math.Max(_fence, _acknowledged + Math.Sign(_inFlight.Count)))
+        var awaited = Math.Max(_fence, _inFlight.Count > 0 ? _acknowledged + 1 : _acknowledged);
+        if (!address.IsFromCaller || segment.Acknowledged >= awaited)
             Lease.Receive(segment.CalleeMs);
         while (_acknowledged < segment.Acknowledged && _inFlight.TryDequeue(out var arrived))
         {

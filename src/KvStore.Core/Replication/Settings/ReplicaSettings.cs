@@ -3,7 +3,7 @@ namespace KvStore.Core.Replication.Context;
 /// <summary>The bounds and intervals of a <see cref="Replica"/>.</summary>
 public sealed record ReplicaSettings
 {
-    /// <summary>The default of <see cref="FollowClientsMs"/>. Shorter turns of an alternating load move nothing.</summary>
+    /// <summary>The default of <see cref="FollowClientsMs"/>. A load that alternates sooner moves nothing.</summary>
     public const long UsualFollowClientsMs = 20_000;
 
     /// <summary>The node's name, for people; <c>kv.node.name</c>.</summary>
