@@ -32,7 +32,7 @@ PATH=$PATH:$work/bin
 # clear_overrides: unsets the variables that change what a test checks, so that a commit always gets the same verdict.
 clear_overrides() {
   unset KV_SEED KV_SIM_FIRST KV_SIM_SEEDS KV_SIM_MUTANTS KV_FUZZ KV_KILL_ROUNDS KV_RACES KV_NODE_FOLDER KV_COLD_STARTS \
-    KV_PREVIOUS_BUILD KV_PREVIOUS_FOLDER KV_RELEASE KV_WRITE_PAGES KV_WRITE_BUDGET
+    KV_PREVIOUS_BUILD KV_PREVIOUS_FOLDER KV_RELEASE KV_WRITE_PAGES KV_WRITE_BUDGET KV_BALANCER
 }
 
 # Building the solution turns the analyzers on: see build/Analyzers.props.

@@ -7,6 +7,7 @@ namespace KvStore.EndToEnd.Tests.Clients;
 public sealed class SharedCluster : IAsyncLifetime
 {
     private ClusterUnderTest? _cluster;
+    private Balancer? _balancer;
     private readonly List<ConnectionMultiplexer> _connections = [];
 
     /// <summary>The connection string of each node.</summary>
@@ -50,7 +51,8 @@ public sealed class SharedCluster : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _cluster = await ClusterUnderTest.StartAsync(3);
-        Endpoints = [.. _cluster.Nodes.Select(static n => $"127.0.0.1:{n.GatewayPort}")];
+        _balancer = Balancer.IsWanted ? await Balancer.StartAsync(_cluster.Nodes) : null;
+        Endpoints = [.. _cluster.Nodes.Select(n => $"127.0.0.1:{_balancer?.Port ?? n.GatewayPort}")];
         foreach (var endpoint in Endpoints)
             _connections.Add(await ConnectionMultiplexer.ConnectAsync(Patient(ConfigurationOptions.Parse(endpoint))));
         await _cluster.UntilOneLeaderAsync();
@@ -61,6 +63,8 @@ public sealed class SharedCluster : IAsyncLifetime
     {
         foreach (var connection in _connections)
             await connection.DisposeAsync();
+        if (_balancer is not null)
+            await _balancer.DisposeAsync();
         await _cluster!.DisposeAsync();
     }
 
