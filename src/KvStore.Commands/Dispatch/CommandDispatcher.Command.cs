@@ -76,6 +76,9 @@ public sealed partial class CommandDispatcher
             verdict = _blocked.ResolveDoubt(verdict, in context);
         if (verdict.Kind == VerdictKind.Run)
         {
+            // It may change the levels, or hand the role over.
+            if (!spec.HasKeys)
+                state = state with { IsAtLeader = false };
             _executor.Call(spec, ref context);
             if (context.Waiter is { } waiter)
                 _blocked.Wait(waiter, ref context);

@@ -130,7 +130,10 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     {
         var session = context.Session;
         var (isResumed, counted) = (session.Waiting is not (null or ReplyClaim), CountOf(session));
-        var state = _admission.ReadState(hasStarted: isResumed || session.Remote is { IsClosed: false });
+        var state = _admission.ReadState(hasStarted: isResumed || session.Remote is { IsClosed: false }) with
+        {
+            IsAtLeader = _admission.IsAtLeader(session),
+        };
         while (batch.Next < batch.Count)
         {
             if (batch.Output.Length >= _lightOutputBytes && IsOutputFull(batch, session, in state))
@@ -141,7 +144,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 session.Waiting = new BatchYield();
                 return BatchStatus.OutputFull;
             }
-            if (batch.Next % Keyspace.MaxAhead == 0 && batch.Count - batch.Next > 1 && UsesLocalKeys(session))
+            if (batch.Next % Keyspace.MaxAhead == 0 && batch.Count - batch.Next > 1 && RunsHereNow(session))
                 FetchAhead(batch, _views.Databases[session.Database]);
             ref readonly var request = ref batch[batch.Next++];
             batch.Reply.Begin(request.IsText ? ReplyFormat.Text : session.Format);
@@ -190,6 +193,12 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     // Above level leader, a client's own batch relays the replies of a round, unless it reads as a follower.
     private static bool UsesLocalKeys(ClientSession session) =>
         session.Levels.Read <= ConsistencyLevel.Leader || session.Remote is not null || session.Read is not null;
+
+    // A follower's batch first waits for the leader, and may only relay its replies.
+    private bool RunsHereNow(ClientSession session) =>
+        session.Remote is not null || session.PreferredLevels.Read != ConsistencyLevel.Leader
+            ? UsesLocalKeys(session)
+            : _views.Replica.Leadership.IsLeading || session is { IsCaughtUp: true, Routes: not { HasReplies: true } };
 
     // Prefetches the keys of the next commands into the processor's cache.
     [MethodImpl(MethodImplOptions.NoInlining)]

@@ -38,11 +38,19 @@ internal sealed partial class Admission(
 
     public CaughtUpReads Reads { get; } = new(views.Replica);
 
+    private bool AwaitsRound => _sequencer.IsRecovering() || _sequencer.Undecided is not null;
+
     /// <summary>Reads the node's state for a run of a batch.</summary>
     /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
     public NodeState ReadState(bool hasStarted) => new(
         views.Server.Stopping && !hasStarted ? Errors.Stopping : views.Server.Loading ? Errors.Loading : null,
         views.Server.WriteRefusal);
+
+    /// <summary>Whether a batch's commands run here, whatever they are. It saves finding the level of each.</summary>
+    public bool IsAtLeader(ClientSession session) =>
+        session.PreferredLevels is
+        { Read: ConsistencyLevel.Leader, Write: ConsistencyLevel.Leader, Conditional: <= ConsistencyLevel.Leader }
+        && _leadership.IsLeading && !AwaitsRound;
 
     /// <summary>Finds the checks that apply to a command that a connection has sent. Every command pays this.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -72,11 +80,14 @@ internal sealed partial class Admission(
             checks |= Checks.Removal;
         if (waiters.HasOffers)
             checks |= Checks.Offer;
-        return checks == Checks.None
-            && PlaceOf(CommandLevels.Of(spec, context.Arguments, session.PreferredLevels), spec, in context)
+        if (checks != Checks.None)
+            return checks | Checks.Place;
+        session.HasUsedLeader |= state.IsAtLeader;
+        return state.IsAtLeader
+            || PlaceOf(CommandLevels.Of(spec, context.Arguments, session.PreferredLevels), spec, in context)
                 == VerdictKind.Run
                 ? Checks.None
-                : checks | Checks.Place;
+                : Checks.Place;
     }
 
     /// <summary>Makes those checks.</summary>
@@ -221,7 +232,7 @@ internal sealed partial class Admission(
         context.Session.HasUsedLeader = true;
         return level > ConsistencyLevel.Leader ? VerdictKind.ToRound
             : !_leadership.IsLeading ? (IsCaughtUpRead(spec, in context) ? VerdictKind.Run : VerdictKind.ToLeader)
-            : _sequencer.IsRecovering() || _sequencer.Undecided is not null ? VerdictKind.Wait
+            : AwaitsRound ? VerdictKind.Wait
             : VerdictKind.Run;
     }
 

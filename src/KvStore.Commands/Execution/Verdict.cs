@@ -50,5 +50,8 @@ internal readonly record struct Verdict(
 /// <param name="WriteRefusal">The error for writes; null while they are accepted.</param>
 internal readonly record struct NodeState(string? Closed, string? WriteRefusal)
 {
+    /// <summary>True while the batch's levels are all leader, and this node leads without an open round.</summary>
+    public bool IsAtLeader { get; init; }
+
     public string? ClosedTo(CommandSpec spec) => spec.IsAnsweredWhileLoading ? null : Closed;
 }

@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 
 namespace KvStore.Commands.Families.Connection;

@@ -1,4 +1,3 @@
-using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Leader;
 using KvStore.Core.Replication.Messages;
