@@ -96,7 +96,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         if (batch.Next != 0 || session.Waiting is not null)
             return false;
         session.UpdateLevels();
-        (session.IsCaughtUp, session.ExtraBarriers, session.QueriesOnLeader) = (false, 0, false);
+        (session.IsCaughtUp, session.ExtraBarriers, session.WasHandedBack) = (false, 0, false);
         session.HasUsedLeader = false;
         session.Read = null;
         session.Barrier = null;

@@ -249,9 +249,9 @@ internal sealed partial class Admission(
     private bool IsHandedBack(CommandSpec spec, ClientSession session, IRemoteSession remote) =>
         ((remote.IsFull || budget.IsSpent) && session.Waiting is null) || (spec.MayWrite && !MayWrite(remote));
 
-    // The caller of a write that is handed back finds a node with a better disk.
-    private bool MayWrite(IRemoteSession remote) =>
-        remote.HasLease && (!views.Replica.Disks.IsAvoided || remote.IsLocal || remote.IsInRounds);
+    // The caller of a write that is handed back finds a node with a better disk, or the next leader.
+    private bool MayWrite(IRemoteSession remote) => remote.HasLease && (remote.IsLocal || remote.IsInRounds
+        || !(views.Replica.Disks.IsAvoided || (views.Server.WriteRefusal is not null && _leadership.CanHandOver)));
 
     private Verdict DecideOnQueueing(
         CommandSpec spec, RequestArguments arguments, ClientSession session, Transaction transaction,

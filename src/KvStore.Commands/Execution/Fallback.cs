@@ -27,19 +27,29 @@ internal sealed class Fallback(CommandViews views)
     public ConsistencyLevel LevelIn(
         string group, CommandSpec spec, in RequestArguments arguments, ClientSession session)
     {
-        var level = CommandLevels.Of(spec, arguments, session, LevelsIn(group, session));
-        if (level != ConsistencyLevel.One || !IsOrderedDelete(spec, session))
-            return level;
-        // Only a replica knows the types of the keys. One of another group hands such a delete back.
-        var needsLeader = group == OwnGroup ? FindsOrderedType(spec, arguments, session) : !Skips(group);
-        return needsLeader ? ConsistencyLevel.Leader : level;
+        var level = PreferredLevel(group, spec, arguments, session);
+        // Only a replica knows the types of its keys, and the state of its indexes.
+        return level == ConsistencyLevel.One && (group == OwnGroup
+            ? IsOrderedDelete(spec, session) && FindsOrderedType(spec, arguments, session)
+            : session.WasHandedBack && !Skips(group) && spec.Has(CommandFlags.ReadOnly | CommandFlags.Write))
+            ? ConsistencyLevel.Leader
+            : level;
     }
 
-    /// <summary>Whether a command for the leader may run again if it is unknown whether it has run there.</summary>
+    /// <summary>
+    /// Whether a command that is sent to the leader now only prefers it, and may run again if its outcome is unknown.
+    /// </summary>
     public bool MayRepeat(string group, CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
         CommandLevels.Of(spec, arguments, session, session.Levels) == ConsistencyLevel.One
+        && PreferredLevel(group, spec, arguments, session) == ConsistencyLevel.Leader
         && (spec.HasKeys || spec.Name != "swapdb")
         && !(IsOrderedDelete(spec, session) && (group != OwnGroup || FindsOrderedType(spec, arguments, session)));
+
+    // An operator's command, such as an import, is meant for the node that gets it.
+    private ConsistencyLevel PreferredLevel(
+        string group, CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
+        CommandLevels.Of(
+            spec, arguments, session, spec.Has(CommandFlags.Admin) ? session.Levels : LevelsIn(group, session));
 
     private static bool IsOrderedDelete(CommandSpec spec, ClientSession session) =>
         spec.IsDelete && session.Levels.OfOrderedWrites == ConsistencyLevel.Leader;

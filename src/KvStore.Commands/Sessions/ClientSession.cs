@@ -252,8 +252,8 @@ public sealed class ClientSession
     /// <summary>The barrier for the current batch's reads, until the batch has seen how it ended.</summary>
     internal ISuspension? Barrier { get; set; }
 
-    /// <summary>True once a replica that rebuilds its indexes has handed back a query of the current batch.</summary>
-    internal bool QueriesOnLeader { get; set; }
+    /// <summary>True once a replica has handed a command of the current batch back for its leader.</summary>
+    internal bool WasHandedBack { get; set; }
 
     /// <summary>The other nodes' replies to the command that is about to run here.</summary>
     internal IReadOnlyList<ReadOnlyMemory<byte>> Gathered { get; set; } = [];

@@ -206,8 +206,10 @@ public sealed class ForwardedCommandTests : IDisposable
     }
 
     [Fact]
-    public void The_leader_refuses_what_it_would_refuse_its_own_clients()
+    public void A_leader_without_a_successor_refuses_what_it_would_refuse_its_own_clients()
     {
+        Follower.Replica.Leadership.Declines = _nodes.Other.Replica.Leadership.Declines = true;
+        _nodes.Cluster.Run(1_000);
         Leader.ServerInfo.WriteRefusal = "MISCONF the disk is full";
 
         _nodes.Lines(Follower, "INCR a", "MULTI", "INCR a", "EXEC", "GET a").ShouldBe(

@@ -57,8 +57,6 @@ internal static class CommandPage
             ["memory|malloc-stats"] = "",
             ["memory|purge"] = "",
             ["module"] = "",
-            ["readonly"] = NoClusterMode,
-            ["readwrite"] = NoClusterMode,
             ["replicaof"] = "",
             ["script|debug"] = "Accepts only NO: there is no debugger.",
             ["slaveof"] = "",
@@ -136,11 +134,10 @@ internal static class CommandPage
             "Every command runs at every [consistency level](../guide/consistency.md), except that LOCK and UNLOCK "
             + "need one above `leader`.");
         page.List(
-            "At level `one` a command runs on the node that receives it, and the result is replicated. INCR, APPEND, "
-            + "SET NX and other read-modify-write commands are atomic on that node only: if two nodes change a key "
-            + "concurrently, the later version wins everywhere.",
-            "At `leader`, their default, they run on the elected leader, as do transactions and scripts that write. "
-            + "They are then atomic across a healthy cluster. At `linearizable` they are atomic despite failures.",
+            "By default, commands are ordered by the elected leader, so they are atomic across a healthy cluster. At "
+            + "`linearizable` they are atomic despite failures.",
+            "With `CONSISTENCY one` a command runs on the node that receives it, and the result is replicated. If two "
+            + "nodes change a key concurrently, the later version wins everywhere.",
             "EXPIRE and PERSIST write only the expiry, at every level.");
     }
 

@@ -1,6 +1,9 @@
+using System.Text;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Routing;
 
@@ -72,6 +75,43 @@ public sealed class DefaultLevelTests : IDisposable
         Requests.ShouldBe(0);
         client.Lines("DEL list").ShouldBe("1");
         Requests.ShouldBe(1);
+    }
+
+    [Fact]
+    public void A_replica_of_another_group_hands_such_a_delete_back()
+    {
+        using var groups = new TestGroups();
+        var key = groups.KeyOf("g2");
+
+        // Connections take the replicas in turn.
+        for (var turn = 0; turn < 2; turn++)
+        {
+            groups.Connect("g2-1").Lines($"RPUSH {key} job");
+            groups.Run(100);
+            groups.Connect("g1-1").Lines("CONSISTENCY one CONDITIONAL leader", $"DEL {key}").ShouldBe("OK 1");
+        }
+
+        groups["g2-2"].Replica.Status.LastNumber.ShouldBe(0);
+    }
+
+    [Fact]
+    public void A_long_MGET_does_not_yield_to_a_write()
+    {
+        var keys = string.Join(' ', Enumerable.Repeat("k", 20_000));
+        var (batch, store) = (new CommandBatch(RequestLimits.Default), _nodes["n1"].Store);
+        var session = _nodes.Connect("n1").Session;
+        new RequestParser(RequestLimits.Default, StoreCommands.Table)
+            .Parse(Encoding.ASCII.GetBytes(TestStore.Encode($"MGET {keys}".Split(' '))), batch);
+
+        store.Dispatcher.Run(batch, session).ShouldBe(BatchStatus.Done);
+    }
+
+    [Fact]
+    public void An_import_is_checked_by_the_node_that_gets_it()
+    {
+        _nodes.Connect("n2").Lines("KVDATA IMPORT CHECK").ShouldContain("memory-limit");
+
+        Requests.ShouldBe(0);
     }
 
     [Fact]

@@ -107,7 +107,8 @@ public sealed class FailureTests : RoutingSpec
     public void A_split_write_that_one_group_refuses_says_that_it_was_applied_in_part()
     {
         foreach (var host in Groups.Hosts.Skip(2))
-            host.Store.ServerInfo.WriteRefusal = "MISCONF the disk is full";
+            (host.Store.ServerInfo.WriteRefusal, host.Replica.Leadership.Declines) = ("MISCONF the disk is full", true);
+        Groups.Run(1_000);
         Client.Lines($"MSET {Near} 1 {Far} 1").ShouldMatch("^ERR TIMEOUT .* in some groups.*: MISCONF");
         Groups.Connect("g2-2").Lines($"INCR {Near}").ShouldBe("2");
     }

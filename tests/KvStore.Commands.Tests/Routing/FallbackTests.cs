@@ -113,6 +113,15 @@ public sealed class FallbackTests : IDisposable
             .ShouldMatch("^OK ERR TIMEOUT .* OK ERR TIMEOUT .* 1 2 \\(nil\\)$");
     }
 
+    [Fact]
+    public void A_local_write_that_travels_between_two_others_is_not_repeated()
+    {
+        _client.Lines("CONSISTENCY one CONDITIONAL leader");
+        Cause("crashed");
+
+        _client.Lines("INCR n", "SET k new", "INCR n", "GET k").ShouldMatch("^(ERR TIMEOUT [^A-Z]*){3}old$");
+    }
+
     [Theory]
     [InlineData("DEL list")]
     [InlineData("SWAPDB 0 1")]
@@ -122,6 +131,30 @@ public sealed class FallbackTests : IDisposable
         Cause("crashed");
 
         _client.Lines(command).ShouldStartWith("ERR TIMEOUT");
+    }
+
+    [Fact]
+    public void A_leader_that_refuses_writes_leaves_them_to_its_successor()
+    {
+        _nodes["n1"].Store.ServerInfo.WriteRefusal = "MISCONF the disk is full";
+        Leader.Leadership.Declines = true;
+
+        _client.Lines("SET k new", "INCR n").ShouldBe("OK 1");
+
+        Own.Leadership.Forwards.Fallbacks.ShouldBe(0);
+    }
+
+    [Fact]
+    public void Another_node_in_a_long_command_does_not_delay_the_fallback()
+    {
+        Cause("no requests");
+        Own.Health.NoteLongTurn(_nodes["n2"].Replica.Incarnation);
+        var sinceMs = _nodes.Net.NowMs;
+
+        _client.Lines("GET k").ShouldBe("old");
+
+        (_nodes.Net.NowMs - sinceMs).ShouldBeLessThan(MaxPauseMs);
+        Own.Leadership.Forwards.Fallbacks.ShouldBe(1);
     }
 
     [Fact]

@@ -64,7 +64,8 @@ public sealed class PartialPartitionTests
     [Fact]
     public void A_former_leader_that_confirms_a_reset_is_not_awaited_for_its_lease()
     {
-        (WaitMs(losesResets: true) - WaitMs(losesResets: false)).ShouldBeGreaterThan(900);
+        // The lease began with the leader's last heartbeat, up to half a second earlier.
+        (WaitMs(losesResets: true) - WaitMs(losesResets: false)).ShouldBeGreaterThan(700);
 
         static long WaitMs(bool losesResets)
         {
@@ -73,8 +74,10 @@ public sealed class PartialPartitionTests
             client.Lines("INCR n");
             nodes.Run(2_000);
             nodes.Net.Loses = (from, to, message) => (from == sick || to == sick)
-                && (message is ReachReport || (from == sick && message is LinkSegment { Number: > 0 })
+                && (message is ReachReport or Mutations || (from == sick && message is LinkSegment { Number: > 0 })
                     || (losesResets && message is LinkReset));
+            // The leader acknowledges the request, which keeps its lease alive, and waits for this write.
+            nodes.Connect("n3").Lines("CONSISTENCY one", "SET unseen 1");
             var sinceMs = nodes.Net.NowMs;
             client.Lines("INCR n").ShouldStartWith("ERR TIMEOUT");
             return nodes.Net.NowMs - sinceMs;

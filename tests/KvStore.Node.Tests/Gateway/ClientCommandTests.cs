@@ -29,7 +29,10 @@ public sealed class ClientCommandTests : NodeSpec
         await SendAsync(asleep, "DEBUG SLEEP 60\nSET a 1\n");
         await AwaitReplyContainingAsync(fixture, "INFO clients\n", "\nblocked_clients:1\n");
         (await fixture.TalkAsync($"CLIENT KILL ID {id}\n")).ShouldBe("1\n");
-        await Should.ThrowAsync<IOException>(NodeFixture.ReadToEndAsync(asleep));
+        // It ends with a reset, or in order if its batch comes back before the gateway has passed the kill on.
+        var replies = "";
+        var error = await Record.ExceptionAsync(async () => replies = await NodeFixture.ReadToEndAsync(asleep));
+        (replies, error is null or IOException).ShouldBe(("", true));
         (await fixture.TalkAsync("GET a\nINFO clients\n")).ShouldContain("\nblocked_clients:0\n");
     }
 

@@ -169,7 +169,8 @@ class Cluster:
         def leads() -> bool:
             return all(self.leader(other) == host for other in self.group_of(host))
 
-        wait_until(f"n{host} leads", lambda: leads() or not self.ask(host, f"KVCLUSTER LEADER n{host}"))
+        # A chosen leader does not follow the clients, so it is asked even if it leads already.
+        wait_until(f"n{host} leads", lambda: self.ask(host, f"KVCLUSTER LEADER n{host}") == "OK" and leads())
 
     def is_ready(self, host: int) -> bool:
         web = http.client.HTTPConnection(Network.address(host), WEB_PORT, timeout=PROBE_SECONDS)

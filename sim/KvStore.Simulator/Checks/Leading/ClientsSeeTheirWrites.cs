@@ -48,8 +48,16 @@ internal sealed class ClientsSeeTheirWrites(RunView view) : Invariant(view)
             return;
         Checked();
         if (Encoding.UTF8.GetString(operation.Reply!.Bytes.Span) != set.Arguments[2] + append.Arguments[2])
-            Fail($"a write is missing from {operation}, after {set} and {append}");
+            FailUnless(ExcuseOf(set), $"a write is missing from {operation}, after {set} and {append}");
     }
+
+    // A node has no copy of its client's writes in another group, so it cannot give them to that group's next leader.
+    private string? ExcuseOf(ClientOperation set) =>
+        View.Plan is { Groups: > 1, Workload.IsStrong: false } && !(View.Periods.Current?.From <= set.Call)
+        && View.Cluster.Machines[set.Machine].Process!.LastReplica?.Groups is { } groups
+        && !groups.Served.Contains(Covering.PlaceOf(set.Arguments[1], groups.Map))
+            ? "another group changed its leader during a pipeline"
+            : null;
 
     // A flush may also delete key by key, and one without a reply may do so at any later time.
     private bool MayBeFlushed(ClientOperation set) =>

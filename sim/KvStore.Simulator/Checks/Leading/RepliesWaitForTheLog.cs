@@ -11,8 +11,9 @@ namespace KvStore.Simulator.Checks.Leading;
 /// </summary>
 internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
 {
-    // By the number of a value: the log that took it, and how much of that log was synced at the time.
-    private readonly Dictionary<long, (StoreDisk Log, long Synced)> _unanswered = [];
+    // By the number of a value: the log that took it, and how much of that log was synced at the time. A plain write
+    // that runs again has several, of which the lost one need not be synced.
+    private readonly Dictionary<long, List<(StoreDisk Log, long Synced)>> _unanswered = [];
 
     public override string Name => "replies wait for the log";
 
@@ -25,18 +26,19 @@ internal sealed class RepliesWaitForTheLog(RunView view) : Invariant(view)
         if (ValueText.LastNumber(written.Value) is not { } number)
             return;
         var origin = View.Cluster.Running.FirstOrDefault(m => m.Process!.Replica?.Incarnation == written.Origin);
-        if (origin?.Process!.Disk is { } log)
-            _unanswered.TryAdd(number, (log, log.Answerable));
+        if (origin?.Process!.Disk is { } log && !_unanswered.TryAdd(number, [(log, log.Answerable)])
+            && View.Plan is { IsCalm: false, Workload.RepeatsPlainWrites: true })
+            _unanswered[number].Add((log, log.Answerable));
     }
 
     public override void OnReturned(ClientOperation operation)
     {
         foreach (var (_, value) in Writes.Done(operation))
         {
-            if (ValueText.LastNumber(value) is not { } number || !_unanswered.Remove(number, out var before))
+            if (ValueText.LastNumber(value) is not { } number || !_unanswered.Remove(number, out var runs))
                 continue;
             Checked();
-            if (before.Log.Answerable == before.Synced)
+            if (runs.TrueForAll(static run => run.Log.Answerable == run.Synced))
                 Fail($"no sync has completed since this write: {operation}");
         }
     }

@@ -25,7 +25,7 @@ internal static class ClusterTable
             Difference = "Subcommands that are not listed here return an error. Use kv to change the cluster.",
             Subcommands = [.. ClusterSubcommands(), .. TopologySubcommands()],
         },
-        Mode("readonly", Always | Fast, ClusterCommands.ReadOnly, "Let this node answer reads without the leader"),
+        Mode("readonly", Always | Fast, ClusterCommands.ReadOnly, "In cluster mode, read without asking the leader"),
         Mode("readwrite", Always | Fast, ClusterCommands.ReadWrite, "Undo READONLY"),
         Mode("asking", Fast, ClusterCommands.Asking, "Follow an ASK redirection, which is never sent"),
         new(Group, "kvcluster", -2, Extension, NoKey, ContainerCommands.Container)

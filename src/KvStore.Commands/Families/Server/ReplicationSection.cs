@@ -54,6 +54,7 @@ internal static class ReplicationSection
         info.Field("forwards_pending", leadership.Forwards.Pending);
         info.Field("forwards_run", leadership.Forwards.Run);
         info.Field("follower_reads", leadership.Forwards.LocalReads);
+        info.Field("leader_fallbacks", leadership.Forwards.Fallbacks);
     }
 
     private static void WriteMutations(ReplicaCounters counters, InfoText info)

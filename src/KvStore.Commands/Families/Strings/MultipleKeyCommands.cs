@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Views.Types;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -9,12 +10,13 @@ namespace KvStore.Commands.Families.Strings;
 /// <summary>MGET, MSET and MSETNX.</summary>
 internal static class MultipleKeyCommands
 {
-    // So many keys are read at one moment; more of them in slices, between which other clients are served.
+    // A local read of more keys runs in slices, between which other clients are served.
     private const int KeysPerStep = 256;
 
     public static void MultiGet(ref CommandContext context)
     {
-        if (context.Count > KeysPerStep && context.MayRunInSlices)
+        if (context.Count > KeysPerStep && context.MayRunInSlices
+            && context.Session.PreferredLevels.Read == ConsistencyLevel.One)
         {
             GetInSlices(ref context);
             return;

@@ -64,7 +64,7 @@ internal static class StringTable
             Syntax = "key [key ...]",
             Summary = "Get the values of all the given keys",
             Complexity = "O(N) where N is the number of keys to retrieve.",
-            Difference = "At level one, reading more than 256 keys is not atomic.",
+            Difference = "Where reads are local, reading more than 256 keys is not atomic.",
         },
         new(Group, "getdel", 2, Write | Fast, OneKey, GetCommands.GetDel)
         {

@@ -34,7 +34,7 @@ internal static class TransactionTable
         },
         new(Group, "watch", -2, NoScript | Always | Fast | AllowBusy | Watches, AllKeys, WatchCommands.Watch)
         {
-            Difference = "At level one, detects only changes that have reached this node.",
+            Difference = "With CONSISTENCY one, detects only changes that have reached this node.",
             Syntax = "key [key ...]",
             Summary = "Watch the given keys to determine execution of the MULTI/EXEC block",
             Since = "2.2.0",

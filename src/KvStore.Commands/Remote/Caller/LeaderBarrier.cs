@@ -105,6 +105,7 @@ internal sealed class LeaderBarrier(
         }
         else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && parts.Fallback.Skipped.Add(group))
         {
+            _replica.Leadership.Forwards.Fallbacks++;
             Wake(_sent?.Wait);
             Wake(_next);
         }
@@ -120,9 +121,7 @@ internal sealed class LeaderBarrier(
     // A leader in a long command is waited for, as one Redis would be.
     private bool IsLate(long sinceMs) =>
         NowMs - sinceMs - _replica.Administration.Settings.LeaderTimeoutMs is >= 0 and var overMs
-        && overMs >= (nodes.LeaderOf(group, Target.Round) is not { } leader ? 0
-            : group == _replica.Groups.Name ? _replica.Health.PatienceMs
-            : _replica.Health.Of(leader).PatienceMs);
+        && overMs >= (nodes.LeaderOf(group) is { } leader ? _replica.Health.Of(leader).PatienceMs : 0);
 
     private void End(BarrierWait wait, bool isCaughtUp)
     {

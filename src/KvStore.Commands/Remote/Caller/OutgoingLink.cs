@@ -13,7 +13,7 @@ namespace KvStore.Commands.Remote.Caller;
 /// A caller's link to one node, with the sessions that its connections have there. A reply is delivered once this node
 /// has the callee's position.
 /// </summary>
-internal sealed class OutgoingLink(
+internal sealed partial class OutgoingLink(
     Link link, string group, Replica replica, LinkTransport transport, NodeChooser nodes, Action<SessionHandle> repeat)
 {
     /// <summary>A former leader that lags has this long to answer its last requests.</summary>
@@ -23,7 +23,6 @@ internal sealed class OutgoingLink(
     private readonly PositionQueue<(SessionHandle Handle, RunOutcome Outcome, long Attempt)> _replies =
         new(replica, isStrict: group == replica.Groups.Name);
 
-    private readonly List<SessionHandle> _givenUp = [];
     private long _lastHandle;
     private long _lastBlocked;
     private long _strandedMs;
@@ -168,41 +167,6 @@ internal sealed class OutgoingLink(
             transport.End(link);
     }
 
-    /// <summary>Counts a tick for its requests to the leader, and returns whether one has waited for a whole.</summary>
-    public bool AwaitsLeader()
-    {
-        var awaits = false;
-        foreach (var handle in _handles.Values)
-            awaits |= handle is { Outcome: null, Target: Target.Leader, BlockedAs: 0 } && ++handle.Ticks > 1;
-        return awaits;
-    }
-
-    /// <summary>Gives up the requests that can do without the leader. A write ends once it cannot run.</summary>
-    public void GiveUpOptional()
-    {
-        foreach (var handle in _handles.Values.Where(static h => h is { Outcome: null, IsOptional: true }).ToList())
-        {
-            Close(handle);
-            handle.Client.OnSessionLost(handle);
-            if (handle is { Unrepeatable: > 0, Replies.Count: 0 })
-            {
-                _givenUp.Add(handle);
-                link.Fence();
-            }
-            else
-            {
-                Finish(handle, RunOutcome.Lost);
-            }
-        }
-    }
-
-    /// <summary>Ends the writes that were given up, if the link's fence holds.</summary>
-    public void EndGivenUp()
-    {
-        if (_givenUp.Count > 0 && link.IsFenced)
-            LoseGivenUp();
-    }
-
     /// <summary>Ends the link, and the requests that are in flight.</summary>
     public void End()
     {
@@ -235,13 +199,6 @@ internal sealed class OutgoingLink(
         var open = _handles.Values.Where(static handle => handle is { Target: Target.Round, Outcome: null });
         foreach (var handle in open.OrderBy(static handle => handle.BlockedAs).ToList())
             Finish(handle, RunOutcome.InDoubt);
-    }
-
-    private void LoseGivenUp()
-    {
-        foreach (var handle in _givenUp.Where(static handle => handle.Outcome is null))
-            Finish(handle, RunOutcome.Lost);
-        _givenUp.Clear();
     }
 
     // A bad link may carry just enough not to be lost, while the group has long gone on without its node.

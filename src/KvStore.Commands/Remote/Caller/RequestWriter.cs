@@ -53,7 +53,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         to.Byte((byte)(session.Database + (session.IgnoresUses ? RequestFormat.IgnoresUses : 0)
             + (isMonitored ? RequestFormat.IsMonitored : 0)));
         // A leader that has lost its role since then hands back even the commands that only prefer it.
-        var levels = handle.Target is Target.Leader or Target.Replica
+        var levels = handle is { Target: Target.Leader } or { Target: Target.Replica, Link.Link.IsLocal: true }
             ? fallback.LevelsIn(handle.Link.Group, session)
             : session.Levels;
         WriteLevels(to, levels, isScanning: handle.Target == Target.Cursor);
@@ -86,7 +86,9 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     /// <summary>Adds a later transaction from MULTI to EXEC. The callee queues it, and answers each command.</summary>
     public void Add(CommandBatch batch, PipelinedTransaction transaction)
     {
-        var mayRepeat = transaction.LevelAt(_handle.Client.Session.Levels) == ConsistencyLevel.One;
+        var session = _handle.Client.Session;
+        var mayRepeat = transaction.LevelAt(session.Levels) == ConsistencyLevel.One
+            && transaction.LevelAt(fallback.LevelsIn(_handle.Link.Group, session)) == ConsistencyLevel.Leader;
         for (var at = transaction.Multi; at <= transaction.Exec; at++, _commands++)
         {
             Write(PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]));
@@ -94,7 +96,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
                 _handle.MayRepeat.Add(mayRepeat);
         }
 
-        RaiseLevel(_handle.Client.Session.Levels.Strongest);
+        RaiseLevel(session.Levels.Strongest);
         if (transaction.MayWrite)
             _handle.Unrepeatable = _commands;
     }

@@ -84,15 +84,18 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         var needsLeader = bounce.Outcome == RunOutcome.NeedsLeader;
         session.Bounces = count > MaxRetries ? default : new(count, nowMs);
         var isForLeader = bounce.Target is Target.Leader or Target.Round;
-        if (bounce.Target == Target.Leader && bounce.Outcome != RunOutcome.Ran)
+        var hasLeaderFailed = bounce.Target == Target.Leader && bounce.Outcome != RunOutcome.Ran;
+        if (hasLeaderFailed)
             barriers.Want(group);
-        if (!isOptional && (bounce.Outcome == RunOutcome.Overdue
+        // The barriers decide how long such a command waits.
+        var mayFail = !(isOptional && hasLeaderFailed);
+        if (mayFail && (bounce.Outcome == RunOutcome.Overdue
             || (bounce is { Outcome: RunOutcome.Unreached, Link.Link.IsStalled: true } && isForLeader)))
             return Refuse(isForLeader ? NoLeader(bounce.Target) : Errors.GroupDown(group), ref context);
-        if (count > MaxRetries)
+        if (mayFail && count > MaxRetries)
             return Refuse(needsLeader ? NoLeader(bounce.Target) : Errors.SlotMoving, ref context);
 
-        session.QueriesOnLeader |= needsLeader && context.Spec.Has(CommandFlags.Query);
+        session.WasHandedBack |= needsLeader && bounce.Target == Target.Replica;
         var epoch = bounce.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : bounce.Epoch;
         if (epoch > _groups.Map.Epoch)
             _groups.FetchMap(node);

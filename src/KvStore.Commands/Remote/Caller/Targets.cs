@@ -20,10 +20,9 @@ internal sealed class Targets(
 
     /// <summary>A command's level in a group now.</summary>
     public ConsistencyLevel LevelIn(string group, CommandSpec spec, RequestArguments args, ClientSession session) =>
-        session.QueriesOnLeader && spec.Has(CommandFlags.Query) && session.Levels.Read == ConsistencyLevel.One
-            ? ConsistencyLevel.Leader
-        : group == replica.Groups.Name ? admission.LevelOf(spec, args, session)
-        : fallback.LevelIn(group, spec, args, session);
+        group == replica.Groups.Name
+            ? admission.LevelOf(spec, args, session)
+            : fallback.LevelIn(group, spec, args, session);
 
     /// <summary>The target of a command, or of its part, in a group.</summary>
     public Target Of(string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>

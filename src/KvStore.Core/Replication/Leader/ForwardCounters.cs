@@ -15,6 +15,9 @@ public sealed class ForwardCounters
     /// <summary>Requests of other nodes that ran here.</summary>
     public long Run { get; set; }
 
+    /// <summary>How often plain commands began to run without a leader, because that did not answer in time.</summary>
+    public long Fallbacks { get; set; }
+
     /// <summary>Linearizable reads that ran on this follower instead.</summary>
     public long LocalReads { get; set; }
 

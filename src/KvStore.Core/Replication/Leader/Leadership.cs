@@ -57,6 +57,9 @@ public sealed class Leadership
         set => _election.Declines = value;
     }
 
+    /// <summary>True if this replica has the role, and a live peer is fit to take it.</summary>
+    public bool CanHandOver => IsClaiming && _peers.All.Any(IsCandidate);
+
     /// <summary>
     /// True if no live peer depends on this replica as its leader, so that it can stop without errors. A successor
     /// depends on it until it is active, because it may be fetching values that only this replica has.

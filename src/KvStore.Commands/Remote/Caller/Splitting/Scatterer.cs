@@ -29,8 +29,6 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         // Until it is suspended again, so that an exception ends it too.
         client.Gather = null;
         var bounced = Collect(client, gather, in context);
-        if (bounced?.Outcome == RunOutcome.NeedsLeader && gather.PartSpec?.Has(CommandFlags.Query) == true)
-            context.Session.QueriesOnLeader = true;
         var verdict = !gather.Error.IsEmpty ? Fail(gather, ref context)
             : bounced is null ? Send(client, gather, ref context)
             : retries.AfterBounce(new(bounced), bounced.IsOptional, ref context) ?? Send(client, gather, ref context);
