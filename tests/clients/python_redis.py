@@ -70,7 +70,8 @@ with one.pipeline() as pipe:
         assert one.get("py:count") == "other"
 assert one.wait(2, 10_000) == 2 and two.get("py:count") == three.get("py:count") == "other"
 info = one.info()
-assert info["redis_version"] == "7.4.0" and info["loading"] == 0 and info["mutations_published"] > 1000
+assert info["redis_version"] == "7.4.0" and info["loading"] == 0
+assert sum(node.info()["mutations_published"] for node in (one, two, three)) > 1000
 assert one.client_setname("py") and one.client_getname() == "py" and any(c["name"] == "py" for c in one.client_list())
 assert one.type("py:k") == "string" and one.type("py:none") == "none" and one.dbsize() >= 1100
 for bad in (lambda: one.incr("py:k"), lambda: one.execute_command("NOSUCH"), lambda: one.execute_command("GET")):

@@ -100,6 +100,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         session.HasUsedLeader = false;
         session.Read = null;
         session.Barrier = null;
+        session.RepeatedWrites = null;
         return true;
     }
 
@@ -160,6 +161,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 DefinitionChanges.Confirm(level, batch, ref context);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
+            if (session.RepeatedWrites is { } repeated && repeated.Remove(batch.Next - 1))
+                PipelineErrors.KeepDoubt(batch);
             if (_waiters.HasReady && !IsInScript)
                 _waiters.Serve();
             if (request.IsText)

@@ -34,6 +34,17 @@ internal static class PipelineErrors
         return isUnsafe ? Errors.UnavailablePrefix + error : error;
     }
 
+    /// <summary>Replaces the error of a repeated write, which would deny that its first run had an effect.</summary>
+    public static void KeepDoubt(CommandBatch batch)
+    {
+        // Such a write answers OK or a number, also in the text protocol.
+        if (batch.Output.Written[^batch.Reply.WrittenBytes..] is not [(byte)'-' or (byte)'E', ..])
+            return;
+        batch.Reply.Rollback();
+        batch.Reply.Error(Errors.LeaderLost);
+        batch.Reply.ForgetError();
+    }
+
     // Other clients need LOADING to fail over. The dispatcher refuses the rest of the batch, but for commands that it
     // has already sent to other nodes.
     private static bool IsLoadingUnsafe(CommandBatch batch, ref readonly CommandContext context) =>

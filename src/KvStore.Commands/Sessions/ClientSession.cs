@@ -255,6 +255,9 @@ public sealed class ClientSession
     /// <summary>True once a replica has handed a command of the current batch back for its leader.</summary>
     internal bool WasHandedBack { get; set; }
 
+    /// <summary>The places of the current batch's writes that run again, and may have run before; or null.</summary>
+    internal HashSet<int>? RepeatedWrites { get; set; }
+
     /// <summary>The other nodes' replies to the command that is about to run here.</summary>
     internal IReadOnlyList<ReadOnlyMemory<byte>> Gathered { get; set; } = [];
 

@@ -79,7 +79,7 @@ public sealed class JsonPatchTests
                 Run(nodes, command).ShouldBe(whole.Resp(command), string.Join(' ', command));
             nodes.Exchange();
             string[] read = ["JSON.GET", "k", ".", Path(random, children)];
-            nodes.Follower.Resp(read).ShouldBe(whole.Resp(read));
+            nodes.Send(nodes.Follower, TestStore.Encode(read)).ShouldBe(whole.Resp(read));
             if (i % 7 == 0)
                 CheckDigests(nodes);
         }

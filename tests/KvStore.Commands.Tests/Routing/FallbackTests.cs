@@ -113,6 +113,20 @@ public sealed class FallbackTests : IDisposable
             .ShouldMatch("^OK ERR TIMEOUT .* OK ERR TIMEOUT .* 1 2 \\(nil\\)$");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_repeated_write_that_is_refused_does_not_deny_its_first_run(bool isSplit)
+    {
+        using var groups = new TestGroups(replicas: 1);
+        var (client, far) = (groups.Connect("g1-1"), groups.KeyOf("g2"));
+        client.Lines($"SET {far} 1");
+        groups.Net.Crash(groups["g2-1"].Replica);
+
+        client.Lines(isSplit ? "FLUSHALL" : $"SET {far} 2").ShouldStartWith("ERR TIMEOUT the leader failed");
+        client.Lines($"SET {far} 3").ShouldStartWith("ERR CLUSTERDOWN");
+    }
+
     [Fact]
     public void A_local_write_that_travels_between_two_others_is_not_repeated()
     {

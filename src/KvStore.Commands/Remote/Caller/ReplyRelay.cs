@@ -59,7 +59,7 @@ internal sealed class ReplyRelay(
         if (session.Waiting == client)
             session.Waiting = null;
         if (client.Gather is not null)
-            return Join(client, batch.Output.Claim as ReplyClaim, ref context);
+            return Join(client, batch, ref context);
         if (client.Asked is [{ Target: Target.Named } called, ..])
         {
             return context.Placement.ReachOf(context.Spec) == Reach.AllNodes
@@ -86,8 +86,11 @@ internal sealed class ReplyRelay(
             : retries.AfterBounce(new(first), isOptional: first.MayRepeat is [true, ..], ref context);
     }
 
-    private Verdict Join(ClientRoutes client, ReplyClaim? claim, ref CommandContext context)
+    private Verdict Join(ClientRoutes client, CommandBatch batch, ref CommandContext context)
     {
+        if (context.Spec.Writes && client.Asked.Exists(static part => part.MayHaveRun && part.IsRepeated(command: 0)))
+            (client.Session.RepeatedWrites ??= []).Add(batch.Next - 1);
+        var claim = batch.Output.Claim as ReplyClaim;
         claim?.IsJoining = true;
         try
         {
@@ -127,7 +130,12 @@ internal sealed class ReplyRelay(
             i += transaction?.Acknowledgements ?? 0;
             var (at, hasReply) = (items[i], i < replies.Count);
             if (handle.IsRepeated(i))
+            {
+                if (handle.MayHaveRun && PipelineSender.SpecOf(batch, at)!.Writes)
+                    (client.Session.RepeatedWrites ??= []).Add(at);
                 continue;
+            }
+
             var calls = hasReply ? handle.Calls?[i].ToLookup(static call => call.Step) : null;
             // EXEC gets the shares of its queued commands.
             var microseconds = share * Math.Max(i - first, 1);

@@ -130,6 +130,9 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if its requests run in this node's own rounds.</summary>
     public bool IsInOwnRound => Target == Target.Round && Link.Link.IsLocal;
 
+    /// <summary>True if its request has ended, and the commands without a reply may have run.</summary>
+    public bool MayHaveRun => Outcome is RunOutcome.Lost or RunOutcome.Failed;
+
     /// <summary>Whether a command of its ended request is admitted again, although it may have run.</summary>
     /// <param name="command">Its place in the request.</param>
     public bool IsRepeated(int command) =>
