@@ -96,7 +96,7 @@ internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, Cov
         if (machine.Process?.Failure is not DataFolderException)
             return;
         coverage.Hit("a damaged folder was refused");
-        if (machine.AcceptsDamage || model.MayLoseData(machine))
+        if (machine.AcceptsDamage || (model.MayLoseData(machine) && !model.IsAwaitedAsDonor(machine)))
             Wipe(machine);
         else
             Accept(machine);

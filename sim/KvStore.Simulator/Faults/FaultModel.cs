@@ -50,6 +50,15 @@ internal sealed class FaultModel(RunPlan plan, SimulatedCluster cluster)
     /// <summary>Whether a machine may lose all of its data, and start again without it.</summary>
     public bool MayLoseData(Machine machine) => AllowsDisasters || (MayStartEmpty && OthersSuffice(machine));
 
+    /// <summary>
+    /// Whether a peer has loaded a part of the data, and waits for the rest, which no running node of the group has.
+    /// </summary>
+    public bool IsAwaitedAsDonor(Machine machine) =>
+        MachinesOf(machine.Group).Where(m => m != machine && m.IsRunning).Select(static m => m.Process!.Replica)
+            .OfType<Replica>().ToList() is var peers
+        && !peers.Exists(static peer => peer.Status.IsComplete)
+        && peers.Exists(static peer => peer is { Persistence.IsRecovering: false, Data.EntryCount: > 0 });
+
     /// <summary>Whether a machine may start with less than it has acknowledged.</summary>
     public bool MayAcceptDamage(Machine machine) => MayStartEmpty && OthersSuffice(machine);
 
