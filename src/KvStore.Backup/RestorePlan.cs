@@ -26,6 +26,9 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
     /// <summary>The deletions of a set-aside backup.</summary>
     public IReadOnlyList<(byte[] Name, VersionStamp Version)> Deletions { get; private init; } = [];
 
+    /// <summary>The number of the last entry of each range, counted from 1.</summary>
+    internal long[] EndOfRange { get; private init; } = [];
+
     /// <summary>The key of an entry for an error message.</summary>
     public static string Shown(ReadOnlySpan<byte> name)
     {
@@ -53,6 +56,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         var entries = 0L;
         var counter = new KeyCounter();
         var needed = BackupFormat.HashesOnlyVersion;
+        var ends = new long[RangeSet.Ranges];
         while (file.TryRead(out var record))
         {
             if (record.Kind != RecordKind.Value)
@@ -60,7 +64,8 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
             keys.Add(record.Key);
             counter.Add(record.Key);
             needed = Math.Max(needed, BackupFormat.VersionNeededBy(record.Key));
-            if (++entries % KeysPerUpdate == 0)
+            ends[RangeOf(record.Key)] = ++entries;
+            if (entries % KeysPerUpdate == 0)
                 report(counter.Count);
         }
         CheckIndexes(file);
@@ -75,6 +80,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         return new RestorePlan(file, encoding == KeyEncoding.Plain ? entries : counter.Count, encoding)
         {
             Deletions = file.Deletions,
+            EndOfRange = ends,
             FormatNeeded = Math.Max(
                 Math.Min(needed, version), file.Deletions.Count > 0 ? BackupFormat.ConfigurationVersion : 0),
             Warning = (keys.Encoding ?? given) is null
@@ -122,7 +128,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
             if (HasExpired(record, nowMs))
                 continue;
             var name = BackupKeys.StorageKeyOf(record.Key, Encoding, ref buffer);
-            var owner = pinned.GetValueOrDefault(pins.NumberOf(name)) ?? owners[Slot.Of(name) / RangeSet.SlotsPerRange];
+            var owner = pinned.GetValueOrDefault(pins.NumberOf(name)) ?? owners[RangeOf(name)];
             var refusal = gateway?.RefusalOf(name, record.Value.Length)
                 ?? owner.Add(name, record.Value.Length, record.ExpiresAtMs != 0);
             if (refusal is not null)
@@ -133,6 +139,8 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
             throw new BackupException($"nothing was changed: {refusing.Excess}");
         return full.Count > 0 ? $"{full[0].Excess}: the node will evict some of the keys" : null;
     }
+
+    internal static int RangeOf(ReadOnlySpan<byte> name) => Slot.Of(name) / RangeSet.SlotsPerRange;
 
     private static void CheckIndexes(BackupReader file)
     {

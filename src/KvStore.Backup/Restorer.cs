@@ -1,141 +1,148 @@
-using System.Text;
-using KvStore.Client;
+using KvStore.Backup.Publishing;
 using KvStore.Core.Backup;
-using KvStore.Core.Storage;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Backup;
 
-/// <summary>
-/// Turns a verified backup into pipelines of <c>KVDATA IMPORT</c>, and counts their replies. It does no networking:
-/// send each <see cref="NextPipeline"/>, and pass every reply to <see cref="Take"/> in order. Expired entries are left
-/// out.
-/// </summary>
-public sealed class Restorer
+/// <summary>How a backup meets the keys that the cluster has.</summary>
+public enum RestoreMode
 {
-    /// <summary>Enough to hide the round trip, with replies that fit into the buffers of a connection.</summary>
-    private const int CommandsAtOnce = 512;
+    /// <summary>Only absent keys are written.</summary>
+    Missing,
 
-    /// <summary>Bytes sent at once, give or take a value.</summary>
-    private const int BytesAtOnce = 256 * 1024;
+    /// <summary>Strings and members are overwritten.</summary>
+    Merge,
 
-    private readonly RestorePlan _plan;
-    private readonly long _nowMs;
-    private readonly bool _onlyNewer;
-    private readonly Queue<(byte[] Name, bool IsDeletion)> _unanswered = new();
-    private readonly KeyCounter _restored = new();
-    private readonly KeyCounter _skipped = new();
-    private readonly KeyCounter _expired = new();
+    /// <summary>Strings and members are overwritten if their version in the backup is the latest.</summary>
+    Newer,
+}
+
+/// <summary>
+/// Publishes the keys of a verified backup, and counts the outcomes. It keeps one range of the backup in memory.
+/// Expired entries are left out.
+/// </summary>
+/// <param name="plan">The backup.</param>
+/// <param name="nowMs">The node's time.</param>
+/// <param name="mode">Selects the writes.</param>
+public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
+{
     private byte[] _name = [];
-    private bool _isAtEnd;
-    private int _deletionsSent;
 
-    // Whether the last reply said to leave out the remaining parts of its string.
-    private bool _skipsParts;
-
-    /// <summary>Starts at the first entry.</summary>
-    /// <param name="plan">The backup.</param>
-    /// <param name="nowMs">The node's time.</param>
-    /// <param name="onlyNewer">Has the node skip an entry unless its version in the backup is the latest.</param>
-    public Restorer(RestorePlan plan, long nowMs, bool onlyNewer)
-    {
-        ArgumentNullException.ThrowIfNull(plan);
-        (_plan, _nowMs, _onlyNewer) = (plan, nowMs, onlyNewer);
-        plan.File.Rewind();
-    }
+    /// <summary>Whether keys that clients write during the restore are overwritten too.</summary>
+    public bool Overwrites { get; init; }
 
     /// <summary>The keys that were written.</summary>
-    public long Restored => _restored.Count;
+    public long Restored { get; private set; }
 
     /// <summary>The keys of which the node has the same or a later version.</summary>
-    public long Skipped => _skipped.Count;
+    public long Skipped { get; private set; }
+
+    /// <summary>The keys that were left alone, because they exist or a client has written them meanwhile.</summary>
+    public KeyTally Kept { get; } = new();
 
     /// <summary>The keys that had expired.</summary>
-    public long Expired => _expired.Count;
+    public long Expired { get; private set; }
 
     /// <summary>The deletions that removed something.</summary>
     public long Deleted { get; private set; }
 
-    /// <summary>The keys so far. It is capped, because a collection can be both restored and skipped.</summary>
-    public long Done => Math.Min(Restored + Skipped + Expired, _plan.Keys);
+    /// <summary>The keys so far.</summary>
+    public long Done => Math.Min(Restored + Skipped + Kept.Count + Expired, plan.Keys);
 
-    /// <summary>The next commands to send; empty at the end of the file.</summary>
-    /// <exception cref="BackupException">The file has been damaged since it was verified.</exception>
-    public IReadOnlyList<byte[][]> NextPipeline()
+    private PublishIf Condition => Overwrites || mode == RestoreMode.Newer ? PublishIf.Always
+        : mode == RestoreMode.Merge ? PublishIf.Unchanged
+        : PublishIf.Absent;
+
+    private EntryUse Use => mode switch
     {
-        var commands = new List<byte[][]>();
-        for (var bytes = 0; commands.Count < CommandsAtOnce && bytes < BytesAtOnce && NextCommand() is { } command;)
+        RestoreMode.Missing => EntryUse.Replace,
+        RestoreMode.Merge => EntryUse.Merge,
+        _ => EntryUse.MergeNewer,
+    };
+
+    /// <summary>Writes the keys.</summary>
+    /// <param name="publisher">Sends them.</param>
+    /// <param name="onProgress">Is called after each key.</param>
+    /// <exception cref="BackupException">The node refused a key, or the file has been damaged meanwhile.</exception>
+    public async Task RunAsync(KeyPublisher publisher, Func<ValueTask> onProgress)
+    {
+        ArgumentNullException.ThrowIfNull(publisher);
+        ArgumentNullException.ThrowIfNull(onProgress);
+        var sent = new Queue<KeyEntries>();
+        await foreach (var key in publisher.PublishAsync(ReadKeys().Select(Stage)))
         {
-            commands.Add(command);
-            bytes += command.Sum(static word => word.Length);
-            // Its reply decides whether the next part is sent.
-            if (command.Length is 5 or 8
-                && StorageKey.Parse(command[2]).Collection == KeyType.Chunks
-                && !new StringPart(command[3]).IsLast)
-                break;
+            Count(sent.Dequeue(), key);
+            await onProgress();
         }
-        return commands;
+
+        StagedKey Stage(KeyEntries entries)
+        {
+            sent.Enqueue(entries);
+            return entries.Stage(Condition, Use, publisher);
+        }
     }
 
-    /// <summary>Counts the reply to the oldest unanswered command.</summary>
-    /// <exception cref="BackupException">It is an error.</exception>
-    public void Take(Reply reply)
+    private void Count(KeyEntries entries, StagedKey key)
     {
-        ArgumentNullException.ThrowIfNull(reply);
-        var (name, isDeletion) = _unanswered.Dequeue();
-        if (reply.IsError)
+        if (key.IsKept)
         {
-            throw new BackupException(
-                $"the node refused the key {RestorePlan.Shown(name)} after {Restored} were restored: {reply}");
-        }
-        if (isDeletion)
-        {
-            Deleted += reply.Integer;
+            Kept.Add(key.Name);
             return;
         }
-        _skipsParts = _onlyNewer && reply.Integer < 0;
-        (_onlyNewer && reply.Integer <= 0 ? _skipped : _restored).Add(name);
+        if (mode != RestoreMode.Missing)
+            Deleted += Enumerable.Range(entries.DeletionsAt, entries.Deletions).Count(key.HadEffect);
+        if (entries.Count == 0)
+            return;
+        if (mode != RestoreMode.Newer || Enumerable.Range(0, entries.Count).Any(key.HadEffect))
+            Restored++;
+        else
+            Skipped++;
     }
 
-    private static byte[] Ascii(string text) => Encoding.ASCII.GetBytes(text);
-
-    // A key's deletion is older than its members in the backup. If forced, it must come first or it would remove them.
-    // If compared, it must come last or its new version would outdate them.
-    private byte[][]? NextCommand() => _onlyNewer ? NextValue() ?? NextDeletion() : NextDeletion() ?? NextValue();
-
-    private byte[][] Import(byte[] name, VersionStamp version, params byte[][] entry)
+    private IEnumerable<KeyEntries> ReadKeys()
     {
-        byte[][] command = [Ascii("KVDATA"), Ascii("IMPORT"), name, .. entry];
-        return _onlyNewer
-            ? [.. command, Ascii("NEWER"), Ascii($"{version.Clock}"), Ascii($"{version.Incarnation.Value}")]
-            : command;
-    }
-
-    private byte[][]? NextDeletion()
-    {
-        if (_deletionsSent == _plan.Deletions.Count)
-            return null;
-        var (name, version) = _plan.Deletions[_deletionsSent++];
-        _unanswered.Enqueue((name, true));
-        return Import(name, version, Ascii("DELETED"));
-    }
-
-    private byte[][]? NextValue()
-    {
-        while (!_isAtEnd && _plan.File.TryRead(out var record))
+        foreach (var entries in ReadRanges().SelectMany(static range => range.Keys))
         {
-            var name = BackupKeys.StorageKeyOf(record.Key, _plan.Encoding, ref _name).ToArray();
-            if (RestorePlan.HasExpired(record, _nowMs))
-            {
-                _expired.Add(name);
-                continue;
-            }
-            if (_skipsParts && StorageKey.Parse(name) is { Collection: KeyType.Chunks, Member: not [0, 0, 0, 0] })
-                continue;
-            _unanswered.Enqueue((name, false));
-            return Import(name, record.Version, record.Value.ToArray(), Ascii($"{record.ExpiresAtMs}"));
+            if (entries.Count + entries.Deletions > 0)
+                yield return entries;
+            else
+                Expired++;
         }
-        _isAtEnd = true;
-        return null;
+    }
+
+    // Each range as soon as the file has no more of it.
+    private IEnumerable<KeyGroups> ReadRanges()
+    {
+        var ranges = new KeyGroups?[RangeSet.Ranges];
+        foreach (var (name, version) in plan.Deletions)
+        {
+            (ranges[RestorePlan.RangeOf(name)] ??= new())
+                .Add(new(RecordKind.Deleted, version, VersionStamp.None, 0, name, []));
+        }
+        plan.File.Rewind();
+        for (var entry = 1L; ReadEntry(ranges) is { } range; entry++)
+        {
+            if (entry < plan.EndOfRange[range])
+                continue;
+            yield return ranges[range]!;
+            ranges[range] = null;
+        }
+        foreach (var rest in ranges.OfType<KeyGroups>())
+            yield return rest;
+    }
+
+    // Returns the entry's range; null at the end of the file.
+    private int? ReadEntry(KeyGroups?[] ranges)
+    {
+        if (!plan.File.TryRead(out var record))
+            return null;
+        var range = RestorePlan.RangeOf(record.Key);
+        var name = BackupKeys.StorageKeyOf(record.Key, plan.Encoding, ref _name);
+        var entries = (ranges[range] ??= new()).Of(name);
+        if (!RestorePlan.HasExpired(record, nowMs))
+            entries.Add(new(record.Kind, record.Version, VersionStamp.None, record.ExpiresAtMs, name, record.Value));
+        return range;
     }
 }

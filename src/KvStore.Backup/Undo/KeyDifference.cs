@@ -1,5 +1,7 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
+using KvStore.Backup.Publishing;
+using KvStore.Commands.Families.Administration;
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
@@ -52,13 +54,12 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
     /// <summary>The memory that the steps need, once they are known.</summary>
     internal MemoryGrowth Growth { get; private set; } = null!;
 
-    /// <summary>The number of records in <see cref="Blocks"/>.</summary>
-    internal long Steps { get; private set; }
-
-    /// <summary>The deletions and values to send. The created keys go first, which makes room.</summary>
-    internal IEnumerable<ReadOnlyMemory<byte>> Blocks =>
-        new[] { _deletions, _writes }
-            .SelectMany(static all => Enumerable.Range(0, RangeSet.Ranges).SelectMany(all.Read));
+    /// <summary>The keys to delete and to write. The created keys go first, which makes room.</summary>
+    internal IEnumerable<KeyEntries> Steps =>
+        from steps in new[] { _deletions, _writes }
+        from range in Enumerable.Range(0, RangeSet.Ranges)
+        from key in KeysOf(steps.Read(range))
+        select key;
 
     /// <inheritdoc/>
     public void Dispose()
@@ -82,6 +83,7 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
             Visit(now.Read(range), (in record, _, ref state) =>
             {
                 state.Now += DigestOf(record);
+                state.IsUnfinished = StagedCommands.IsUnfinished(record.ExpiresAtMs);
                 state.PresentBytes += Growth.Measure(record);
             });
             Visit(now.Read(range), OnPresent);
@@ -100,6 +102,17 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
             if (entries % EntriesPerUpdate == 0)
                 report($"sorting: {entries} entries");
         }
+    }
+
+    private static IReadOnlyList<KeyEntries> KeysOf(IEnumerable<ReadOnlyMemory<byte>> blocks)
+    {
+        var groups = new KeyGroups();
+        foreach (var block in blocks)
+        {
+            for (var rest = block.Span; !rest.IsEmpty;)
+                groups.Add(EntryRecord.Read(ref rest, IncarnationId.None));
+        }
+        return groups.Keys;
     }
 
     private static UInt128 Hash(in EntryRecord record, long expiresAtMs) =>
@@ -132,25 +145,25 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
         Created.Add(key);
         if (mode == UndoMode.Replace)
         {
-            Add(_deletions, Deletion(key, record.Version));
+            _deletions.Add(Deletion(key, record.Version));
             Growth.Delete(record.Key, state.PresentBytes);
         }
     }
 
     private void OnPast(in EntryRecord record, ReadOnlySpan<byte> key, ref KeyState state)
     {
-        var isWritten = state.Then != state.Now && (state.Now == 0 || mode >= UndoMode.Merge);
+        var isWritten = state.Then != state.Now && (state.IsMissing || mode >= UndoMode.Merge);
         if (!state.IsCounted)
         {
             state.IsCounted = true;
             Count(key, state);
             // Otherwise the members would join the present ones.
             if (isWritten && state.Now != 0 && StorageKey.Parse(record.Key).IsMember)
-                Add(_writes, Deletion(key, record.Version));
+                _writes.Add(Deletion(key, record.Version));
         }
         if (isWritten && !HasExpired(record))
         {
-            Add(_writes, record);
+            _writes.Add(record);
             Growth.Write(record, state.PresentBytes);
             state.PresentBytes = 0;
         }
@@ -163,13 +176,7 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
         else if (state.Then == state.Now)
             Unchanged++;
         else
-            (state.Now == 0 ? Missing : Changed).Add(key);
-    }
-
-    private void Add(SpoolWriter steps, in EntryRecord record)
-    {
-        steps.Add(record);
-        Steps++;
+            (state.IsMissing ? Missing : Changed).Add(key);
     }
 
     private bool HasExpired(in EntryRecord record)
@@ -193,5 +200,8 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
 
     /// <summary>The sums of the digests of a key's entries, which are 0 where it is absent.</summary>
     [StructLayout(LayoutKind.Auto)]
-    private record struct KeyState(UInt128 Then, UInt128 Now, long PresentBytes, bool IsCounted);
+    private record struct KeyState(UInt128 Then, UInt128 Now, long PresentBytes, bool IsCounted, bool IsUnfinished)
+    {
+        public readonly bool IsMissing => Now == 0 || IsUnfinished;
+    }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using KvStore.Core.Backup;
+using KvStore.Core.Storage;
 using KvStore.History;
 
 namespace KvStore.Backup.Undo;
@@ -10,6 +11,7 @@ namespace KvStore.Backup.Undo;
 public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDisposable
 {
     private BackupReader? _file;
+    private bool _hasOtherKeys;
 
     /// <summary>The selected keys.</summary>
     public KeyFilter Filter => filter;
@@ -25,6 +27,9 @@ public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDispo
 
     /// <summary>The nodes and files that could not be read, and the reasons to doubt the result.</summary>
     public IReadOnlyList<string> Warnings { get; private set; } = [];
+
+    /// <summary>Whether the filter's database had any key, be it selected or not.</summary>
+    public bool HadKeys => _hasOtherKeys || Plan.Keys > 0;
 
     /// <summary>Why it may not be the state that was asked for; null if there is no sign of that.</summary>
     internal string? Doubt { get; private set; }
@@ -101,6 +106,8 @@ public sealed class MomentCopy(KeyFilter filter, Action<string> report) : IDispo
         {
             if (filter.Includes(record.Key))
                 encoder.Add(record);
+            else
+                _hasOtherKeys |= filter.Database is not { } database || StorageKey.DatabaseOf(record.Key) == database;
             if (bytes.WrittenCount == 0)
                 continue;
             report($"selecting: {encoder.Entries} entries");

@@ -1,23 +1,26 @@
-using System.Globalization;
-using System.Text;
-using KvStore.Client;
-using KvStore.Core;
-using KvStore.Core.Replication.Messages;
+using KvStore.Backup.Publishing;
 
 namespace KvStore.Backup.Undo;
 
 /// <summary>The writes that take a cluster back to a moment. They get new versions, as a client's writes do.</summary>
 public sealed class UndoPlan : IDisposable
 {
-    /// <summary>Enough to hide the round trip, with replies that fit into the buffers of a connection.</summary>
-    private const int CommandsAtOnce = 512;
+    private readonly UndoMode _mode;
+    private long _keptFromDeletion;
 
-    private static readonly byte[][] Import = ["KVDATA"u8.ToArray(), "IMPORT"u8.ToArray()];
-
-    private UndoPlan(KeyDifference keys) => Keys = keys;
+    private UndoPlan(KeyDifference keys, UndoMode mode) => (Keys, _mode) = (keys, mode);
 
     /// <summary>How the keys differ.</summary>
     public KeyDifference Keys { get; }
+
+    /// <summary>The keys that the plan would have written or deleted, but that a client has written first.</summary>
+    public KeyTally Skipped { get; } = new();
+
+    /// <summary>The keys that are written.</summary>
+    public long Restored => Keys.Restored - (Skipped.Count - _keptFromDeletion);
+
+    /// <summary>The keys that are deleted.</summary>
+    public long Deleted => Keys.Deleted - _keptFromDeletion;
 
     /// <summary>The moment's function libraries that are missing or different now.</summary>
     public IReadOnlyList<byte[]> Libraries { get; private init; } = [];
@@ -58,7 +61,7 @@ public sealed class UndoPlan : IDisposable
             await MomentCopy.OffThePoolAsync(() => keys.Compare(past, present, moment.Filter, ownerOf, moment.Report));
             if (await keys.Growth.FindExcessAsync(cluster) is { } excess)
                 warn(excess);
-            return new(keys)
+            return new(keys, mode)
             {
                 Libraries = Except(past.Libraries, present.Libraries),
                 Indexes = Except(past.Indexes, present.Indexes),
@@ -71,24 +74,28 @@ public sealed class UndoPlan : IDisposable
         }
     }
 
-    /// <summary>Writes and deletes the keys.</summary>
-    /// <param name="send">Runs a pipeline, and returns its replies, errors included.</param>
+    /// <summary>Writes and deletes the keys, each whole or not at all.</summary>
+    /// <param name="publisher">Was opened before the plan was made. Keys that were written since are skipped.</param>
+    /// <param name="overwrites">Whether they are overwritten instead.</param>
     /// <param name="report">Is told the progress, in words.</param>
-    /// <exception cref="BackupException">The node refused a write.</exception>
-    public async Task WriteKeysAsync(Func<byte[][][], Task<IReadOnlyList<Reply>>> send, Action<string> report)
+    /// <exception cref="BackupException">The node refused a key.</exception>
+    public async Task WriteKeysAsync(KeyPublisher publisher, bool overwrites, Action<string> report)
     {
-        ArgumentNullException.ThrowIfNull(send);
+        ArgumentNullException.ThrowIfNull(publisher);
         ArgumentNullException.ThrowIfNull(report);
+        var condition = _mode == UndoMode.Missing ? PublishIf.Absent
+            : overwrites ? PublishIf.Always
+            : PublishIf.Unchanged;
         var done = 0L;
-        foreach (var commands in Keys.Blocks.SelectMany(static block => CommandsOf(block.Span).Chunk(CommandsAtOnce)))
+        await foreach (var key in publisher.PublishAsync(
+            Keys.Steps.Select(entries => entries.Stage(condition, EntryUse.Replace, publisher))))
         {
-            report($"writing: {done} of {Keys.Steps} entries");
-            foreach (var (command, reply) in commands.Zip(await send(commands)))
-            {
-                if (reply.IsError)
-                    throw new BackupException($"the node refused the key {RestorePlan.Shown(command[2])}: {reply}");
-            }
-            done += commands.Length;
+            if (done++ % KeyPublisher.CommandsAtOnce == 0)
+                report($"writing: {done} of {Keys.Restored + Keys.Deleted} keys");
+            if (!key.IsKept)
+                continue;
+            Skipped.Add(key.Name);
+            _keptFromDeletion += done <= Keys.Deleted ? 1 : 0;
         }
     }
 
@@ -100,18 +107,4 @@ public sealed class UndoPlan : IDisposable
 
     private static byte[][] Except(IReadOnlyList<byte[]> past, IReadOnlyList<byte[]> present) =>
         [.. past.Where(bytes => !present.Any(other => other.AsSpan().SequenceEqual(bytes)))];
-
-    private static List<byte[][]> CommandsOf(ReadOnlySpan<byte> records)
-    {
-        var commands = new List<byte[][]>();
-        while (!records.IsEmpty)
-        {
-            var record = EntryRecord.Read(ref records, IncarnationId.None);
-            var deadline = Encoding.ASCII.GetBytes(record.ExpiresAtMs.ToString(CultureInfo.InvariantCulture));
-            commands.Add(record.Kind == RecordKind.Deleted
-                ? [.. Import, record.Key.ToArray(), "DELETED"u8.ToArray()]
-                : [.. Import, record.Key.ToArray(), record.Value.ToArray(), deadline]);
-        }
-        return commands;
-    }
 }

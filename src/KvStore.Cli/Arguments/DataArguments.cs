@@ -20,7 +20,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         ["restore"] = new(
             0, int.MaxValue, "DIR|FILE.kvb", ["--replace", "--merge", "--newer", "--missing"],
             ["--plain-keys", "--encoded-keys"], ["--users"], ["--settings"], ["--without-pins"], ["--dry-run"],
-            ["--force"])
+            ["--force"], ["--overwrite"])
         {
             Options = ["--until", "--match", "--db", "--output"],
         },

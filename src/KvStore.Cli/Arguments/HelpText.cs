@@ -56,6 +56,9 @@ internal static class HelpText
             --replace                      remove all keys first (FLUSHALL)
             --merge                        overwrite keys that are in the backup, and keep the others
             --newer                        like --merge, but skip keys that the database wrote or deleted later
+            --missing                      write only the keys that are absent
+            --overwrite                    with --replace or --merge, in both forms: also overwrite the keys that
+                                           clients write during the restore, which are otherwise kept
             --users, --settings            also restore the backup's users, or its settings
             --without-pins                 leave out the backup's pins
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it

@@ -9,9 +9,11 @@ internal static class RestoreForms
     /// <exception cref="UsageException">One of them belongs to another form.</exception>
     public static VerbSyntax Choose(VerbSyntax syntax, List<string> given)
     {
+        if (!given.Contains("--merge") && !given.Contains("--replace"))
+            Refuse("only with --merge or --replace", "--overwrite");
         if (!given.Contains("--until"))
         {
-            Refuse("only with --until TIME", "--missing", "--dry-run", "--match", "--db", "--output", "--force");
+            Refuse("only with --until TIME", "--dry-run", "--match", "--db", "--output", "--force");
             return syntax with { Least = 1, Most = 1, Takes = syntax.Takes + ", or --until TIME" };
         }
         Refuse("or --until, not both; --missing keeps later writes", "--newer");

@@ -1,3 +1,4 @@
+using KvStore.Backup.Publishing;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
@@ -35,7 +36,7 @@ internal sealed class PinRestore
     public PinTable Result { get; }
 
     /// <summary>Adds them. A refusal is only a warning, because the keys can be restored without pins.</summary>
-    public async Task RunAsync(NodeConnection connection, CommandLine line, Terminal terminal)
+    public async Task RunAsync(NodeConnection connection, KeyPublisher publisher, CommandLine line, Terminal terminal)
     {
         var command = new PinCommand(line, terminal);
         foreach (var pin in _missing)
@@ -50,6 +51,9 @@ internal sealed class PinRestore
                 terminal.WriteError($"kv: warning: a pin was not restored: {error.Message}; run {rule.Command}");
             }
         }
+        // The keys that have moved have new versions, although no client has written them.
+        if (_missing.Count > 0)
+            await publisher.MarkAsync();
     }
 
     // Keys that can be used together stay so: first those of the cluster's pins, then those of the backup's.

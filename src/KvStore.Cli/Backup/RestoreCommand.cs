@@ -1,4 +1,5 @@
 using KvStore.Backup;
+using KvStore.Backup.Publishing;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
@@ -8,16 +9,15 @@ namespace KvStore.Cli.Backup;
 
 /// <summary>
 /// Runs <c>kv restore</c>: checks the whole file, and that the node accepts it, before it changes anything. Then it
-/// writes the entries under new versions, as a client does, so that they win over what the cluster has. With
-/// <c>--newer</c> the node skips an entry unless its version in the backup is the latest. Expired entries are left out.
+/// publishes each key under new versions, as a client writes. A key that a client writes meanwhile is kept.
 /// </summary>
 internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
 {
     private readonly Progress _progress = new(terminal);
     private readonly bool _replaces = line.Data!.Flags.Contains("--replace");
     private readonly bool _onlyNewer = line.Data.Flags.Contains("--newer");
-
-    private string HowToResume => "run it again with " + (_onlyNewer ? "--newer" : _replaces ? "--replace" : "--merge");
+    private readonly bool _merges = line.Data.Flags.Contains("--merge");
+    private readonly bool _onlyMissing = line.Data.Flags.Contains("--missing");
 
     /// <summary>Restores the backup and returns the exit code.</summary>
     public async Task<int> RunAsync()
@@ -32,8 +32,14 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         configuration.Check();
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
+        var publisher = await connection.OpenPublisherAsync(Warn);
         var pins = await new RestoreCheck(line, terminal, _progress, CheckMode).RunAsync(connection, plan, nowMs);
-        var restorer = new Restorer(plan, nowMs, _onlyNewer);
+        if (_onlyMissing && publisher.Obstacle is { } obstacle)
+            throw new FailedException($"nothing was changed: --missing needs KVDATA PUBLISH: {obstacle}");
+        var mode = _onlyNewer ? RestoreMode.Newer : _merges ? RestoreMode.Merge : RestoreMode.Missing;
+        var restorer = new Restorer(plan, nowMs, mode) { Overwrites = line.Data.Flags.Contains("--overwrite") };
+        var howToResume = HowToResume(publisher);
+        using var interrupt = terminal.OnInterrupt(() => terminal.WriteError($"\nkv: interrupted: {howToResume}"));
         try
         {
             if (_replaces)
@@ -46,20 +52,27 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
             // Pins come first, so that no restored key has to move. But a move gives new versions to the present
             // keys, which --newer would then prefer.
             if (!_onlyNewer)
-                await pins.RunAsync(connection, line, terminal);
-            await WriteAsync(connection, restorer, plan.Keys);
+                await pins.RunAsync(connection, publisher, line, terminal);
+            await restorer.RunAsync(publisher, () => Show(restorer, plan.Keys));
             _progress.Clear();
             if (_onlyNewer)
-                await pins.RunAsync(connection, line, terminal);
+                await pins.RunAsync(connection, publisher, line, terminal);
         }
         catch (NoConnectionException error)
         {
             throw new NoConnectionException(
-                $"{error.Message}; {restorer.Restored} of {plan.Keys} keys were restored: {HowToResume}");
+                $"{error.Message}; {restorer.Restored} of {plan.Keys} keys were restored: {howToResume}");
+        }
+        catch (BackupException error)
+        {
+            throw new FailedException(
+                $"{error.Message}; {restorer.Restored} were restored; when that is resolved, {howToResume}");
         }
         terminal.WriteLine(Summary(restorer, plan.Deletions.Count));
-        var isComplete =
-            await Definitions(connection, line, terminal).RunAsync(file.Libraries, file.Indexes, replaces: !_onlyNewer);
+        if (!_onlyMissing)
+            UndoReport.WarnOfSkipped(terminal, restorer.Kept, mayOverwrite: _merges || _replaces);
+        var isComplete = await Definitions(connection, line, terminal)
+            .RunAsync(file.Libraries, file.Indexes, replaces: !_onlyNewer && !_onlyMissing);
         return await configuration.RunAsync(connection) && isComplete ? ExitCode.Ok : ExitCode.ErrorReply;
     }
 
@@ -71,41 +84,43 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
 
     private void CheckMode(long keys)
     {
-        if (keys > 0 && !_replaces && !_onlyNewer && !line.Data!.Flags.Contains("--merge"))
+        if (keys > 0 && !_replaces && !_onlyNewer && !_merges && !_onlyMissing)
         {
             throw new FailedException(
                 $"the store has {keys} keys: --replace removes them first, --merge writes the backup's keys over them "
-                + "and keeps the rest, --newer writes only those that are newer in the backup");
+                + "and keeps the rest, --newer writes only those that are newer in the backup, and --missing only "
+                + "those that are absent");
         }
     }
 
-    private async Task WriteAsync(NodeConnection connection, Restorer restorer, long keys)
+    private string HowToResume(KeyPublisher publisher) => "run it again with " + (_onlyNewer ? "--newer"
+        : _replaces ? "--replace"
+        : _merges || publisher.Obstacle is not null ? "--merge"
+        : "--missing");
+
+    private ValueTask Show(Restorer restorer, long keys)
     {
-        while (restorer.NextPipeline() is { Count: > 0 } commands)
-        {
-            foreach (var sent in commands.Select(command => connection.SendAsync(command)).ToList())
-            {
-                try
-                {
-                    restorer.Take(await sent);
-                }
-                catch (BackupException error)
-                {
-                    throw new FailedException($"{error.Message}; when that is resolved, {HowToResume}");
-                }
-            }
+        if (terminal.IsInteractive)
             _progress.Show($"{restorer.Done} of {keys} keys");
-        }
+        return ValueTask.CompletedTask;
+    }
+
+    private void Warn(string text)
+    {
+        _progress.Clear();
+        terminal.WriteError($"kv: warning: {text}");
     }
 
     private string Summary(Restorer restorer, int deletions)
     {
         var skipped = _onlyNewer ? $",\"skipped\":{restorer.Skipped}" : "";
         var deleted = deletions > 0 ? $",\"deleted\":{restorer.Deleted}" : "";
+        var kept = restorer.Kept.Count > 0 ? $",\"kept\":{restorer.Kept.Count}" : "";
         if (line.Json)
-            return $$"""{"restored":{{restorer.Restored}},"expired":{{restorer.Expired}}{{skipped}}{{deleted}}}""";
+            return $$"""{"restored":{{restorer.Restored}},"expired":{{restorer.Expired}}{{skipped}}{{deleted}}{{kept}}}""";
         return $"{restorer.Restored} {(restorer.Restored == 1 ? "key" : "keys")} restored"
             + (_onlyNewer ? $", {restorer.Skipped} skipped (the database has the same or a later version)" : "")
+            + (restorer.Kept.Count > 0 ? $", {restorer.Kept.Count} kept as they are" : "")
             + (restorer.Expired > 0 ? $", {restorer.Expired} had expired" : "")
             + (deletions > 0 ? $", {restorer.Deleted} of {deletions} deletions applied" : "");
     }

@@ -1,4 +1,5 @@
 using KvStore.Backup;
+using KvStore.Backup.Publishing;
 using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
@@ -14,8 +15,17 @@ namespace KvStore.Cli.Backup;
 /// </summary>
 internal sealed class UndoCommand(CommandLine line, Terminal terminal)
 {
+    /// <summary>Within this time, two flushes are probably one mistake.</summary>
+    private static readonly TimeSpan RelatedFlushes = TimeSpan.FromMinutes(1);
+
     private readonly Progress _progress = new(terminal);
     private readonly DataArguments _data = line.Data!;
+
+    // The handler of Ctrl-C reads these, on another thread.
+    private volatile MomentCopy? _moment;
+    private volatile string? _advice;
+
+    private string? Output => _data.Options["--output"].LastOrDefault();
 
     private UndoMode Mode => _data.Flags.Contains("--replace") ? UndoMode.Replace
         : _data.Flags.Contains("--merge") ? UndoMode.Merge
@@ -26,31 +36,54 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
     {
         using var shown = _progress;
         var (until, database) = (_data.Options["--until"].Last(), _data.Number("--db"));
-        if (until == "last-flush")
-            (until, database) = await FindLastFlushAsync(database);
-        var output = _data.Options["--output"].LastOrDefault();
-        using var moment = new MomentCopy(ReadOptions(until, database), _progress.Show);
-        using var interrupt = terminal.OnInterrupt(moment.DeleteFiles);
-        if (output?.Contains("://", StringComparison.Ordinal) == true)
+        _ = ReadOptions(until == "last-flush" ? "latest" : until, database);
+        if (until == "last-flush" && _data.Words.Count > 0)
+            throw new UsageException("last-flush needs the history of a running cluster; kv history lists the times");
+        if (Output?.Contains("://", StringComparison.Ordinal) == true)
             throw new UsageException("--output takes a local file");
-        if (Path.Exists(output))
-            throw new FailedException($"{output} already exists: choose another name, or remove it");
-        var now = output is not null && _data.Words.Count > 0 ? terminal.Time.GetUtcNow() : await AskTimeAsync();
-        using (var sources = new HistorySources())
-        {
-            await sources.OpenAsync(line);
-            await moment.ReadAsync(sources.All, MomentText.Parse(until, now), output, CancellationToken.None);
-        }
-        _progress.Clear();
+        if (Path.Exists(Output))
+            throw new FailedException($"{Output} already exists: choose another name, or remove it");
+        using var interrupt = terminal.OnInterrupt(OnInterrupt);
+        var publishes = Output is null && !_data.Flags.Contains("--dry-run");
+        // First, so that no write after the start is overwritten.
+        using var connection = Output is null ? await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout) : null;
+        var publisher = publishes ? await connection!.OpenPublisherAsync(Warn) : null;
+        using var moment =
+            until == "last-flush" ? await ReadLastFlushAsync(database) : await ReadAsync(until, database);
         if (!line.Json)
             terminal.WriteError($"kv: read the history of {string.Join(", ", moment.Sources)}");
         foreach (var warning in moment.Warnings)
             Warn(warning);
         var report = new UndoReport(line, terminal, MomentText.Of(moment.Time), Mode);
-        if (output is null)
-            return await RestoreAsync(moment, report);
+        if (connection is not null)
+            return await RestoreAsync(connection, publisher, moment, report);
         report.PrintFile(moment.Plan);
         return ExitCode.Ok;
+    }
+
+    private void OnInterrupt()
+    {
+        _moment?.DeleteFiles();
+        terminal.WriteError($"\nkv: interrupted; {_advice ?? "nothing was changed"}");
+    }
+
+    private async Task<MomentCopy> ReadAsync(string until, int? database)
+    {
+        var moment = _moment = new(ReadOptions(until, database), _progress.Show);
+        try
+        {
+            var now = Output is not null && _data.Words.Count > 0 ? terminal.Time.GetUtcNow() : await AskTimeAsync();
+            using var sources = new HistorySources();
+            await sources.OpenAsync(line);
+            await moment.ReadAsync(sources.All, MomentText.Parse(until, now), Output, CancellationToken.None);
+            _progress.Clear();
+            return moment;
+        }
+        catch
+        {
+            moment.Dispose();
+            throw;
+        }
     }
 
     private void Warn(string text)
@@ -59,18 +92,41 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         terminal.WriteError($"kv: warning: {text}");
     }
 
-    private async Task<(string At, int? Database)> FindLastFlushAsync(int? database)
+    // Tools for clusters send FLUSHALL to every node, and only the first finds the keys.
+    private async Task<MomentCopy> ReadLastFlushAsync(int? database)
     {
-        if (_data.Words.Count > 0)
-            throw new UsageException("last-flush needs the history of a running cluster; kv history lists the times");
-        using var sources = new HistorySources();
-        await sources.OpenAsync(line);
-        var flush = await LastFlush.FindAsync(sources.All, database, _progress.Show, CancellationToken.None);
-        _progress.Clear();
-        if (!line.Json)
-            terminal.WriteError($"kv: found {HistoryCommand.FlushName(flush.Database)} at {MomentText.Of(flush.At)}");
-        return (MomentText.Of(flush.At), database ?? flush.Database);
+        IReadOnlyList<ListedFlush> flushes;
+        using (var sources = new HistorySources())
+        {
+            await sources.OpenAsync(line);
+            flushes = await LastFlush.FindAsync(sources.All, database, _progress.Show, CancellationToken.None);
+        }
+        for (var i = 0; ; i++)
+        {
+            var (flush, earlier) = (flushes[i], flushes.ElementAtOrDefault(i + 1));
+            _progress.Clear();
+            if (!line.Json)
+                terminal.WriteError($"kv: found {Describe(flush)}");
+            var moment = await ReadAsync(MomentText.Of(flush.At), database ?? flush.Database);
+            if (moment.HadKeys || earlier is null)
+            {
+                if (earlier is not null && flush.At - earlier.At < RelatedFlushes)
+                    Warn($"{Describe(earlier)} came shortly before; undo it too with {OptionsFor(earlier, database)}");
+                return moment;
+            }
+            moment.Dispose();
+            if (Output is not null)
+                File.Delete(Output);
+            if (!line.Json)
+                terminal.WriteError("kv: it deleted no key");
+        }
     }
+
+    private static string Describe(ListedFlush flush) =>
+        $"{HistoryCommand.FlushName(flush.Database)} at {MomentText.Of(flush.At)}";
+
+    private static string OptionsFor(ListedFlush flush, int? database) =>
+        $"--until {MomentText.Of(flush.At)}{((database ?? flush.Database) is { } db ? $" --db {db}" : "")} --missing";
 
     private KeyFilter ReadOptions(string until, int? database)
     {
@@ -92,9 +148,9 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         return DateTimeOffset.FromUnixTimeMilliseconds(await NodeClock.AskAsync(connection));
     }
 
-    private async Task<int> RestoreAsync(MomentCopy moment, UndoReport report)
+    private async Task<int> RestoreAsync(
+        NodeConnection connection, KeyPublisher? publisher, MomentCopy moment, UndoReport report)
     {
-        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
         var nowMs = await NodeClock.AskAsync(connection);
         var check = new RestoreCheck(line, terminal, _progress, onKeys: static _ => { });
         var pins = await check.RunAsync(connection, moment.Plan, nowMs);
@@ -106,15 +162,16 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
             _data.Flags.Contains("--force") || _data.Flags.Contains("--dry-run") ? Warn : null);
         _progress.Clear();
         var needsMode = plan.Keys.Changed.Count > 0 && Mode == UndoMode.Missing && !_data.Flags.Contains("--missing");
-        if (_data.Flags.Contains("--dry-run"))
+        if (publisher is null)
         {
             report.PrintPreview(plan, needsMode);
             return ExitCode.Ok;
         }
         if (needsMode)
             throw new FailedException($"nothing was restored: {report.Choice(plan.Keys)}");
-        await pins.RunAsync(connection, line, terminal);
-        await WriteKeysAsync(connection, plan, moment.Time, moment.Filter.Database);
+        _advice = AdviceFor(moment, publisher);
+        await pins.RunAsync(connection, publisher, line, terminal);
+        await WriteKeysAsync(plan, publisher);
         _progress.Clear();
         report.PrintResult(plan);
         var definitions = RestoreCommand.Definitions(connection, line, terminal);
@@ -125,29 +182,32 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         return ExitCode.Ok;
     }
 
-    private async Task WriteKeysAsync(NodeConnection connection, UndoPlan plan, DateTimeOffset time, int? database)
+    private string AdviceFor(MomentCopy moment, KeyPublisher publisher)
     {
         // No time names the ends of several stopped groups.
-        var until = _data.Words.Count > 0 && MomentText.Parse(_data.Options["--until"].Last(), time) is null
+        var until = _data.Words.Count > 0 && MomentText.Parse(_data.Options["--until"].Last(), moment.Time) is null
             ? "latest"
-            : MomentText.Of(time);
-        // A collection that was written in part counts as changed the next time.
-        var advice = $"the restore is incomplete: run it again with --until {until}"
-            + (database is null ? "" : $" --db {database}")
-            + (Mode == UndoMode.Missing ? "; a key that was written in part needs --merge" : "");
+            : MomentText.Of(moment.Time);
+        return $"the restore is incomplete: run it again with --until {until}"
+            + (moment.Filter.Database is { } database ? $" --db {database}" : "")
+            + (Mode == UndoMode.Missing && publisher.Obstacle is not null
+                ? "; a key that was written in part needs --merge"
+                : "");
+    }
+
+    private async Task WriteKeysAsync(UndoPlan plan, KeyPublisher publisher)
+    {
         try
         {
-            await plan.WriteKeysAsync(
-                async commands => await Task.WhenAll(commands.Select(command => connection.SendAsync(command))),
-                _progress.Show);
+            await plan.WriteKeysAsync(publisher, _data.Flags.Contains("--overwrite"), _progress.Show);
         }
         catch (NoConnectionException error)
         {
-            throw new NoConnectionException($"{error.Message}; {advice}");
+            throw new NoConnectionException($"{error.Message}; {_advice}");
         }
         catch (BackupException error)
         {
-            throw new FailedException($"{error.Message}; {advice}");
+            throw new FailedException($"{error.Message}; {_advice}");
         }
     }
 }

@@ -39,9 +39,22 @@ internal sealed class UndoReport(CommandLine line, Terminal terminal, string mom
     {
         var keys = plan.Keys;
         var kept = keys.Missing.Count + keys.Changed.Count + keys.Created.Count - keys.Restored - keys.Deleted;
-        terminal.WriteLine(line.Json ? Json(plan) : $"{Keys(keys.Restored)} restored to {moment}"
-            + And(keys.Deleted, "deleted") + And(kept, "newer kept") + And(keys.Unchanged, "unchanged")
+        terminal.WriteLine(line.Json ? Json(plan) : $"{Keys(plan.Restored)} restored to {moment}"
+            + And(plan.Deleted, "deleted") + And(kept, "newer kept")
+            + And(plan.Skipped.Count, "skipped (written during the restore)") + And(keys.Unchanged, "unchanged")
             + And(keys.Expired, "had expired"));
+        if (mode != UndoMode.Missing)
+            WarnOfSkipped(terminal, plan.Skipped, mayOverwrite: true);
+    }
+
+    /// <summary>Names the keys that the operator has asked for, but that clients have written first.</summary>
+    public static void WarnOfSkipped(Terminal terminal, KeyTally keys, bool mayOverwrite)
+    {
+        if (keys.Count == 0)
+            return;
+        terminal.WriteError($"kv: warning: {Keys(keys.Count)} that clients wrote during the restore stayed as written: "
+            + string.Join(", ", keys.Examples) + (keys.Count > keys.Examples.Count ? ", …" : "")
+            + (mayOverwrite ? "; --overwrite takes them too" : ""));
     }
 
     private static string Keys(long count) => $"{count} {(count == 1 ? "key" : "keys")}";
@@ -49,10 +62,11 @@ internal sealed class UndoReport(CommandLine line, Terminal terminal, string mom
     private static string And(long count, string what) => count > 0 ? $", {count} {what}" : "";
 
     private string Json(UndoPlan plan) =>
-        $$"""{"moment":"{{moment}}","restored":{{plan.Keys.Restored}},"deleted":{{plan.Keys.Deleted}},"""
+        $$"""{"moment":"{{moment}}","restored":{{plan.Restored}},"deleted":{{plan.Deleted}},"""
         + $"\"missing\":{plan.Keys.Missing.Count},\"changed\":{plan.Keys.Changed.Count},"
         + $"\"created\":{plan.Keys.Created.Count},\"unchanged\":{plan.Keys.Unchanged},"
-        + $"\"expired\":{plan.Keys.Expired},\"definitions\":{plan.Libraries.Count + plan.Indexes.Count}}}";
+        + $"\"expired\":{plan.Keys.Expired},\"definitions\":{plan.Libraries.Count + plan.Indexes.Count},"
+        + $"\"skipped\":{plan.Skipped.Count}}}";
 
     private void Print(KeyTally keys, string change, string fate)
     {

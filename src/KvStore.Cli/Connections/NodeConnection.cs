@@ -72,11 +72,15 @@ internal sealed class NodeConnection : IDisposable
 
     /// <summary>Sends one command and returns its reply. Others may be sent before it has come.</summary>
     /// <exception cref="NoConnectionException">The connection broke, or no reply came in time.</exception>
-    public async Task<Reply> SendAsync(IReadOnlyList<byte[]> command)
+    public Task<Reply> SendAsync(IReadOnlyList<byte[]> command) => SendAsync(command, TimeSpan.Zero);
+
+    /// <summary>Sends a command whose reply may take longer than the timeout.</summary>
+    /// <exception cref="NoConnectionException">The connection broke, or no reply came in time.</exception>
+    public async Task<Reply> SendAsync(IReadOnlyList<byte[]> command, TimeSpan moreTime)
     {
         KvValue[] words = [.. command];
         var blocksFor = BlockingTime.Of(words);
-        var timeout = blocksFor == Timeout.InfiniteTimeSpan ? blocksFor : _timeout + blocksFor;
+        var timeout = blocksFor == Timeout.InfiniteTimeSpan ? blocksFor : _timeout + blocksFor + moreTime;
         try
         {
             return await Connection.ExecuteAsync(words).WaitAsync(timeout);

@@ -187,6 +187,10 @@ internal sealed partial class Admission(
         Denial(spec, arguments, session, CommandOrigin.Transaction)
         ?? Exceeding(CommandLevels.RefusalOf(spec, arguments, session.Levels));
 
+    /// <summary>Why a staged command, which no parser has seen, may not run; null if it may.</summary>
+    public string? RefusalInStage(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        RefusalInTransaction(spec, arguments, session) ?? RefusalBySize(spec, arguments);
+
     /// <summary>Why a blocking command whose key is ready may no longer run; null if it may.</summary>
     public string? RefusalOfWaiter(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         Denial(spec, arguments, session, CommandOrigin.Connection) ?? (spec.Writes ? views.Server.WriteRefusal : null);

@@ -115,6 +115,8 @@ public ref struct CommandContext
 
     internal readonly Connections Connections => _parts.Connections;
 
+    internal readonly MemoryBudget Memory => _parts.Memory;
+
     internal readonly ClientTracking Tracking => _parts.Tracking;
 
     internal readonly EncodingLimits Encodings => _parts.Encodings;

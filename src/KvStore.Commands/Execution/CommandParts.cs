@@ -73,7 +73,7 @@ public sealed class CommandParts
     public MemoryBudget Memory
     {
         get;
-        init => (field = value).AddGauge(() => Waiters.Bytes + Tracking.Table.Bytes);
+        init => (field = value).AddGauge(() => Waiters.Bytes + Tracking.Table.Bytes + Connections.Stages.Bytes);
     } = new();
 
     /// <summary>The counts and times of commands.</summary>

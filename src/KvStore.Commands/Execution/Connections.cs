@@ -6,7 +6,7 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Execution;
 
-/// <summary>Ends the transactions, watches, tracking and subscriptions of connections.</summary>
+/// <summary>Ends the transactions, stages, watches, tracking and subscriptions of connections.</summary>
 public sealed class Connections
 {
     private readonly CommandViews _views;
@@ -20,11 +20,14 @@ public sealed class Connections
         views.Replica.Groups.MapChanged += (_, _) => OnMapChanged();
     }
 
+    internal Stages Stages { get; } = new();
+
     /// <summary>Releases what the store keeps for a connection that has ended.</summary>
     public void End(ClientSession session)
     {
         ArgumentNullException.ThrowIfNull(session);
         Discard(session);
+        Stages.Drop(session);
         _tracking.Stop(session);
         session.Routes?.Close();
         if (session.IsListener)

@@ -56,6 +56,9 @@ public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimit
     /// <summary>More replies, or pushes, endanger the heap. A small budget alone disconnects nobody.</summary>
     internal long DangerBytes { get; } = Math.Max(limitBytes, heapLimitBytes / 4);
 
+    /// <summary>The heap for stages. Publishing one takes some more copies of it, for the log and the peers.</summary>
+    internal long StageBytes => heapLimitBytes / 8;
+
     internal bool IsExhausted => ReplyBytes >= DangerBytes;
 
     internal long PushBytes => Volatile.Read(ref _pushBytes);

@@ -38,7 +38,7 @@ internal enum Reach : byte
     /// <summary>SCAN, whose cursor names a range.</summary>
     Cursor,
 
-    /// <summary>KVDATA IMPORT, which takes a storage key.</summary>
+    /// <summary>KVDATA IMPORT, STAGE and PUBLISH, which take a storage key.</summary>
     Import,
 
     /// <summary>HSCAN, SSCAN and ZSCAN: one key, and a cursor.</summary>
@@ -101,7 +101,8 @@ internal sealed class Placement
         if (reach is Reach.None or Reach.Node or Reach.AllNodes || !_groups.IsRouting)
             return true;
         // A client of Redis Cluster sends these to every group itself.
-        if (reach is Reach.Database or Reach.Cursor && IsClusterClient(session) && !spec.Has(CommandFlags.Query))
+        if (reach is Reach.Database or Reach.Cursor && IsClusterClient(session)
+            && !spec.Has(CommandFlags.Query | CommandFlags.Extension))
         {
             var fenced = _groups.Owned.Without(_groups.Served).Ranges;
             return reach == Reach.Database
@@ -166,7 +167,7 @@ internal sealed class Placement
     private static Reach Classify(CommandSpec spec) => spec.Name switch
     {
         "mget" or "mset" or "del" or "unlink" or "exists" or "touch" or "json.mget" => Reach.EachKey,
-        "dbsize" or "keys" or "randomkey" or "flushdb" or "flushall" => Reach.Database,
+        "dbsize" or "keys" or "randomkey" or "flushdb" or "flushall" or "kvdata|mark" => Reach.Database,
         _ when spec.Has(CommandFlags.Query) => Reach.Database,
         "copy" or "move" => Reach.Transfer,
         "swapdb" => Reach.Swap,
@@ -178,7 +179,7 @@ internal sealed class Placement
         _ when spec.IsScript => Reach.Script,
         "kvcluster|on" => Reach.Node,
         "client|list" or "client|kill" or "client|unblock" => Reach.AllNodes,
-        "kvdata|import" => Reach.Import,
+        "kvdata|import" or "kvdata|stage" or "kvdata|publish" => Reach.Import,
         _ => spec.HasKeys && !spec.Has(CommandFlags.PubSub | CommandFlags.OwnReplica) ? Reach.Keys : Reach.None,
     };
 }

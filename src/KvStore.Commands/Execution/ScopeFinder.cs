@@ -76,7 +76,7 @@ internal sealed class ScopeFinder(Groups groups, Reach[] reaches, Action<int, Re
         // While one group has all keys, a script need not declare them.
         Reach.Script when onKey is null && !groups.IsSplit => OfRegion(groups.Map.Pins.Everything),
         Reach.Script => OfScript(arguments, database),
-        Reach.Database when spec.Name == "flushall" => OfRegion(groups.Map.Pins.Everything),
+        Reach.Database when spec.Name is "flushall" or "kvdata|mark" => OfRegion(groups.Map.Pins.Everything),
         Reach.Database when spec.Has(CommandFlags.Query) => OfDatabase(0),
         Reach.Database or Reach.Cursor => OfDatabase(database),
         Reach.Swap =>

@@ -150,9 +150,10 @@ public sealed class ClientSession
 
     /// <summary>
     /// True when the store keeps something for the connection that has to go with it: subscriptions, watched keys,
-    /// tracking, or sessions on other nodes.
+    /// tracking, a stage, or sessions on other nodes.
     /// </summary>
-    public bool IsRemembered => IsListener || Watch is not null || Tracking is not null || Routes is not null;
+    public bool IsRemembered =>
+        IsListener || Watch is not null || Tracking is not null || Routes is not null || Stage is not null;
 
     /// <summary>
     /// Set when the connection has changed a subscription, script or setting that peers must know. Its replies and its
@@ -193,6 +194,9 @@ public sealed class ClientSession
 
     /// <summary>What it has sent since MULTI; null outside of a transaction.</summary>
     internal Transaction? Transaction { get; set; }
+
+    /// <summary>Set and cleared by <see cref="Stages"/>.</summary>
+    internal Stage? Stage { get; set; }
 
     /// <summary>The keys that it watches; null for none.</summary>
     internal Watch? Watch { get; set; }

@@ -175,7 +175,7 @@ public sealed class MomentChoiceTests
     {
         var node = Node().At(20, Write(1, RecordKind.Flush, "="));
 
-        (await LastFlush.FindAsync([node], database: 3, null, default)).ShouldBe(Flush(20, database: null));
+        (await LastFlush.FindAsync([node], database: 3, null, default)).ShouldBe([Flush(20, database: null)]);
         (await Should.ThrowAsync<BackupException>(
             () => LastFlush.FindAsync([node, new TestHistory().At(30, new ReadyItem())], null, null, default)))
             .Message.ShouldContain("too short");

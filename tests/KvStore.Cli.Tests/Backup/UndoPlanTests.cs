@@ -185,7 +185,6 @@ public sealed class UndoPlanTests : IAsyncLifetime
     private Task<UndoPlan> PlanAsync(MomentCopy moment, UndoMode mode) =>
         UndoPlan.MakeAsync(moment, _cluster, mode, _node.Replica.NowMs);
 
-    private Task ApplyAsync(UndoPlan plan) => plan.WriteKeysAsync(
-        async commands => await Task.WhenAll(commands.Select(command => _connection.SendAsync(command))),
-        static _ => { });
+    private async Task ApplyAsync(UndoPlan plan) => await plan.WriteKeysAsync(
+        await _connection.OpenPublisherAsync(Assert.Fail), overwrites: false, static _ => { });
 }

@@ -1,10 +1,9 @@
-using System.Text;
 using KvStore.Cli.Import.Records;
 using KvStore.Cli.Import.Writing;
-using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Tests.Import;
 
+/// <summary>Imports into a cluster that cannot publish a key whole.</summary>
 public sealed class LargeKeyTests : IDisposable
 {
     private const long ExpiresAtMs = 4_102_444_800_000;
@@ -138,107 +137,15 @@ public sealed class LargeKeyTests : IDisposable
         _server.Call("XLEN", "x").Integer.ShouldBe(100);
     }
 
-    [Theory]
-    [InlineData("RPUSH", "-OOM no memory\r\n")]
-    [InlineData("RPUSH", "-ERR longer than kv.limits.value\r\n")]
-    [InlineData("PERSIST", "-NOLEADER not now\r\n")]
-    [InlineData("RENAME", "-NOLEADER not now\r\n")]
-    public async Task A_refused_replacement_leaves_only_the_old_value(string command, string reply)
-    {
-        _server.Call("SET", "large", "old", "PXAT", $"{ExpiresAtMs}");
-        _server.Intercept = words => words[0] == command ? reply : null;
-
-        (await _server.ImportAsync(List, "--replace")).ShouldBe(1);
-
-        _server.Contents().ShouldBe([$"0 large string {ExpiresAtMs} old"]);
-    }
-
-    [Theory]
-    [InlineData("RPUSH")]
-    [InlineData("RENAME")]
-    public async Task An_interrupted_replacement_keeps_the_old_value_and_a_rerun_leaves_no_part(string command)
-    {
-        _server.Call("SET", "large", "old", "PXAT", $"{ExpiresAtMs}");
-        _server.BeforeCommand = words => words[0] != command || ++_chunks != 2;
-
-        (await _server.ImportAsync(List, "--replace")).ShouldBe(2);
-        _server.Contents().ShouldContain($"0 large string {ExpiresAtMs} old");
-        (await _server.ImportAsync(List, "--replace")).ShouldBe(0);
-
-        _server.Contents().ShouldBe([$"0 large list -1 [{Members}]"]);
-    }
-
     [Fact]
-    public async Task A_rename_that_times_out_is_awaited()
+    public async Task A_replacement_in_place_is_warned_of()
     {
         _server.Call("SET", "large", "old");
-        _server.Intercept = static words => words is ["RENAME", _, "large"] ? "-TIMEOUT no answer\r\n" : null;
-        _server.BeforeCommand = words =>
-            words[0] != "EXISTS" || ++_chunks != 2 || !_server.Call("RENAME", words[1], "large").IsError;
 
         (await _server.ImportAsync(List, "--replace")).ShouldBe(0, _server.Kv.Error);
 
-        _chunks.ShouldBe(2);
+        _server.Kv.Error.ShouldMatch("replacing 'large' in place.*needs protocol 18");
         _server.Contents().ShouldBe([$"0 large list -1 [{Members}]"]);
-    }
-
-    [Theory]
-    [InlineData(1 << 28, 0, "too large to rename")]
-    [InlineData((1 << 28) - 1, 0, null)]
-    [InlineData(100, 1199, "maxmemory leaves no room")]
-    [InlineData(100, 1200, null)]
-    public async Task A_key_is_replaced_in_place_only_if_copies_would_not_fit(int size, int limit, string? reason)
-    {
-        _server.Call("SET", "large", "old");
-        var info = $"used_memory:1000\r\nmaxmemory:{limit}\r\n";
-        _server.Intercept = words => words switch
-        {
-            ["MEMORY", "USAGE", "large"] => $":{size}\r\n",
-            ["INFO", "memory"] => $"${info.Length}\r\n{info}\r\n",
-            ["RENAME", _, "large"] when reason is not null => "-ERR no room\r\n",
-            _ => null,
-        };
-
-        (await _server.ImportAsync(List, "--replace")).ShouldBe(0, _server.Kv.Error);
-
-        _server.Contents().ShouldBe([$"0 large list -1 [{Members}]"]);
-        if (reason is null)
-            _server.Kv.Error.ShouldNotContain("in place");
-        else
-            _server.Kv.Error.ShouldMatch($"replacing 'large' in place.*{reason}");
-    }
-
-    [Theory]
-    [InlineData("~*", "-rename")]
-    [InlineData("~large", "+rename")]
-    public async Task A_user_who_may_not_build_a_replacement_aside_is_warned(string keys, string commands)
-    {
-        // A user who is limited to some keys may not ask for the limits, so the usual ones apply.
-        using var server = new StoreServer(maxValueBytes: 8 * 1024 * 1024);
-        server.Call("SET", "large", "old");
-        server.Call("ACL", "SETUSER", "default", "resetkeys", keys, commands);
-        var input = $$"""{"key":"large","type":"list","value":["{{new string('x', 1 << 20)}}","y"]}""";
-
-        (await server.ImportAsync(input, "--replace")).ShouldBe(0, server.Kv.Error);
-
-        server.Kv.Error.ShouldContain("replacing 'large' in place");
-        server.Call("LLEN", "large").Integer.ShouldBe(2);
-    }
-
-    [Theory]
-    [InlineData("")]
-    [InlineData("bull:wait")]
-    [InlineData("a{tag}b")]
-    [InlineData("a{}b}{")]
-    [InlineData("so long that its {tag} is cut")]
-    public void A_replacement_is_built_in_the_slot_of_its_key(string text)
-    {
-        var key = Encoding.ASCII.GetBytes(text);
-
-        var name = StagingName.Of(key, maxKeyBytes: 30);
-
-        Slot.OfKey(name).ShouldBe(Slot.OfKey(key));
-        name.Length.ShouldBeLessThanOrEqualTo(30);
     }
 
     /// <summary>A payload of RESTORE with the IDs 1 to <paramref name="lastId"/>, and one of them twice.</summary>

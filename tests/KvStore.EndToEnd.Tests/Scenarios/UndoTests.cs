@@ -80,6 +80,27 @@ public sealed class UndoTests
     }
 
     [Fact]
+    public async Task A_second_flush_does_not_hide_the_first_from_a_user_with_the_manuals_permissions()
+    {
+        await using var cluster = new ShardedCluster(groupSize: 1);
+        await cluster.AddGroupAsync();
+        var node = cluster["n1"];
+        await node.AskAllAsync(["FT.CREATE idx SCHEMA f TAG", "SET a old", "HSET h f v", "FLUSHALL", "FLUSHALL"]);
+        await node.AskAllAsync(["ACL SETUSER undo on >secret ~* +kvhistory +kvdata +kvshards|status +@search"]);
+        var secret = Path.Combine(node.DataFolder, "secret");
+        await File.WriteAllTextAsync(secret, "secret");
+        string[] undo = ["restore", "--until", "last-flush", "--missing", "--user", "undo", "--password-file", secret];
+
+        var output = await KvAsync(cluster, 0, undo);
+
+        output.ShouldContain("it deleted no key");
+        output.ShouldContain("index idx restored");
+        (await node.AskAllAsync(["GET a", "DBSIZE", "FLUSHALL", "SET b new", "FLUSHALL"]))[..2].ShouldBe(["old", "2"]);
+        (await KvAsync(cluster, 0, undo)).ShouldMatch("came shortly before; undo it too with --until 2");
+        (await node.AskAllAsync(["GET b", "DBSIZE"])).ShouldBe(["new", "1"]);
+    }
+
+    [Fact]
     public async Task The_last_flush_is_not_guessed_while_a_node_is_down()
     {
         await using var cluster = new ShardedCluster(groupSize: 3);

@@ -1,3 +1,4 @@
+using KvStore.Backup.Publishing;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
@@ -56,7 +57,7 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
     }
 
     private static bool IsTemporary(Exception error) => error is NoConnectionException
-        || (error is FailedException { Refusal: { } refusal } && FollowTarget.IsTemporary($"{refusal}"));
+        || (error is FailedException { Refusal: { } refusal } && KeyPublisher.IsTemporary($"{refusal}"));
 
     private static NoConnectionException Overtaken() => new("another connection has changed the checkpoint");
 

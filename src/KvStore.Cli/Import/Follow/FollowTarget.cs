@@ -1,3 +1,4 @@
+using KvStore.Backup.Publishing;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
@@ -56,10 +57,6 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
         target._isSharded = (await target.AskAsync("KVSHARDS", "STATUS")).Field("groups").Items.Count > 1;
         return target;
     }
-
-    /// <summary>Whether an error reply means that the cluster is unavailable for now.</summary>
-    public static bool IsTemporary(string error) => error.Split(' ')[0]
-        is "TIMEOUT" or "NOQUORUM" or "NOLEADER" or "LOADING" or "TRYAGAIN" or "CLUSTERDOWN" or "UNAVAILABLE" or "BUSY";
 
     public async Task<Reply> AskAsync(params KvValue[] words) => (await AskAllAsync([words]))[0];
 
@@ -144,7 +141,7 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
 
     private static bool CoversDatabase(KvValue[] words) => words[0].ToString() is "FLUSHALL" or "FLUSHDB" or "SWAPDB";
 
-    private static bool IsAboutData(string error) => !IsTemporary(error)
+    private static bool IsAboutData(string error) => !KeyPublisher.IsTemporary(error)
         && error.Split(' ')[0] is not ("CROSSSLOT" or "OOM" or "NOPERM")
         && !error.Contains("kv.limits", StringComparison.Ordinal);
 
@@ -158,7 +155,7 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
         var text = $"the target refused {name}: {error}";
         if (error.StartsWith("CROSSSLOT", StringComparison.Ordinal))
             text += "; keep these keys together with kv shards pin";
-        return IsTemporary(error) ? new NoConnectionException(text) : new FailedException(text);
+        return KeyPublisher.IsTemporary(error) ? new NoConnectionException(text) : new FailedException(text);
     }
 
     // This is not atomic. After a break, the checkpoint's phase causes a new copy.

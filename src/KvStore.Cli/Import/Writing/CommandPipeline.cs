@@ -1,5 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
+using KvStore.Backup;
+using KvStore.Backup.Publishing;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
@@ -28,14 +30,27 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
     private CommandBatch _batch = new();
     private int _database;
 
-    public TimeSpan Timeout => timeout;
-
     /// <summary>A handler for a command that must succeed.</summary>
     /// <exception cref="FailedException">The reply is an error.</exception>
     public static void Require(RecordKey key, Reply reply)
     {
         if (reply.IsError)
             throw new FailedException($"the node refused the key {ImportReport.Show(key.Name)}: {reply}", reply);
+    }
+
+    /// <summary>Publishes keys on this connection. Call <see cref="Drain"/> before each use of the result.</summary>
+    public KeyPublisher OpenPublisher(Action<string> warn)
+    {
+        try
+        {
+#pragma warning disable VSTHRD002 // Sources pass spans, so they cannot await.
+            return connection.OpenPublisherAsync(warn).GetAwaiter().GetResult();
+#pragma warning restore VSTHRD002
+        }
+        catch (BackupRefusedException error)
+        {
+            throw new FailedException(error.Message, error.Reply);
+        }
     }
 
     /// <summary>Switches to a database for the following commands. Returns false if the node has no such one.</summary>
@@ -70,11 +85,11 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
     }
 
     /// <summary>Sends a command with one argument, and waits for its reply and all earlier ones.</summary>
-    public Reply Ask(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key, int timeouts = 1)
+    public Reply Ask(ReadOnlySpan<byte> name, ReadOnlySpan<byte> key)
     {
         Reply? answer = null;
         Begin(name, key, 0, (_, reply) => answer = reply);
-        Drain(timeouts);
+        Drain();
         return answer!;
     }
 
@@ -85,13 +100,13 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
             Send();
     }
 
-    /// <summary>Waits for all replies, for up to a multiple of the timeout.</summary>
-    public void Drain(int timeouts = 1)
+    /// <summary>Waits for all replies.</summary>
+    public void Drain()
     {
         if (_batch.Count > 0)
             Send();
         while (_inFlight.Count > 0)
-            FinishOldest(timeouts);
+            FinishOldest();
     }
 
     private void Send()
@@ -104,10 +119,10 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
         _batch = _free.TryPop(out var free) ? free : new CommandBatch();
     }
 
-    private void FinishOldest(int timeouts = 1)
+    private void FinishOldest()
     {
         var oldest = _inFlight.Dequeue();
-        oldest.Finish(timeout * timeouts);
+        oldest.Finish(timeout);
         _free.Push(oldest);
     }
 }

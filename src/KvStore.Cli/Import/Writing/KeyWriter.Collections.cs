@@ -1,11 +1,14 @@
 using System.Text;
+using KvStore.Backup.Publishing;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
+using KvStore.Commands.Families.Administration;
+using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Import.Writing;
 
-/// <content>Collections: a small one becomes a payload of RESTORE, and a large one a <see cref="LargeKey"/>.</content>
+/// <content>A small collection becomes a payload of RESTORE, and a large one an <see cref="ILargeKey"/>.</content>
 internal sealed partial class KeyWriter
 {
     /// <summary>A field with less than a day to live may expire while its hash is written.</summary>
@@ -15,10 +18,12 @@ internal sealed partial class KeyWriter
     private (int Database, byte[] Name, long? ExpiresAtMs, CollectionKind Kind) _key;
     private MemberBuffer? _members;
     private StreamBuffer? _stream;
-    private LargeKey? _large;
+    private ILargeKey? _large;
     private string? _skipReason;
     private bool _isLarge;
     private long _shortLived;
+
+    private KeyPublisher Publisher => field ??= _pipeline.OpenPublisher(text => OnWarning?.Invoke(text));
 
     private RecordKey Key => new(_key.Database, _key.Name, _key.ExpiresAtMs);
 
@@ -102,7 +107,7 @@ internal sealed partial class KeyWriter
         {
             if (_members is { Count: > 0 })
                 _members.WriteTo(_large);
-            _large.Commit(_key.ExpiresAtMs);
+            _large.Commit();
             _skipReason = _large.Refusal;
         }
         if (_skipReason is not null || (!_isLarge && _members is { Count: 0 }))
@@ -188,23 +193,38 @@ internal sealed partial class KeyWriter
     private void BeginLarge(ReadOnlySpan<byte> payload)
     {
         _isLarge = true;
-        if (_options.IsDryRun)
-        {
-            var expiry = _pipeline.Ask("PEXPIRETIME"u8, _key.Name);
-            CommandPipeline.Require(Key, expiry);
-            if (!_options.Replaces && expiry.Integer is not (-2 or LargeKey.UnfinishedMark))
-                _skipReason = SkipReason.Exists;
-            return;
-        }
         // An error for an earlier key must surface before this one exists.
         _pipeline.Drain();
-        _large = new LargeKey(_pipeline, Report, _key.Name, _key.Kind)
+        if (!_options.IsDryRun && Publisher.Obstacle is { } obstacle)
+        {
+            BeginInPlace(payload, obstacle);
+            return;
+        }
+        // This only saves sending the key. The leader decides when it publishes.
+        var expiry = _pipeline.Ask("PEXPIRETIME"u8, _key.Name);
+        CommandPipeline.Require(Key, expiry);
+        if (!_options.Replaces && expiry.Integer != -2 && !StagedCommands.IsUnfinished(expiry.Integer))
+            _skipReason = SkipReason.Exists;
+        if (_options.IsDryRun || _skipReason is not null)
+            return;
+        var name = new StorageKey(_key.Database, _key.Name).ToArray();
+        var staged = new StagedKey(name, _options.Replaces ? PublishIf.Always : PublishIf.Absent)
+        {
+            DeadlineMs = _key.ExpiresAtMs ?? 0,
+        };
+        _large = new PublishedKey(Publisher, _pipeline, Report, _key.Name, staged);
+        _large.Write("RESTORE"u8, ["0"u8.ToArray(), payload.ToArray(), "REPLACE"u8.ToArray()], members: 0);
+    }
+
+    private void BeginInPlace(ReadOnlySpan<byte> payload, Reply obstacle)
+    {
+        var key = new LargeKey(_pipeline, Report, _key.Name, _key.Kind, _key.ExpiresAtMs)
         {
             ShortLived = () => _shortLived,
-            OnUnstaged = reason => OnWarning?.Invoke($"replacing {ImportReport.Show(_key.Name)} in place, so a failure "
-                + $"loses its old value; {reason}"),
         };
-        _large.Create(payload, _options.Replaces, _target.MaxKeyBytes);
+        _large = key;
+        key.Create(payload, _options.Replaces, () => OnWarning?.Invoke(
+            $"replacing {ImportReport.Show(_key.Name)} in place, so a failure loses its old value: {obstacle}"));
     }
 
     // A key that an earlier import left unfinished may since have shrunk or expired in the source.
@@ -216,7 +236,7 @@ internal sealed partial class KeyWriter
 
     private void OnExpiry(RecordKey key, Reply reply)
     {
-        if (reply is { Kind: ReplyKind.Integer, Integer: LargeKey.UnfinishedMark })
+        if (reply.Kind == ReplyKind.Integer && StagedCommands.IsUnfinished(reply.Integer))
             Report.AddUnfinished(key.Name);
     }
 

@@ -60,7 +60,7 @@ internal sealed class MemberBuffer(CollectionKind kind)
     }
 
     /// <summary>Adds the members to a key with one command.</summary>
-    public void WriteTo(LargeKey key)
+    public void WriteTo(ILargeKey key)
     {
         if (kind == CollectionKind.String)
         {
@@ -82,11 +82,14 @@ internal sealed class MemberBuffer(CollectionKind kind)
             return;
         var fields = Enumerable.Reverse(_members).DistinctBy(static m => m.Name, BytesComparer.Instance);
         foreach (var (name, _, deadlineMs) in fields.Where(static m => m.Score != 0))
-            key.ExpireField(name, (long)deadlineMs);
+        {
+            var deadline = Encoding.ASCII.GetBytes($"{(long)deadlineMs}");
+            key.Write("HPEXPIREAT"u8, [deadline, "FIELDS"u8.ToArray(), "1"u8.ToArray(), name], members: 0);
+        }
     }
 
     /// <summary>Removes the only member of this buffer from a key.</summary>
-    public void RemoveFrom(LargeKey key)
+    public void RemoveFrom(ILargeKey key)
     {
         var name = _members.Single().Name;
         var command = kind switch

@@ -81,7 +81,7 @@ internal sealed class StreamBuffer(ImportTarget target) : IDisposable
     /// <summary>The start of a large stream, to which <see cref="WriteTo"/> adds the rest.</summary>
     public ReadOnlySpan<byte> GroupsToPayload() => StreamPayload.Of([], new(default, 0, default), _groups);
 
-    public void WriteTo(LargeKey key)
+    public void WriteTo(ILargeKey key)
     {
         var file = _spool!.BaseStream;
         var end = file.Position;

@@ -25,7 +25,7 @@ internal static class AdministrationTable
         {
             Summary = "A container for data administration commands",
             Since = "0.1.0",
-            Subcommands = KvDataSubcommands(),
+            Subcommands = [.. KvDataSubcommands(), .. PublishingSubcommands(), KvDataHelp()],
         },
         new(Group, "kvhistory", -2, Extension, NoKey, ContainerCommands.Container)
         {
@@ -127,7 +127,8 @@ internal static class AdministrationTable
         },
         new(Group, "kvdata|import", -3, OnData | Write, NoKey, KvImportCommand.Import)
         {
-            Syntax = "<name <value unix-milliseconds | DELETED> [NEWER clock incarnation] | CHECK>",
+            Syntax = "<name <value unix-milliseconds | DELETED> [NEWER clock incarnation] | "
+                + "name MEMBERS unix-milliseconds member value [member value ...] | CHECK>",
             Summary = "Import an entry returned by EXPORT as a new write, or return the import limits",
             Since = "0.1.0",
         },
@@ -136,6 +137,36 @@ internal static class AdministrationTable
             Summary = "Return the settings that CONFIG SET has changed for the whole cluster",
             Since = "0.3.0",
         },
-        ContainerCommands.HelpOf(Group, "kvdata", "0.1.0", ForOperators),
+    ];
+
+    private static CommandSpec KvDataHelp() => ContainerCommands.HelpOf(Group, "kvdata", "0.1.0", ForOperators);
+
+    // Not only for operators, since each staged command needs its own permission.
+    private static CommandSpec[] PublishingSubcommands() =>
+    [
+        new(Group, "kvdata|mark", 2, ReadOnly | Leader | NoScript | NoMulti | Extension, NoKey, KvStageCommands.Mark)
+        {
+            Summary = "Return each group's latest write, and its limits for STAGE",
+            Since = "0.6.0",
+            SinceProtocol = ProtocolVersion.OneRedis,
+        },
+        new(Group, "kvdata|stage", 7, Write | DenyOom | NoScript | NoMulti | Extension, NoKey, KvStageCommands.Stage)
+        {
+            Syntax = "name id length offset bytes",
+            Summary = "Send a piece of the commands for one key ahead of PUBLISH",
+            Since = "0.6.0",
+            SinceProtocol = ProtocolVersion.OneRedis,
+            Complexity = "O(N) where N is the number of bytes",
+            IsConditional = static _ => true,
+        },
+        new(Group, "kvdata|publish", -5, Write | NoScript | NoMulti | Extension, NoKey, KvPublishCommand.Publish)
+        {
+            Syntax = "name <COMMANDS bytes | STAGE id> [PXAT ms] [ABSENT | AFTER ms | UNCHANGED mark [mark ...]]",
+            Summary = "Run the commands for one key atomically, if a condition holds",
+            Since = "0.6.0",
+            SinceProtocol = ProtocolVersion.OneRedis,
+            Complexity = "Depends on the commands",
+            IsConditional = static _ => true,
+        },
     ];
 }

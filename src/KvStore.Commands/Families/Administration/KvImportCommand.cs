@@ -20,6 +20,7 @@ namespace KvStore.Commands.Families.Administration;
 /// IMPORT name value ms NEWER clock incarnation  = 1 if written, 0 if the node has that version or a later one
 /// IMPORT name DELETED                           = 1 if deleted, 0 if absent
 /// IMPORT name DELETED NEWER clock incarnation   = likewise, but it keeps what has a later version
+/// IMPORT name MEMBERS ms member value ...       = OK; see <see cref="MemberImport"/>
 /// IMPORT CHECK                                  = map of the node's limits
 /// </code>
 /// To a <see cref="StringPart"/> NEWER may also reply -1: the remaining parts of that string must be left out.
@@ -60,6 +61,8 @@ public static class KvImportCommand
         else if (context.Count > 3 && StorageKey.Parse(context[2]).Collection == KeyType.Sketch
             && !BloomType.IsAvailable(context.Replica))
             context.Reply.Error(BloomType.Unavailable);
+        else if (MemberImport.IsMeant(context.Arguments))
+            MemberImport.Import(ref context);
         else if (context.Count == 5)
             Write(ref context, inBackup: null);
         else if (context.Count is 4 or 7 && context.Is(3, "DELETED"u8))
@@ -71,6 +74,10 @@ public static class KvImportCommand
         else
             context.Reply.Error(Errors.Syntax);
     }
+
+    /// <summary>False for the forms that a full node may still answer: deletions, and entries that may lose.</summary>
+    internal static bool AlwaysStores(RequestArguments arguments) =>
+        arguments.Count == 5 || MemberImport.IsMeant(arguments);
 
     /// <summary>The newest format whose entries and deletions the cluster can store.</summary>
     internal static uint FormatOf(ref CommandContext context) =>
@@ -107,7 +114,7 @@ public static class KvImportCommand
         // One line for a whole restore. Entries are never logged.
         context.Server.OnAdministered(context.Session, "KVDATA IMPORT CHECK");
         var (memoryBytes, eviction) = context.Replica.Status.MemoryLimit;
-        context.Reply.Map(6);
+        context.Reply.Map(7);
         context.Reply.Field("key-limit", context.Limits.MaxKeyBytes);
         context.Reply.Field("value-limit", context.Limits.MaxValueBytes);
         context.Reply.Field("request-limit", context.Limits.MaxRequestBytes);
@@ -115,6 +122,7 @@ public static class KvImportCommand
         context.Reply.Field(
             "evicts", memoryBytes > 0 && eviction != EvictionPolicy.NoEviction && !eviction.IsVolatile());
         context.Reply.Field("backup-format", FormatOf(ref context));
+        context.Reply.Field("time", context.Replica.Data.NowMs);
     }
 
     private static void Write(ref CommandContext context, VersionStamp? inBackup)
@@ -223,22 +231,22 @@ public static class KvImportCommand
                 fieldMs = laterMs;
         }
         var hasBegun = fieldMs != 0 && data.Scope.TryBeginCommand();
-        Store(ref context, name, inBackup, expiresAtMs);
+        Store(ref context, name, context[3], inBackup, expiresAtMs);
         if (fieldMs != 0)
             data.Writes.SetFieldDeadline(name, fieldMs);
         if (hasBegun)
             data.Scope.EndTransaction();
     }
 
-    private static void Store(
-        ref CommandContext context, scoped ReadOnlySpan<byte> name, VersionStamp? inBackup, long expiresAtMs)
+    internal static void Store(
+        ref CommandContext context, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> value,
+        VersionStamp? inBackup, long expiresAtMs)
     {
         var data = context.Replica.Data;
         RemoveOtherCollection(data, name, keepsKeyVersion: inBackup is not null);
         if (inBackup is { } version)
             expiresAtMs = LaterExpiry(data, name, version) ?? expiresAtMs;
-        var value = ConsumerTimes.Storable(context.Replica, StorageKey.Parse(name), context[3]);
-        context.Data.Import(name, value, expiresAtMs);
+        context.Data.Import(name, ConsumerTimes.Storable(context.Replica, StorageKey.Parse(name), value), expiresAtMs);
         // A member takes its collection's deadline. That is extended if the backup's is later, and never shortened,
         // which would lose the other members early.
         if (StorageKey.NamesMember(name) && data.Live.TryGet(name, out var member) && member.ExpiresAtMs != 0

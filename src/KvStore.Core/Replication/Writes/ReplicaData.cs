@@ -91,6 +91,12 @@ public sealed class ReplicaData
     /// <summary>Every entry at or below this version is absent.</summary>
     public VersionStamp FlushVersion => _contents.Keyspace.FlushVersion;
 
+    /// <summary>The clock of the latest write or flush here. Every later write of this replica is above it.</summary>
+    public ulong NewestClock => Math.Max(_contents.Keyspace.Newest.Clock, FlushVersion.Clock);
+
+    /// <summary>The most that one log item may have.</summary>
+    public int LongestAtomicBytes => _context.LongestAtomicBytes;
+
     /// <inheritdoc cref="Keyspace.FetchAhead"/>
     public void FetchAhead(ReadOnlySpan<byte> key) => _contents.Keyspace.FetchAhead(key);
 

@@ -1,4 +1,5 @@
 using KvStore.Backup;
+using KvStore.Backup.Publishing;
 using KvStore.Backup.Undo;
 using KvStore.Client;
 using KvStore.Core.Replication.Messages;
@@ -12,6 +13,7 @@ namespace KvStore.Hosting.Web.Api;
 internal sealed class RestoreJob(
     RestoreOrder order, StoreConnection store, SlotMap map, TimeProvider time, CancellationToken aborted)
 {
+    private readonly List<string> _warnings = [];
     private volatile string _progress = "reading the history";
     private Headroom[] _headroom = [];
     private bool _hasWritten;
@@ -28,13 +30,14 @@ internal sealed class RestoreJob(
         try
         {
             _headroom = Headroom.OfThisProcess();
+            var publisher = order.IsDryRun ? null : await store.OpenPublisherAsync(time, _warnings.Add);
             using var moment = new MomentCopy(order.Filter, Report);
             await moment.ReadAsync(sources, order.Moment, output: null, aborted);
             var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             moment.Plan.CheckLimits([new(limits, RangeSet.All, Group: null)], nowMs, writesAll: false);
             using var plan = await UndoPlan.MakeAsync(moment, cluster, order.Mode, nowMs, OwnerOf);
-            if (!order.IsDryRun)
-                await WriteAsync(plan);
+            if (publisher is not null)
+                await WriteAsync(plan, publisher);
             return new { Result = CountsOf(plan, moment) };
         }
         catch (Exception error) when (error is BackupException or BackupRefusedException or BackupInterruptedException
@@ -44,13 +47,14 @@ internal sealed class RestoreJob(
         }
     }
 
-    private static object CountsOf(UndoPlan plan, MomentCopy moment) => new
+    private object CountsOf(UndoPlan plan, MomentCopy moment) => new
     {
         Moment = MomentText.Of(moment.Time),
         moment.Sources,
-        moment.Warnings,
-        plan.Keys.Restored,
-        plan.Keys.Deleted,
+        Warnings = moment.Warnings.Concat(_warnings).ToList(),
+        plan.Restored,
+        plan.Deleted,
+        plan.Skipped,
         plan.Keys.Missing,
         plan.Keys.Changed,
         plan.Keys.Created,
@@ -69,11 +73,10 @@ internal sealed class RestoreJob(
         _progress = text;
     }
 
-    private async Task WriteAsync(UndoPlan plan)
+    private async Task WriteAsync(UndoPlan plan, KeyPublisher publisher)
     {
         _hasWritten = true;
-        await plan.WriteKeysAsync(
-            commands => store.SendAsync([.. commands.Select(static KvValue[] (words) => [.. words])]), Report);
+        await plan.WriteKeysAsync(publisher, overwrites: false, Report);
         var refusals = new List<string>();
         var definitions =
             new DefinitionRestore(async words => (await store.SendAsync([[.. words]]))[0], Report, refusals.Add);

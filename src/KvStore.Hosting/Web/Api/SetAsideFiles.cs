@@ -39,7 +39,7 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
             request.Http.Response.ContentType = "application/jsonl";
             try
             {
-                var restorer = new Restorer(plan, nowMs, onlyNewer: true);
+                var restorer = new Restorer(plan, nowMs, RestoreMode.Newer);
                 await RestoreAsync(request, restorer, plan.Keys);
                 _merged.Add(path);
                 var counts = new
@@ -52,7 +52,8 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
                 };
                 await request.WriteLineAsync(new { Result = counts });
             }
-            catch (Exception error) when (error is BackupException or ApiException or IOException)
+            catch (Exception error) when (error is BackupException or BackupRefusedException or ApiException
+                or IOException)
             {
                 await request.WriteLineAsync(new { Error = error.Message });
             }
@@ -81,18 +82,17 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
 
     private async Task RestoreAsync(ApiRequest request, Restorer restorer, long keys)
     {
-        var store = await request.ConnectAsync();
-        long? reportedAt = null;
-        while (restorer.NextPipeline() is { Count: > 0 } commands)
+        // A merge that keeps later writes can be repeated, even if a key was written in part.
+        var publisher = await (await request.ConnectAsync()).OpenPublisherAsync(time, warn: static _ => { });
+        await request.WriteLineAsync(new { Done = 0, Total = keys });
+        var reportedAt = time.GetTimestamp();
+        await restorer.RunAsync(publisher, async () =>
         {
-            if (reportedAt is not { } last || time.GetElapsedTime(last) >= ProgressInterval)
-            {
-                await request.WriteLineAsync(new { restorer.Done, Total = keys });
-                reportedAt = time.GetTimestamp();
-            }
-            foreach (var reply in await store.SendAsync([.. commands.Select(static KvValue[] (words) => [.. words])]))
-                restorer.Take(reply);
-        }
+            if (time.GetElapsedTime(reportedAt) < ProgressInterval)
+                return;
+            await request.WriteLineAsync(new { restorer.Done, Total = keys });
+            reportedAt = time.GetTimestamp();
+        });
         await request.WriteLineAsync(new { Done = keys, Total = keys });
     }
 

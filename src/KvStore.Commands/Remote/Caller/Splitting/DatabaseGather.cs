@@ -7,8 +7,8 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Remote.Caller.Splitting;
 
 /// <summary>
-/// DBSIZE, KEYS, RANDOMKEY, FLUSHDB and FLUSHALL. A group runs its part only if it serves exactly the ranges that the
-/// caller expects, so every range is covered while slots move.
+/// DBSIZE, KEYS, RANDOMKEY, FLUSHDB, FLUSHALL and KVDATA MARK. A group runs its part only if it serves exactly the
+/// ranges that the caller expects, so every range is covered while slots move.
 /// </summary>
 internal class DatabaseGather(CommandSpec spec) : Gather
 {
@@ -50,7 +50,7 @@ internal class DatabaseGather(CommandSpec spec) : Gather
             case "dbsize":
                 context.Reply.Integer(_replies.Sum(static part => RespValues.NumberOf(part.Reply)));
                 break;
-            case "keys":
+            case "keys" or "kvdata|mark":
                 context.Reply.ThrowIfTooLong(_replies.Sum(static part => (long)part.Reply.Length));
                 context.Reply.Array((int)_replies.Sum(static part => RespValues.NumberOf(part.Reply)));
                 foreach (var (_, reply) in _replies)

@@ -89,8 +89,14 @@ function confirmRestore(request, plan, onStart) {
     isDangerous: true,
     async run(progress) {
       onStart();
-      const { restored, deleted } = await run({ ...request, dryRun: false }, progress);
-      return `Restored ${count(restored, "key")}, and deleted ${whole(deleted)}.`;
+      const { restored, deleted, skipped, warnings } = await run({ ...request, dryRun: false }, progress);
+      const kept =
+        `Skipped ${count(skipped.count, "key")} that clients wrote meanwhile, such as ${skipped.examples[0]}.`;
+      return [
+        `Restored ${count(restored, "key")}, and deleted ${whole(deleted)}.`,
+        ...(skipped.count > 0 ? [kept] : []),
+        ...warnings.filter(warning => !plan.warnings.includes(warning)).map(warning => `Warning: ${warning}`),
+      ].join(" ");
     },
   });
 }

@@ -1,4 +1,4 @@
-namespace KvStore.Backup.Undo;
+namespace KvStore.Backup;
 
 /// <summary>A number of keys, with the names of a few.</summary>
 public sealed class KeyTally

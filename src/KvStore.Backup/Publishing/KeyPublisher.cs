@@ -1,0 +1,213 @@
+using System.Globalization;
+using System.Text;
+using KvStore.Client;
+using KvStore.Commands.Families.Administration;
+
+namespace KvStore.Backup.Publishing;
+
+/// <summary>Runs a pipeline on one connection, and returns its replies, errors included.</summary>
+public delegate Task<IReadOnlyList<Reply>> SendPipeline(IReadOnlyList<byte[][]> commands);
+
+/// <summary>
+/// Writes keys whole with <c>KVDATA PUBLISH</c>, for restores and imports. A small key takes one command, and a large
+/// one is staged first. A key that exceeds a stage is published in parts, and has the deadline of an unfinished key
+/// between them.
+/// </summary>
+public sealed class KeyPublisher
+{
+    /// <summary>Enough to hide the round trip, with replies that fit into the buffers of a connection.</summary>
+    internal const int CommandsAtOnce = 512;
+
+    /// <summary>Bytes sent at once, give or take a piece.</summary>
+    internal const int BytesAtOnce = 1024 * 1024;
+
+    /// <summary>With their pauses they take 17 s, which outlasts several changes of leader.</summary>
+    private const int MaxAttempts = 13;
+
+    private const int FirstPauseMs = 50;
+    private const int LongestPauseMs = 2_000;
+
+    private static readonly byte[] KvData = "KVDATA"u8.ToArray();
+
+    private readonly SendPipeline _send;
+    private readonly TimeProvider _time;
+    private readonly Action<string> _warn;
+    private byte[][] _marks = [];
+    private int _pieceBytes;
+
+    private KeyPublisher(SendPipeline send, TimeProvider time, Action<string> warn) =>
+        (_send, _time, _warn) = (send, time, warn);
+
+    /// <summary>Why the cluster publishes no keys whole for this user; null if it does.</summary>
+    public Reply? Obstacle { get; private set; }
+
+    /// <summary>The largest <see cref="StagedKey.Cost"/> that is published at once.</summary>
+    public long StageBytes { get; private set; }
+
+    /// <summary>Marks the moment for <see cref="PublishIf.Unchanged"/>, and asks for the limits.</summary>
+    /// <param name="send">Reaches any node.</param>
+    /// <param name="time">Times the pauses between attempts.</param>
+    /// <param name="warn">Is told whenever a key may be seen in part.</param>
+    /// <exception cref="BackupRefusedException">A group is unavailable.</exception>
+    public static async Task<KeyPublisher> OpenAsync(SendPipeline send, TimeProvider time, Action<string> warn)
+    {
+        var publisher = new KeyPublisher(send, time, warn);
+        await publisher.MarkAsync();
+        return publisher;
+    }
+
+    /// <summary>Whether an error means that the cluster is unavailable for now.</summary>
+    public static bool IsTemporary(string error) => error?.Split(' ')[0]
+        is "TIMEOUT" or "NOQUORUM" or "NOLEADER" or "LOADING" or "TRYAGAIN" or "CLUSTERDOWN" or "UNAVAILABLE" or "BUSY";
+
+    /// <summary>Moves the moment for <see cref="PublishIf.Unchanged"/> to the present.</summary>
+    public async Task MarkAsync()
+    {
+        var reply = await RepeatAsync(async () => (await _send([[KvData, Word("MARK")]]))[0]);
+        if (IsTemporary(reply))
+            throw new BackupRefusedException(reply);
+        Obstacle = reply.IsError ? reply : null;
+        if (reply.IsError)
+            return;
+        if (reply.Items.Count == 0 || reply.Items.Any(static group => group.Items.Count < 3))
+            throw new InvalidReplyException("the node's answer to KVDATA MARK is malformed");
+        _marks = [.. reply.Items.Select(static group => group.Items[0].Bytes.ToArray())];
+        StageBytes = reply.Items.Min(static group => group.Items[1].Integer);
+        _pieceBytes = (int)Math.Clamp(reply.Items.Min(static group => group.Items[2].Integer), 1, BytesAtOnce);
+    }
+
+    /// <summary>Publishes keys of different names, and returns each once it is done or kept.</summary>
+    /// <exception cref="KeyRefusedException">The node refused one. Keys beside it may have been published.</exception>
+    public async IAsyncEnumerable<StagedKey> PublishAsync(IEnumerable<StagedKey> keys)
+    {
+        if (Obstacle is not null)
+            _warn($"keys are written member by member, and may overwrite what clients write meanwhile: {Obstacle}");
+        foreach (var batch in Batches(keys))
+        {
+            if (Obstacle is not null)
+                await UnstagedWrites.SendAsync(batch, _send);
+            else if (batch is [var large] && large.Cost > _pieceBytes)
+                await PublishAsync(large, isComplete: true);
+            else
+                await PublishSmallAsync(batch);
+            foreach (var key in batch)
+                yield return key;
+        }
+    }
+
+    /// <summary>Stages and publishes one key. While commands are still to come, it sends only full parts.</summary>
+    /// <exception cref="KeyRefusedException">The node refused it.</exception>
+    public async Task PublishAsync(StagedKey key, bool isComplete)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        while (!key.IsKept && (isComplete ? key.HasCommands : key.Cost > StageBytes && key.HasSeveralCommands))
+        {
+            // The deletion that begins a backup's key would leave nothing to mark.
+            var commands = key.Take(StageBytes, least: key is { Parts: 0, SetsOwnDeadline: true } ? 2 : 1);
+            if (key is { Parts: 0, HasCommands: true })
+                _warn($"the key {RestorePlan.Shown(key.Name)} exceeds {StageBytes} bytes, so it is written in parts");
+            Take(key, await RepeatAsync(() => StageAndPublishAsync(key, commands)));
+        }
+    }
+
+    private static byte[] Word(string text) => Encoding.ASCII.GetBytes(text);
+
+    private static byte[] Word(long number) => Word(number.ToString(CultureInfo.InvariantCulture));
+
+    private static bool IsTemporary(Reply reply) => reply.IsError && IsTemporary(reply.ToString());
+
+    private static void Take(StagedKey key, Reply reply)
+    {
+        if (reply.IsError)
+            throw new KeyRefusedException(key.Name, reply);
+        key.IsKept = reply.Kind == ReplyKind.Null;
+        if (!key.IsKept)
+            key.OnPublished(Encoding.ASCII.GetString(reply.Bytes.Span));
+    }
+
+    // A large key is a batch of its own.
+    private IEnumerable<List<StagedKey>> Batches(IEnumerable<StagedKey> keys)
+    {
+        var (batch, bytes) = (new List<StagedKey>(), 0L);
+        foreach (var key in keys)
+        {
+            var cost = Obstacle is null && key.Cost > _pieceBytes ? BytesAtOnce : key.Cost;
+            if (batch.Count == CommandsAtOnce || (batch.Count > 0 && bytes + cost > BytesAtOnce))
+            {
+                yield return batch;
+                (batch, bytes) = ([], 0);
+            }
+            batch.Add(key);
+            bytes += cost;
+        }
+        if (batch.Count > 0)
+            yield return batch;
+    }
+
+    private async Task PublishSmallAsync(List<StagedKey> keys)
+    {
+        var open = keys.ConvertAll(
+            key => (Key: key, Command: CommandOf(key, "COMMANDS", key.Take(key.Cost).ToArray())));
+        for (var attempt = 1; open.Count > 0; attempt++)
+        {
+            var answered = open.Zip(await _send(open.ConvertAll(static sent => sent.Command))).ToList();
+            open.Clear();
+            foreach (var (sent, reply) in answered)
+            {
+                if (IsTemporary(reply) && attempt < MaxAttempts)
+                    open.Add(sent);
+                else
+                    Take(sent.Key, reply);
+            }
+            if (open.Count > 0)
+                await PauseAsync(attempt);
+        }
+    }
+
+    private async Task<Reply> StageAndPublishAsync(StagedKey key, ReadOnlyMemory<byte> commands)
+    {
+        var id = Word($"{Guid.NewGuid():N}");
+        var pieces = Enumerable.Range(0, ((commands.Length - 1) / _pieceBytes) + 1).Select(piece =>
+        {
+            var offset = piece * _pieceBytes;
+            var bytes = commands.Slice(offset, Math.Min(_pieceBytes, commands.Length - offset)).ToArray();
+            return new[] { KvData, Word("STAGE"), key.Name, id, Word(commands.Length), Word(offset), bytes };
+        });
+        foreach (var pipeline in pieces.Chunk(Math.Min(CommandsAtOnce, BytesAtOnce / _pieceBytes)))
+        {
+            if ((await _send(pipeline)).FirstOrDefault(static reply => reply.IsError) is { } error)
+                return error;
+        }
+        return (await _send([CommandOf(key, "STAGE", id)]))[0];
+    }
+
+    // Call it once the part's commands have been taken from the key.
+    private byte[][] CommandOf(StagedKey key, string source, byte[] argument)
+    {
+        List<byte[]> words = [KvData, Word("PUBLISH"), key.Name, Word(source), argument];
+        var unfinishedMs = StagedCommands.UnfinishedMs + key.Parts;
+        if (key.DeadlineMs is { } finalMs && (key.HasCommands || key.Parts > 0 || !key.SetsOwnDeadline))
+            words.AddRange(Word("PXAT"), Word(key.HasCommands ? unfinishedMs : finalMs));
+        if (key is { Parts: > 0, DeadlineMs: not null })
+            words.AddRange(Word("AFTER"), Word(unfinishedMs - 1));
+        else if (key is { Parts: 0, Condition: PublishIf.Absent })
+            words.Add(Word("ABSENT"));
+        else if (key is { Parts: 0, Condition: PublishIf.Unchanged })
+            words.AddRange([Word("UNCHANGED"), .. _marks]);
+        return [.. words];
+    }
+
+    // A repeat is safe after any outcome: it replaces or merges the same key, or its condition has become false.
+    private async Task<Reply> RepeatAsync(Func<Task<Reply>> ask)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            if (await ask() is var reply && (!IsTemporary(reply) || attempt == MaxAttempts))
+                return reply;
+            await PauseAsync(attempt);
+        }
+    }
+
+    private Task PauseAsync(int attempt) =>
+        Task.Delay(TimeSpan.FromMilliseconds(Math.Min(FirstPauseMs << (attempt - 1), LongestPauseMs)), _time);
+}

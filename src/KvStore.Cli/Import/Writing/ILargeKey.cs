@@ -1,0 +1,17 @@
+namespace KvStore.Cli.Import.Writing;
+
+/// <summary>A collection that is too large for one command. It begins with a payload of RESTORE.</summary>
+internal interface ILargeKey
+{
+    /// <summary>Null, or the reason why the key is skipped.</summary>
+    string? Refusal { get; }
+
+    /// <summary>Adds a command that adds <paramref name="members"/>, or -1. The words follow the key.</summary>
+    void Write(ReadOnlySpan<byte> command, IReadOnlyList<byte[]> words, int members);
+
+    /// <summary>Completes the key, unless there is a <see cref="Refusal"/>.</summary>
+    void Commit();
+
+    /// <summary>Deletes the key if it is unfinished.</summary>
+    void Discard();
+}

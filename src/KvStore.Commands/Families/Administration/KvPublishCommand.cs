@@ -1,0 +1,163 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Administration;
+
+/// <summary>
+/// KVDATA PUBLISH, for restores and imports: a transaction on one key, which may be far larger than EXEC allows. The
+/// leader tests its condition, and then runs all of its <see cref="StagedCommands"/> or, after an error, none.
+/// <code>
+/// PUBLISH name (COMMANDS bytes | STAGE id) [PXAT ms] [ABSENT | AFTER ms | UNCHANGED mark ...]
+///   = nil if the condition is false
+///   = a digit for each command: 0 if it replied with 0 or less, nil or an empty array, and otherwise 1
+/// </code>
+/// The name is a <see cref="StorageKey"/>, so it selects the database. <see cref="PublishCondition"/> has the options.
+/// </summary>
+internal static class KvPublishCommand
+{
+    private const int OptionsAt = 5;
+
+    public static void Publish(ref CommandContext context)
+    {
+        var (session, isStaged) = (context.Session, context.Is(3, "STAGE"u8));
+        var key = StorageKey.Parse(context[2]);
+        if (!(isStaged || context.Is(3, "COMMANDS"u8)) || key.IsMember
+            || PublishCondition.Parse(in context, OptionsAt) is not { } condition)
+        {
+            context.Reply.Error(Errors.Syntax);
+            return;
+        }
+        var stage = isStaged ? KvStageCommands.Find(in context, 4) : null;
+        if (isStaged && (stage is null || stage.Filled < stage.Bytes.Length))
+        {
+            context.Reply.Error(KvStageCommands.StageLost);
+            return;
+        }
+        var (database, stages) = (session.Database, context.Connections.Stages);
+        context.Select(key.Database);
+        try
+        {
+            Publish(ref context, key, stage is null ? context[4] : stage.Bytes, condition);
+        }
+        finally
+        {
+            context.Select(database);
+        }
+        // A draft that is not committed runs again.
+        if (isStaged)
+            context.Running.AfterRound(() => stages.Drop(session));
+    }
+
+    private static void Publish(
+        ref CommandContext context, scoped StorageKey key, scoped ReadOnlySpan<byte> commands,
+        PublishCondition condition)
+    {
+        var words = new ArgumentList();
+        if (Check(in context, key, commands, words, out var count, out var needsRoom) is { } refusal)
+        {
+            context.Reply.Error(refusal);
+            return;
+        }
+        // Making room may evict this key, so the condition is tested again. A key that is kept evicts nothing.
+        if (!Holds(ref context, key, condition)
+            || (needsRoom && !(MakeRoom(ref context) && Holds(ref context, key, condition))))
+            return;
+        var digits = new byte[count];
+        context.Running.TryBegin();
+        if (Run(in context, commands, words, digits) is { } error)
+            context.Running.Exceed(error);
+        else if (condition.DeadlineMs is { } ms && !context.Keyspace.SetExpiry(key.Key, ms)
+            && StagedCommands.IsUnfinished(ms))
+            context.Running.Exceed("ERR a part of a key must not be empty; not applied");
+        if (context.Running.End() is { } failure)
+            context.Reply.Error(failure);
+        else
+            context.Reply.Bulk(digits);
+    }
+
+    // Replies if the condition is false.
+    private static bool Holds(ref CommandContext context, scoped StorageKey key, PublishCondition condition)
+    {
+        long? deadlineMs = context.Keyspace.TryGetExpiry(key.Key, out var ms) ? ms : null;
+        if (condition.Holds(in context, key.ToArray(), deadlineMs))
+            return true;
+        if (StagedCommands.IsUnfinished(deadlineMs ?? 0))
+            return context.Refuse("ERR the key is unfinished, but not after the previous part; the leader changed"u8);
+        context.Reply.Null();
+        return false;
+    }
+
+    // A transaction that has deleted the old value is not stopped any more, so it must ask first.
+    private static bool MakeRoom(ref CommandContext context) => context.Keyspace.MakeRoom()
+        || context.Refuse(
+            context.Replica.Data.Writes.IsMakingRoom ? "TRYAGAIN the node is evicting keys" : Errors.OutOfMemory);
+
+    // Before the condition, which would tell a user without permission whether the key exists.
+    private static string? Check(
+        ref readonly CommandContext context, scoped StorageKey key, scoped ReadOnlySpan<byte> commands,
+        ArgumentList words, out int count, out bool needsRoom)
+    {
+        (count, needsRoom) = (0, false);
+        do
+        {
+            if (!StagedCommands.TryRead(ref commands, words))
+                return "ERR the staged commands are malformed";
+            var arguments = words.Take(0, words.Count);
+            if (SpecOf(in context, arguments) is not { Writes: true } spec || !spec.Accepts(arguments.Count)
+                || !UsesOnly(key, spec, arguments, context.Placement.ReachOf(spec)))
+                return $"ERR staged command {count + 1} is not a write to this key alone";
+            if (context.Admission.RefusalInStage(spec, arguments, context.Session) is { } refusal)
+                return refusal;
+            count++;
+            needsRoom |= spec.NeedsRoom || (!spec.HasKeys && KvImportCommand.AlwaysStores(arguments));
+        }
+        while (!commands.IsEmpty);
+        return null;
+    }
+
+    private static bool UsesOnly(scoped StorageKey key, CommandSpec spec, RequestArguments arguments, Reach reach)
+    {
+        if (spec.Name == "kvdata|import")
+        {
+            var entry = StorageKey.Parse(arguments[2]);
+            return arguments.Count > 3 && entry.Database == key.Database && entry.Key.SequenceEqual(key.Key);
+        }
+        var hasKey = false;
+        foreach (var i in spec.KeysIn(arguments))
+        {
+            if (!arguments[i].SequenceEqual(key.Key))
+                return false;
+            hasKey = true;
+        }
+        return hasKey && reach is Reach.Keys or Reach.EachKey && !spec.Has(CommandFlags.NoMulti);
+    }
+
+    private static CommandSpec? SpecOf(ref readonly CommandContext context, RequestArguments arguments) =>
+        context.Table.Find(arguments[0]) is var spec && spec is { HasSubcommands: true } && arguments.Count > 1
+            ? spec.FindSubcommand(arguments[1])
+            : spec;
+
+    // Returns the first error.
+    private static string? Run(
+        ref readonly CommandContext context, scoped ReadOnlySpan<byte> commands, ArgumentList words, byte[] digits)
+    {
+        var (data, output) = (context.Replica.Data, new ReplyBuffer(context.Limits.MaxReplyBytes));
+        var (reply, mostBytes) = (new ReplyWriter(output), data.Writes.WrittenBytes + data.LongestAtomicBytes);
+        for (var i = 0; StagedCommands.TryRead(ref commands, words); i++)
+        {
+            var arguments = words.Take(0, words.Count);
+            output.Clear();
+            reply.Begin(ReplyFormat.Resp2);
+            context.Executor.CallNested(SpecOf(in context, arguments)!, arguments, reply, context.Session);
+            if (output.Written is [(byte)'-', .. var error, _, _])
+                return Encoding.Latin1.GetString(error);
+            if (data.Writes.WrittenBytes > mostBytes)
+                return $"ERR the staged commands write more than {data.LongestAtomicBytes} bytes; not applied";
+            var isNothing = output.Written is [_, (byte)'-', ..] or [(byte)':' or (byte)'*', (byte)'0', ..];
+            digits[i] = isNothing ? (byte)'0' : (byte)'1';
+        }
+        return null;
+    }
+}

@@ -1,0 +1,73 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Families.Administration;
+
+/// <summary>
+/// The commands that prepare <see cref="KvPublishCommand"/>.
+/// <code>
+/// MARK                               = for each group: [mark, stage-bytes, piece-bytes]
+/// STAGE name id length offset bytes  = OK
+/// </code>
+/// A mark is <c>GROUP=CLOCK</c>. Offset 0 replaces the connection's stage. The name only selects the group.
+/// </summary>
+internal static class KvStageCommands
+{
+    /// <summary>The stage was on another leader, or its connection to this one has ended.</summary>
+    public const string StageLost = "TRYAGAIN this node does not have the stage; send it again";
+
+    /// <summary>A longer piece would delay the other requests of its link.</summary>
+    private const int MaxPieceBytes = 256 * 1024;
+
+    public static void Mark(ref CommandContext context)
+    {
+        context.Reply.Array(1);
+        context.Reply.Array(3);
+        context.Reply.Bulk($"{context.Replica.Groups.Name}={context.Replica.Data.NewestClock}");
+        context.Reply.Integer(LimitOf(in context));
+        context.Reply.Integer(
+            Math.Min(MaxPieceBytes, Math.Min(context.Limits.MaxValueBytes, context.Limits.MaxRequestBytes / 4)));
+    }
+
+    public static void Stage(ref CommandContext context)
+    {
+        if (!context.TryInteger(4, out var length) || !context.TryInteger(5, out var offset))
+            return;
+        var (limit, nowMs) = (LimitOf(in context), context.Replica.Data.NowMs);
+        var piece = context[6];
+        if (length < 0 || offset < 0 || offset > length - piece.Length)
+        {
+            context.Reply.Error("ERR the piece lies outside the stage"u8);
+        }
+        else if (length > limit)
+        {
+            context.Reply.Error($"ERR a stage of {length} bytes exceeds this node's limit of {limit}");
+        }
+        else if (offset == 0
+            && !context.Connections.Stages.TryBegin(context.Session, context[3], (int)length, limit, nowMs))
+        {
+            context.Reply.Error("TRYAGAIN other connections' stages leave no room for this one"u8);
+        }
+        // A round that was not committed runs its pieces again.
+        else if (Find(in context, 3) is not { } stage || stage.Bytes.Length != length || offset > stage.Filled)
+        {
+            context.Reply.Error(StageLost);
+        }
+        else
+        {
+            piece.CopyTo(stage.Bytes.AsSpan((int)offset));
+            (stage.Filled, stage.UsedAtMs) = ((int)offset + piece.Length, nowMs);
+            context.Reply.Ok();
+        }
+    }
+
+    /// <summary>The connection's stage, if an argument names it.</summary>
+    public static Stage? Find(ref readonly CommandContext context, int idAt) =>
+        context.Session.Stage is { } stage && context[idAt].SequenceEqual(stage.Id) ? stage : null;
+
+    // The writes of a stage must fit in one log item, and a deletion with any one entry in a stage.
+    private static long LimitOf(ref readonly CommandContext context) => Math.Max(
+        Math.Min(context.Replica.Data.LongestAtomicBytes / 4L * 3, context.Memory.StageBytes),
+        (long)context.Limits.MaxValueBytes + (4L * context.Limits.MaxKeyBytes) + RequestLimits.LargeRequestBytes);
+}

@@ -1,0 +1,13 @@
+using KvStore.Backup.Publishing;
+using KvStore.Client;
+using KvStore.Hosting.Web.Access;
+
+namespace KvStore.Hosting.Web.Api;
+
+/// <summary>Publishes keys with the rights of a request's user.</summary>
+internal static class StorePublishing
+{
+    public static Task<KeyPublisher> OpenPublisherAsync(
+        this StoreConnection store, TimeProvider time, Action<string> warn) => KeyPublisher.OpenAsync(
+        commands => store.SendAsync([.. commands.Select(static KvValue[] (words) => [.. words])]), time, warn);
+}
