@@ -248,6 +248,9 @@ step_moves() { tests/chaos/moves; }
 step moments 20m "random past moments restore with the right total, on three nodes and during a rebalance"
 step_moments() { tests/chaos/moments; }
 
+step recovery 90m "undo, restore, import, repair, removal and kv keep lose nothing under load, killed or when full"
+step_recovery() { tests/chaos/recovery; }
+
 step resize 20m "a cluster grows to five nodes and shrinks to one, without an error at the nodes that stay"
 step_resize() { precompile_node && tests/chaos/resize; }
 

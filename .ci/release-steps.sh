@@ -43,6 +43,11 @@ reuse resize
 step moments 20m "ten past moments restore with the right total, on three nodes and during a rebalance"
 step_moments() { precompile_node && tests/chaos/moments --moments 10; }
 
+step recovery 20m "a killed undo, restore and import lose no write and leave no part of a key"
+step_recovery() {
+  precompile_node && tests/chaos/recovery undo restore load --groups 1 --levels linearizable --conditions killed
+}
+
 reuse swap samples
 
 step queues 20m "BullMQ on three nodes whose leader is killed"

@@ -7,6 +7,7 @@ import shutil
 from argparse import Namespace
 from collections.abc import Callable
 
+from harness.connection import fields
 from harness.loopback import GROUP_SIZE, GROUPS_OF_THREE, LoopbackCluster
 from harness.node import Node
 from harness.subject import Scenarios
@@ -66,6 +67,10 @@ class Site(LoopbackCluster):
 
     def await_whole(self) -> None:
         wait_until("the groups are complete", lambda: self.is_whole(self.sizes))
+
+
+def digest_of(node: Node) -> str:
+    return fields(node.ask("KVDATA DIGEST"))["digest"]
 
 
 @SCENARIOS.add()
@@ -134,14 +139,15 @@ def removal(site: Site) -> Procedure:
 
     words = ["cluster", "remove", node.name, "--yes"]
     others = [other for other in site.running() if other is not node]
-    return Procedure(words, finish=finish, gateways=others, done_error=f"no (member|node).*{node.name}")
+    return Procedure(words, finish=finish, gateways=others, done_error=f"has no replica '{node.name}'")
 
 
 @SCENARIOS.add()
 def keep(site: Site) -> Procedure:
     """Two nodes lose their disks and found a database, and kv keep chooses the third's. One group only."""
     site.fill()
-    wait_until("the nodes agree", lambda: site.require_converged() or True)
+    site.kv(site.running()[0], "history", "--purge", "--yes")
+    wait_until("the nodes agree", lambda: len({digest_of(node) for node in site.running()}) == 1)
     *pair, kept = site.running()
     for node in site.running():
         node.kill()
@@ -153,7 +159,7 @@ def keep(site: Site) -> Procedure:
         node.start()
     wait_until("the pair commits", lambda: pair[0].ask("CONSISTENCY linearizable", "SET other kept"))
     kept.start()
-    wait_until("the doctor asks", lambda: "kv keep" in kept.ask("INFO doctor"))
+    wait_until("the doctor asks", lambda: kept.info()["loading"] == "0" and "run kv keep" in kept.ask("INFO doctor"))
 
     def finish() -> None:
         site.await_whole()
@@ -161,4 +167,4 @@ def keep(site: Site) -> Procedure:
         files = [file for node in pair for file in node.folder.glob("set-aside-*.kvb")]
         require(any(b"otherkept" in file.read_bytes() for file in files), "the other database was not set aside")
 
-    return Procedure(["keep", "--yes"], finish=finish, gateways=[kept], done_error="one database")
+    return Procedure(["keep", "--yes"], finish=finish, gateways=[kept], done_error="sees no second database")
