@@ -29,6 +29,7 @@ public enum RestoreMode
 public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
 {
     private byte[] _name = [];
+    private long _heldBytes;
 
     /// <summary>Whether keys that clients write during the restore are overwritten too.</summary>
     public bool Overwrites { get; init; }
@@ -71,7 +72,7 @@ public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
         ArgumentNullException.ThrowIfNull(publisher);
         ArgumentNullException.ThrowIfNull(onProgress);
         var sent = new Queue<KeyEntries>();
-        await foreach (var key in publisher.PublishAsync(ReadKeys().Select(Stage)))
+        await foreach (var key in publisher.PublishAsync(ReadKeys(publisher).Select(Stage)))
         {
             Count(sent.Dequeue(), key);
             await onProgress();
@@ -101,9 +102,9 @@ public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
             Skipped++;
     }
 
-    private IEnumerable<KeyEntries> ReadKeys()
+    private IEnumerable<KeyEntries> ReadKeys(KeyPublisher publisher)
     {
-        foreach (var entries in ReadRanges().SelectMany(static range => range.Keys))
+        foreach (var entries in ReadRanges(publisher).SelectMany(static range => range.Keys))
         {
             if (entries.Count + entries.Deletions > 0)
                 yield return entries;
@@ -113,7 +114,7 @@ public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
     }
 
     // Each range as soon as the file has no more of it.
-    private IEnumerable<KeyGroups> ReadRanges()
+    private IEnumerable<KeyGroups> ReadRanges(KeyPublisher publisher)
     {
         var ranges = new KeyGroups?[RangeSet.Ranges];
         foreach (var (name, version) in plan.Deletions)
@@ -121,11 +122,14 @@ public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
             (ranges[RestorePlan.RangeOf(name)] ??= new())
                 .Add(new(RecordKind.Deleted, version, VersionStamp.None, 0, name, []));
         }
+        _heldBytes = ranges.Sum(static keys => keys?.Bytes ?? 0);
         plan.File.Rewind();
         for (var entry = 1L; ReadEntry(ranges) is { } range; entry++)
         {
+            publisher.RequireRoomFor(_heldBytes);
             if (entry < plan.EndOfRange[range])
                 continue;
+            _heldBytes -= ranges[range]!.Bytes;
             yield return ranges[range]!;
             ranges[range] = null;
         }
@@ -140,9 +144,13 @@ public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
             return null;
         var range = RestorePlan.RangeOf(record.Key);
         var name = BackupKeys.StorageKeyOf(record.Key, plan.Encoding, ref _name);
-        var entries = (ranges[range] ??= new()).Of(name);
-        if (!RestorePlan.HasExpired(record, nowMs))
-            entries.Add(new(record.Kind, record.Version, VersionStamp.None, record.ExpiresAtMs, name, record.Value));
+        var keys = ranges[range] ??= new();
+        _heldBytes -= keys.Bytes;
+        if (RestorePlan.HasExpired(record, nowMs))
+            keys.Of(name);
+        else
+            keys.Add(new(record.Kind, record.Version, VersionStamp.None, record.ExpiresAtMs, name, record.Value));
+        _heldBytes += keys.Bytes;
         return range;
     }
 }

@@ -29,14 +29,19 @@ public sealed class KeyPublisher
 
     private static readonly byte[] KvData = "KVDATA"u8.ToArray();
 
-    private readonly SendPipeline _send;
     private readonly TimeProvider _time;
     private readonly Action<string> _warn;
     private byte[][] _marks = [];
     private int _pieceBytes;
 
     private KeyPublisher(SendPipeline send, TimeProvider time, Action<string> warn) =>
-        (_send, _time, _warn) = (send, time, warn);
+        (Send, _time, _warn) = (send, time, warn);
+
+    /// <summary>Reaches any node. The marks stay valid on another connection.</summary>
+    public SendPipeline Send { get; set; }
+
+    /// <summary>The most bytes of a backup that this process may hold while it groups them by key.</summary>
+    public long MaxHeldBytes { get; set; } = long.MaxValue;
 
     /// <summary>Why the cluster publishes no keys whole for this user; null if it does.</summary>
     public Reply? Obstacle { get; private set; }
@@ -63,7 +68,7 @@ public sealed class KeyPublisher
     /// <summary>Moves the moment for <see cref="PublishIf.Unchanged"/> to the present.</summary>
     public async Task MarkAsync()
     {
-        var reply = await RepeatAsync(async () => (await _send([[KvData, Word("MARK")]]))[0]);
+        var reply = await RepeatAsync(async () => (await Send([[KvData, Word("MARK")]]))[0]);
         if (IsTemporary(reply))
             throw new BackupRefusedException(reply);
         Obstacle = reply.IsError ? reply : null;
@@ -85,7 +90,7 @@ public sealed class KeyPublisher
         foreach (var batch in Batches(keys))
         {
             if (Obstacle is not null)
-                await UnstagedWrites.SendAsync(batch, _send);
+                await UnstagedWrites.SendAsync(batch, Send);
             else if (batch is [var large] && large.Cost > _pieceBytes)
                 await PublishAsync(large, isComplete: true);
             else
@@ -96,7 +101,7 @@ public sealed class KeyPublisher
     }
 
     /// <summary>Stages and publishes one key. While commands are still to come, it sends only full parts.</summary>
-    /// <exception cref="KeyRefusedException">The node refused it.</exception>
+    /// <exception cref="BackupException">The node refused it, or it has changed between two parts.</exception>
     public async Task PublishAsync(StagedKey key, bool isComplete)
     {
         ArgumentNullException.ThrowIfNull(key);
@@ -106,8 +111,26 @@ public sealed class KeyPublisher
             var commands = key.Take(StageBytes, least: key is { Parts: 0, SetsOwnDeadline: true } ? 2 : 1);
             if (key is { Parts: 0, HasCommands: true })
                 _warn($"the key {RestorePlan.Shown(key.Name)} exceeds {StageBytes} bytes, so it is written in parts");
-            Take(key, await RepeatAsync(() => StageAndPublishAsync(key, commands)));
+            var attempts = 0;
+            Take(key, await RepeatAsync(() =>
+            {
+                attempts++;
+                return StageAndPublishAsync(key, commands);
+            }));
+            // The first part of a merge leaves no deadline by which its repeat could recognise it.
+            if (key.IsKept && (key.Parts > 0 || (attempts > 1 && key is { HasCommands: true, DeadlineMs: null })))
+            {
+                throw new BackupException(
+                    $"the key {RestorePlan.Shown(key.Name)} was written, evicted or lost between its parts, and may be "
+                    + "incomplete; stop its writers" + (key.DeadlineMs is null ? "" : ", and delete it"));
+            }
         }
+    }
+
+    internal void RequireRoomFor(long heldBytes)
+    {
+        if (heldBytes > MaxHeldBytes)
+            throw new BackupException("a key or hash tag is too large for this node's memory; use kv restore instead");
     }
 
     private static byte[] Word(string text) => Encoding.ASCII.GetBytes(text);
@@ -121,8 +144,12 @@ public sealed class KeyPublisher
         if (reply.IsError)
             throw new KeyRefusedException(key.Name, reply);
         key.IsKept = reply.Kind == ReplyKind.Null;
-        if (!key.IsKept)
-            key.OnPublished(Encoding.ASCII.GetString(reply.Bytes.Span));
+        if (key.IsKept)
+            return;
+        if (reply.Items is not [var digits, var mark, ..])
+            throw new InvalidReplyException("the node's answer to KVDATA PUBLISH is malformed");
+        key.OnPublished(Encoding.ASCII.GetString(digits.Bytes.Span));
+        key.Mark = key.HasCommands ? mark.Bytes.ToArray() : null;
     }
 
     // A large key is a batch of its own.
@@ -150,7 +177,7 @@ public sealed class KeyPublisher
             key => (Key: key, Command: CommandOf(key, "COMMANDS", key.Take(key.Cost).ToArray())));
         for (var attempt = 1; open.Count > 0; attempt++)
         {
-            var answered = open.Zip(await _send(open.ConvertAll(static sent => sent.Command))).ToList();
+            var answered = open.Zip(await Send(open.ConvertAll(static sent => sent.Command))).ToList();
             open.Clear();
             foreach (var (sent, reply) in answered)
             {
@@ -175,10 +202,10 @@ public sealed class KeyPublisher
         });
         foreach (var pipeline in pieces.Chunk(Math.Min(CommandsAtOnce, BytesAtOnce / _pieceBytes)))
         {
-            if ((await _send(pipeline)).FirstOrDefault(static reply => reply.IsError) is { } error)
+            if ((await Send(pipeline)).FirstOrDefault(static reply => reply.IsError) is { } error)
                 return error;
         }
-        return (await _send([CommandOf(key, "STAGE", id)]))[0];
+        return (await Send([CommandOf(key, "STAGE", id)]))[0];
     }
 
     // Call it once the part's commands have been taken from the key.
@@ -190,10 +217,10 @@ public sealed class KeyPublisher
             words.AddRange(Word("PXAT"), Word(key.HasCommands ? unfinishedMs : finalMs));
         if (key is { Parts: > 0, DeadlineMs: not null })
             words.AddRange(Word("AFTER"), Word(unfinishedMs - 1));
-        else if (key is { Parts: 0, Condition: PublishIf.Absent })
+        else if (key.Condition == PublishIf.Absent)
             words.Add(Word("ABSENT"));
-        else if (key is { Parts: 0, Condition: PublishIf.Unchanged })
-            words.AddRange([Word("UNCHANGED"), .. _marks]);
+        else if (key.Condition == PublishIf.Unchanged)
+            words.AddRange([Word("UNCHANGED"), .. key.Mark is { } afterPart ? [afterPart] : _marks]);
         return [.. words];
     }
 

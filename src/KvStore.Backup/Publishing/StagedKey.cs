@@ -51,6 +51,9 @@ public sealed class StagedKey(byte[] name, PublishIf condition)
     /// <summary>The parts that the node has published.</summary>
     public int Parts { get; private set; }
 
+    /// <summary>The mark of its group after the last of them.</summary>
+    internal byte[]? Mark { get; set; }
+
     internal bool HasCommands => _commands.Count > 0;
 
     internal bool HasSeveralCommands => _commands.Count > 1;

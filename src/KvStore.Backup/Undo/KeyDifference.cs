@@ -54,19 +54,19 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
     /// <summary>The memory that the steps need, once they are known.</summary>
     internal MemoryGrowth Growth { get; private set; } = null!;
 
-    /// <summary>The keys to delete and to write. The created keys go first, which makes room.</summary>
-    internal IEnumerable<KeyEntries> Steps =>
-        from steps in new[] { _deletions, _writes }
-        from range in Enumerable.Range(0, RangeSet.Ranges)
-        from key in KeysOf(steps.Read(range))
-        select key;
-
     /// <inheritdoc/>
     public void Dispose()
     {
         _deletions.Dispose();
         _writes.Dispose();
     }
+
+    /// <summary>The keys to delete and to write. The created keys go first, which makes room.</summary>
+    internal IEnumerable<KeyEntries> Steps(KeyPublisher publisher) =>
+        from steps in new[] { _deletions, _writes }
+        from range in Enumerable.Range(0, RangeSet.Ranges)
+        from key in KeysOf(steps.Read(range), publisher)
+        select key;
 
     internal void Compare(
         BackupReader moment, BackupReader present, KeyFilter filter, Func<int, string>? ownerOf, Action<string> report)
@@ -104,13 +104,14 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
         }
     }
 
-    private static IReadOnlyList<KeyEntries> KeysOf(IEnumerable<ReadOnlyMemory<byte>> blocks)
+    private static IReadOnlyList<KeyEntries> KeysOf(IEnumerable<ReadOnlyMemory<byte>> blocks, KeyPublisher publisher)
     {
         var groups = new KeyGroups();
         foreach (var block in blocks)
         {
             for (var rest = block.Span; !rest.IsEmpty;)
                 groups.Add(EntryRecord.Read(ref rest, IncarnationId.None));
+            publisher.RequireRoomFor(groups.Bytes);
         }
         return groups.Keys;
     }

@@ -5,7 +5,7 @@ namespace KvStore.Backup.Undo;
 /// <summary>Finds the flush that <c>kv restore --until last-flush</c> undoes.</summary>
 public static class LastFlush
 {
-    /// <summary>The flushes of a database, or with null of any, newest first.</summary>
+    /// <summary>The flushes of a database, or with null of any, newest first, as far back as all are known.</summary>
     /// <exception cref="BackupException">There is none, or a later one may be unknown.</exception>
     public static async Task<IReadOnlyList<ListedFlush>> FindAsync(
         IReadOnlyList<IHistorySource> nodes, int? database, Action<string>? report, CancellationToken cancellation)
@@ -20,6 +20,8 @@ public static class LastFlush
             .Concat(late.Select(static node => $"the history of {node} is too short")).FirstOrDefault();
         if (doubt is not null)
             throw new BackupException($"the last flush is uncertain: {doubt}; name a time, with help from kv history");
-        return last is null ? throw new BackupException("the history has no such flush; name a time instead") : flushes;
+        return last is null
+            ? throw new BackupException("the history has no such flush; name a time instead")
+            : [.. flushes.TakeWhile(flush => !timeline.BeginningAfter(flush.At).Any())];
     }
 }

@@ -88,7 +88,7 @@ public sealed class UndoPlan : IDisposable
             : PublishIf.Unchanged;
         var done = 0L;
         await foreach (var key in publisher.PublishAsync(
-            Keys.Steps.Select(entries => entries.Stage(condition, EntryUse.Replace, publisher))))
+            Keys.Steps(publisher).Select(entries => entries.Stage(condition, EntryUse.Replace, publisher))))
         {
             if (done++ % KeyPublisher.CommandsAtOnce == 0)
                 report($"writing: {done} of {Keys.Restored + Keys.Deleted} keys");

@@ -13,12 +13,14 @@ namespace KvStore.Cli.Backup;
 internal sealed class PinRestore
 {
     private readonly List<Pin> _missing;
+    private readonly bool _hasGroups;
 
     /// <summary>Chooses the groups, and changes nothing yet.</summary>
     /// <param name="saved">The backup's pins.</param>
     /// <param name="layout">The cluster; null if it has one group.</param>
     public PinRestore(PinTable saved, ClusterLayout? layout)
     {
+        _hasGroups = layout is not null;
         var present = layout?.Pins ?? PinTable.None;
         // Longest first: after an interruption, no restored pin then covers a missing one and changes its group.
         _missing =
@@ -52,7 +54,7 @@ internal sealed class PinRestore
             }
         }
         // The keys that have moved have new versions, although no client has written them.
-        if (_missing.Count > 0)
+        if (_missing.Count > 0 && _hasGroups)
             await publisher.MarkAsync();
     }
 

@@ -23,6 +23,8 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
     public async Task<int> RunAsync()
     {
         using var shown = _progress;
+        // First, so that no write after the start is overwritten. An error in the file is still reported first.
+        var marking = KeyPublishing.MarkAsync(line, Warn);
         using var file = await BackupReader.OpenAsync(line.Data!.Words[0], _progress.Show);
         bool? hasPlainKeys = line.Data.Flags.Contains("--plain-keys") ? true
             : line.Data.Flags.Contains("--encoded-keys") ? false
@@ -30,9 +32,10 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         var plan = RestorePlan.Verify(file, hasPlainKeys, keys => _progress.Show($"checking the file: {keys} keys"));
         var configuration = new ConfigurationRestore(line, terminal, file);
         configuration.Check();
+        var publisher = await marking;
         using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+        publisher.Send = connection.SendPipelineAsync;
         var nowMs = await NodeClock.AskAsync(connection);
-        var publisher = await connection.OpenPublisherAsync(Warn);
         var pins = await new RestoreCheck(line, terminal, _progress, CheckMode).RunAsync(connection, plan, nowMs);
         if (_onlyMissing && publisher.Obstacle is { } obstacle)
             throw new FailedException($"nothing was changed: --missing needs KVDATA PUBLISH: {obstacle}");

@@ -46,8 +46,7 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         using var interrupt = terminal.OnInterrupt(OnInterrupt);
         var publishes = Output is null && !_data.Flags.Contains("--dry-run");
         // First, so that no write after the start is overwritten.
-        using var connection = Output is null ? await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout) : null;
-        var publisher = publishes ? await connection!.OpenPublisherAsync(Warn) : null;
+        var publisher = publishes ? await KeyPublishing.MarkAsync(line, Warn) : null;
         using var moment =
             until == "last-flush" ? await ReadLastFlushAsync(database) : await ReadAsync(until, database);
         if (!line.Json)
@@ -55,8 +54,8 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         foreach (var warning in moment.Warnings)
             Warn(warning);
         var report = new UndoReport(line, terminal, MomentText.Of(moment.Time), Mode);
-        if (connection is not null)
-            return await RestoreAsync(connection, publisher, moment, report);
+        if (Output is null)
+            return await RestoreAsync(publisher, moment, report);
         report.PrintFile(moment.Plan);
         return ExitCode.Ok;
     }
@@ -108,10 +107,10 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
             if (!line.Json)
                 terminal.WriteError($"kv: found {Describe(flush)}");
             var moment = await ReadAsync(MomentText.Of(flush.At), database ?? flush.Database);
-            if (moment.HadKeys || earlier is null)
+            if (moment.HadKeys || earlier is null || (database ?? earlier.Database) != (database ?? flush.Database))
             {
-                if (earlier is not null && flush.At - earlier.At < RelatedFlushes)
-                    Warn($"{Describe(earlier)} came shortly before; undo it too with {OptionsFor(earlier, database)}");
+                if (earlier is not null && (!moment.HadKeys || flush.At - earlier.At < RelatedFlushes))
+                    Warn($"{Describe(earlier)} came before; undo it too with {OptionsFor(earlier, database)}");
                 return moment;
             }
             moment.Dispose();
@@ -148,9 +147,10 @@ internal sealed class UndoCommand(CommandLine line, Terminal terminal)
         return DateTimeOffset.FromUnixTimeMilliseconds(await NodeClock.AskAsync(connection));
     }
 
-    private async Task<int> RestoreAsync(
-        NodeConnection connection, KeyPublisher? publisher, MomentCopy moment, UndoReport report)
+    private async Task<int> RestoreAsync(KeyPublisher? publisher, MomentCopy moment, UndoReport report)
     {
+        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+        publisher?.Send = connection.SendPipelineAsync;
         var nowMs = await NodeClock.AskAsync(connection);
         var check = new RestoreCheck(line, terminal, _progress, onKeys: static _ => { });
         var pins = await check.RunAsync(connection, moment.Plan, nowMs);

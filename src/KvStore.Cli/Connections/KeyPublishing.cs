@@ -1,4 +1,6 @@
 using KvStore.Backup.Publishing;
+using KvStore.Cli.Arguments;
+using KvStore.Client;
 
 namespace KvStore.Cli.Connections;
 
@@ -9,11 +11,18 @@ internal static class KeyPublishing
     private static readonly TimeSpan StageTime = TimeSpan.FromSeconds(60);
 
     public static Task<KeyPublisher> OpenPublisherAsync(this NodeConnection connection, Action<string> warn) =>
-        KeyPublisher.OpenAsync(
-            async commands => await Task.WhenAll(
-                commands.Select(command => connection.SendAsync(command, RunsStage(command) ? StageTime : default))),
-            TimeProvider.System,
-            warn);
+        KeyPublisher.OpenAsync(connection.SendPipelineAsync, TimeProvider.System, warn);
+
+    /// <summary>Takes the marks now. Set the result's connection later, since an idle one might be closed.</summary>
+    public static async Task<KeyPublisher> MarkAsync(CommandLine line, Action<string> warn)
+    {
+        using var connection = await NodeConnection.OpenAsync(line.Endpoint!, line.Timeout);
+        return await connection.OpenPublisherAsync(warn);
+    }
+
+    public static async Task<IReadOnlyList<Reply>> SendPipelineAsync(
+        this NodeConnection connection, IReadOnlyList<byte[][]> commands) => await Task.WhenAll(
+        commands.Select(command => connection.SendAsync(command, RunsStage(command) ? StageTime : default)));
 
     private static bool RunsStage(byte[][] command) =>
         command is [_, var verb, _, var source, ..] && verb.AsSpan().SequenceEqual("PUBLISH"u8)

@@ -22,7 +22,7 @@ internal sealed class Stage(byte[] id, int length)
 internal sealed class Stages
 {
     /// <summary>A stage that was unused for this long is dropped when another needs the room.</summary>
-    private const long PatienceMs = 60_000;
+    private const long PatienceMs = 10_000;
 
     private readonly HashSet<ClientSession> _owners = [];
 

@@ -119,6 +119,17 @@ public sealed class LiveRestoreTests : IAsyncLifetime
         (marked > 0, _warnings.Count > 0).ShouldBe((stageBytes < int.MaxValue, stageBytes < int.MaxValue));
     }
 
+    [Fact]
+    public async Task A_merge_in_parts_does_not_take_its_own_writes_for_a_clients()
+    {
+        await AskAsync("FLUSHALL");
+        _stageBytes = 12_000;
+
+        (await RestoreAsync("backup --merge")).ShouldBe((Keys.Length, 0));
+
+        (await ReadAsync()).ShouldBe(_saved);
+    }
+
     [Theory]
     [InlineData("undo --merge")]
     [InlineData("backup --merge")]
@@ -137,6 +148,23 @@ public sealed class LiveRestoreTests : IAsyncLifetime
         await RestoreAsync(form, overwrites: true);
 
         (await AskAsync("GET k0")).ShouldBe(["1"]);
+    }
+
+    [Theory]
+    [InlineData("backup --missing", "DEL k9")]
+    [InlineData("backup --missing", "PERSIST k9")]
+    [InlineData("backup --merge", "RPUSH k9 mine")]
+    public async Task A_key_that_changes_between_its_parts_fails_the_restore(string form, string command)
+    {
+        await AskAsync("FLUSHALL");
+        _stageBytes = 12_000;
+        _beforePipeline = async () =>
+        {
+            if (await AskAsync("EXISTS k9") is ["1"])
+                await AskAsync(command);
+        };
+
+        (await Should.ThrowAsync<BackupException>(() => RestoreAsync(form))).Message.ShouldContain("between its parts");
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class PublishTests : IDisposable
         Stage(List, from: 20, to: List.Length).ShouldBe("+OK\r\n");
         Ask("DBSIZE").ShouldBe(":0\r\n");
 
-        Ask("KVDATA PUBLISH k STAGE id ABSENT").ShouldBe("$3\r\n011\r\n");
+        Ask("KVDATA PUBLISH k STAGE id ABSENT").ShouldStartWith("*2\r\n$3\r\n011\r\n");
 
         Ask("LLEN k").ShouldBe(":3\r\n");
         _store.Parts.Connections.Stages.Bytes.ShouldBe(0);
@@ -116,6 +116,39 @@ public sealed class PublishTests : IDisposable
         Publish(List, "ABSENT").ShouldStartWith("-NOPERM");
     }
 
+    [Theory]
+    [InlineData("stage")]
+    [InlineData("publish")]
+    public void A_user_who_could_not_publish_gets_no_mark(string step)
+    {
+        Ask($"ACL SETUSER default -kvdata|{step}");
+
+        Ask("KVDATA MARK").ShouldStartWith("-NOPERM");
+    }
+
+    [Fact]
+    public void A_key_whose_deadline_has_passed_replaces_nothing()
+    {
+        Ask("SET k old");
+
+        Publish(List, "PXAT", $"{TestStore.StartMs}").ShouldContain("deadline has passed");
+
+        Ask("GET k").ShouldBe("$3\r\nold\r\n");
+    }
+
+    [Theory]
+    [InlineData("SET k v")]
+    [InlineData("KVDATA IMPORT k v 0 NEWER 18446744073709551615 1")]
+    public void A_cache_that_must_evict_many_keys_first_asks_for_a_repeat(string command)
+    {
+        var (limitBytes, value) = (_store.Replica.Data.MemoryBytes + 1_000_000, new byte[4_000]);
+        for (var i = 0; i < 5_000; i++)
+            _store.Replica.Writes.Set(Encoding.ASCII.GetBytes($"{i}"), value);
+        _store.Replica.Administration.ChangeMemoryLimit(limitBytes, EvictionPolicy.AllKeysRandom);
+
+        Publish(Commands(command)).ShouldStartWith("-TRYAGAIN");
+    }
+
     [Fact]
     public void The_name_selects_the_database_for_its_commands_only()
     {
@@ -146,7 +179,7 @@ public sealed class PublishTests : IDisposable
         other.IsRemembered.ShouldBeTrue();
 
         Stage(List, from: 0, to: 20).ShouldStartWith("-TRYAGAIN");
-        _store.Replica.Advance(TestStore.StartMs + 61_000);
+        _store.Replica.Advance(TestStore.StartMs + 11_000);
         Stage(List, from: 0, to: 20).ShouldBe("+OK\r\n");
         _store.Parts.Connections.Stages.Bytes.ShouldBe(List.Length);
         _store.Parts.Connections.End(_store.Session);
@@ -165,7 +198,7 @@ public sealed class PublishTests : IDisposable
         Publish(List).ShouldStartWith("-OOM");
         Publish(Commands("KVDATA IMPORT k DELETED", "KVDATA IMPORT k v 0")).ShouldStartWith("-OOM");
         Ask("STRLEN k").ShouldBe(":5000\r\n");
-        Publish(Commands("KVDATA IMPORT k DELETED")).ShouldBe("$1\r\n1\r\n");
+        Publish(Commands("KVDATA IMPORT k DELETED")).ShouldStartWith("*2\r\n$1\r\n1\r\n");
     }
 
     [Fact]
@@ -175,7 +208,7 @@ public sealed class PublishTests : IDisposable
         var part = Commands("RPUSH k d");
         Publish(List, "PXAT", $"{first}", "ABSENT");
 
-        Publish(part, "PXAT", "0", "AFTER", $"{first + 1}").ShouldStartWith("-ERR the key is unfinished");
+        Publish(part, "PXAT", "0", "AFTER", $"{first + 1}").ShouldBe(Nil);
         Publish(List, "PXAT", $"{first}", "ABSENT").ShouldNotBe(Nil);
         Publish(part, "PXAT", "0", "AFTER", $"{first}").ShouldNotBe(Nil);
         Publish(part, "PXAT", "0", "AFTER", $"{first}").ShouldBe(Nil);

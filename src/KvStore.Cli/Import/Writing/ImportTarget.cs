@@ -50,6 +50,7 @@ internal sealed record ImportTarget(int MaxKeyBytes, int MaxValueBytes, int MaxR
         var error = reply.ToString();
         bool Has(string text) => error.Contains(text, StringComparison.Ordinal);
         return Has("BUSYKEY") ? SkipReason.Exists
+            : Has("deadline has passed") ? SkipReason.Expired
             : Has("kv.limits.key") ? SkipReason.KeyTooLong
             : Has("kv.limits.value") || Has("string exceeds maximum") ? SkipReason.ValueTooLong
             : Has("kv.limits.request") ? SkipReason.RequestTooLong

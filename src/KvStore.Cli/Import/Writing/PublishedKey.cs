@@ -1,3 +1,4 @@
+using KvStore.Backup;
 using KvStore.Backup.Publishing;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
@@ -57,6 +58,10 @@ internal sealed class PublishedKey(
         catch (KeyRefusedException error)
         {
             Refusal = ImportTarget.SkipReasonOf(error.Reply) ?? throw new FailedException(error.Message, error.Reply);
+        }
+        catch (BackupException error)
+        {
+            throw new FailedException(error.Message);
         }
     }
 }

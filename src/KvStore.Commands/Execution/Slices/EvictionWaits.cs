@@ -52,7 +52,8 @@ internal sealed class EvictionWaits(ClientWrites writes)
         if (spec.Subcommands.Count > 0 && arguments.Count > 1)
             spec = spec.FindSubcommand(arguments[1]) ?? spec;
         // An import asks for room itself.
-        return spec.NeedsRoom || (spec.IsScript && spec.MayWrite) || (spec.Writes && spec.Has(CommandFlags.Admin));
+        return spec.NeedsRoom || (spec.IsScript && spec.MayWrite)
+            || (spec.Writes && (spec.Has(CommandFlags.Admin) || spec.Name == "kvdata|publish"));
     }
 
     private static bool MayGrow(Transaction transaction)

@@ -128,7 +128,7 @@ internal static class AdministrationTable
         new(Group, "kvdata|import", -3, OnData | Write, NoKey, KvImportCommand.Import)
         {
             Syntax = "<name <value unix-milliseconds | DELETED> [NEWER clock incarnation] | "
-                + "name MEMBERS unix-milliseconds member value [member value ...] | CHECK>",
+                + "name MEMBERS unix-milliseconds [member value [member value ...]] | CHECK>",
             Summary = "Import an entry returned by EXPORT as a new write, or return the import limits",
             Since = "0.1.0",
         },

@@ -11,8 +11,9 @@ namespace KvStore.Commands.Families.Administration;
 /// <code>
 /// PUBLISH name (COMMANDS bytes | STAGE id) [PXAT ms] [ABSENT | AFTER ms | UNCHANGED mark ...]
 ///   = nil if the condition is false
-///   = a digit for each command: 0 if it replied with 0 or less, nil or an empty array, and otherwise 1
+///   = [digits, the group's mark afterwards]
 /// </code>
+/// A command's digit is 0 if it replied with 0 or less, nil or an empty array, and otherwise 1.
 /// The name is a <see cref="StorageKey"/>, so it selects the database. <see cref="PublishCondition"/> has the options.
 /// </summary>
 internal static class KvPublishCommand
@@ -61,38 +62,42 @@ internal static class KvPublishCommand
             return;
         }
         // Making room may evict this key, so the condition is tested again. A key that is kept evicts nothing.
-        if (!Holds(ref context, key, condition)
-            || (needsRoom && !(MakeRoom(ref context) && Holds(ref context, key, condition))))
-            return;
-        var digits = new byte[count];
+        var holds = condition.Holds(in context, key);
+        // A transaction that has deleted the old value is not stopped any more, so it must ask first.
+        if (holds && needsRoom && !context.Keyspace.MakeRoom())
+            Fail(in context, Errors.OutOfMemory);
+        else if (!holds || (needsRoom && !condition.Holds(in context, key)))
+            context.Reply.Null();
+        else if (condition is { AfterMs: null, DeadlineMs: > 0 and var ms } && ms <= context.Replica.Data.NowMs)
+            context.Reply.Error("ERR the key's deadline has passed; not applied"u8);
+        else
+            Apply(in context, key, commands, words, new byte[count], condition.DeadlineMs);
+    }
+
+    private static void Apply(
+        ref readonly CommandContext context, scoped StorageKey key, scoped ReadOnlySpan<byte> commands,
+        ArgumentList words, byte[] digits, long? deadlineMs)
+    {
         context.Running.TryBegin();
         if (Run(in context, commands, words, digits) is { } error)
             context.Running.Exceed(error);
-        else if (condition.DeadlineMs is { } ms && !context.Keyspace.SetExpiry(key.Key, ms)
-            && StagedCommands.IsUnfinished(ms))
+        else if (deadlineMs is { } ms && !context.Keyspace.SetExpiry(key.Key, ms) && StagedCommands.IsUnfinished(ms))
             context.Running.Exceed("ERR a part of a key must not be empty; not applied");
         if (context.Running.End() is { } failure)
-            context.Reply.Error(failure);
-        else
-            context.Reply.Bulk(digits);
+        {
+            Fail(in context, failure);
+            return;
+        }
+        context.Reply.Array(2);
+        context.Reply.Bulk(digits);
+        context.Reply.Bulk(KvStageCommands.MarkOf(in context));
     }
 
-    // Replies if the condition is false.
-    private static bool Holds(ref CommandContext context, scoped StorageKey key, PublishCondition condition)
-    {
-        long? deadlineMs = context.Keyspace.TryGetExpiry(key.Key, out var ms) ? ms : null;
-        if (condition.Holds(in context, key.ToArray(), deadlineMs))
-            return true;
-        if (StagedCommands.IsUnfinished(deadlineMs ?? 0))
-            return context.Refuse("ERR the key is unfinished, but not after the previous part; the leader changed"u8);
-        context.Reply.Null();
-        return false;
-    }
-
-    // A transaction that has deleted the old value is not stopped any more, so it must ask first.
-    private static bool MakeRoom(ref CommandContext context) => context.Keyspace.MakeRoom()
-        || context.Refuse(
-            context.Replica.Data.Writes.IsMakingRoom ? "TRYAGAIN the node is evicting keys" : Errors.OutOfMemory);
+    // Eviction goes on in slices, for which the repeat waits.
+    private static void Fail(ref readonly CommandContext context, string error) => context.Reply.Error(
+        error == Errors.OutOfMemory && context.Replica.Data.Writes.IsMakingRoom
+            ? "TRYAGAIN the node is evicting keys"
+            : error);
 
     // Before the condition, which would tell a user without permission whether the key exists.
     private static string? Check(

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
@@ -22,9 +23,18 @@ internal static class KvStageCommands
 
     public static void Mark(ref CommandContext context)
     {
+        // A client that gets a mark relies on the other two, perhaps after it has flushed the database.
+        foreach (var step in (ReadOnlySpan<string>)["kvdata|stage", "kvdata|publish"])
+        {
+            var spec = context.Table.FindFull(Encoding.ASCII.GetBytes(step))!;
+            if (context.Users.FindRefusal(spec, context.Arguments, context.Session.User) is null)
+                continue;
+            context.Reply.Error($"NOPERM this user has no permissions to run the '{step}' command");
+            return;
+        }
         context.Reply.Array(1);
         context.Reply.Array(3);
-        context.Reply.Bulk($"{context.Replica.Groups.Name}={context.Replica.Data.NewestClock}");
+        context.Reply.Bulk(MarkOf(in context));
         context.Reply.Integer(LimitOf(in context));
         context.Reply.Integer(
             Math.Min(MaxPieceBytes, Math.Min(context.Limits.MaxValueBytes, context.Limits.MaxRequestBytes / 4)));
@@ -61,6 +71,10 @@ internal static class KvStageCommands
             context.Reply.Ok();
         }
     }
+
+    /// <summary>The mark of this node's group now.</summary>
+    public static string MarkOf(ref readonly CommandContext context) =>
+        $"{context.Replica.Groups.Name}={context.Replica.Data.NewestClock}";
 
     /// <summary>The connection's stage, if an argument names it.</summary>
     public static Stage? Find(ref readonly CommandContext context, int idAt) =>

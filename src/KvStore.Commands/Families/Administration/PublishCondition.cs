@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Administration;
@@ -31,16 +32,16 @@ internal readonly record struct PublishCondition(long? DeadlineMs, bool NeedsAbs
 
     /// <summary>Whether the commands may run.</summary>
     /// <param name="context">Has the key's database selected.</param>
-    /// <param name="name">The storage key.</param>
-    /// <param name="deadlineMs">The key's deadline; 0 for none, and null if the key is absent.</param>
-    public bool Holds(ref readonly CommandContext context, ReadOnlySpan<byte> name, long? deadlineMs)
+    /// <param name="key">The key.</param>
+    public bool Holds(ref readonly CommandContext context, scoped StorageKey key)
     {
+        long? deadlineMs = context.Keyspace.TryGetExpiry(key.Key, out var ms) ? ms : null;
         if (AfterMs is { } afterMs)
             return deadlineMs == afterMs;
         // An interrupted restore has left it, and not a client.
         if (StagedCommands.IsUnfinished(deadlineMs ?? 0))
             return true;
-        var data = context.Replica.Data;
+        var (data, name) = (context.Replica.Data, key.ToArray());
         return SinceClock is { } clock
             ? data.NewestVersion(name).Clock <= clock && data.Live.RuleOf(name).Version.Clock <= clock
             : !NeedsAbsent || deadlineMs is null;

@@ -7,7 +7,13 @@ namespace KvStore.Hosting.Web.Api;
 /// <summary>Publishes keys with the rights of a request's user.</summary>
 internal static class StorePublishing
 {
-    public static Task<KeyPublisher> OpenPublisherAsync(
-        this StoreConnection store, TimeProvider time, Action<string> warn) => KeyPublisher.OpenAsync(
-        commands => store.SendAsync([.. commands.Select(static KvValue[] (words) => [.. words])]), time, warn);
+    public static async Task<KeyPublisher> OpenPublisherAsync(
+        this StoreConnection store, TimeProvider time, Action<string> warn)
+    {
+        var publisher = await KeyPublisher.OpenAsync(
+            commands => store.SendAsync([.. commands.Select(static KvValue[] (words) => [.. words])]), time, warn);
+        // They are copied once more into commands, and the node needs its heap for clients.
+        publisher.MaxHeldBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8;
+        return publisher;
+    }
 }
