@@ -136,17 +136,18 @@ public sealed class PublishTests : IDisposable
         Ask("GET k").ShouldBe("$3\r\nold\r\n");
     }
 
-    [Theory]
-    [InlineData("SET k v")]
-    [InlineData("KVDATA IMPORT k v 0 NEWER 18446744073709551615 1")]
-    public void A_cache_that_must_evict_many_keys_first_asks_for_a_repeat(string command)
+    [Fact]
+    public void In_a_cache_the_next_key_waits_for_the_eviction()
     {
         var (limitBytes, value) = (_store.Replica.Data.MemoryBytes + 1_000_000, new byte[4_000]);
         for (var i = 0; i < 5_000; i++)
             _store.Replica.Writes.Set(Encoding.ASCII.GetBytes($"{i}"), value);
         _store.Replica.Administration.ChangeMemoryLimit(limitBytes, EvictionPolicy.AllKeysRandom);
 
-        Publish(Commands(command)).ShouldStartWith("-TRYAGAIN");
+        Publish(List).ShouldStartWith("*2");
+        Publish(List).ShouldBeEmpty();
+
+        _store.IsSuspended.ShouldBeTrue();
     }
 
     [Fact]

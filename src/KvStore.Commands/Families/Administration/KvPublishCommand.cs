@@ -65,7 +65,7 @@ internal static class KvPublishCommand
         var holds = condition.Holds(in context, key);
         // A transaction that has deleted the old value is not stopped any more, so it must ask first.
         if (holds && needsRoom && !context.Keyspace.MakeRoom())
-            Fail(in context, Errors.OutOfMemory);
+            context.Reply.Error(Errors.OutOfMemory);
         else if (!holds || (needsRoom && !condition.Holds(in context, key)))
             context.Reply.Null();
         else if (condition is { AfterMs: null, DeadlineMs: > 0 and var ms } && ms <= context.Replica.Data.NowMs)
@@ -85,19 +85,13 @@ internal static class KvPublishCommand
             context.Running.Exceed("ERR a part of a key must not be empty; not applied");
         if (context.Running.End() is { } failure)
         {
-            Fail(in context, failure);
+            context.Reply.Error(failure);
             return;
         }
         context.Reply.Array(2);
         context.Reply.Bulk(digits);
         context.Reply.Bulk(KvStageCommands.MarkOf(in context));
     }
-
-    // Eviction goes on in slices, for which the repeat waits.
-    private static void Fail(ref readonly CommandContext context, string error) => context.Reply.Error(
-        error == Errors.OutOfMemory && context.Replica.Data.Writes.IsMakingRoom
-            ? "TRYAGAIN the node is evicting keys"
-            : error);
 
     // Before the condition, which would tell a user without permission whether the key exists.
     private static string? Check(
