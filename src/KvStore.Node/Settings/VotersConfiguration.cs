@@ -8,6 +8,9 @@ internal static class VotersConfiguration
 {
     private const string Setting = "kv.consistency.voters";
 
+    private static readonly string[] LevelSettings =
+        ["kv.consistency.level", "kv.consistency.read", "kv.consistency.write", "kv.consistency.conditional"];
+
     /// <summary>The configured number; null for auto.</summary>
     public static int? Read(Config config) => config.GetString(Setting) == "auto"
         ? null
@@ -18,7 +21,7 @@ internal static class VotersConfiguration
     {
         if (Read(config) is not null)
             return null;
-        if (NodeSettingsReader.Level(config, "kv.consistency.level") != ConsistencyLevel.Linearizable)
+        if (LevelSettings.All(path => NodeSettingsReader.Level(config, path) <= ConsistencyLevel.Leader))
             return 1;
         var seeds = config.GetStringList("akka.cluster.seed-nodes", []).Distinct(StringComparer.Ordinal).Count();
         var factor = GroupConfiguration.Read(config).ReplicationFactor;
