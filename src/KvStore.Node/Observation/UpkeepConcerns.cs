@@ -27,6 +27,12 @@ internal static class UpkeepConcerns
         var group = status.Shards is { HasSeveralGroups: true } shards ? $"group {shards.Group}" : "the cluster";
         if (upkeep.Voters is { } voters && OfVoters(voters, group) is { } concern)
             yield return concern;
+        if (upkeep.Voters is { LacksOwn: true } others)
+            yield return new("voters", $"{status.Name} runs, but its vote was taken",
+                $"run kv voters add {status.Name}, or set kv.consistency.votes = off on it if it should not vote")
+            {
+                IsAdvice = others.Count >= TolerantVoters,
+            };
         if ((upkeep.ClockFault ?? upkeep.ClockContradiction) is { } fault)
             yield return new("clock", $"the node does not trust its time: {fault}", "synchronize the clocks with NTP");
         var neededBytes = Math.Max(LeastFreeBytes, CopiesOfRoom * status.Data.Bytes);

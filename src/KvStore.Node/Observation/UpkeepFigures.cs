@@ -66,6 +66,9 @@ public sealed record VoterFigures(int Count, int Live, int Configured)
 
     /// <summary>The least number of voters that the database counts with.</summary>
     public int Stored { get; init; } = Configured;
+
+    /// <summary>True if this node has lost its vote, is configured to have one, and is not being removed.</summary>
+    public bool LacksOwn { get; init; }
 }
 
 /// <summary>A certificate that the node depends on.</summary>

@@ -67,6 +67,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         {
             Stored = replica.Administration.LeastVoters,
             Reserved = replica.Status.Registry.ReservedVotes.Count(),
+            LacksOwn = replica.Quorum.LacksVote && replica.Removals.Own.Step == RemovalStep.None,
         };
     }
 

@@ -20,6 +20,17 @@ public sealed class ConcernTests
     public void Voters_are_counted_against_the_setting(int count, int live, int configured, string found) =>
         Found(new() { Voters = new(count, live, configured) }).ShouldMatch(found);
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void A_running_node_without_its_vote_is_a_problem_if_the_rest_tolerate_no_failure(int count, bool isAdvice)
+    {
+        var status = Well with { Upkeep = new() { Voters = new(count, count, count) { LacksOwn = true } } };
+
+        Concerns.All(status).Single(static c => c.Problem.EndsWith("its vote was taken", StringComparison.Ordinal))
+            .IsAdvice.ShouldBe(isAdvice);
+    }
+
     [Fact]
     public void Slowed_clients_are_advice_and_the_overview_does_not_name_them_to_every_user()
     {

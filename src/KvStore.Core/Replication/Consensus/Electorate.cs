@@ -43,6 +43,9 @@ internal sealed partial class Electorate(
     // The registry in which the last epoch was installed.
     private ReplicaRegistry _installed = ReplicaRegistry.Empty;
 
+    // The last such registry in which this replica was a voter. From there, it can take back a vote that it has lost.
+    private ReplicaRegistry _installedAsVoter = ReplicaRegistry.Empty;
+
     // The identity that lost data. A replica that has been rebuilt since has another, and has acknowledged nothing.
     private ReplicaId _damaged;
 
@@ -129,9 +132,7 @@ internal sealed partial class Electorate(
     private RegisteredReplica? Self =>
         registrations.Registry.Find(context.Identity.ReplicaId) is { Forgotten: false } self ? self : null;
 
-    // An epoch that was installed under an earlier identity says nothing about the present contents.
-    private ReplicaRegistry? Basis =>
-        !IsDamaged && _installed.Find(context.Identity.ReplicaId) is not null ? _installed : null;
+    private ReplicaRegistry? Basis => IsBasis(_installed) ? _installed : null;
 
     /// <summary>Whether this replica may answer one that knows a registry.</summary>
     public bool MayVote(ulong registry) => registry != 0 && registry == Registry && IsVoting;
@@ -229,6 +230,8 @@ internal sealed partial class Electorate(
         tail.Suspended = null;
         if (epoch == Epoch)
             _installed = registrations.Registry;
+        if (IsDamaged || (epoch == Epoch && Self is { Votes: true }))
+            _installedAsVoter = IsDamaged ? ReplicaRegistry.Empty : _installed;
     }
 
     private void Record(ulong epoch)
@@ -260,8 +263,14 @@ internal sealed partial class Electorate(
         ? 2 * _voters.Count(voter => Gathered(voter.ReplicaId)?.Epoch == _epoch) > Size
         : _gathered.Keys.Any(id => Gathered(id)?.Epoch == _epoch);
 
-    private bool HasSyncedWithMajorities() =>
-        Basis is { } basis
+    // An epoch that was installed under an earlier identity says nothing about the present contents.
+    private bool IsBasis(ReplicaRegistry installed) =>
+        !IsDamaged && installed.Find(context.Identity.ReplicaId) is not null;
+
+    private bool HasSyncedWithMajorities() => IsCoveredFrom(_installed) || IsCoveredFrom(_installedAsVoter);
+
+    private bool IsCoveredFrom(ReplicaRegistry basis) =>
+        IsBasis(basis)
         && VoterChange.IsCovered(
             basis,
             registrations.Registry,

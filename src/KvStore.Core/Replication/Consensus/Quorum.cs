@@ -75,6 +75,9 @@ public sealed class Quorum
     /// <summary>True once this replica votes, if it is meant to, and no running voter is still changing.</summary>
     public bool AreVotersSettled => (IsVoting || HasLostVote || !_context.Settings.TakesVote) && PendingVoters is null;
 
+    /// <summary>True if this replica has lost its vote, although <c>kv.consistency.votes</c> is on.</summary>
+    public bool LacksVote => HasLostVote && _context.Settings.TakesVote;
+
     /// <summary>Whether an operator removed this replica from the voters.</summary>
     internal bool HasLostVote =>
         _peers.Registry.Find(_context.Identity.ReplicaId) is { VoteChanges: > 0, Votes: false };

@@ -37,6 +37,12 @@ internal sealed class RemovalChecks(
             : $"no voter but {name} can lead; 'kv doctor' says why";
     }
 
+    /// <summary>Whether the voters that serve are no majority, but would be one with this replica.</summary>
+    public bool IsVoteNeeded() => 2 * electorate.Voters.Count(Serves) == electorate.Size;
+
+    /// <summary>Whether every other replica serves, and knows the same voters.</summary>
+    public bool AllAgree() => Awaited(static (_, _) => true) is null;
+
     /// <summary>Why the voters, or the acceptors of the slot map, still need this replica.</summary>
     public string? VoteObstacle()
     {

@@ -15,7 +15,8 @@ public readonly record struct RemovalProgress(RemovalStep Step, string Detail = 
 /// </summary>
 /// <remarks>
 /// Invariants: a replica asks to be forgotten only after the voters do without it, all other replicas have synced its
-/// writes, and its folder is marked. From then on it takes no part in replication.
+/// writes, and its folder is marked. From then on it takes no part in replication. Until then it takes its vote back if
+/// the removal is refused, or the other voters need it for a majority.
 /// </remarks>
 public sealed class Removals
 {
@@ -26,10 +27,14 @@ public sealed class Removals
     private readonly Registrar _registrar;
     private readonly RemovalChecks _checks;
 
-    // The peers' recent reports, by name. Bounded by the registry.
+    // The peers' recent reports, and this replica's recent refusal, by name. Bounded by the registry.
     private readonly Dictionary<string, (RemovalProgress Progress, long UntilMs)> _heard = new(StringComparer.Ordinal);
     private long _reportAtMs;
     private long _watchedUntilMs;
+
+    // The incarnation whose vote a removal may take. After a refusal, the news that it has may still be in flight.
+    private IncarnationId _voter;
+    private long _mayLoseVoteUntilMs;
 
     internal Removals(
         ReplicaContext context, Peers peers, Leadership leadership, Electorate electorate, Registrar registrar,
@@ -52,6 +57,8 @@ public sealed class Removals
     internal bool IsRetired => Own.Step >= RemovalStep.Folder;
 
     private string Name => _context.Identity.Name;
+
+    private bool HasGivenVote => _peers.Registry.FindCurrent(_voter) is { Votes: false } && _context.Stage.IsServing;
 
     /// <summary>Starts to remove a node of this group, unless that is refused, running or done.</summary>
     public RemovalProgress Start(string name)
@@ -102,6 +109,8 @@ public sealed class Removals
 
     internal void Tick()
     {
+        if (Own.Step == RemovalStep.None && _voter != IncarnationId.None)
+            KeepVote();
         if (_heard.Count == 0 && Own.Step is RemovalStep.None or RemovalStep.Removed)
             return;
         foreach (var name in _heard.Keys.Where(n => _heard[n].UntilMs < _context.ElapsedMs || IsForgotten(n)))
@@ -133,16 +142,29 @@ public sealed class Removals
 
     private void Begin()
     {
-        if (Own.Step == RemovalStep.None)
-            Enter(RemovalStep.Leader, "waiting for another node to lead");
+        if (Own.Step != RemovalStep.None)
+            return;
+        if (_peers.Registry.FindCurrent(_context.Identity.Incarnation) is { Votes: true } self)
+            _voter = self.Incarnation;
+        Enter(RemovalStep.Leader, "waiting for another node to lead");
     }
 
     private void Advance()
     {
         switch (Own.Step)
         {
-            case RemovalStep.Leader or RemovalStep.Vote when Refusal(Name) is { } refusal:
-                Enter(RemovalStep.None, refusal);
+            case RemovalStep.Vote when HasGivenVote && _checks.Refusal(Name) is { } cause:
+                if (_checks.IsVoteNeeded())
+                    Refuse($"{cause}. {Name} has its vote back, and is not being removed");
+                else
+                    Own = Own with { Detail = Waiting(cause) };
+                break;
+            case RemovalStep.Leader or RemovalStep.Vote when !HasGivenVote && Refusal(Name) is { } refusal:
+                Refuse(refusal);
+                break;
+            // Its clients are gone, so it goes on. The leader takes the vote again once all voters are back.
+            case RemovalStep.Clients or RemovalStep.Writes when HasGivenVote && _checks.IsVoteNeeded():
+                TakeVoteBack();
                 break;
             case RemovalStep.Leader when _leadership is { Followed: not null, HasHandedOver: true }:
                 Enter(RemovalStep.Vote, "waiting for the leader to take its vote");
@@ -151,11 +173,42 @@ public sealed class Removals
                 Await(_checks.VoteObstacle(), RemovalStep.Clients, "sending its clients to other nodes");
                 break;
             case RemovalStep.Writes:
-                Await(_checks.VoteObstacle() ?? _checks.WritesObstacle(), RemovalStep.Folder, "marking its folder");
+                var obstacle = _checks.VoteObstacle() ?? _checks.WritesObstacle();
+                if (obstacle is not null && _checks.Refusal(Name) is { } reason)
+                    obstacle = Waiting(reason);
+                Await(obstacle, RemovalStep.Folder, "marking its folder");
                 break;
             default:
                 break;
         }
+    }
+
+    private string Waiting(string cause) =>
+        $"waiting {(_electorate.Find(_context.Identity.Incarnation) is null ? "without" : "with")} its vote: {cause}";
+
+    private void Refuse(string refusal)
+    {
+        Enter(RemovalStep.None, refusal);
+        _heard[Name] = (Own, _context.ElapsedMs + _context.Times.TimeoutMs);
+        _mayLoseVoteUntilMs = _context.ElapsedMs + _context.Times.SettleMs;
+        KeepVote();
+    }
+
+    private void KeepVote()
+    {
+        if (HasGivenVote)
+            TakeVoteBack();
+        if (!_checks.AllAgree())
+            _mayLoseVoteUntilMs = _context.ElapsedMs + _context.Times.SettleMs;
+        else if (_context.ElapsedMs > _mayLoseVoteUntilMs)
+            _voter = IncarnationId.None;
+    }
+
+    // Unlike a new voter, it need not wait for absent ones: it can install the change from the voters that it had.
+    private void TakeVoteBack()
+    {
+        var self = _peers.Registry.FindCurrent(_voter)!;
+        _registrar.Announce(_peers.Registry.With(self with { VoteChanges = self.VoteChanges + 1 }));
     }
 
     private void OnReport(RemovalReport report)
@@ -172,8 +225,10 @@ public sealed class Removals
             _registrar.ChangeVoters(added: null, entry.Name);
     }
 
+    // A change would also drop the reserved vote of a forgotten replica, for which the removal must wait.
     private bool MayTakeVotes() =>
-        _leadership.IsLeading && Own.Step == RemovalStep.None && _electorate.Voters.All(_electorate.HasInstalled);
+        _leadership.IsLeading && Own.Step == RemovalStep.None && _electorate.Voters.All(_electorate.HasInstalled)
+        && !_peers.Registry.ReservedVotes.Any();
 
     private void Forget(RegisteredReplica entry)
     {

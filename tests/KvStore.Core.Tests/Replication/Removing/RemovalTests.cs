@@ -130,6 +130,97 @@ public sealed class RemovalTests
         asked.Removals.Start("n9").Detail.ShouldStartWith("group g1 has no replica 'n9'");
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_node_takes_its_vote_back_if_the_other_voters_lose_their_majority(bool isChangeInstalled)
+    {
+        using var cluster = Formed(3, Durable with { LeastVoters = 3 });
+        var (other, dead, node) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        var client = new QuorumClient(cluster);
+        cluster.Loses = (from, to, message) => isChangeInstalled
+            ? from == dead.Incarnation && to == node.Incarnation && message is ReplicaStatus or RelayedStatus
+            : message is DigestReply;
+        Start(cluster, other, node);
+        cluster.Run(700);
+        (node.Removals.Own.Step, node.Quorum.HasLostVote).ShouldBe((RemovalStep.Vote, true));
+        other.Quorum.IsVoting.ShouldBe(isChangeInstalled);
+        if (isChangeInstalled)
+            client.Append(other, "k", "a").ShouldBe("a");
+        cluster.Kill(dead);
+        cluster.Loses = static (_, _, _) => false;
+
+        Run(cluster, node, RemovalStep.None).ShouldBe(RemovalStep.None);
+        cluster.DeliverAll();
+        foreach (var asked in (Replica[])[other, node])
+            asked.Removals.ProgressOf("n3").Detail.ShouldMatch("^n2 is absent.*n3 has its vote back");
+        client.Append(node, "k", "b").ShouldBe(isChangeInstalled ? "ab" : "b");
+
+        var back = cluster.Join(cluster.StartAgain(dead.Incarnation));
+        cluster.Run(5_000);
+        cluster.Kill(other);
+        client.Append(back, "k", "c").ShouldBe(isChangeInstalled ? "abc" : "bc");
+    }
+
+    [Fact]
+    public void A_node_without_clients_votes_again_until_the_absent_voter_is_back_and_is_then_removed()
+    {
+        using var cluster = Formed(3, Durable with { LeastVoters = 3 });
+        var (other, dead, node) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        var client = new QuorumClient(cluster);
+        Start(cluster, other, node);
+        Run(cluster, node, RemovalStep.Clients).ShouldBe(RemovalStep.Clients);
+        cluster.Kill(dead);
+
+        Run(cluster, node).ShouldBe(RemovalStep.Writes);
+        node.Removals.Own.Detail.ShouldMatch("^waiting with its vote: n2 is absent");
+        client.Append(other, "k", "a").ShouldBe("a");
+
+        var back = cluster.Join(cluster.StartAgain(dead.Incarnation));
+        Run(cluster, node).ShouldBe(RemovalStep.Removed);
+        cluster.Kill(node);
+        client.Append(back, "k", "b").ShouldBe("ab");
+    }
+
+    [Fact]
+    public void A_node_whose_vote_is_not_needed_waits_for_the_absent_one()
+    {
+        using var cluster = Formed(4);
+        var (other, dead, node) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[3]);
+        cluster.Loses = static (_, _, message) => message is DigestReply;
+        Start(cluster, other, node);
+        cluster.Run(700);
+        cluster.Kill(dead);
+        cluster.Loses = static (_, _, _) => false;
+
+        Run(cluster, node).ShouldBe(RemovalStep.Vote);
+        node.Removals.Own.Detail.ShouldMatch("^waiting without its vote: n2 is absent");
+        new QuorumClient(cluster).Set(other, "k", "1").ShouldBe("OK");
+
+        cluster.Join(cluster.StartAgain(dead.Incarnation));
+        Run(cluster, node).ShouldBe(RemovalStep.Removed);
+    }
+
+    [Fact]
+    public void A_node_that_learns_only_after_a_refusal_that_its_vote_was_taken_takes_it_back()
+    {
+        using var cluster = Formed(3);
+        var (other, node) = (cluster.Replicas[0], cluster.Replicas[2]);
+        cluster.Loses = (_, to, _) => to == node.Incarnation;
+        Start(cluster, node, node);
+        cluster.Run(10_000);
+        node.Removals.Own.Step.ShouldBe(RemovalStep.None);
+        other.Status.Registry.VotingNodes.ShouldBe(2);
+
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(10_000);
+        cluster.Replicas.ShouldAllBe(static r => r.Quorum.IsVoting);
+
+        cluster.Turn(other, static r => r.Administration.ChangeVoters(added: null, "n3").ShouldBeNull());
+        cluster.Run(5_000);
+        node.Quorum.LacksVote.ShouldBeTrue("an operator has taken the vote this time");
+    }
+
     [Fact]
     public void A_removal_waits_for_the_upgrade()
     {
