@@ -135,7 +135,7 @@ public sealed partial class Replica : IDisposable
     public Copies Copies => field ??= new(_context, _contents, _stream, _repairs, Data, _collector);
 
     /// <summary>The cursors of KVWATCH.</summary>
-    public Watches Watches => field ??= new(_context, _contents, _stream);
+    public Watches Watches => field ??= new(_context, _contents, _stream, _peers, Quorum.Electorate);
 
     /// <summary>The time up to which no renewal is in flight.</summary>
     public RenewalHorizon Renewals => field ??= new(_context, _peers, Quorum.Tail.AwaitWrites);

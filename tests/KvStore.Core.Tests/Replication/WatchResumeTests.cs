@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Replication.Watching;
@@ -11,14 +12,15 @@ namespace KvStore.Core.Tests.Replication;
 public sealed class WatchResumeTests
 {
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_collected_deletion_beyond_a_gap_is_not_skipped_silently(bool isNewcomer)
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_collected_deletion_beyond_a_gap_is_not_skipped_silently(bool isNewcomer, bool writesBeforeGap)
     {
         using var cluster = CollectionTests.Started(3, durable: true);
         var (holder, other, dying) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
         var name = dying.Status.NameOf(dying.Incarnation);
-        cluster.Turn(holder, static r => ReplicaCluster.Set(r, "key", "v"));
+        cluster.Turn(writesBeforeGap ? dying : holder, static r => ReplicaCluster.Set(r, "key", "v"));
         cluster.Run(1_000);
         var before = CursorOf(holder);
         cluster.Turn(dying, static r => ReplicaCluster.Set(r, "lost", "v"));
@@ -37,6 +39,23 @@ public sealed class WatchResumeTests
 
         next.Watches.StandingOf(before, isLate: false).ShouldBe(SessionStanding.Lost);
         next.Watches.StandingOf(after, isLate: false).ShouldBe(SessionStanding.Held);
+    }
+
+    [Theory]
+    [InlineData(1, 0, false, false)]
+    [InlineData(2, 1, false, true)]
+    [InlineData(3, 1, false, false)]
+    [InlineData(3, 2, true, true)]
+    public void A_replica_is_cut_off_by_its_level_and_the_absent_voters(int nodes, int dead, bool atOne, bool atQuorum)
+    {
+        using var cluster = CollectionTests.Started(nodes, durable: true);
+        cluster.Run(5_000);
+        foreach (var replica in cluster.Replicas.TakeLast(dead))
+            cluster.Crash(replica);
+        cluster.Run(3_000);
+
+        cluster.Replicas[0].Watches.IsCutOff(ConsistencyLevel.One).ShouldBe(atOne);
+        cluster.Replicas[0].Watches.IsCutOff(ConsistencyLevel.Quorum).ShouldBe(atQuorum);
     }
 
     private static WatchCursor CursorOf(Replica replica) =>

@@ -37,7 +37,8 @@ public sealed record FlushVersionItem(VersionStamp Version) : LogItem;
 public sealed record CoveredItem(VersionVector Vector) : LogItem;
 
 /// <summary>
-/// What is before this item holds mutations of an origin that lie beyond a gap, where no vector reaches.
+/// What is before this item holds mutations of an origin that lie beyond a gap, where no vector reaches. A snapshot
+/// also has one from 1 on for each closed origin without a gap, which keeps its clock.
 /// </summary>
 /// <param name="Origin">The origin.</param>
 /// <param name="First">Number of the first.</param>

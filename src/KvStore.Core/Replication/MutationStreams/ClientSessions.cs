@@ -14,10 +14,7 @@ internal sealed class ClientSessions(
         var seen = new List<SeenOrigin> { new(context.Identity.Incarnation, origins.Pending.Last, 0) };
         foreach (var (origin, progress) in origins.Others)
         {
-            // What came behind a gap, or without its number, can be read as well, and that all is gone too.
-            var beyond = Math.Max(progress.SeenBeyond, progress.Beyond.Count > 0 ? progress.Beyond[^1].Clock : 0);
-            if (flush.Incarnation == origin && flush.Clock > progress.Clock)
-                beyond = Math.Max(beyond, flush.Clock);
+            var beyond = origins.ClockBeyond(origin, flush);
             // The watermark does not stand for the commit origin, whose clock stops between entries.
             var implied = origin == registrations.CommitOrigin ? 0 : context.Watermark.Collected[origin].Number;
             if (progress.Applied > implied || beyond > 0)
@@ -37,13 +34,17 @@ internal sealed class ClientSessions(
         // Of two clusters that did not grow from one, one gives way: until then this may be the other.
         if (token.Generation != registrations.Registry.Generation)
             return isLate ? SessionStanding.Lost : SessionStanding.Behind;
+        var issuer = token.Seen.Count > 0 ? token.Seen[0].Origin : IncarnationId.None;
+        // A process that discards anything goes on as another incarnation.
+        if (issuer == context.Identity.Incarnation)
+            return StandingOf(token.Seen[0], issuer, isLate);
         // The token does not name what every registered replica had. This one may be forgotten, and not know it yet.
         if (token.Watermark > HeardUpTo())
             return SessionStanding.Behind;
         var standing = SessionStanding.Held;
         foreach (var seen in token.Seen)
         {
-            var next = StandingOf(seen, isLate);
+            var next = StandingOf(seen, issuer, isLate);
             if (next == SessionStanding.Behind && !isLate)
                 return next;
             standing = next > standing ? next : standing;
@@ -62,7 +63,7 @@ internal sealed class ClientSessions(
         return least;
     }
 
-    private SessionStanding StandingOf(in SeenOrigin seen, bool isLate)
+    private SessionStanding StandingOf(in SeenOrigin seen, IncarnationId issuer, bool isLate)
     {
         if (seen.Origin == context.Identity.Incarnation)
             return seen.Number <= origins.Pending.Last ? SessionStanding.Held : SessionStanding.Lost;
@@ -72,8 +73,10 @@ internal sealed class ClientSessions(
             return isLate && registrations.IsGone(seen.Origin) ? SessionStanding.Lost : SessionStanding.Behind;
         if (progress.Applied >= seen.Number && progress.Clock >= seen.Clock)
             return SessionStanding.Held;
-        // All that is left of an origin that is gone is held. What its numbers do not reach was lost, or no
-        // replica can tell.
-        return progress.IsClosed ? SessionStanding.Lost : SessionStanding.Behind;
+        if (!progress.IsClosed)
+            return SessionStanding.Behind;
+        // All that a registered replica has of a closed origin is here. If the issuer is gone, what the numbers do not
+        // reach was lost with it, or no replica can tell.
+        return registrations.Registry.IsCurrent(issuer) ? SessionStanding.Held : SessionStanding.Lost;
     }
 }

@@ -30,9 +30,13 @@ public sealed class OriginProgress
     public bool IsClosed { get; private set; }
 
     /// <summary>
-    /// True if a snapshot or a donor named it as closed at first. Its deletions beyond a gap may have left no trace.
+    /// True if a snapshot or a donor named it as closed without its clock. Its deletions beyond a gap may have left no
+    /// trace.
     /// </summary>
     public bool WasNeverOpen { get; private set; }
+
+    /// <summary>True if it is closed, and is known to have left nothing beyond <see cref="Applied"/>.</summary>
+    internal bool IsClosedWithoutGap => IsClosed && !WasNeverOpen && !HoldsBeyond;
 
     /// <summary>Both, as vectors carry them.</summary>
     public OriginMark Mark => new(Applied, IsClosed ? OriginMark.ClosedClock : Clock);

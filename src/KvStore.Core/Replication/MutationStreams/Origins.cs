@@ -1,4 +1,5 @@
 using KvStore.Core.Memory;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.MutationStreams;
 
@@ -67,6 +68,19 @@ internal sealed class Origins(ReplicaContext context, Registrations registration
         origin == context.Identity.Incarnation ? Pending.Last : Find(origin)?.Applied ?? 0;
 
     public bool HoldsBeyond(IncarnationId origin) => Find(origin)?.HoldsBeyond == true;
+
+    /// <summary>
+    /// The newest clock of an origin's writes that are here although neither its number nor the watermark covers them;
+    /// 0 for none. They came after a gap or without their numbers, as a flush version may.
+    /// </summary>
+    public ulong ClockBeyond(IncarnationId origin, VersionStamp flush)
+    {
+        var progress = _others[origin];
+        var beyond = Math.Max(progress.SeenBeyond, progress.Beyond.Count > 0 ? progress.Beyond[^1].Clock : 0);
+        if (flush.Incarnation == origin && flush.Clock > progress.Clock)
+            beyond = Math.Max(beyond, flush.Clock);
+        return progress.IsClosed && beyond <= context.Watermark.Clock ? 0 : beyond;
+    }
 
     public void Remove(IncarnationId origin) => _others.Remove(origin);
 

@@ -35,7 +35,7 @@ public readonly record struct SeenOrigin(IncarnationId Origin, long Number, ulon
 /// The clock up to which every registered replica had everything. One that has not heard of all origins as far as that
 /// was not asked.
 /// </param>
-/// <param name="Seen">Each origin of which not every replica has that much.</param>
+/// <param name="Seen">The issuer, and then each origin of which not every replica has that much.</param>
 public sealed record SessionToken(ulong Generation, ulong Watermark, IReadOnlyList<SeenOrigin> Seen)
 {
     private const byte Version = 2;

@@ -51,6 +51,9 @@ internal sealed class ReplicaSnapshot(
             new ClockReservationItem(context.Reservation.Greatest),
             new CollectedItem(context.Watermark.Collected, context.Watermark.Clock),
         };
+        // A closed mark has no clock, and without one all entries of its origin would seem to be beyond a gap.
+        claims.InsertRange(1, origins.Others.Where(static o => o.Value is { IsClosedWithoutGap: true, Applied: > 0 })
+            .Select(static o => new BeyondItem(o.Key, First: 1, o.Value.Applied, o.Value.Clock)));
         if (context.StoredProtocol.Item is { } protocol)
             claims.Insert(0, protocol);
         claims.AddRange(quorum.Electorate.UnfinishedChange);

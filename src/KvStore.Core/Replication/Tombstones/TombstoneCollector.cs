@@ -51,6 +51,7 @@ internal sealed class TombstoneCollector(
     private ulong _walkClock;
     private ulong _walkCursor;
     private long _nextWatermarkMs;
+    private long _nextPassMs;
     private long _nextWalkMs;
     private long _tombstonesAfterSlice;
 
@@ -67,8 +68,13 @@ internal sealed class TombstoneCollector(
     /// <summary>Draws the watermark anew where that is due, and walks on over the keyspace.</summary>
     public void Collect(ExpiryBound limit)
     {
-        if (!context.Stage.IsServing || contents.Tombstones == 0)
+        if (!context.Stage.IsServing)
             return;
+        if (contents.Tombstones == 0)
+        {
+            PassClosedOrigins();
+            return;
+        }
         // A replica that was forgotten for these tombstones may register again within the interval.
         if (context.ElapsedMs >= _nextWatermarkMs || contents.TombstoneBudget.IsSpent)
         {
@@ -120,6 +126,16 @@ internal sealed class TombstoneCollector(
 
     /// <summary>The keyspace is empty: the walk begins anew.</summary>
     public void Clear() => (_walkCursor, _walkClock, Collectable) = (0, 0, default);
+
+    // Session tokens name what a closed origin may have left beyond a gap, until the watermark covers it.
+    private void PassClosedOrigins()
+    {
+        if (context.ElapsedMs < _nextPassMs)
+            return;
+        _nextPassMs = context.ElapsedMs + UsualIntervalMs;
+        if (origins.Others.Any(o => o.Value.IsClosed && origins.ClockBeyond(o.Key, contents.Keyspace.FlushVersion) > 0))
+            ComputeWatermark();
+    }
 
     private int CollectMembers(int budget)
     {

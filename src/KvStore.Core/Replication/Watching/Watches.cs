@@ -17,22 +17,36 @@ public sealed class Watches
     private readonly ReplicaContext _context;
     private readonly Contents _contents;
     private readonly MutationStream _stream;
+    private readonly Peers _peers;
+    private readonly Electorate _electorate;
 
-    internal Watches(ReplicaContext context, Contents contents, MutationStream stream) =>
-        (_context, _contents, _stream) = (context, contents, stream);
+    internal Watches(
+        ReplicaContext context, Contents contents, MutationStream stream, Peers peers, Electorate electorate) =>
+        (_context, _contents, _stream, _peers, _electorate) = (context, contents, stream, peers, electorate);
 
     /// <summary>The mutations that are applied now. The log has them after its next write.</summary>
     public WatchMark Mark() => new(_stream.Origins.Vector(), _contents.Keyspace.Missing.Now == 0);
 
-    /// <summary>A session token of the keyspace. It ignores the gaps of closed origins, which never fill.</summary>
-    public SessionToken Seen()
+    /// <summary>A session token of the keyspace.</summary>
+    public SessionToken Seen() => _stream.Sessions.Current();
+
+    /// <summary>Whether changes may be made that do not reach this replica.</summary>
+    /// <param name="level">
+    /// The reader's level. Above leader, half of the voters suffice to cut it off, as for any read. Otherwise the
+    /// absent ones must be a majority, so one node of two serves alone.
+    /// </param>
+    public bool IsCutOff(ConsistencyLevel level)
     {
-        var token = _stream.Sessions.Current();
-        return token with
+        var (voters, present) = (_electorate.Voters, 0);
+        for (var i = 0; i < voters.Count; i++)
         {
-            Seen = [.. token.Seen.Select(
-                seen => _stream.Origins.Find(seen.Origin) is { IsClosed: true } ? seen with { Clock = 0 } : seen)],
-        };
+            var voter = voters[i].Incarnation;
+            if (voter == _context.Identity.Incarnation || _peers.Find(voter) is { Health.IsPresent: true })
+                present++;
+        }
+        return level > ConsistencyLevel.Leader
+            ? 2 * present <= _electorate.Size
+            : 2 * (voters.Count - present) > _electorate.Size;
     }
 
     /// <summary>A cursor that follows the log from its end, which has all of the mark.</summary>

@@ -79,9 +79,31 @@ public sealed class SessionTests
         ReplicaCluster.Get(other, "three").ShouldBe("3");
         cluster.Replicas.Where(r => r != dead).ShouldAllBe(
             r => r.Quorum.StandingOf(writer, true) == SessionStanding.Lost);
-        // They have all that it had seen, and could not tell if they had not.
         cluster.Replicas.Where(r => r != dead).ShouldAllBe(
-            r => r.Quorum.StandingOf(reader, true) == SessionStanding.Lost);
+            r => r.Quorum.StandingOf(reader, true) == SessionStanding.Held);
+    }
+
+    [Fact]
+    public void A_write_beyond_a_gap_is_lost_with_its_only_holder_although_a_later_one_survives()
+    {
+        using var cluster = CollectionTests.Started(3);
+        var (writer, holder, other) = (cluster.Replicas[0], cluster.Replicas[1], cluster.Replicas[2]);
+        cluster.Loses = (_, to, m) => m is BackfillRequest
+            || (m is Mutations { First: var number } && number != (to == holder.Incarnation ? 2 : 3));
+        foreach (var key in (string[])["one", "two", "three"])
+            cluster.Turn(writer, r => ReplicaCluster.Set(r, key, "v"));
+        cluster.DeliverAll();
+        var token = Taken(holder);
+        holder.Quorum.StandingOf(token).ShouldBe(SessionStanding.Held, "it has shown that write itself");
+
+        foreach (var dead in (Replica[])[writer, holder])
+            cluster.Kill(dead);
+        foreach (var name in (string[])["n1", "n2"])
+            cluster.Turn(other, r => r.Administration.Forget(name).ShouldBeNull());
+        cluster.Run(10_000);
+
+        (ReplicaCluster.Get(other, "two"), ReplicaCluster.Get(other, "three")).ShouldBe((null, "v"));
+        other.Quorum.StandingOf(token, isLate: true).ShouldBe(SessionStanding.Lost);
     }
 
     [Fact]
