@@ -12,9 +12,13 @@ public sealed partial class KvClient
 
     private static readonly TimeSpan WatchRetryPause = TimeSpan.FromMilliseconds(200);
 
+    // 1 while a search for a node that can continue a watch runs. All watches share it.
+    private int _isSeekingForWatch;
+
     /// <summary>
     /// Lists the keys with a prefix, and then follows their changes: at least once, and in order for each key. It waits
-    /// through failovers and outages. After a flush, or if history is missing, it resets and lists again.
+    /// through failovers and outages, and moves this client away from a node that is cut off. After a flush, or if
+    /// history is missing, it resets and lists again.
     /// </summary>
     /// <param name="prefix">The first bytes of the keys; empty for all keys of the database.</param>
     /// <param name="cursor">The <see cref="KvChange.Cursor"/> to resume from, or <c>$</c> to skip the list.</param>
@@ -24,7 +28,7 @@ public sealed partial class KvClient
         KvValue prefix, string? cursor = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         cursor ??= ListCursor;
-        var isListing = false;
+        var (isListing, sessionErrors) = (false, new WatchErrors());
         while (true)
         {
             if (await ReadChangesAsync(prefix, cursor, cancellation).ConfigureAwait(false) is not { } page)
@@ -43,7 +47,7 @@ public sealed partial class KvClient
             {
                 // The caller reads the key over another connection, which may lead to a node that is behind.
                 if (Volatile.Read(ref _connections) is var current && current != connections
-                    && !await TryCatchUpAsync(page[3].Value, cancellation).ConfigureAwait(false))
+                    && !await TryCatchUpAsync(page[3].Value, sessionErrors, cancellation).ConfigureAwait(false))
                 {
                     (next, isWhole) = (i == 0 ? cursor : again, false);
                     break;
@@ -74,18 +78,19 @@ public sealed partial class KvClient
                 Math.Min(fields[3].Integer, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())),
         };
 
-    private static bool IsOutage(KvException error) => error is KvConnectionException or KvReplyLostException
-        or KvErrorException
-        {
-            Code: "TRYAGAIN" or "LOADING" or "CLUSTERDOWN" or "TIMEOUT" or "BUSY" or "MISCONF" or "SESSIONLOST",
-        }
-        // A node that stops, or cannot write its log, gives up its waiting commands with ERR.
-        || error.Message.Contains("may or may not have been applied", StringComparison.Ordinal);
+    private static WatchRemedy RemedyFor(KvException error, WatchErrors errors)
+    {
+        if (error is KvErrorException refusal)
+            return errors.RemedyFor(refusal.Code);
+        errors.Clear();
+        return error is KvConnectionException or KvReplyLostException ? WatchRemedy.Repeat : WatchRemedy.None;
+    }
 
     // Null if the watch must list again.
     private async Task<IReadOnlyList<Reply>?> ReadChangesAsync(
         KvValue prefix, string cursor, CancellationToken cancellation)
     {
+        var errors = new WatchErrors();
         while (true)
         {
             try
@@ -93,28 +98,74 @@ public sealed partial class KvClient
                 KvValue[] command = ["KVWATCH", prefix, cursor, "BLOCK", WatchBlockMs];
                 return await BlockAsync(command, static reply => reply.Items, cancellation).ConfigureAwait(false);
             }
-            catch (KvErrorException error) when (error.Code is "NOHISTORY" or "FLUSHED")
+            catch (KvException error) when (RemedyFor(error, errors) is var remedy and not WatchRemedy.None)
             {
-                return null;
-            }
-            catch (KvException error) when (IsOutage(error))
-            {
+                if (remedy == WatchRemedy.List)
+                    return null;
+                if (remedy == WatchRemedy.Move)
+                    Home.SeekNodeFor(["KVWATCH", prefix, cursor]);
                 await Task.Delay(WatchRetryPause, _options.TimeoutClock, cancellation).ConfigureAwait(false);
             }
         }
     }
 
-    private async Task<bool> TryCatchUpAsync(KvValue session, CancellationToken cancellation)
+    private async Task<bool> TryCatchUpAsync(KvValue session, WatchErrors errors, CancellationToken cancellation)
     {
         try
         {
             await AwaitSessionAsync(session, cancellation).ConfigureAwait(false);
+            errors.Clear();
             return true;
         }
-        catch (KvException error) when (IsOutage(error))
+        catch (KvException error) when (RemedyFor(error, errors) != WatchRemedy.None)
         {
             await Task.Delay(WatchRetryPause, _options.TimeoutClock, cancellation).ConfigureAwait(false);
             return false;
+        }
+    }
+
+    // The whole client moves, since the caller reads the changed keys through it. Until another node has answered, it
+    // stays: this one may be the last, and its own changes must not wait for the search.
+    private void SeekNodeFor(KvValue[] call)
+    {
+        if (_connection is { } current && Interlocked.Exchange(ref _isSeekingForWatch, 1) == 0)
+            _ = MoveWatchAsync(current, call);
+    }
+
+    private async Task MoveWatchAsync(KvConnection current, KvValue[] call)
+    {
+        try
+        {
+            foreach (var endpoint in _endpoints.AlternativesTo(current.Endpoint))
+            {
+                using var node = await _endpoints.TryConnectAsync(endpoint, _disposed.Token).ConfigureAwait(false);
+                if (node is null || !await ContinuesAsync(node, call).ConfigureAwait(false) || _connection != current)
+                    continue;
+                _endpoints.ContinueAt(endpoint);
+                current.Retire();
+                return;
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The client is being disposed of.
+        }
+        finally
+        {
+            Volatile.Write(ref _isSeekingForWatch, 0);
+        }
+    }
+
+    private async Task<bool> ContinuesAsync(KvConnection node, KvValue[] call)
+    {
+        try
+        {
+            await node.SendUntracedAsync(call, _disposed.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (KvException error)
+        {
+            return RemedyFor(error, new()) == WatchRemedy.List;
         }
     }
 }

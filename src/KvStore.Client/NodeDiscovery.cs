@@ -40,8 +40,8 @@ internal sealed class NodeDiscovery(KvClient seed, KeyRouter router)
             await client.DisposeAsync().ConfigureAwait(false);
     }
 
-    // Each run of slots is: first, last, then host, port and id of each node.
-    private static List<(int First, int Count, AdvertisedNode[] Nodes)> ReadRuns(Reply reply) =>
+    /// <summary>Reads <c>KVCLUSTER SLOTS</c>. Each run is: first, last, then host, port and id of each node.</summary>
+    public static List<(int First, int Count, AdvertisedNode[] Nodes)> ReadRuns(Reply reply) =>
     [
         .. reply.Items.Select(run => (KvCommands.Item(run, 0).Integer, KvCommands.Item(run, 1).Integer) switch
         {

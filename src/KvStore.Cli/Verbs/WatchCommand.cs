@@ -8,13 +8,20 @@ using KvStore.Client;
 
 namespace KvStore.Cli.Verbs;
 
-/// <summary><c>kv watch</c>: prints the changes of keys until it is interrupted, also through restarts.</summary>
+/// <summary><c>kv watch</c>: prints the changes of keys until it is interrupted, at any node that can.</summary>
 internal sealed class WatchCommand(CommandLine line, Terminal terminal)
 {
+    /// <summary>An idle watch learns of new nodes once a minute.</summary>
+    private const int CallsPerListing = 60;
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     private readonly DataArguments _data = line.Data!;
+    private readonly WatchNodes _nodes = new(line.Endpoint!);
+    private readonly WatchErrors _errors = new();
     private string _cursor = "";
+
+    private string Prefix => _data.Words.Count > 0 ? _data.Words[0] : "";
 
     public async Task<int> RunAsync()
     {
@@ -27,49 +34,66 @@ internal sealed class WatchCommand(CommandLine line, Terminal terminal)
         {
             try
             {
-                using var connection = await NodeConnection.OpenAsync(line);
+                using var connection = await NodeConnection.OpenAsync(line.At(_nodes.Current));
                 hasConnected = isConnected = true;
-                return ReplyOutput.Print(await FollowAsync(connection), line, terminal);
+                if (await FollowAsync(connection) is { } error)
+                    return ReplyOutput.Print(error, line, terminal);
             }
             catch (NoConnectionException) when (hasConnected)
             {
                 if (isConnected)
-                    terminal.WriteError($"kv: lost the connection to {line.Endpoint}; waiting for it");
+                    terminal.WriteError($"kv: lost the connection to {_nodes.Current}; waiting for it");
                 isConnected = false;
+                _errors.Clear();
                 await terminal.Pause(RetryPause);
+                await TryMoveAsync();
             }
         }
     }
 
-    // Returns the error that ends the watch.
-    private async Task<Reply> FollowAsync(NodeConnection connection)
+    // Returns the error that ends the watch; null if it goes on at another node.
+    private async Task<Reply?> FollowAsync(NodeConnection connection)
     {
         if (_data.Number("--db")?.ToString(CultureInfo.InvariantCulture) is { } database
             && await connection.SendAsync("SELECT", database) is { IsError: true } refusal)
             return refusal;
-        var prefix = _data.Words.Count > 0 ? _data.Words[0] : "";
-        while (true)
+        for (var calls = 0L; ; calls++)
         {
-            var reply = await connection.SendAsync("KVWATCH", prefix, _cursor, "BLOCK", "1000");
-            switch (reply.IsError ? reply.ToString().Split(' ')[0] : null)
+            if (calls % CallsPerListing == 0)
+                await _nodes.LearnAsync(connection);
+            var reply = await connection.SendAsync("KVWATCH", Prefix, _cursor, "BLOCK", "1000");
+            if (!reply.IsError)
             {
-                case null:
-                    Print(reply);
-                    _cursor = reply.Items[0].Value.ToString();
-                    break;
-                case ("NOHISTORY" or "FLUSHED") and var code:
-                    terminal.WriteLine(line.Json ? $$"""{"reset":"{{code}}"}""" : $"reset {code}");
-                    _cursor = "0";
-                    break;
-                case "ERR" when reply.ToString().Contains("may or may not have been", StringComparison.Ordinal):
-                case "TRYAGAIN" or "LOADING" or "CLUSTERDOWN" or "TIMEOUT" or "BUSY":
-                    terminal.WriteError($"kv: {reply}");
-                    await terminal.Pause(RetryPause);
-                    break;
-                default:
-                    return reply;
+                _errors.Clear();
+                Print(reply);
+                _cursor = reply.Items[0].Value.ToString();
+                continue;
             }
+            var code = new KvErrorException(reply).Code;
+            var remedy = _errors.RemedyFor(code);
+            if (remedy == WatchRemedy.None)
+                return reply;
+            if (remedy == WatchRemedy.List)
+            {
+                terminal.WriteLine(line.Json ? $$"""{"reset":"{{code}}"}""" : $"reset {code}");
+                _cursor = "0";
+                continue;
+            }
+            // An ERR is printed if it comes again.
+            if (code != "ERR")
+                terminal.WriteError($"kv: {reply}");
+            if (remedy == WatchRemedy.Move && await TryMoveAsync())
+                return null;
+            await terminal.Pause(RetryPause);
         }
+    }
+
+    private async Task<bool> TryMoveAsync()
+    {
+        var hasMoved = await _nodes.TryMoveAsync("KVWATCH", Prefix, _cursor);
+        if (hasMoved)
+            terminal.WriteError($"kv: continuing at {_nodes.Current}");
+        return hasMoved;
     }
 
     private void Print(Reply page)

@@ -87,6 +87,9 @@ internal sealed class Endpoints
     /// <summary>Has the next <see cref="ConnectAsync"/> begin after a node to which the client has moved.</summary>
     public void ContinueAfter(KvEndpoint node) => _next = Array.IndexOf(_nodes, node) + 1;
 
+    /// <summary>Has the next <see cref="ConnectAsync"/> begin at a node.</summary>
+    public void ContinueAt(KvEndpoint node) => _next = Array.IndexOf(_nodes, node);
+
     /// <summary>Connects to one of the nodes; null if it does not serve.</summary>
     public Task<KvConnection?> TryConnectAsync(KvEndpoint node, CancellationToken cancellation) =>
         TryConnectAsync(Array.IndexOf(_nodes, node), onPush: null, cancellation);

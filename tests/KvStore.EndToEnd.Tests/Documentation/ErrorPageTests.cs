@@ -58,7 +58,7 @@ public sealed partial class ErrorPageTests
             + "With groups: the node that ran the command was lost, or a split write was applied in part. "
             + "From SESSION: this node has not yet received all that the token covers.",
             "**Only reads, SESSION and idempotent writes**"),
-        ("TRYAGAIN", "The key's slot has been moving for too long, or a node is behind a watch. "
+        ("TRYAGAIN", "The key's slot has been moving for too long, or a watch's node is behind or cut off. "
             + "The command did not run.", NotApplied + ", later"),
         ("UNAVAILABLE", "Precedes `CLUSTERDOWN`, `TRYAGAIN` or `LOADING` where that code would make a client "
             + "[repeat a pipeline](../guide/clients.md#retries). The command did not run, but others of its pipeline "

@@ -50,6 +50,33 @@ public sealed class WatchTests
     }
 
     [Fact]
+    public async Task A_cut_off_node_says_so_and_the_watch_moves_its_client_to_the_majority()
+    {
+        await using var cluster = await KvTestCluster.StartAsync(nodes: 3);
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var (alone, other) = (cluster[2], cluster[0]);
+        await using var kv = new KvClient($"{alone.ConnectionString},{other.ConnectionString},prefersLeader=false");
+        await using var watch = kv.WatchAsync("a:", cancellation: patience.Token)
+            .Where(static change => change.Kind is KvChangeKind.Listed or KvChangeKind.Changed)
+            .GetAsyncEnumerator(patience.Token);
+        (await watch.MoveNextAsync()).ShouldBeTrue();
+        var cursor = await BeginAsync(alone.Client);
+
+        cluster.Isolate(alone);
+        await RunAsync(other.Client, "SET a:1 new");
+
+        (await ErrorAsync(alone.Client, $"KVWATCH a: {cursor} BLOCK 30000")).ShouldStartWith("TRYAGAIN");
+        (await watch.MoveNextAsync()).ShouldBeTrue();
+        (await kv.ExecuteAsync(["GET", watch.Current.Key])).ToString().ShouldBe("new");
+
+        // It still serves at the default levels, so it reports its own changes.
+        await RunAsync(alone.Client, "SET a:2 local");
+        KeysOf(await RunAsync(alone.Client, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldBe(["a:2"]);
+        await using var strict = new KvClient($"{alone.ConnectionString},consistency=linearizable");
+        (await ErrorAsync(strict, $"KVWATCH a: {cursor}")).ShouldStartWith("TRYAGAIN");
+    }
+
+    [Fact]
     public async Task Pages_are_bounded_and_have_only_readable_keys_of_the_database()
     {
         await using var cluster = await KvTestCluster.StartAsync(nodes: 1);

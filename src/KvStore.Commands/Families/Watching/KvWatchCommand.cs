@@ -42,6 +42,6 @@ internal static class KvWatchCommand
         }
         request.Cursors[groups.Name] = page.Cursor;
         request.Events.AddRange(page.Events);
-        request.Answer(ref context);
+        request.Answer(ref context, page.IsAtEnd);
     }
 }

@@ -84,7 +84,7 @@ internal sealed class WatchGather(WatchRequest request) : Gather, ISuspension
         }
         else if (request.Events.Count > 0 || request.IsDue(_isAtEnd))
         {
-            request.Answer(ref context);
+            request.Answer(ref context, _isAtEnd);
         }
         else
         {

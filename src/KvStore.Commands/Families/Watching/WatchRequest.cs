@@ -4,6 +4,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Watching;
 
@@ -21,6 +22,12 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
 {
     public const string NoHistory =
         "NOHISTORY some changes after this cursor are not in the log; start again with cursor 0";
+
+    private const string CutOff =
+        "TRYAGAIN this node is cut off from the majority, and may miss changes; retry, or use another node";
+
+    /// <summary>A cut-off node still blocks a call for this long, so that no client's loop spins.</summary>
+    private const long CutOffMs = 2_000;
 
     /// <summary>A call that finds nothing in a long log returns its progress after this time.</summary>
     private const long WorkMs = 250;
@@ -54,7 +61,10 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
     public bool IsListing => Cursors.Values.Any(static cursor => cursor.Listing is not null);
 
     /// <summary>False once the call may not wait for changes any longer.</summary>
-    public bool MayBlock => !IsStarting && AgeMs < _blockMs && !session.IsGone && !session.Closing;
+    public bool MayBlock =>
+        !IsStarting && AgeMs < _blockMs && !session.IsGone && !session.Closing && (AgeMs < CutOffMs || !IsCutOff);
+
+    private bool IsCutOff => replica.Watches.IsCutOff(session.Levels.Read);
 
     /// <summary>Returns null after an error reply.</summary>
     public static WatchRequest? Parse(ref CommandContext context)
@@ -97,12 +107,13 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
         return true;
     }
 
-    public void Answer(ref CommandContext context)
+    /// <summary>Replies. Up to level leader, a cut-off node reports its changes, but not that there are none.</summary>
+    public void Answer(ref CommandContext context, bool isAtEnd)
     {
         var reply = context.Reply;
-        if (IsUnblockedWithError)
+        if (IsUnblockedWithError || (IsCutOff && (session.Levels.Read > ConsistencyLevel.Leader || IsIdle(isAtEnd))))
         {
-            reply.Error(Errors.Unblocked);
+            reply.Error(IsUnblockedWithError ? Errors.Unblocked : CutOff);
             return;
         }
         reply.Array(5);
@@ -125,6 +136,11 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
 
     private static string TextOf(IEnumerable<KeyValuePair<string, WatchCursor>> cursors) =>
         string.Join('.', cursors.Select(static part => $"{part.Key}.{part.Value}"));
+
+    // A cursor that has reached another segment is worth a reply, since the old one could leave the history.
+    private bool IsIdle(bool isAtEnd) => isAtEnd && Events.Count == 0 && !IsStarting && Cursors.All(
+        next => _given.TryGetValue(next.Key, out var given)
+            && (given.Node, given.Next.Segment) == (next.Value.Node, next.Value.Next.Segment));
 
     // Unlike the given cursor, it notices the loss of a write that this reply has shown.
     private Dictionary<string, WatchCursor> Repeating()
