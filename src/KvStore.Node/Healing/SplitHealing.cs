@@ -36,6 +36,12 @@ internal sealed class SplitHealing(
 
     private SplitReport Report => field ??= new(_watch, Own, endpoints, log);
 
+    // It never comes back, and to the members that have removed it, it would look like another cluster.
+    private bool IsLeaving => current().SelfMember.Status is MemberStatus.Leaving or MemberStatus.Exiting;
+
+    /// <inheritdoc cref="SplitWatch.OnLeaving"/>
+    public void OnLeaving(UniqueAddress member) => _watch.OnLeaving(new(member.Address.ToString(), member.Uid));
+
     /// <summary>Time has passed.</summary>
     /// <param name="nowMs">On a clock that does not run backwards.</param>
     public void Tick(long nowMs)
@@ -44,7 +50,7 @@ internal sealed class SplitHealing(
         var member = current().State.Members.IsEmpty ? null : current().SelfUniqueAddress;
         if (member != _member)
             (_member, _lookAtMs, _probeAtMs) = (member, 0, 0);
-        if (nowMs < _lookAtMs || !line.IsOpen)
+        if (nowMs < _lookAtMs || !line.IsOpen || IsLeaving)
             return;
         _lookAtMs = nowMs + SplitWatch.UrgentProbeIntervalMs;
         var isDue = nowMs >= _probeAtMs || _watch.Others.Any(static o => o.IsRecognised)
@@ -101,7 +107,7 @@ internal sealed class SplitHealing(
             return;
         }
         // A membership that is ending must not attract other nodes.
-        if (Moves.IsMoving || current().SelfMember.Status == MemberStatus.Down)
+        if (Moves.IsMoving || IsLeaving || current().SelfMember.Status == MemberStatus.Down)
             return;
         var hasQuorum = Majorities.HasOwn(replica);
         if (_watch.OnSighting(mine, sighting with { Picture = theirs }, isRecognised, hasQuorum, nowMs)

@@ -27,7 +27,11 @@ internal sealed class SplitWatch
     /// <summary>A longer gap between two answers ends an agreement.</summary>
     private const long AnswerGapMs = 4 * UrgentProbeIntervalMs;
 
+    /// <summary>A member that leaves is silent within seconds, so only the last few matter.</summary>
+    private const int MaxLeavers = 64;
+
     private readonly List<OtherCluster> _others = [];
+    private readonly Queue<PicturedMember> _leavers = new();
     private (PicturedMember Self, long SinceMs) _membership;
 
     /// <summary>The other clusters that were heard lately.</summary>
@@ -35,6 +39,15 @@ internal sealed class SplitWatch
 
     /// <summary>The identities of those that this node recognises: what its own picture says that it sees.</summary>
     public IReadOnlyList<ulong> Seen => [.. _others.Where(static o => o.IsRecognised).Select(static o => o.Picture.Id)];
+
+    /// <summary>Notes a member that leaves in order. Until it exits, it describes a cluster that it has left.</summary>
+    public void OnLeaving(PicturedMember member)
+    {
+        if (_leavers.Count == MaxLeavers)
+            _leavers.Dequeue();
+        _leavers.Enqueue(member);
+        _others.RemoveAll(o => o.Picture.Author == member);
+    }
 
     /// <summary>Records a sighting, and returns whether this node should move to the sender's cluster now.</summary>
     /// <param name="mine">This node's own cluster, as it is now.</param>
@@ -46,6 +59,8 @@ internal sealed class SplitWatch
     {
         Tick(mine, nowMs);
         var theirs = sighting.Picture;
+        if (_leavers.Contains(theirs.Author))
+            return false;
         var known = _others.Find(o => o.Picture.Overlaps(theirs));
         _others.RemoveAll(o => o.Picture.Overlaps(theirs) || o.Picture.Author.Address == theirs.Author.Address);
         var isNewMember = nowMs - _membership.SinceMs < NewMemberMs;

@@ -98,6 +98,8 @@ internal sealed class ClusterServices
         {
             case ClusterEvent.IMemberEvent member:
                 Events.Add(member, nowMs);
+                if (member.Member.Status is MemberStatus.Leaving or MemberStatus.Exiting)
+                    Healing.OnLeaving(member.Member.UniqueAddress);
                 if (member is ClusterEvent.MemberUp)
                     _log.Up(member.Member);
                 else if (member is ClusterEvent.MemberRemoved)

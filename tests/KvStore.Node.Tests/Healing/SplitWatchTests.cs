@@ -38,6 +38,22 @@ public sealed class SplitWatchTests
     }
 
     [Fact]
+    public void A_member_that_leaves_in_order_is_no_other_cluster_but_its_successor_may_be()
+    {
+        _mine = _mine with { HasMajority = true };
+        var leaver = Pictures.Of("cab") with { Replicas = ['c'], HasMajority = false };
+        Moves(leaver);
+        _watch.Others.ShouldHaveSingleItem();
+
+        _watch.OnLeaving(leaver.Author);
+        Moves(leaver);
+        _watch.Others.ShouldBeEmpty();
+
+        Moves(Pictures.Of("c", uid: 2));
+        _watch.Others.ShouldHaveSingleItem();
+    }
+
+    [Fact]
     public void A_majority_never_moves_to_a_larger_cluster_without_one()
     {
         _mine = _mine with { HasMajority = true };
