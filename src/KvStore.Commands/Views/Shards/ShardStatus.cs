@@ -135,7 +135,10 @@ public sealed class ShardStatus
         get
         {
             if (Map.Move is { } move)
-                return move.DroppedBy is { } group ? this[group].Obstacle : ObstacleBetween(move.From, move.To);
+            {
+                return move.DroppedBy is { } group ? this[group].Obstacle
+                    : ObstacleBetween(move.From, move.To) ?? Straggler(move);
+            }
             var obstacles = Map.IsRebalancing
                 ? RebalancePlanner.Moves(Map.Groups).Select(m => ObstacleBetween(m.From.Name, m.To.Name)).ToList()
                 : [.. Groups.Where(static g => !g.Slots.Owned.IsEmpty).Select(static g => g.Obstacle)];
@@ -206,6 +209,11 @@ public sealed class ShardStatus
         && group.Name != Map.Move?.From
         && group.Name != Map.Move?.To
         && Groups.Any(g => !g.Slots.IsDraining && g.Live.Any(n => n.Epoch >= Map.Epoch));
+
+    private string? Straggler(SlotMove move) => MoveProgress.Stage == MoveStage.Copied
+        && this[move.To].Live.Any(n => n.Replica == move.Importer && n.Move.Stage == MoveStage.Waiting)
+            ? $"a replica of group {move.To} is far behind with the moved keys"
+            : null;
 
     private string? ObstacleBetween(string donor, string receiver) => this[donor].Obstacle ?? this[receiver].Obstacle;
 }

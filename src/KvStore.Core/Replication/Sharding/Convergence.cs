@@ -22,8 +22,9 @@ internal sealed class Convergence(SlotMove move, MoveParts parts, RangeReader re
     /// <summary>The running time at which the first pass failed; null if none has.</summary>
     public long? OutrunAtMs { get; private set; }
 
-    // Writers would wait in vain for a fence that needs an absent replica.
-    private bool MayFence => parts.Barrier.Missing.Length == 0 && parts.Directory.Find(move.Importer)?.Missing is "";
+    // Writers would wait in vain for a fence that needs an absent replica, or one that is far behind.
+    private bool MayFence => parts.Barrier.Missing.Length == 0
+        && parts.Directory.Find(move.Importer) is { Missing: "", Move.Stage: not MoveStage.Waiting };
 
     /// <summary>Begins, repeats or ends the hold. Call it only while the importer answers.</summary>
     public void Settle(long backlogBytes)

@@ -37,6 +37,9 @@ internal abstract class MoveTask(SlotMove move, PinTable pins)
 
     public MoveReport Report { get; protected set; } = new(move.Attempt, MoveStage.Waiting);
 
+    /// <summary>The report that other nodes act on.</summary>
+    public virtual MoveReport Announced => Report;
+
     /// <summary>True if <see cref="Work"/> can do something now.</summary>
     public abstract bool HasWork { get; }
 

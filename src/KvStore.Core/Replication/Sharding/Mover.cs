@@ -5,7 +5,7 @@ internal sealed class Mover(MoveParts parts)
 {
     private MoveTask? _task;
 
-    public MoveReport Report => _task?.Report ?? MoveReport.None;
+    public MoveReport Report => _task?.Announced ?? MoveReport.None;
 
     public MoveStall? Stall => (_task as SlotSender)?.Stall;
 

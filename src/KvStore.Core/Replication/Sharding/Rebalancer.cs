@@ -162,8 +162,9 @@ internal sealed class Rebalancer(ReplicaContext context, Registrations registrat
             || sent.Stage == MoveStage.Failed || imported.Stage == MoveStage.Failed)
             return Enter(map, MovePhase.Aborted);
         var isWhole = sender.Missing.Length == 0 && importer.Missing.Length == 0;
+        var isCopied = sent.Stage == MoveStage.Copied && imported.Stage != MoveStage.Waiting;
         if (move.Phase == MovePhase.Copying)
-            return sent.Stage == MoveStage.Copied && isWhole ? Enter(map, MovePhase.Fenced) : null;
+            return isCopied && isWhole ? Enter(map, MovePhase.Fenced) : null;
         if (_fence.Attempt != move.Attempt)
             _fence = (move.Attempt, context.ElapsedMs);
         return !isWhole || context.ElapsedMs - _fence.SinceMs > MaxFenceMs ? Enter(map, MovePhase.Aborted) : null;

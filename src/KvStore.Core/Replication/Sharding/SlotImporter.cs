@@ -12,8 +12,13 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
     private readonly Dictionary<long, SlotChunk> _received = [];
     private long _applied;
     private VersionVector? _delivered;
+    private bool _hasStraggler;
 
     public override bool HasWork => HasNextChunk && parts.Pace.MayWrite;
+
+    // It goes on importing, but no fence begins and no writer is held until the replica has caught up.
+    public override MoveReport Announced =>
+        _hasStraggler && Report.Stage == MoveStage.Working ? Report with { Stage = MoveStage.Waiting } : Report;
 
     private bool HasNextChunk => Report.Stage == MoveStage.Working && _received.ContainsKey(_applied + 1);
 
@@ -30,6 +35,7 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
         // No replica may still flush or delete under an older map, and those writes must be older than the import.
         if (Report.Stage == MoveStage.Waiting && parts.Barrier.HasPassed(Move.Attempt))
             Start();
+        _hasStraggler = _applied > 0 && parts.Pace.HasStraggler();
         if (HasNextChunk)
             parts.Pace.Prepare();
         if (Report.Stage == MoveStage.Working && _delivered is not null && parts.Barrier.IsOnEveryDisk(_delivered))
