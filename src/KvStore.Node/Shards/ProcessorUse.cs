@@ -4,9 +4,11 @@ namespace KvStore.Node.Shards;
 /// Tells a node that is slow because it works from one that gets no processor time. The leader's work would follow the
 /// role to any other node, so that is no reason to hand it over.
 /// </summary>
-internal sealed class ProcessorUse(TimeProvider time)
+/// <param name="time">The clock.</param>
+/// <param name="used">Returns the processor time that the node has used so far.</param>
+internal sealed class ProcessorUse(TimeProvider time, Func<TimeSpan> used)
 {
-    /// <summary>The part of one core from which a process counts as busy.</summary>
+    /// <summary>The part of one core from which a node counts as busy.</summary>
     private const double BusyShare = 0.25;
 
     /// <summary>The longest period of a CPU quota on Linux.</summary>
@@ -15,14 +17,21 @@ internal sealed class ProcessorUse(TimeProvider time)
     private (long Timestamp, TimeSpan Used) _last = (time.GetTimestamp(), TimeSpan.Zero);
     private bool _isBusy;
 
-    /// <summary>Whether the process was busy in the last window. In virtual time, work takes none.</summary>
+    /// <summary>
+    /// Counts the whole process of a server. An application's work would not follow the role, so an embedded node
+    /// counts only the threads of its store. In virtual time, work takes none.
+    /// </summary>
+    public static Func<TimeSpan> MeterOf(TimeProvider time, bool isEmbedded) =>
+        time != TimeProvider.System ? static () => TimeSpan.Zero
+        : isEmbedded ? new ThreadTimes().Read
+        : static () => Environment.CpuUsage.TotalTime;
+
+    /// <summary>Whether the node was busy in the last window. Call it at every tick of the store.</summary>
     public bool IsBusy()
     {
-        if (time == TimeProvider.System && time.GetElapsedTime(_last.Timestamp) is var passed && passed >= Window)
-        {
-            var used = Environment.CpuUsage.TotalTime;
-            (_isBusy, _last) = (used - _last.Used >= passed * BusyShare, (time.GetTimestamp(), used));
-        }
+        var total = used();
+        if (time.GetElapsedTime(_last.Timestamp) is var passed && passed >= Window)
+            (_isBusy, _last) = (total - _last.Used >= passed * BusyShare, (time.GetTimestamp(), total));
         return _isBusy;
     }
 }

@@ -34,7 +34,8 @@ public sealed class StoreActor : UntypedActor, IWithTimers
     public StoreActor(NodeEnvironment node)
     {
         ArgumentNullException.ThrowIfNull(node);
-        (_time, _endpoints, _processor) = (node.Time, node.Endpoints, new(node.Time));
+        (_time, _endpoints) = (node.Time, node.Endpoints);
+        _processor = new(_time, ProcessorUse.MeterOf(_time, isEmbedded: node.Settings.Heap is null));
         (_shard, _batches, _cluster, _services, _busy, _scripts) =
             StoreParts.Create(node, Self, ActorEngine.GetLogger(Context));
     }
