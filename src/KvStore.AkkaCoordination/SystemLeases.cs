@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.DependencyInjection;
+using Akka.Event;
 using KvStore.Client;
 
 namespace KvStore.AkkaCoordination;
@@ -41,7 +42,11 @@ internal sealed class SystemLeases
         lock (_gate)
         {
             if (!_clients.TryGetValue(connectionString, out var client))
-                _clients[connectionString] = client = new KvClient(connectionString);
+            {
+                var log = Logging.GetLogger(_system, typeof(KvStoreLease));
+                var options = KvClientOptions.Parse(connectionString, warning => log.Warning("{0}", warning));
+                _clients[connectionString] = client = new KvClient(options);
+            }
             return client;
         }
     }

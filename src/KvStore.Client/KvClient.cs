@@ -47,7 +47,7 @@ public sealed partial class KvClient : KvCommands, IFailOver, IAsyncDisposable, 
     // The client that has created this one for a group.
     private readonly KvClient? _parent;
 
-    /// <summary>Creates a client from a connection string: see <see cref="KvClientOptions.Parse"/>.</summary>
+    /// <summary>Creates a client from a connection string: see <see cref="KvClientOptions.Parse(string)"/>.</summary>
     /// <exception cref="FormatException">The string is malformed.</exception>
     public KvClient(string endpoints)
         : this(KvClientOptions.Parse(endpoints))

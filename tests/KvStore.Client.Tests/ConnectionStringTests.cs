@@ -32,6 +32,27 @@ public sealed class ConnectionStringTests
         $"{string.Join(' ', o.Endpoints)}|{o.User}|{o.Password}|{o.UseTls}|{o.Database}".ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData("connectTimeout=5s")]
+    [InlineData("consistency=strong")]
+    [InlineData("consistancy=one")]
+    [InlineData("defaultDatabase=16")]
+    [InlineData("n9:61OO")]
+    [InlineData("a b=c")]
+    public void One_mistake_leaves_every_other_endpoint_and_option(string mistake)
+    {
+        string[] parts = ["n1:1", "consistency=linearizable", "user=ann", "password=p", "defaultDatabase=2", "n2:2"];
+        for (var at = 1; at <= parts.Length; at++)
+        {
+            var text = string.Join(',', [.. parts[..at], mistake, .. parts[at..]]);
+
+            var o = KvClientOptions.Parse(text, static _ => { });
+
+            $"{string.Join(' ', o.Endpoints)} {o.Consistency} {o.Database} {o.User} {o.Password}"
+                .ShouldBe("n1:1 n2:2 Linearizable 2 ann p", text);
+        }
+    }
+
     [Fact]
     public void It_can_set_the_level_and_discovery_and_keeps_a_name_that_nodes_accept()
     {
@@ -71,19 +92,45 @@ public sealed class ConnectionStringTests
     }
 
     [Theory]
-    [InlineData("n1,password=a,s3cret", "needs a port")]
-    [InlineData("n1,password=a,s3cret=b", "unknown")]
-    [InlineData("n1,password=s3cret,sll=true", "unknown")]
+    [InlineData("n1,password=s3cret,sll=true", "option 2 is unknown")]
+    [InlineData("n1,useSsl=on,password=s3cret", "'useSsl' is unknown")]
+    [InlineData("n1,password=s3cret,ssl=ture", "ssl must be")]
+    [InlineData("n1,password=s3cret,ssl", "needs a port")]
+    [InlineData("n1,password=s3cret,syncTimeout=5;ssl=true", "syncTimeout must be")]
     [InlineData("n1,pwd=s3cret", "unknown")]
-    [InlineData("n1,ssl=true;password=s3cret", "ssl must be")]
-    [InlineData("n1,password:s3cret", "endpoint 2")]
-    public void A_list_that_is_malformed_after_its_endpoints_warns_and_sends_no_password(string text, string reason)
+    [InlineData("n1,ssl=true;password=a,s3cret", "ssl must be")]
+    [InlineData("n1,password:a,s3cret", "endpoint 2")]
+    public void A_mistake_that_may_concern_TLS_or_the_login_warns_and_sends_no_password(string text, string reason)
     {
-        var options = KvClientOptions.Parse(text);
+        var warnings = new List<string>();
+
+        var options = KvClientOptions.Parse(text, warnings.Add);
 
         (options.Endpoints.Single().Host, options.Password).ShouldBe(("n1", null));
-        options.Warning.ShouldNotBeNull().ShouldContain(reason);
-        options.Warning.ShouldNotContain(Secret);
+        string.Join('\n', warnings).ShouldContain(reason);
+        string.Join('\n', warnings).ShouldNotContain(Secret);
+    }
+
+    [Theory]
+    [InlineData("n1,abortConnect=false,ssl=true,db=")]
+    [InlineData("n1,password=a,s3cret", "needs a port")]
+    [InlineData("n1,password=a,s3cret=b", "option 2 is unknown")]
+    [InlineData("n1,password=s3cret,ssl=true,useSsl=true", "option 3 is unknown")]
+    [InlineData("n1,n2:61OO,n3,n4:,database=2,db=x", "endpoint 2", "endpoint 4", "db must be", "'database'")]
+    [InlineData("redis://n1?consistancy=all", "'consistancy' is unknown")]
+    [InlineData("redis://n1?db=x&db=1", "db must be")]
+    public void Each_ignored_part_has_a_warning(string text, params string[] reasons)
+    {
+        var warnings = new List<string>();
+
+        KvClientOptions.Parse(text, warnings.Add);
+
+        warnings.Count.ShouldBe(reasons.Length);
+        foreach (var (warning, reason) in warnings.Zip(reasons))
+        {
+            warning.ShouldContain(reason);
+            warning.ShouldNotContain(Secret);
+        }
     }
 
     [Theory]
@@ -122,10 +169,9 @@ public sealed class ConnectionStringTests
             try
             {
                 // In a list, ",host:80" is an endpoint wherever it stands.
-                var options = ConnectionString.Parse(text);
+                var options = KvClientOptions.Parse(text, warning => warning.ShouldNotContain(Secret));
                 options.Endpoints.Where(endpoint => endpoint.Port != 80 || before.Contains('/'))
                     .ShouldHaveSingleItem(text).Host.ShouldBe("n1", text);
-                options.Warning?.ShouldNotContain(Secret, customMessage: text);
             }
             catch (FormatException error)
             {

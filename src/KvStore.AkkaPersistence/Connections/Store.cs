@@ -31,9 +31,10 @@ internal sealed class Store : IDisposable
         var config = plugin.WithFallback(Defaults.Config.GetConfig(Defaults.JournalPath));
         Keys = new KeyLayout(config.GetString("key-prefix", ""));
         _timeout = config.GetTimeSpan("circuit-breaker.call-timeout") * ShareOfCallTimeout;
-        _ownClient = config.GetString("connection-string") is { Length: > 0 } servers ? new KvClient(servers) : null;
-        var client = _ownClient ?? FindClient(system);
         Log = Logging.GetLogger(system, "KvStore.AkkaPersistence");
+        if (config.GetString("connection-string") is { Length: > 0 } servers)
+            _ownClient = new KvClient(KvClientOptions.Parse(servers, warning => Log.Warning("{0}", warning)));
+        var client = _ownClient ?? FindClient(system);
         var requirements = new StoreRequirements(Keys, Log);
         (_reads, _writes) = (new(client, requirements.PrepareAsync), new(client, requirements.PrepareAsync));
     }

@@ -15,64 +15,64 @@ internal static class ConnectionString
     /// <summary>The port that other clients assume for the same URL.</summary>
     private const int UrlPort = 6379;
 
-    public static KvClientOptions Parse(string text)
+    public static KvClientOptions Parse(string text, Action<string> warn)
     {
+        var (options, mistakes) = (new KvClientOptions(), new Mistakes());
         var (scheme, rest) = Cut(text.Trim(), "://");
-        var options = rest is not null && scheme.All(char.IsAsciiLetter) ? ParseUrl(scheme, rest) : ParseList(text);
-        return options.Endpoints.Count > 0 ? options : throw Malformed($"it has no endpoint: {KvEndpoint.Advice}");
+        var isLenient = false;
+        if (rest is not null && scheme.All(char.IsAsciiLetter))
+            ParseUrl(options, new(mistakes), scheme, rest);
+        else
+            isLenient = ParseList(options, mistakes, text);
+        if (!isLenient && mistakes.Refusal is { } refusal)
+            throw Malformed(refusal);
+        if (options.Endpoints.Count == 0)
+            throw Malformed($"it has no endpoint: {KvEndpoint.Advice}");
+        foreach (var reason in mistakes.Reasons)
+            warn($"a part of the connection string is ignored: {reason}");
+        if (mistakes.MayAskForTls && options is { UseTls: false, Password: not null })
+        {
+            (options.User, options.Password) = (null, null);
+            warn("the login is not sent, because an ignored part of the connection string may have asked for TLS");
+        }
+        return options;
     }
 
-    public static FormatException Malformed(string reason) => new($"invalid connection string: {reason}");
+    private static FormatException Malformed(string reason) => new($"invalid connection string: {reason}");
 
-    // Release 0.4.0 connects if a malformed list begins with an endpoint, so that stays possible. The login is dropped,
-    // because the mistake may be in the option that turns TLS on.
-    private static KvClientOptions ParseList(string text)
+    // Returns whether the list begins with an endpoint. Release 0.4.0 connects then, whatever follows.
+    private static bool ParseList(KvClientOptions options, Mistakes mistakes, string text)
     {
         var parts = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        try
-        {
-            return ParseParts(parts);
-        }
-        catch (FormatException error) when (IsEndpoint(parts[0]) && !parts[0].Contains('/', StringComparison.Ordinal))
-        {
-            var options = ParseParts(parts.TakeWhile(IsEndpoint));
-            options.UseTls = parts.Intersect(["ssl=true", "tls=true"], StringComparer.OrdinalIgnoreCase).Any();
-            options.Warning = $"{error.Message}; its login and options are ignored";
-            return options;
-        }
-
-        static bool IsEndpoint(string part) => KvEndpoint.TryParse(part, KvEndpoint.UsualPort) is not null;
-    }
-
-    private static KvClientOptions ParseParts(IEnumerable<string> parts)
-    {
-        var options = new KvClientOptions();
-        var named = new NamedOptions();
+        var named = new NamedOptions(mistakes);
+        var endpoints = 0;
         foreach (var part in parts)
         {
             if (Cut(part, "=") is (var name, { } value))
             {
                 named.Add(name.Trim(), value.Trim());
+                continue;
             }
-            else if (named.HasSecret && KvEndpoint.TryParse(part, defaultPort: 0) is null)
+            endpoints++;
+            // Without a port, it may be the rest of the password.
+            if (KvEndpoint.TryParse(part, mistakes.FollowsSecret ? 0 : KvEndpoint.UsualPort) is { } endpoint)
             {
-                // It may be the rest of the password.
-                throw Malformed("an endpoint after the password needs a port. "
-                    + "If the password has a comma, use a redis:// URL or KvClientOptions.Password");
+                options.Endpoints.Add(endpoint);
+                continue;
             }
-            else
-            {
-                AddEndpoint(options, part, KvEndpoint.UsualPort);
-            }
+            mistakes.Add(part, mistakes.FollowsSecret
+                ? $"endpoint {endpoints} follows the password, so it needs a port. "
+                    + "If the password has a comma, use a redis:// URL or KvClientOptions.Password"
+                : $"endpoint {endpoints} is malformed: {KvEndpoint.Advice}");
+            mistakes.NoteSecret(part);
         }
         named.ApplyTo(options);
-        return options;
+        return parts is [var first, ..] && !first.Contains('/', StringComparison.Ordinal)
+            && KvEndpoint.TryParse(first, KvEndpoint.UsualPort) is not null;
     }
 
-    private static KvClientOptions ParseUrl(string scheme, string rest)
+    private static void ParseUrl(KvClientOptions options, NamedOptions named, string scheme, string rest)
     {
-        var options = new KvClientOptions();
-        var named = new NamedOptions();
         scheme = scheme.ToLowerInvariant();
         var isTls = scheme switch
         {
@@ -96,14 +96,13 @@ internal static class ConnectionString
         }
         named.ApplyTo(options);
         options.UseTls |= isTls;
-        return options;
     }
 
     private static void AddHosts(KvClientOptions options, NamedOptions named, string location)
     {
         var (hosts, database) = Cut(location, "/");
         foreach (var host in hosts.Split(','))
-            AddEndpoint(options, Uri.UnescapeDataString(host), UrlPort);
+            AddEndpoint(options, Uri.UnescapeDataString(host));
         if (!string.IsNullOrEmpty(database))
             named.Add("defaultDatabase", database);
     }
@@ -124,8 +123,8 @@ internal static class ConnectionString
             named.Add("password", Uri.UnescapeDataString(password));
     }
 
-    private static void AddEndpoint(KvClientOptions options, string text, int defaultPort) =>
-        options.Endpoints.Add(KvEndpoint.TryParse(text, defaultPort)
+    private static void AddEndpoint(KvClientOptions options, string text) =>
+        options.Endpoints.Add(KvEndpoint.TryParse(text, UrlPort)
             ?? throw Malformed($"endpoint {options.Endpoints.Count + 1} is malformed: {KvEndpoint.Advice}"));
 
     private static (string Before, string? After) Cut(string text, string separator) =>

@@ -116,26 +116,29 @@ public sealed class KvClientOptions
     /// <summary>The embedded node that <see cref="ConnectCallback"/> connects to, if it does.</summary>
     internal ILocalNode? LocalNode { get; set; }
 
-    /// <summary>Why a part of the connection string was ignored, if it was.</summary>
-    internal string? Warning { get; set; }
-
     /// <summary>The discovered nodes behind <see cref="Endpoints"/>; empty if those are configured.</summary>
     internal IReadOnlyList<AdvertisedNode> Advertised { get; private set; } = [];
 
     /// <summary>
     /// Reads a connection string: endpoints and options as in <c>n1:6100,n2:6100,password=secret,ssl=true</c>, or a URL
-    /// such as <c>rediss://user:secret@n1:6100/0</c>. If a list is malformed after its first endpoints, only those are
-    /// used, with a warning on standard error.
+    /// such as <c>rediss://user:secret@n1:6100/0</c>. A list that begins with an endpoint keeps its valid parts, and
+    /// each other part causes a warning on standard error.
     /// </summary>
     /// <exception cref="FormatException">It is malformed. The message never quotes it.</exception>
-    public static KvClientOptions Parse(string endpoints)
+    public static KvClientOptions Parse(string endpoints) => Parse(endpoints, WarnOnStandardError);
+
+    /// <summary>Reads a connection string, and gives the warnings to the application's log.</summary>
+    /// <param name="endpoints">As for <see cref="Parse(string)"/>.</param>
+    /// <param name="warn">Called for each part that is ignored. A warning never quotes a value.</param>
+    /// <exception cref="FormatException">It is malformed. The message never quotes it.</exception>
+    public static KvClientOptions Parse(string endpoints, Action<string> warn)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        var options = ConnectionString.Parse(endpoints);
-        if (options.Warning is not null)
-            Console.Error.WriteLine($"KvStore.Client: {options.Warning}");
-        return options;
+        ArgumentNullException.ThrowIfNull(warn);
+        return ConnectionString.Parse(endpoints, warn);
     }
+
+    internal static void WarnOnStandardError(string warning) => Console.Error.WriteLine($"KvStore.Client: {warning}");
 
     /// <summary>A copy for exactly these nodes.</summary>
     internal KvClientOptions For(IReadOnlyList<AdvertisedNode> nodes)

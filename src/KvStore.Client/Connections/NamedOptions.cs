@@ -1,10 +1,9 @@
 using System.Globalization;
-using static KvStore.Client.ConnectionString;
 
 namespace KvStore.Client;
 
-/// <summary>The <c>name=value</c> options of a connection string. Errors quote only names from this file.</summary>
-internal sealed class NamedOptions
+/// <summary>The <c>name=value</c> options of a connection string. Mistakes never quote a value.</summary>
+internal sealed class NamedOptions(Mistakes mistakes)
 {
     /// <summary>Options of StackExchange.Redis that have no counterpart here.</summary>
     private static readonly string[] Ignored =
@@ -17,19 +16,21 @@ internal sealed class NamedOptions
         "version", "writeBuffer",
     ];
 
-    private readonly Dictionary<string, string> _values = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<Option> _given = [];
+    private int _count;
 
-    /// <summary>Whether a password was added, even under a wrong name.</summary>
-    public bool HasSecret { get; private set; }
-
-    /// <summary>Adds an option, or replaces an earlier one of that name.</summary>
+    /// <summary>Adds an option. Of several with one name, the last valid one counts.</summary>
     public void Add(string name, string value)
     {
+        _count++;
+        var mayQuote = !mistakes.FollowsSecret && name.All(char.IsAsciiLetter);
+        var option = new Option(name, value, mayQuote ? $"option '{name}'" : $"option {_count}");
         if (name.AsSpan().ContainsAny(":;@/ "))
-            throw Malformed("separate endpoints and options with commas, as in 10.0.0.1:6100,ssl=true");
-        HasSecret |= name.Contains("pass", StringComparison.OrdinalIgnoreCase)
-            || name.Equals("pwd", StringComparison.OrdinalIgnoreCase);
-        _values[name] = value;
+            mistakes.Add(option.Text, "separate endpoints and options with commas, as in 10.0.0.1:6100,ssl=true");
+        else
+            _given.Add(option);
+        // After a wrong separator, the password's name is in this value.
+        mistakes.NoteSecret(option.Text[..option.Text.LastIndexOf('=')]);
     }
 
     public void ApplyTo(KvClientOptions options)
@@ -46,48 +47,65 @@ internal sealed class NamedOptions
         options.DiscoversNodes = TakeFlag("discoversNodes");
         options.PrefersLeader = TakeFlag("prefersLeader", otherwise: true);
         options.Consistency = TakeLevel("consistency");
-        // A misspelled "ssl" would send the password in clear text. An @ suggests a URL that lacks its scheme.
-        if (_values.Any(o => !IsIgnored(o.Key) && (HasSecret || o.Value.Contains('@', StringComparison.Ordinal))))
-            throw Malformed("an option is unknown: check the spelling, and put a password with a comma in a URL");
+        foreach (var unknown in _given.Where(static option => !IsIgnored(option.Name)))
+        {
+            // A misspelled "ssl" would send the password in clear text. An @ suggests a URL that lacks its scheme.
+            var isRisky = mistakes.FollowsSecret || unknown.Value.Contains('@', StringComparison.Ordinal);
+            var advice = isRisky ? ", and put a password with a comma in a URL" : "";
+            mistakes.Add(unknown.Text, $"{unknown.Label} is unknown: check the spelling{advice}", isRisky);
+            mistakes.MayAskForTls |= Flag(unknown.Value) is true;
+        }
     }
 
     // StackExchange.Redis renames a command with $NAME=OTHER.
     private static bool IsIgnored(string name) =>
         name.StartsWith('$') || Ignored.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private string? TakeText(string name) => _values.Remove(name, out var text) && text.Length > 0 ? text : null;
+    private static bool? Flag(string text) => text.ToLowerInvariant() switch
+    {
+        "true" or "yes" or "1" => true,
+        "false" or "no" or "0" => false,
+        _ => null,
+    };
+
+    private static int? Integer(string text) =>
+        int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
+
+    private static KvConsistency? Level(string text) =>
+        text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out KvConsistency level) ? level : null;
+
+    // Returns the last valid value; empty if there is none.
+    private string Take(string name, Predicate<string> isValid, string expected)
+    {
+        var all = _given.FindAll(option => option.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+        _given.RemoveAll(all.Contains);
+        foreach (var wrong in all.Where(option => !isValid(option.Value)))
+            mistakes.Add(wrong.Text, $"{name} must be {expected}", refuses: wrong == all[^1]);
+        return all.FindLast(option => isValid(option.Value))?.Value ?? "";
+    }
+
+    private string? TakeText(string name) => Take(name, static _ => true, "text") is { Length: > 0 } text ? text : null;
 
     private bool TakeFlag(string name, bool otherwise = false) =>
-        (_values.Remove(name, out var text) ? text.ToLowerInvariant() : null) switch
-        {
-            null => otherwise,
-            "true" or "yes" or "1" => true,
-            "false" or "no" or "0" => false,
-            _ => throw Malformed($"{name} must be true or false"),
-        };
+        Flag(Take(name, static text => Flag(text) is not null, "true or false")) ?? otherwise;
 
-    private int? TakeInteger(string name) => TakeText(name) switch
+    private TimeSpan TakeTime(string name, TimeSpan otherwise)
     {
-        null => null,
-        var text when int.TryParse(text, CultureInfo.InvariantCulture, out var number) => number,
-        _ => throw Malformed($"{name} must be an integer"),
-    };
+        var text = Take(name, static t => t.Length == 0 || Integer(t) is not null, "a whole number of milliseconds");
+        return Integer(text) is int ms and > 0 ? TimeSpan.FromMilliseconds(ms) : otherwise;
+    }
 
-    private TimeSpan TakeTime(string name, TimeSpan otherwise) =>
-        TakeInteger(name) is int ms and > 0 ? TimeSpan.FromMilliseconds(ms) : otherwise;
-
-    private int TakeDatabase(string name, int otherwise) => TakeInteger(name) switch
+    private int TakeDatabase(string name, int otherwise)
     {
-        null or -1 => otherwise,
-        int number and >= 0 and <= 15 => number,
-        _ => throw Malformed("the database must be a number from 0 to 15"),
-    };
+        var text = Take(name, static t => t.Length == 0 || Integer(t) is >= -1 and <= 15, "a number from 0 to 15");
+        return Integer(text) is int number and >= 0 ? number : otherwise;
+    }
 
-    private KvConsistency? TakeLevel(string name) => TakeText(name) switch
+    private KvConsistency? TakeLevel(string name) => Level(
+        Take(name, static t => t.Length == 0 || Level(t) is not null, "one, leader, quorum, all or linearizable"));
+
+    private sealed record Option(string Name, string Value, string Label)
     {
-        null => null,
-        var text when text.All(char.IsAsciiLetter) && Enum.TryParse(text, ignoreCase: true, out KvConsistency level) =>
-            level,
-        _ => throw Malformed($"{name} must be one, leader, quorum, all or linearizable"),
-    };
+        public string Text => $"{Name}={Value}";
+    }
 }

@@ -2,11 +2,12 @@ using KvStore.Client;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Adds KvStore to the services of an application.</summary>
-public static class KvStoreServices
+public static partial class KvStoreServices
 {
     /// <summary>Adds one <see cref="KvClient"/> for the whole application.</summary>
     /// <param name="services">The services.</param>
@@ -16,9 +17,7 @@ public static class KvStoreServices
     public static IServiceCollection AddKvStoreClient(
         this IServiceCollection services, string endpoints, Action<KvClientOptions>? configure = null)
     {
-        var options = KvClientOptions.Parse(endpoints);
-        configure?.Invoke(options);
-        services.TryAddSingleton(_ => new KvClient(options));
+        services.TryAddSingleton(ClientFactory(endpoints, configure));
         services.TryAddSingleton(new ServerClientMarker());
         return services;
     }
@@ -33,9 +32,8 @@ public static class KvStoreServices
         this IServiceCollection services, object key, string endpoints, Action<KvClientOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var options = KvClientOptions.Parse(endpoints);
-        configure?.Invoke(options);
-        return services.AddKeyedSingleton(key, (_, _) => new KvClient(options));
+        var create = ClientFactory(endpoints, configure);
+        return services.AddKeyedSingleton(key, (provider, _) => create(provider));
     }
 
     /// <summary>
@@ -66,4 +64,26 @@ public static class KvStoreServices
         return checks.Add(new HealthCheckRegistration(
             name, provider => new KvStoreHealthCheck(provider.GetRequiredService<KvClient>()), failureStatus, tags));
     }
+
+    // A malformed string fails the registration, but there is no logger for its warnings before the client is created.
+    private static Func<IServiceProvider, KvClient> ClientFactory(string endpoints, Action<KvClientOptions>? configure)
+    {
+        var warnings = new List<string>();
+        var options = KvClientOptions.Parse(endpoints, warnings.Add);
+        configure?.Invoke(options);
+        return provider =>
+        {
+            foreach (var warning in warnings)
+            {
+                if (provider.GetService<ILoggerFactory>() is { } loggers)
+                    Warn(loggers.CreateLogger<KvClient>(), warning);
+                else
+                    KvClientOptions.WarnOnStandardError(warning);
+            }
+            return new KvClient(options);
+        };
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Warning}")]
+    private static partial void Warn(ILogger logger, string warning);
 }
