@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace KvStore.Client;
 
@@ -22,6 +23,8 @@ internal sealed class LockRecord(
 {
     /// <summary>Enough to pass a failed node and an election.</summary>
     private const int MaxAttempts = 5;
+
+    private const string SetWhenFull = "#!lua flags=allow-oom\nreturn redis.call('SET', KEYS[1], unpack(ARGV))";
 
     // value = "lock" SP duration-ms SP contender-id SP write-number SP owner
     private readonly string _prefix = string.Create(
@@ -141,11 +144,32 @@ internal sealed class LockRecord(
         var next = string.Create(CultureInfo.InvariantCulture, $"{_prefix}{++_writes} {owner}");
         KvValue[] condition = Value is null ? ["NX"] : ["IFEQ", Value];
         var sentAt = time.GetTimestamp();
-        var version = await SendAsync(["SET", key, next, .. condition, "VERSION"], cancellation).ConfigureAwait(false);
+        var version = await SetAsync([next, .. condition, "VERSION"], cancellation).ConfigureAwait(false);
         if (version.IsNull)
             return null;
         See(next);
         return ((long)version, sentAt);
+    }
+
+    // The holder may be the only one who can free a full store. The script comes second, since users may lack EVAL.
+    private async Task<KvValue> SetAsync(KvValue[] arguments, CancellationToken cancellation)
+    {
+        try
+        {
+            return await SendAsync(["SET", key, .. arguments], cancellation).ConfigureAwait(false);
+        }
+        catch (KvErrorException full) when (full.Code == "OOM")
+        {
+            try
+            {
+                return await SendAsync(["EVAL", SetWhenFull, 1, key, .. arguments], cancellation).ConfigureAwait(false);
+            }
+            catch (KvErrorException error) when (error.Code == "NOPERM")
+            {
+                var text = $"{full.Message} In a full store, a lock needs permission for EVAL.";
+                throw new KvErrorException(new Reply(ReplyKind.Error, Encoding.UTF8.GetBytes(text)));
+            }
+        }
     }
 
     private async Task<bool> TryDeleteAsync(CancellationToken cancellation)

@@ -148,6 +148,19 @@ public sealed class LeaseSpecs : TestKit, IClassFixture<LeaseSpecs.Store>
     }
 
     [Fact]
+    public async Task A_full_store_grants_and_releases_leases()
+    {
+        var (a, b) = (Lease("a"), Lease("b"));
+        await a.Acquire();
+        var token = a.FencingToken.ShouldNotBeNull();
+        await using var full = await FullStore.FillAsync(_client);
+
+        (await b.Acquire(), await a.Release(), await b.Acquire()).ShouldBe((false, true, true));
+
+        b.FencingToken.ShouldNotBeNull().ShouldBeGreaterThan(token);
+    }
+
+    [Fact]
     public async Task An_unreachable_store_is_a_timeout_and_a_missing_one_a_configuration_error()
     {
         using var port = new KvStore.Testing.Network.ReservedPort();

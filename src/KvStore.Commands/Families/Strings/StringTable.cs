@@ -222,7 +222,8 @@ internal static class StringTable
             Syntax = "key expected value",
             Summary = "Set a key only if it has the expected value, keeping its time to live",
         },
-        new(Group, "lock", -3, Lock | DenyOom, OneKey, LockCommands.Lock)
+        // Not DenyOom: a lock expires, and its holder may be the only one who can free a full store.
+        new(Group, "lock", -3, Lock, OneKey, LockCommands.Lock)
         {
             Syntax = "key milliseconds [token]",
             Summary = "Acquire or renew a lock and return its fencing token; requires level linearizable",
