@@ -102,7 +102,7 @@ public sealed class KvStoreReadJournal :
             FromEnd last => () => index.RewindAsync(last.Count),
             _ => throw new ArgumentException("Use Offset.NoOffset, Offset.Sequence or Offset.FromEnd.", nameof(offset)),
         };
-        return new(start, index.ReadLastOffsetAsync, index.ReadAsync);
+        return new(start, index.ReadLastOffsetAsync, index.ReadAsync) { Resumes = true };
     }
 
     private IEnumerable<EventEnvelope> Envelopes(StoredEvent stored)

@@ -8,6 +8,15 @@ namespace KvStore.AkkaPersistence;
 /// <summary>Checks that a store can keep a journal, and makes a connection linearizable.</summary>
 internal sealed class StoreRequirements(KeyLayout keys, ILoggingAdapter log)
 {
+    /// <summary>
+    /// Returns the format, also in a full store. The data of format 1 needs no change, but its readers must stop.
+    /// </summary>
+    private static readonly KvScript SetFormat = new("""
+        #!lua flags=allow-oom
+        if (redis.call('GET', KEYS[1]) or '1') == '1' then redis.call('SET', KEYS[1], ARGV[1]) end
+        return redis.call('GET', KEYS[1])
+        """);
+
     /// <summary>Whether each peer has passed. One that has not has caused a warning.</summary>
     private readonly ConcurrentDictionary<string, bool> _peers = new(StringComparer.Ordinal);
     private bool _hasCheckedPeers;
@@ -91,19 +100,13 @@ internal sealed class StoreRequirements(KeyLayout keys, ILoggingAdapter log)
 
     private async Task CheckFormatAsync(KvConnection connection)
     {
-        // It reads first, because a full store refuses SET.
         var format = await connection.ExecuteAsync("GET", keys.Format).ConfigureAwait(false);
-        if (format.Kind == ReplyKind.Null)
+        if (format.Kind == ReplyKind.Null || format.ToString() == "1")
         {
-            format = await connection.ExecuteAsync("SET", keys.Format, KeyLayout.FormatNumber, "NX", "GET")
+            format = await connection.EvaluateAsync(SetFormat, [keys.Format], [KeyLayout.FormatNumber])
                 .ConfigureAwait(false);
         }
-        if (format.ToString() == "1")
-        {
-            // Its data needs no change, but its readers must not use it again.
-            await connection.ExecuteAsync("SET", keys.Format, KeyLayout.FormatNumber).ConfigureAwait(false);
-        }
-        else if (format.Kind != ReplyKind.Null && format.ToString() != KeyLayout.FormatNumber)
+        if (format.ToString() != KeyLayout.FormatNumber)
         {
             throw new ConfigurationException(
                 $"The keys under '{keys.Prefix}' have format {format}, but this version reads format "

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
@@ -12,6 +13,9 @@ internal sealed class KvStoreSnapshotStore : SnapshotStore
     private readonly OperationOrder _order = new();
     private readonly Store _store;
     private readonly SnapshotTable _snapshots;
+
+    // By identity, to tell Akka's clean-up from an actor's deletion. Weak, because an open breaker skips the clean-up.
+    private readonly ConditionalWeakTable<SnapshotMetadata, SaveSnapshotFailure> _failedSaves = [];
 
     public KvStoreSnapshotStore(Config config)
     {
@@ -36,8 +40,20 @@ internal sealed class KvStoreSnapshotStore : SnapshotStore
             .ConfigureAwait(false);
     }
 
+    protected override bool ReceivePluginInternal(object message)
+    {
+        if (message is not SaveSnapshotFailure failure)
+            return false;
+        _failedSaves.AddOrUpdate(failure.Metadata, failure);
+        return true;
+    }
+
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
     {
+        // Akka deletes after a failed save, to remove a partial snapshot. Ours are atomic: the stored one is the
+        // earlier snapshot of that number or its whole replacement, and the events before it may be gone.
+        if (_failedSaves.Remove(metadata))
+            return Task.CompletedTask;
         // An actor's DeleteSnapshot gives no timestamp.
         var latest = metadata.Timestamp == DateTime.MinValue ? DateTime.MaxValue : metadata.Timestamp;
         var criteria = new SnapshotSelectionCriteria(metadata.SequenceNr, latest, metadata.SequenceNr);

@@ -16,6 +16,9 @@ internal sealed class PagedQuery<T>(
     Func<long, long, Task<Page<T>>> readPage,
     long end = long.MaxValue)
 {
+    /// <summary>Whether the store has given out the start, so that the head cannot be below it.</summary>
+    public bool Resumes { get; init; }
+
     /// <summary>Ends at the head that it finds at the first demand.</summary>
     public Source<T, NotUsed> Current() => Unfold(AdvanceAsync, static cursor => cursor.After >= cursor.Head);
 
@@ -53,6 +56,13 @@ internal sealed class PagedQuery<T>(
     {
         var after = cursor.After ?? Math.Max(0, await readStart().ConfigureAwait(false));
         var head = after < cursor.Head ? cursor.Head : Math.Min(end, await readHead().ConfigureAwait(false));
+        // Positions begin again, so going on would skip the new items up to this one.
+        if (Math.Max(cursor.Head, Resumes ? after : 0) is var reached && head < reached)
+        {
+            throw new InvalidOperationException(
+                $"The query has reached position {reached}, but the store ends at {head}, so it has lost data. "
+                + "It may have been flushed or restored. Start the query again from the beginning.");
+        }
         if (after >= head)
             return new(after, head, [], cursor.Pause);
         var page = await readPage(after, head).ConfigureAwait(false);

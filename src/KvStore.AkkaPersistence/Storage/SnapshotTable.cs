@@ -52,7 +52,13 @@ internal sealed class SnapshotTable(Store store)
         return 0
         """);
 
+    /// <summary>
+    /// Returns the timestamp of a later snapshot instead of replacing it, unless <c>ARGV[4]</c> names it. So a save
+    /// that arrives after it has timed out spares the next one.
+    /// </summary>
     private static readonly KvScript Save = new("""
+        local time = redis.call('HGET', KEYS[1], ARGV[1] .. ':time')
+        if time and time > ARGV[2] and time ~= ARGV[4] then return time end
         redis.call('HSET', KEYS[1], ARGV[1], ARGV[3], ARGV[1] .. ':time', ARGV[2])
         return redis.call('ZADD', KEYS[2], ARGV[1], ARGV[1])
         """);
@@ -60,8 +66,17 @@ internal sealed class SnapshotTable(Store store)
     public async Task SaveAsync(SnapshotMetadata metadata, byte[] record, CancellationToken cancellation)
     {
         await new IdIndex(store).AddAsync(metadata.PersistenceId, cancellation).ConfigureAwait(false);
-        KvValue[] arguments = [metadata.SequenceNr, Ticks(metadata.Timestamp), record];
-        await store.WriteAsync(Save, KeysOf(metadata.PersistenceId), arguments, cancellation).ConfigureAwait(false);
+        KvValue later = "";
+        while (true)
+        {
+            KvValue[] arguments = [metadata.SequenceNr, Ticks(metadata.Timestamp), record, later];
+            var reply = await store.WriteAsync(Save, KeysOf(metadata.PersistenceId), arguments, cancellation)
+                .ConfigureAwait(false);
+            if (reply.Kind == ReplyKind.Integer)
+                return;
+            // This save is not delayed, so its clock is behind. Only another writer makes it repeat again.
+            later = reply.Value;
+        }
     }
 
     public async Task<(SnapshotMetadata Metadata, byte[] Record)?> LoadAsync(

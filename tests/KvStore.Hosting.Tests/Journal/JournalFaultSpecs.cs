@@ -1,5 +1,7 @@
 using System.Net.Sockets;
 using Akka.Persistence;
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
 using static KvStore.Hosting.Tests.Journal.JournalKit;
 
 namespace KvStore.Hosting.Tests.Journal;
@@ -35,6 +37,47 @@ public sealed class JournalFaultSpecs(JournalCluster shared)
         (await reader.TryWriteAsync(Atomic("a", "w", 2, "y"))).ShouldContain("has lost");
         await fresh.EventFilter.Warning(contains: "starts at event 2")
             .ExpectOneAsync(() => fresh.WriteAsync("a", 2, "y"));
+    }
+
+    [Theory]
+    [InlineData("tag")]
+    [InlineData("id")]
+    [InlineData("ids")]
+    public async Task A_live_query_fails_when_its_journal_is_lost(string by)
+    {
+        var prefix = $"flushed-{by}:";
+        using var kit = new JournalKit(_kv, prefix);
+        await kit.WriteAsync("a", 1, Tag("x", "t"));
+        var query = by switch
+        {
+            "tag" => kit.Queries.EventsByTag("t").Select(static e => e.PersistenceId),
+            "id" => kit.Queries.EventsByPersistenceId("a", 0, long.MaxValue).Select(static e => e.PersistenceId),
+            _ => kit.Queries.PersistenceIds(),
+        };
+
+        KvValue[] flush = ["DEL", $"{prefix}{{a}}:events", $"{prefix}ids", $"{prefix}tag:t", $"{prefix}tag-offsets"];
+        var flushing = kit.ListAsync(query.SelectAsync(1, _ => _kv.ExecuteAsync(flush)));
+
+        (await Should.ThrowAsync<AggregateException>(flushing)).Message.ShouldContain("has lost");
+    }
+
+    [Fact]
+    public async Task A_query_fails_if_it_resumes_after_an_offset_that_the_store_has_lost()
+    {
+        using var kit = new JournalKit(_kv, "resumed:");
+        await kit.WriteAsync("a", 1, Tag("x", "t"));
+
+        (await kit.EventsAsync(kit.Queries.CurrentEventsByTag("t", Offset.Sequence(1)))).ShouldBeEmpty();
+        var beyond = kit.EventsAsync(kit.Queries.CurrentEventsByTag("t", Offset.Sequence(2)));
+        (await Should.ThrowAsync<AggregateException>(beyond)).Message.ShouldContain("has lost");
+    }
+
+    [Fact]
+    public async Task A_mistake_in_the_connection_string_is_a_warning_in_the_log_of_Akka()
+    {
+        var setting = $"connection-string = \"{shared.Cluster.ConnectionString},syncTimeout=5s\"";
+        using var kit = new JournalKit(_kv, "mistake:", setting);
+        await kit.EventFilter.Warning(contains: "syncTimeout").ExpectOneAsync(() => kit.WriteAsync("a", 1, "x"));
     }
 
     [Fact]

@@ -33,6 +33,17 @@ public sealed class JournalFormatSpecs(JournalCluster shared)
     }
 
     [Fact]
+    public async Task A_full_store_in_the_older_format_is_recovered()
+    {
+        foreach (var command in Fixture("old-full", 1))
+            await _kv.ExecuteAsync(command);
+        await using var full = await FullStore.FillAsync(_kv);
+        using var kit = new JournalKit(_kv, "old-full:");
+
+        await kit.ShouldRecoverAsync(Id, 3, Event);
+    }
+
+    [Fact]
     public async Task A_removed_record_fails_even_a_recovery_that_starts_after_it()
     {
         using var kit = new JournalKit(_kv, "hole:");

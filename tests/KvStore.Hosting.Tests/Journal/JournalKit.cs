@@ -16,8 +16,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace KvStore.Hosting.Tests.Journal;
 
 /// <summary>An actor system with the plugins, which speaks their protocol as a persistent actor does.</summary>
-internal sealed class JournalKit(KvClient client, string prefix, string journal = "")
-    : TestKit(Setup(client, prefix, journal), "journal")
+internal sealed class JournalKit(KvClient client, string prefix, string journal = "", string snapshots = "")
+    : TestKit(Setup(client, prefix, journal, snapshots), "journal")
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
@@ -80,9 +80,12 @@ internal sealed class JournalKit(KvClient client, string prefix, string journal 
     public async Task<object[]> EventsAsync(Source<EventEnvelope, NotUsed> query) =>
         [.. (await ListAsync(query)).Select(static envelope => envelope.Event)];
 
-    private static ActorSystemSetup Setup(KvClient client, string prefix, string journal) => BootstrapSetup.Create()
-        .WithConfig(ConfigurationFactory.ParseString($$"""
-            akka.persistence.snapshot-store.kvstore.key-prefix = "{{prefix}}"
+    private static ActorSystemSetup Setup(KvClient client, string prefix, string journal, string snapshots) =>
+        BootstrapSetup.Create().WithConfig(ConfigurationFactory.ParseString($$"""
+            akka.persistence.snapshot-store.kvstore {
+              key-prefix = "{{prefix}}"
+              {{snapshots}}
+            }
             akka.persistence.journal.kvstore {
               key-prefix = "{{prefix}}"
               {{journal}}
