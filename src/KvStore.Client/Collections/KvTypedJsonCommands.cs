@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using static KvStore.Client.ExactNumbers;
 
 namespace KvStore.Client;
 
@@ -21,13 +22,13 @@ public static class KvTypedJsonCommands
     public static Task<bool> JsonSetValueAsync<T>(
         this KvCommands kv, KvValue key, string path, T value, JsonSerializerOptions? options = null,
         CancellationToken cancellation = default) =>
-        kv.JsonSetAsync(key, path, JsonSerializer.SerializeToUtf8Bytes(value, options), cancellation);
+        kv.JsonSetAsync(key, path, Encode(JsonSerializer.SerializeToUtf8Bytes(value, options)), cancellation);
 
     /// <summary>Sets a document at <c>$</c>, or values in it; false if the path's parent does not exist.</summary>
     public static Task<bool> JsonSetValueAsync<T>(
         this KvCommands kv, KvValue key, string path, T value, JsonTypeInfo<T> type,
         CancellationToken cancellation = default) =>
-        kv.JsonSetAsync(key, path, JsonSerializer.SerializeToUtf8Bytes(value, type), cancellation);
+        kv.JsonSetAsync(key, path, Encode(JsonSerializer.SerializeToUtf8Bytes(value, type)), cancellation);
 
     /// <summary>
     /// Applies a value as a merge patch, in which a null property deletes; false if the path's parent does not exist.
@@ -36,7 +37,7 @@ public static class KvTypedJsonCommands
     public static Task<bool> JsonMergeValueAsync<T>(
         this KvCommands kv, KvValue key, string path, T value, JsonSerializerOptions? options = null,
         CancellationToken cancellation = default) =>
-        kv.JsonMergeAsync(key, path, JsonSerializer.SerializeToUtf8Bytes(value, options), cancellation);
+        kv.JsonMergeAsync(key, path, Encode(JsonSerializer.SerializeToUtf8Bytes(value, options)), cancellation);
 
     /// <summary>
     /// Applies a value as a merge patch, in which a null property deletes; false if the path's parent does not exist.
@@ -44,7 +45,7 @@ public static class KvTypedJsonCommands
     public static Task<bool> JsonMergeValueAsync<T>(
         this KvCommands kv, KvValue key, string path, T value, JsonTypeInfo<T> type,
         CancellationToken cancellation = default) =>
-        kv.JsonMergeAsync(key, path, JsonSerializer.SerializeToUtf8Bytes(value, type), cancellation);
+        kv.JsonMergeAsync(key, path, Encode(JsonSerializer.SerializeToUtf8Bytes(value, type)), cancellation);
 
     /// <summary>Returns the first match of a path; the default value if there is no such key or match.</summary>
     [RequiresUnreferencedCode(UsesReflection), RequiresDynamicCode(UsesReflection)]
@@ -109,7 +110,7 @@ public static class KvTypedJsonCommands
     {
         if (json.IsNull)
             yield break;
-        using var document = JsonDocument.Parse(json.AsMemory(), AnyDepth);
+        using var document = JsonDocument.Parse(Decode(json.AsMemory()), AnyDepth);
         if (!path.StartsWith('$'))
         {
             yield return deserialize(document.RootElement);

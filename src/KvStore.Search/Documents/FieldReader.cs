@@ -51,9 +51,11 @@ internal sealed class FieldReader(Field field, ValuePath path, StoredKey stored)
         var array = NewArray(items.Count);
         for (var i = 0; i < items.Count; i++)
         {
-            var failure = items[i].Kind != kind ? $"Invalid JSON type: expected {expected} or nulls"
+            // KvClient stores a number that a double would round as a string with this ending.
+            var isExact = kind == JsonKind.Number && items[i].Text.Span.EndsWith("E-0\""u8);
+            var failure = items[i].Kind != kind && !isExact ? $"Invalid JSON type: expected {expected} or nulls"
                 : kind == JsonKind.Array ? ConvertVector(items[i].Text.Span, out ((byte[][])array)[i])
-                : Convert(kind == JsonKind.String ? items[i].Unquote() : items[i].Text.Span, array, i);
+                : Convert(items[i].Kind == JsonKind.String ? items[i].Unquote() : items[i].Text.Span, array, i);
             if (failure is not null)
                 return failure;
         }
