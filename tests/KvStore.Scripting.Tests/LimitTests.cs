@@ -245,6 +245,34 @@ public sealed class LimitTests : IDisposable
         scripts.InterpreterBytes.ShouldBeLessThan(6 << 20);
     }
 
+    [Theory]
+    [InlineData("redis.call('HSET', KEYS[1], 'f', ARGV[1]) return 1")]
+    [InlineData("redis.call('SET', KEYS[1], ARGV[1]) return #redis.call('GET', KEYS[1]) and 1")]
+    [InlineData("return #cjson.encode(ARGV[1]) and 1")]
+    public void The_arguments_of_earlier_scripts_do_not_count_against_the_memory_of_the_next(string script)
+    {
+        var store = Store(NoTimeLimit, out _);
+        for (var i = 0; i < 3; i++)
+            store.Resp("EVAL", script, "1", "k", new string('x', 6 << 20)).ShouldBe(":1\r\n");
+    }
+
+    [Fact]
+    public void The_arguments_of_a_script_are_freed_at_its_end()
+    {
+        var store = Store(NoTimeLimit, out _);
+        store.Resp("EVAL", "return 1", "0", new string('x', 6 << 20), new string('y', 6 << 20)).ShouldBe(":1\r\n");
+
+        // Lua does not collect before it refuses the buffer of a library function.
+        store.Resp("EVAL", "return #string.rep('x', 6e6)", "0").ShouldBe(":6000000\r\n");
+    }
+
+    [Fact]
+    public void The_garbage_of_a_script_does_not_count_against_its_commands()
+    {
+        const string script = "for i = 1, 5 do redis.call('SET', KEYS[1], ARGV[1] .. i) end return 1";
+        Store(NoTimeLimit, out _).Resp("EVAL", script, "1", "k", new string('x', 9 << 19)).ShouldBe(":1\r\n");
+    }
+
     public void Dispose()
     {
         foreach (var resource in _resources)

@@ -215,6 +215,11 @@ internal sealed unsafe class LuaMachine : IDisposable
     {
         if (_memory->Used + more <= _memoryLimit)
             return;
+        // As in Lua's own allocations, garbage does not count. The collection takes long, so the clock is read next.
+        LuaApi.Collect(Stack.State, LuaApi.CollectAll);
+        _memory->Interval.End();
+        if (_memory->Used + more <= _memoryLimit)
+            return;
         _memory->WasRefused = true;
         throw new LuaException(NotEnoughMemory);
     }

@@ -131,7 +131,19 @@ internal sealed partial class LuaSandbox : IDisposable
         else
             Answer(caller, reply);
         Stack.Cut(0);
+        // Otherwise the arguments would outlast this collection, and take the room of the next script's buffers.
+        Stack.PushReference(_globals);
+        ClearList(_keysName);
+        ClearList(_argumentsName);
+        Stack.Pop();
         _machine.Tidy();
+    }
+
+    private void ClearList(int name)
+    {
+        Stack.PushReference(name);
+        Stack.PushNil();
+        LuaApi.RawSet(Stack.State, -3);
     }
 
     // A few tables that hold each other many times make a reply of any length: the script's time goes on.
