@@ -18,15 +18,8 @@ internal static class AwsClients
         // The clients that the SDK makes for credentials need it too. Other applications keep their default.
         if (Environment.GetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS") == "1")
             AWSConfigs.HttpClientFactory ??= new BufferingClients();
-        // Many compatible servers lack the newer checksums. The signature still covers each upload's SHA-256.
-        var config = new AmazonS3Config
-        {
-            HttpClientFactory = new BufferingClients(),
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-        };
-        var endpoint = PinEndpoint(config);
-        config.ForcePathStyle = endpoint is not null;
+        var config = new AmazonS3Config();
+        var endpoint = Configure(config, Environment.GetEnvironmentVariable);
         var found = DefaultAWSCredentialsIdentityResolver.GetCredentials(config);
         var client = new AmazonS3Client(
             found is AssumeRoleWithWebIdentityCredentials role ? new WebIdentity(role) : found, config);
@@ -35,13 +28,27 @@ internal static class AwsClients
         return client;
     }
 
+    /// <summary>Completes a configuration, and returns its custom endpoint if it has one.</summary>
+    public static Uri? Configure(AmazonS3Config config, Func<string, string?> variable)
+    {
+        config.HttpClientFactory = new BufferingClients();
+        // Many compatible servers lack the newer checksums. Uploads have Content-MD5 instead.
+        config.RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED;
+        config.ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED;
+        var endpoint = PinEndpoint(config, variable);
+        // Most compatible servers have no host name for each bucket, but some accept nothing else.
+        config.ForcePathStyle = endpoint is not null
+            && !string.Equals(variable("AWS_S3_FORCE_PATH_STYLE"), "false", StringComparison.OrdinalIgnoreCase);
+        return endpoint;
+    }
+
     // Unless it is assigned, the SDK drops an endpoint from the environment in favor of the region's.
-    private static Uri? PinEndpoint(ClientConfig config)
+    private static Uri? PinEndpoint(ClientConfig config, Func<string, string?> variable)
     {
         if (config.ServiceURL is not { Length: > 0 } endpoint)
             return null;
         config.ServiceURL = endpoint;
-        config.AuthenticationRegion = Environment.GetEnvironmentVariable("AWS_REGION");
+        config.AuthenticationRegion = variable("AWS_REGION");
         return new(endpoint);
     }
 
@@ -60,7 +67,7 @@ internal static class AwsClients
         protected override ICoreAmazonSTS CreateClient()
         {
             var config = new AmazonSecurityTokenServiceConfig();
-            if (PinEndpoint(config) is not { } endpoint)
+            if (PinEndpoint(config, Environment.GetEnvironmentVariable) is not { } endpoint)
                 return base.CreateClient();
             var client = new AmazonSecurityTokenServiceClient(new AnonymousAWSCredentials(), config);
             Verify(client, endpoint, client.DetermineServiceOperationEndpoint(new AssumeRoleWithWebIdentityRequest()));

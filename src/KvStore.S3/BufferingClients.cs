@@ -1,4 +1,5 @@
 using Amazon.Runtime;
+using Amazon.S3;
 
 namespace KvStore.S3;
 
@@ -11,7 +12,14 @@ internal sealed class BufferingClients : HttpClientFactory
     /// <summary>Several times the longest range that is read, or a page of a listing.</summary>
     private const int MaxResponseBytes = 64 << 20;
 
-    public override HttpClient CreateHttpClient(IClientConfig clientConfig) => new(new Handler());
+    public override HttpClient CreateHttpClient(IClientConfig clientConfig)
+    {
+        var client = new HttpClient(new Handler());
+        // S3ObjectStore has its own limits, and one is above HttpClient's 100 s.
+        if (clientConfig is AmazonS3Config)
+            client.Timeout = Timeout.InfiniteTimeSpan;
+        return client;
+    }
 
     private sealed class Handler() : DelegatingHandler(new SocketsHttpHandler { AllowAutoRedirect = false })
     {

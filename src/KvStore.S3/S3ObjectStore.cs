@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -8,7 +10,11 @@ namespace KvStore.S3;
 /// <summary>A prefix in a bucket. The AWS SDK finds the credentials, the region and any custom endpoint.</summary>
 /// <param name="bucket">The bucket's name.</param>
 /// <param name="root">Empty, or ends with a slash.</param>
-internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
+/// <param name="connect">Creates the SDK's client.</param>
+/// <param name="time">The clock of the timeouts.</param>
+[SuppressMessage("Security", "CA5351", Justification = "A bucket with Object Lock requires Content-MD5.")]
+internal sealed class S3ObjectStore(string bucket, string root, Func<AmazonS3Client> connect, TimeProvider time)
+    : IObjectStore
 {
     /// <summary>Larger objects are uploaded in parts, one at a time. S3 needs at least 5 MiB.</summary>
     private const int PartBytes = 8 << 20;
@@ -19,8 +25,16 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
     /// <summary>Bounds a request with its retries. The SDK would wait for a silent server forever.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>Joining the parts can take several minutes, during which S3 sends only blanks.</summary>
+    private static readonly TimeSpan CompletionTimeout = TimeSpan.FromMinutes(15);
+
     // A failure is not cached, because credentials may appear later.
-    private readonly Lazy<AmazonS3Client> _client = new(AwsClients.CreateS3, LazyThreadSafetyMode.PublicationOnly);
+    private readonly Lazy<AmazonS3Client> _client = new(connect, LazyThreadSafetyMode.PublicationOnly);
+
+    public S3ObjectStore(string bucket, string root)
+        : this(bucket, root, AwsClients.CreateS3, TimeProvider.System)
+    {
+    }
 
     public string Location => $"s3://{bucket}/{root}";
 
@@ -41,20 +55,26 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
         return found;
     }
 
-    public Task PutAsync(string key, Stream content, CancellationToken cancellation)
+    public async Task PutAsync(string key, Stream content, CancellationToken cancellation)
     {
         content.Position = 0;
         if (content.Length > PartBytes)
-            return PutInPartsAsync(key, content, cancellation);
+        {
+            await PutInPartsAsync(key, content, cancellation);
+            return;
+        }
+        var digest = await MD5.HashDataAsync(content, cancellation);
+        content.Position = 0;
         var request = new PutObjectRequest
         {
             BucketName = bucket,
             Key = root + key,
             InputStream = content,
+            MD5Digest = Convert.ToBase64String(digest),
             AutoCloseStream = false,
             UseChunkEncoding = false,
         };
-        return SendAsync("write", key, stop => Client.PutObjectAsync(request, stop), cancellation);
+        await SendAsync("write", key, stop => Client.PutObjectAsync(request, stop), cancellation);
     }
 
     public Task ReadAsync(string key, long offset, Memory<byte> buffer, CancellationToken cancellation)
@@ -101,12 +121,15 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
                     UploadId = upload.UploadId,
                     PartNumber = number,
                     InputStream = new MemoryStream(buffer, 0, length),
+                    MD5Digest = Convert.ToBase64String(MD5.HashData(buffer.AsSpan(0, length))),
                     UseChunkEncoding = false,
                 };
                 var sent = await SendAsync("write", key, stop => Client.UploadPartAsync(part, stop), cancellation);
                 upload.PartETags.Add(new(number, sent.ETag));
             }
-            await SendAsync("write", key, stop => Client.CompleteMultipartUploadAsync(upload, stop), cancellation);
+            await SendAsync(
+                "write", key, stop => Client.CompleteMultipartUploadAsync(upload, stop), CompletionTimeout,
+                cancellation);
         }
         catch
         {
@@ -119,11 +142,15 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
         }
     }
 
+    private Task<T> SendAsync<T>(
+        string verb, string key, Func<CancellationToken, Task<T>> send, CancellationToken cancellation) =>
+        SendAsync(verb, key, send, Timeout, cancellation);
+
     private async Task<T> SendAsync<T>(
-        string verb, string key, Func<CancellationToken, Task<T>> send, CancellationToken cancellation)
+        string verb, string key, Func<CancellationToken, Task<T>> send, TimeSpan limit, CancellationToken cancellation)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(Timeout);
+        using var timeout = new CancellationTokenSource(limit, time);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
             return await send(deadline.Token);
@@ -135,7 +162,7 @@ internal sealed class S3ObjectStore(string bucket, string root) : IObjectStore
         catch (Exception error) when (!cancellation.IsCancellationRequested)
         {
             // The SDK's errors of configuration, credentials and transport have no common type.
-            var reason = deadline.IsCancellationRequested ? "no answer within a minute" : error.Message;
+            var reason = deadline.IsCancellationRequested ? $"no answer within {limit.Minutes} min" : error.Message;
             if (error is AmazonClientException { InnerException: { } cause })
                 reason += $": {cause.Message}";
             throw new IOException($"cannot {verb} {Location}{key}: {reason}", error);
