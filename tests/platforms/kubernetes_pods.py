@@ -62,7 +62,8 @@ class Pod:
                   f"metadata.labels['{ZONE}']": MACHINES[self.spec["nodeName"]]}
         self.variables = dict(IMAGE_VARIABLES)
         for source in self.container.get("envFrom", []):
-            self.variables |= self.runner.read("configmaps", source["configMapRef"]["name"])
+            ((kind, reference),) = source.items()
+            self.variables |= self.runner.read("secrets" if kind == "secretRef" else "configmaps", reference["name"])
         for variable in self.container["env"]:
             ((kind, source),) = variable.get("valueFrom", {None: None}).items()
             if kind is None:

@@ -113,7 +113,8 @@ def values(api, pods):
     release = Release(pods)
     for wrong, named in [("nodes=0", "nodes"), ("node=3", "node"), ("level=strong", "level"), ("memory=1Gi", "memory"),
                          ("backups.interval=soon", "interval"), (r"settings.kv\.group=g2", "controls kv.group"),
-                         ("nodes=50,groups=3", "128"), ("monitoring.rules=ops/alerts.yml", "--set-file")]:
+                         ("nodes=50,groups=3", "128"), ("monitoring.rules=ops/alerts.yml", "--set-file"),
+                         ("env[0].value=a", "name"), ("env[0].name=KV__GROUP", "use settings")]:
         expect_in(release.set(wrong, fails=True), named)
     yield "wrong values are refused by name"
     for kind in ("PodMonitor", "PrometheusRule"):
@@ -132,7 +133,10 @@ def values(api, pods):
     expect(json.loads(pods.read("configmaps", "kvstore-dashboard")["kvstore.json"]),
            json.loads((ROOT / "ops/grafana.json").read_text()))
     yield "the alerts and the dashboard are installed"
-    release.set(r"image.tag=latest,sentinel=true,settings.kv\.gateway\.max-clients=777")
+    api.kubectl("create", "serviceaccount", "archiver")
+    api.kubectl("create", "secret", "generic", "s3", "--from-literal=AWS_ACCESS_KEY_ID=made-up")
+    release.set(r"image.tag=latest,sentinel=true,settings.kv\.gateway\.max-clients=777,serviceAccountName=archiver,"
+                "env[0].name=AWS_REGION,env[0].value=eu-west-1,envFrom[0].secretRef.name=s3")
     expect(release.founders(), "1")
     release.settle(1)
     yield "an upgrade repairs an installation that never ran"
@@ -143,6 +147,10 @@ def values(api, pods):
     (scraped,) = api.list("podmonitors", "apis/monitoring.coreos.com")["kvstore"]["spec"]["podMetricsEndpoints"]
     expect_in(pods["kvstore-0"].get(scraped["port"], scraped["path"]), "kvstore_keys")
     yield "the node has the settings, and the monitored port has metrics"
+    expect(pods["kvstore-0"].spec["serviceAccountName"], "archiver")
+    variables = pods["kvstore-0"].variables
+    expect([variables[name] for name in ("AWS_REGION", "AWS_ACCESS_KEY_ID")], ["eu-west-1", "made-up"])
+    yield "the node has the service account and the variables for S3"
     release.set("layout=spares", fails=True)
     expect_in(pods.hook_log(), "the layout cannot change")
     yield "the layout cannot change"

@@ -48,6 +48,12 @@ backups:
   users: false
   settings: false
 
+# The nodes' service account, such as one with a role for S3. If empty, the namespace's default.
+serviceAccountName: ""
+# More variables for the nodes, as in a container's `env` and `envFrom`, such as those for S3. Put secrets in a Secret.
+env: []
+envFrom: []
+
 monitoring:
   # The namespace from which the network policy admits Prometheus.
   namespace: monitoring

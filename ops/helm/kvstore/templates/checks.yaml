@@ -16,6 +16,12 @@
   {{- end }}
 {{- end }}
 
+{{- range .Values.env }}
+  {{- if regexMatch "^(?i)(KV|AKKA)__" .name }}
+    {{- fail (printf "%s in env could override the chart; use settings, or envFrom for a secret" .name) }}
+  {{- end }}
+{{- end }}
+
 {{- /* The hook retires only the nodes that the ConfigMap counts. */}}
 {{- $size := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-size") }}
 {{- $counted := ternary (dig "data" "KV__CONSISTENCY__VOTERS" 0 $size) 0 .Release.IsUpgrade }}

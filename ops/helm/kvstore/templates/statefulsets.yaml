@@ -31,6 +31,9 @@ spec:
       # A node takes up to 30 s to leave.
       terminationGracePeriodSeconds: 40
       {{- include "kvstore.pod" . | nindent 6 }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -61,6 +64,10 @@ spec:
             - {name: nodes, containerPort: 4053}
             - {name: web, containerPort: 8080}
           envFrom:
+            {{- /* A later source wins, so the chart's own come last. */}}
+            {{- range .Values.envFrom }}
+            - {{ toJson . }}
+            {{- end }}
             - configMapRef: {name: {{ $app }}-size}
           env:
             {{- include "kvstore.environment" . | nindent 12 }}
@@ -78,6 +85,9 @@ spec:
             - name: KV__BACKUP__{{ upper $setting }}
               value: {{ quote $value }}
             {{- end }}
+            {{- end }}
+            {{- range .Values.env }}
+            - {{ toJson . }}
             {{- end }}
           # The data, as much again for tombstones while a replica is away, and 1Gi: 128m of incomplete requests, 256m
           # for the largest reply, 128m for scripts, and 512m for the runtime and the buffers of log and replication.
