@@ -5,14 +5,17 @@ namespace KvStore.Host.RedisConf;
 /// <summary>Translates limits, logging, and the other directives that CONFIG SET knows.</summary>
 internal static class TuningDirectives
 {
+    /// <summary>The classes of Redis 8 for overwritten keys, changed types, arrays and the fields of hashes.</summary>
+    private const string MissingEventClasses = "ocaSTIV";
+
     private static readonly (string Name, string Path, Func<Directive, object> Value)[] Table =
     [
         ("maxmemory", "kv.limits.memory", static d => d.Bytes() == 0 ? 0 : Math.Max(d.Bytes(), 1 << 20)),
-        ("maxmemory-policy", "kv.limits.eviction", static d => d.Text.ToLowerInvariant()),
+        ("maxmemory-policy", "kv.limits.eviction", Policy),
         ("maxclients", "kv.gateway.max-clients", static d => Math.Min(d.Number(), 1_000_000)),
         ("timeout", "kv.gateway.idle-timeout", static d => $"{d.Number()}s"),
         ("tcp-keepalive", "kv.gateway.tcp-keepalive", static d => $"{Math.Min(d.Number(), 3600)}s"),
-        ("notify-keyspace-events", "kv.notify-keyspace-events", static d => d.Text),
+        ("notify-keyspace-events", "kv.notify-keyspace-events", EventClasses),
         ("tracking-table-max-keys", "kv.limits.tracked-keys", static d => d.Number()),
         ("proto-max-bulk-len", "kv.limits.value", static d => Math.Min(d.Bytes(), 512 << 20)),
         ("client-query-buffer-limit", "kv.limits.request", static d => Math.Min(d.Bytes(), 1 << 30)),
@@ -26,6 +29,11 @@ internal static class TuningDirectives
     {
         foreach (var (name, path, value) in Table)
             conf.Map(name, path, value);
+        if (conf.Take("maxmemory-policy") is { } policy
+            && policy.Text.EndsWith("-lrm", StringComparison.OrdinalIgnoreCase))
+            conf.Warn(policy, "evicts the least recently used keys instead, so reads also keep a key");
+        if (conf.Take("notify-keyspace-events") is { } events && EventClasses(events) != events.Text)
+            conf.Warn(events, $"ignores the classes '{MissingEventClasses}', whose events are never published");
         foreach (var limits in conf.TakeAll("client-output-buffer-limit"))
             TranslateOutputLimits(conf, limits);
         var accepted = new List<Directive>();
@@ -52,6 +60,12 @@ internal static class TuningDirectives
             ? $"{name} {(name == "timeout" ? parts[1].TrimEnd('s') : parts[1])}"
             : null;
     }
+
+    private static string Policy(Directive policy) =>
+        policy.Text.ToLowerInvariant().Replace("-lrm", "-lru", StringComparison.Ordinal);
+
+    private static string EventClasses(Directive events) =>
+        string.Concat(events.Text.Where(static c => !MissingEventClasses.Contains(c, StringComparison.Ordinal)));
 
     private static void TranslateOutputLimits(Translation conf, Directive limits)
     {

@@ -52,6 +52,20 @@ public sealed class RedisConfTests : IDisposable
         settings.IsProtected.ShouldBe(isProtected);
     }
 
+    [Theory]
+    [InlineData("maxmemory-policy allkeys-lrm", "kv.limits.eviction", "allkeys-lru")]
+    [InlineData("maxmemory-policy VOLATILE-LRM", "kv.limits.eviction", "volatile-lru")]
+    [InlineData("notify-keyspace-events KEocxaSTIV", "kv.notify-keyspace-events", "KEx")]
+    [InlineData("tls-auto-reload-interval 60", "kv.gateway.port", "6379")]
+    [InlineData("slot-migration-max-failover-repl-bytes 1", "kv.gateway.port", "6379")]
+    public void A_directive_of_a_current_server_starts_with_a_warning(string text, string path, string value)
+    {
+        Should.NotThrow(() => _conf.Settings(text));
+
+        _conf.Load(text).GetString(path).ShouldBe(value);
+        _conf.Warnings.ShouldContain(warning => warning.Contains(text.Split(' ')[0], StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Protected_mode_covers_every_address() =>
         Should.Throw<NodeSettingsException>(() => _conf.Settings("kv.gateway.other-hosts = [\"-192.0.2.1\"]"))
