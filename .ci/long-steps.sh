@@ -67,7 +67,7 @@ step_net8() {
     && tests/packages/net8 "$work/dotnet8/lib/dotnet/dotnet"
 }
 
-step bank 20m "the sample of Akka.Persistence and leases through kills, a partition and restarts; needs network namespaces"
+step bank 20m "the sample of Akka.Persistence and leases through kills, a partition, restarts and a full store; needs network namespaces"
 step_bank() { tests/chaos/bank; }
 
 step queues 40m "Celery, RQ and BullMQ on three nodes that are restarted and killed"

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.Persistence;
 
 namespace Bank;
@@ -9,6 +10,9 @@ public abstract record AccountCommand(string Account);
 public sealed record Deposit(string Account, long Amount, string Reference) : AccountCommand(Account);
 
 public sealed record GetBalance(string Account) : AccountCommand(Account);
+
+/// <summary>Frees the store's memory: saves a snapshot, and then deletes the events that it covers.</summary>
+public sealed record Compact(string Account) : AccountCommand(Account);
 
 /// <summary>The event that the journal stores.</summary>
 public sealed record Deposited(long Amount, string Reference);
@@ -22,6 +26,7 @@ public sealed class Account : ReceivePersistentActor
     private const int EventsPerSnapshot = 50;
 
     private Balance _balance = new(0, 0);
+    private long _compactsThrough;
 
     public Account(string name)
     {
@@ -31,7 +36,15 @@ public sealed class Account : ReceivePersistentActor
 
         Command<GetBalance>(_ => Sender.Tell(_balance));
         Command<Deposit>(deposit => Persist(new Deposited(deposit.Amount, deposit.Reference), OnStored));
-        Command<SaveSnapshotSuccess>(saved => DeleteSnapshots(new(saved.Metadata.SequenceNr - 1)));
+        Command<Compact>(_ =>
+        {
+            _compactsThrough = LastSequenceNr;
+            SaveSnapshot(_balance);
+            Sender.Tell(_balance);
+        });
+        Command<SaveSnapshotSuccess>(saved => OnSaved(saved.Metadata.SequenceNr));
+        Command<SaveSnapshotFailure>(failed => Log.Warning("No snapshot of {0}: {1}", name, failed.Cause.Message));
+        Command<DeleteMessagesSuccess>(_ => { });
         Command<DeleteSnapshotsSuccess>(_ => { });
     }
 
@@ -47,5 +60,12 @@ public sealed class Account : ReceivePersistentActor
         Sender.Tell(_balance);
         if (LastSequenceNr % EventsPerSnapshot == 0)
             SaveSnapshot(_balance);
+    }
+
+    private void OnSaved(long number)
+    {
+        DeleteSnapshots(new(number - 1));
+        if (number == _compactsThrough)
+            DeleteMessages(number);
     }
 }

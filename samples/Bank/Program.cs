@@ -15,6 +15,7 @@ var app = builder.Build();
 app.MapGet("/accounts/{name}", (string name) => AskAsync(new GetBalance(name)));
 app.MapPost("/accounts/{name}/deposits", (string name, uint amount, string reference) =>
     AskAsync(new Deposit(name, amount, reference)));
+app.MapPost("/accounts/{name}/compact", (string name) => AskAsync(new Compact(name)));
 app.MapGet("/accounts/{name}/deposits", (string name, ActorSystem system) => PersistenceQuery.Get(system)
     .ReadJournalFor<KvStoreReadJournal>(KvStoreReadJournal.Identifier)
     .CurrentEventsByPersistenceId(Account.PersistenceIdOf(name), 0, long.MaxValue)

@@ -3,6 +3,7 @@
 It is built from the packages, and embeds its store, so KV_NODE_FOLDER does not apply. Needs root.
 """
 
+import contextlib
 import pathlib
 import signal
 import sys
@@ -13,15 +14,21 @@ from collections.abc import Iterator, Sequence
 from harness.build import ROOT, output
 from harness.cluster import names
 from harness.subject import Scenarios, Subject
-from harness.verdicts import Failure, Report, Verdict
+from harness.verdicts import Failure, Report, Verdict, require
 from harness.waiting import wait_until
 
-from .cluster import Bank, Customer, history_of
-from .judges import lost, overlaps, surplus, wrong_balances
+from .cluster import Bank, Customer, history_of, request
+from .judges import Balance, lost, overlaps, surplus, wrong_balances
 
 ACCOUNTS = ("ann", "bob", "cai", "dee", "eve", "fay")
 BUILD = 'source "$0" && prepare_samples && sample build Bank && cp -r "$work/samples/Bank/bin/Release/net10.0" "$1"'
 BUILD_SECONDS = 1800
+# It has no customers, so it can save two snapshots of the same event.
+IDLE_ACCOUNT = "/accounts/idle"
+IDLE_DEPOSITS = 100
+# One each second, so they outlast a lease of 10 s.
+PAYMENTS_WHILE_FULL = 15
+LEASE_LOST = "Lease has been lost"
 SCENARIOS = Scenarios()
 
 
@@ -29,6 +36,7 @@ class Trial:
     def __init__(self, bank: Bank) -> None:
         self.bank = bank
         self.customers = [Customer(host, account) for host in bank.hosts for account in ACCOUNTS]
+        self.compacted: Balance | None = None
 
     def await_service(self, hosts: Sequence[int]) -> str:
         """Waits until each of these processes takes a new deposit for every account, and one runs the singleton."""
@@ -61,6 +69,49 @@ class Trial:
         wait_until(f"n{victim} exits", lambda: victim not in self.bank.running())
         self.start(victim)
 
+    @contextlib.contextmanager
+    def full(self, host: int) -> Iterator[None]:
+        self.bank.ask(host, "CONFIG SET maxmemory 1")
+        yield
+        self.bank.ask(host, "CONFIG SET maxmemory 0")
+
+    def logged(self, text: str) -> int:
+        return sum(self.bank.log(host).count(text) for host in self.bank.hosts)
+
+    @SCENARIOS.add()
+    def failing_snapshots(self) -> str:
+        """An account has only its snapshot left, and fails to save it again. The judges see what it recovers."""
+        deposit, compact = f"{IDLE_ACCOUNT}/deposits?amount=1&reference=idle", f"{IDLE_ACCOUNT}/compact"
+        wait_until("the account starts", lambda: request(1, IDLE_ACCOUNT))
+        for _ in range(IDLE_DEPOSITS):
+            request(1, deposit, "POST")
+        self.compacted = Balance(**request(1, compact, "POST"))
+        wait_until("its events are deleted", lambda: request(1, f"{IDLE_ACCOUNT}/deposits") == [])
+        with self.full(1):
+            wait_until("3 saves fail", lambda: request(1, compact, "POST") and self.failed_saves() >= 3)
+        return f"{self.failed_saves()} saves failed; {self.await_service(self.bank.hosts)}"
+
+    def failed_saves(self) -> int:
+        return self.logged("No snapshot of idle")
+
+    @SCENARIOS.add()
+    def full_store(self) -> str:
+        """The store is full for longer than a lease lasts, and then the singleton's process is killed."""
+        victim = self.choose_victim()
+        survivor = self.bank.others(victim)[0]
+        losses, paid = self.logged(LEASE_LOST), len(self.bank.payments())
+        with self.full(survivor):
+            goal = paid + PAYMENTS_WHILE_FULL
+            wait_until("the singleton goes on", lambda: len(self.bank.payments()) >= goal)
+            require(self.logged(LEASE_LOST) == losses, "a lease was lost in the full store")
+            self.bank.kill(victim)
+            wait_until("another singleton", lambda: max(self.bank.payments()).host != victim)
+            for account in ACCOUNTS:
+                wait_until(f"{account} answers", lambda name=account: request(survivor, f"/accounts/{name}"))
+        self.await_service(self.bank.others(victim))
+        self.replace(victim)
+        return f"no lease was lost in {PAYMENTS_WHILE_FULL} payments; the singleton and all accounts moved while full"
+
     @SCENARIOS.add()
     def kill(self) -> str:
         """The process that has the singleton and the store's leader is killed."""
@@ -78,7 +129,7 @@ class Trial:
         self.bank.network.cut([victim], self.bank.others(victim))
         service = self.await_service(self.bank.others(victim))
         # The sample's own CheckLease would hide a missing callback from the judge of overlaps.
-        if "Lease has been lost" not in self.bank.log(victim)[logged:]:
+        if LEASE_LOST not in self.bank.log(victim)[logged:]:
             raise Failure(f"n{victim} did not report the loss of the singleton's lease")
         self.bank.network.heal()
         self.replace(victim)
@@ -125,6 +176,9 @@ class Trial:
             (wrong_balances, "every balance agrees with the journal"),
         ):
             yield verdict(claim, [violation for history in histories for violation in find(history)])
+        if self.compacted:
+            recovered = Balance(**wait_until("the idle account recovers", lambda: request(1, IDLE_ACCOUNT)))
+            yield recovered == self.compacted, f"a snapshot has {recovered.deposits} of {IDLE_DEPOSITS} deposits"
         payments = self.bank.payments()
         instances = {payment.instance for payment in payments}
         yield verdict(f"{len(instances)} singletons made {len(payments)} payments, never at once", overlaps(payments))
