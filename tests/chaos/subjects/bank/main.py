@@ -82,10 +82,9 @@ class Trial:
     def failing_snapshots(self) -> str:
         """An account has only its snapshot left, and fails to save it again. The judges see what it recovers."""
         deposit, compact = f"{IDLE_ACCOUNT}/deposits?amount=1&reference=idle", f"{IDLE_ACCOUNT}/compact"
-        wait_until("the account starts", lambda: request(1, IDLE_ACCOUNT))
         for _ in range(IDLE_DEPOSITS):
-            request(1, deposit, "POST")
-        self.compacted = Balance(**request(1, compact, "POST"))
+            post(1, deposit)
+        self.compacted = Balance(**post(1, compact))
         wait_until("its events are deleted", lambda: request(1, f"{IDLE_ACCOUNT}/deposits") == [])
         with self.full(1):
             wait_until("3 saves fail", lambda: request(1, compact, "POST") and self.failed_saves() >= 3)
@@ -99,6 +98,9 @@ class Trial:
         """The store is full for longer than a lease lasts, and then the singleton's process is killed."""
         victim = self.choose_victim()
         survivor = self.bank.others(victim)[0]
+        # They have no customers: a refused deposit stops its account, which drops the reads that wait behind it.
+        quiet = [f"/accounts/quiet-{account}" for account in ACCOUNTS]
+        balances = {path: post(survivor, f"{path}/deposits?amount=1&reference=quiet") for path in quiet}
         losses, paid = self.logged(LEASE_LOST), len(self.bank.payments())
         with self.full(survivor):
             goal = paid + PAYMENTS_WHILE_FULL
@@ -106,11 +108,10 @@ class Trial:
             require(self.logged(LEASE_LOST) == losses, "a lease was lost in the full store")
             self.bank.kill(victim)
             wait_until("another singleton", lambda: max(self.bank.payments()).host != victim)
-            for account in ACCOUNTS:
-                wait_until(f"{account} answers", lambda name=account: request(survivor, f"/accounts/{name}"))
+            wait_until("the accounts answer", lambda: {path: request(survivor, path) for path in quiet} == balances)
         self.await_service(self.bank.others(victim))
         self.replace(victim)
-        return f"no lease was lost in {PAYMENTS_WHILE_FULL} payments; the singleton and all accounts moved while full"
+        return f"no lease was lost in {PAYMENTS_WHILE_FULL} payments; without n{victim}, the full store still answers"
 
     @SCENARIOS.add()
     def kill(self) -> str:
@@ -178,10 +179,15 @@ class Trial:
             yield verdict(claim, [violation for history in histories for violation in find(history)])
         if self.compacted:
             recovered = Balance(**wait_until("the idle account recovers", lambda: request(1, IDLE_ACCOUNT)))
-            yield recovered == self.compacted, f"a snapshot has {recovered.deposits} of {IDLE_DEPOSITS} deposits"
+            yield recovered == self.compacted, f"a snapshot has {recovered.total} of {self.compacted.total} deposits"
         payments = self.bank.payments()
         instances = {payment.instance for payment in payments}
         yield verdict(f"{len(instances)} singletons made {len(payments)} payments, never at once", overlaps(payments))
+
+
+def post(host: int, path: str) -> dict[str, int]:
+    """Repeats a request that times out, so its account may get it twice."""
+    return wait_until(f"{path} answers", lambda: request(host, path, "POST"))
 
 
 def verdict(claim: str, violations: Sequence[object]) -> Verdict:
