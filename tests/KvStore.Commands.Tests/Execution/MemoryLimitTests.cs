@@ -98,10 +98,10 @@ public sealed class MemoryLimitTests
     [Theory]
     [InlineData("put", true)]
     [InlineData("cas", true)]
-    [InlineData("lock", true)]
+    [InlineData("lock", false)]
     [InlineData("unlock", false)]
-    public void The_stores_own_writes_say_whether_they_may_make_the_data_grow(string command, bool grows) =>
-        StoreCommands.Table.All.Single(spec => spec.Name == command).Has(CommandFlags.DenyOom).ShouldBe(grows);
+    public void The_stores_own_writes_say_whether_a_full_store_refuses_them(string command, bool refuses) =>
+        StoreCommands.Table.All.Single(spec => spec.Name == command).Has(CommandFlags.DenyOom).ShouldBe(refuses);
 
     private static ReplicaSettings Settings(EvictionPolicy eviction) =>
         new() { MemoryLimitBytes = 1 << 20, Eviction = eviction };
