@@ -84,7 +84,7 @@ internal sealed class LoggedCommits(CommitTree tree) : LogItemSink
                 continue;
             _isAfterDamage |= at > from;
             var reader = new RecordReader(file, number, at);
-            while (reader.Read(out var record, out var payload) == ReadOutcome.Record)
+            while (reader.TryRead(out var record, out var payload))
             {
                 last = record.Kind;
                 if (last is not (LogRecordKind.Seal or LogRecordKind.SnapshotEnd))

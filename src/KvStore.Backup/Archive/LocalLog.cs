@@ -56,8 +56,7 @@ internal sealed class LocalLog
             return new(chain, beginMs, Snapshot: 0, Segment: 1);
         }
         var file = new HistoryFile(LogFormat.SnapshotName(snapshot), Snapshots[snapshot]);
-        var header = await RecordFile.ReadHeaderAsync(_source, file, LogFileKind.Snapshot, snapshot, cancellation)
-            ?? throw new IOException($"the header of {file.Name} is damaged");
+        var header = await RecordFile.ReadHeaderAsync(_source, file, LogFileKind.Snapshot, snapshot, cancellation);
         var endMs = await StartTimes.OfSnapshotAsync(_source, file, snapshot, cancellation) ?? UntilMs;
         return new(chain, endMs, snapshot, header.Before.Segment);
     }

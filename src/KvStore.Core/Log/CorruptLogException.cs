@@ -38,7 +38,7 @@ public sealed class CorruptLogException : Exception
     }
 
     /// <summary>Name of the file.</summary>
-    public string File { get; } = "";
+    public string File { get; init; } = "";
 
     /// <summary>Where in the file, in bytes.</summary>
     public long Offset { get; }

@@ -73,14 +73,21 @@ public readonly record struct LogHeader(
     {
         ArgumentNullException.ThrowIfNull(file);
         Span<byte> bytes = stackalloc byte[Size];
+        return TryParse(bytes[..file.Read(0, bytes)], file.Name, kind, number, replica, out header);
+    }
+
+    /// <summary>As <see cref="TryRead"/>, for the first bytes of a file. A null replica accepts any.</summary>
+    internal static bool TryParse(
+        ReadOnlySpan<byte> bytes, string name, LogFileKind kind, long number, ReplicaId? replica, out LogHeader header)
+    {
         header = default;
-        if (file.Read(0, bytes) < Size || !bytes[..VersionAt].SequenceEqual(Magic(kind)))
+        if (bytes.Length < Size || !bytes[..VersionAt].SequenceEqual(Magic(kind)))
             return false;
         var version = BinaryPrimitives.ReadInt32LittleEndian(bytes[VersionAt..]);
         if (version > LogFormat.Version)
         {
             throw new CorruptLogException(
-                file.Name,
+                name,
                 VersionAt,
                 $"it has format version {version}, but this release supports versions up to {LogFormat.Version}",
                 "Use the newer release that wrote it; this data folder cannot be downgraded.");
@@ -95,17 +102,17 @@ public readonly record struct LogHeader(
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[28..]),
                 BinaryPrimitives.ReadInt64LittleEndian(bytes[36..])),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[44..])) { Version = version };
-        if (header.Replica != replica)
+        if (replica is not null && header.Replica != replica)
         {
             throw new CorruptLogException(
-                file.Name,
+                name,
                 20,
                 $"it was written by replica {header.Replica:x}, and this folder belongs to replica {replica:x}",
                 "Files from two data folders were mixed: restore the original files.");
         }
         if (header.Number != number)
             throw new CorruptLogException(
-                file.Name,
+                name,
                 12,
                 $"its header says number {header.Number}",
                 "The file was renamed: restore its original name.");

@@ -51,7 +51,7 @@ internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOn
             return false;
         var hasArrived = (from.Position, -1) == cut.Last;
         if (!hasArrived)
-            await cut.Log.ReadAsync(from, Take, static _ => { });
+            await cut.Log.ReadAsync(from.Position, from.Header.Replica, Take);
         Emit();
         return hasArrived && _state.HasOnlyWholeTransactions;
 

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using KvStore.Core;
 using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication.LogItems;
 
 namespace KvStore.History.Replay;
@@ -13,10 +15,7 @@ internal delegate bool ItemHandler(LogItem item, LogPosition record, int index);
 /// <summary>The files of one source, read as items. An item's memory is valid only during its call.</summary>
 internal sealed class SourceLog(IHistorySource source, Action<int> onRead, CancellationToken cancellation)
 {
-    private readonly Dictionary<long, (HistoryFile File, LogHeader Header)> _segments = [];
-
-    // By the number of the previous segment. A restart's segment replaces the spare one.
-    private readonly Dictionary<long, LogHeader> _successors = [];
+    private readonly SegmentChain _segments = new();
     private long _completeUntilMs;
     private bool _lacksLastHeader;
 
@@ -59,8 +58,8 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
             if (LogFormat.TrySegment(file.Name, out _))
                 _lacksLastHeader = !isRead;
         }
-        if (Bases.Count == 0 && _segments.Count > 0)
-            throw new IOException($"the snapshot or the segment before {_segments.First().Value.File.Name} is missing");
+        if (Bases.Count == 0 && _segments.Files.FirstOrDefault() is { } first)
+            throw new IOException($"the snapshot or the segment before {first.Name} is missing");
     }
 
     public async Task ReadSnapshotAsync(ReplayBase from, Action<LogItem> take)
@@ -77,34 +76,59 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
         }
     }
 
-    /// <summary>Reads the log after a base.</summary>
-    /// <param name="from">The base.</param>
+    /// <summary>Reads the log.</summary>
+    /// <param name="from">The position of a record.</param>
+    /// <param name="replica">The writer of all its segments; null for any.</param>
     /// <param name="take">Gets the items.</param>
     /// <param name="onEnd">Is called after the last item of each process, with a time that it lived to, or 0.</param>
-    public async Task ReadAsync(ReplayBase from, ItemHandler take, Action<long> onEnd)
+    public async Task ReadAsync(LogPosition from, ReplicaId? replica, ItemHandler take, Action<long>? onEnd = null)
     {
-        for (var at = from.Position; at.Segment != 0;)
-            at = new(await ReadSegmentAsync(at, from, take, onEnd), LogHeader.Size);
+        for (var at = from; at.Segment != 0;)
+        {
+            if (_segments.Find(at.Segment) is not { Header: { } header } segment
+                || header.Replica != (replica ?? header.Replica))
+                throw Missing(at.Segment);
+            at = new(await ReadSegmentAsync(segment, at, take, onEnd), LogHeader.Size);
+        }
     }
 
-    // Returns the number of the next segment, or 0.
-    private async Task<long> ReadSegmentAsync(LogPosition at, ReplayBase from, ItemHandler take, Action<long> onEnd)
+    /// <summary>Reads the header of a listed file. Call it in ordinal order.</summary>
+    public async Task AddAsync(HistoryFile file)
     {
-        if (!_segments.TryGetValue(at.Segment, out var segment) || segment.Header.Replica != from.Header.Replica)
-            throw Missing(at.Segment);
-        var file = new RecordFile(source, segment.File, at.Segment, at.Offset);
-        var next = _successors.GetValueOrDefault(at.Segment);
-        var restarts = next.Before.Offset > 0;
-        for (; !restarts || at < next.Before; at = file.Position)
+        var isSegment = LogFormat.TrySegment(file.Name, out var number);
+        if (file.Length == 0 || (!isSegment && !LogFormat.TrySnapshot(file.Name, out number)))
+            return;
+        var kind = isSegment ? LogFileKind.Segment : LogFileKind.Snapshot;
+        var header = await RecordFile.ReadHeaderAsync(source, file, kind, number, cancellation);
+        if (!isSegment)
+        {
+            Bases.Add(new(header.Before, file, header));
+            return;
+        }
+        _segments.Add(new(number, header, file.Length));
+        if (header.Before.Segment == 0 && _segments.Files.Count == 1)
+            Bases.Add(new(new(number, LogHeader.Size), Snapshot: null, header));
+    }
+
+    private static CorruptLogException Missing(long segment) =>
+        new($"{LogFormat.SegmentName(segment)} is missing") { File = LogFormat.SegmentName(segment) };
+
+    // Returns the number of the next segment, or 0.
+    private async Task<long> ReadSegmentAsync(Segment segment, LogPosition at, ItemHandler take, Action<long>? onEnd)
+    {
+        var (file, next) = (Open(segment, at.Offset), _segments.After(at.Segment));
+        var restarts = next?.EndOfPrevious > 0;
+        for (; !restarts || at.Offset < next!.EndOfPrevious; at = at with { Offset = file.Offset })
         {
             if (await file.ReadAsync(cancellation) is not var (kind, payload))
             {
                 // Only a stopped node's segment may be listed with unwritten space.
-                if (restarts || (!IsStopped && at.Offset < segment.File.Length) || await HasRecordsAsync(next.Number))
+                if (restarts || (!IsStopped && at.Offset < segment.Length)
+                    || (next is not null && await Open(next, LogHeader.Size).ReadAsync(cancellation) is not null))
                     throw file.Damage();
-                var later = _segments.Keys.Where(n => n > Math.Max(at.Segment, next.Number)).DefaultIfEmpty().Min();
-                onEnd(later == 0 && !_lacksLastHeader ? _completeUntilMs : 0);
-                return later == 0 ? 0 : throw Missing(_segments[later].Header.Before.Segment);
+                var later = _segments.Files.FirstOrDefault(other => other.Number > (next ?? segment).Number);
+                onEnd?.Invoke(later is null && !_lacksLastHeader ? _completeUntilMs : 0);
+                return later is null ? 0 : throw Missing(later.Header!.Value.Before.Segment);
             }
             if (kind == LogRecordKind.Seal)
                 return BinaryPrimitives.ReadInt64LittleEndian(payload.Span);
@@ -112,34 +136,14 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
             var index = 0;
             foreach (var item in LogItemCodec.ReadAll(payload))
             {
-                if (!take(FirstFormat.Convert(item, segment.Header.Version), at, index++))
+                if (!take(FirstFormat.Convert(item, segment.Header!.Value.Version), at, index++))
                     return 0;
             }
         }
-        onEnd(0);
+        onEnd?.Invoke(0);
         return next.Number;
     }
 
-    private static IOException Missing(long segment) => new($"{LogFormat.SegmentName(segment)} is missing");
-
-    private async Task<bool> HasRecordsAsync(long number) => _segments.TryGetValue(number, out var segment)
-        && await new RecordFile(source, segment.File, number, LogHeader.Size).ReadAsync(cancellation) is not null;
-
-    private async Task AddAsync(HistoryFile file)
-    {
-        var isSegment = LogFormat.TrySegment(file.Name, out var number);
-        if (file.Length == 0 || (!isSegment && !LogFormat.TrySnapshot(file.Name, out number)))
-            return;
-        var kind = isSegment ? LogFileKind.Segment : LogFileKind.Snapshot;
-        var header = await RecordFile.ReadHeaderAsync(source, file, kind, number, cancellation)
-            ?? throw new IOException($"the header of {file.Name} is damaged");
-        if (!isSegment)
-        {
-            Bases.Add(new(header.Before, file, header));
-            return;
-        }
-        (_segments[number], _successors[header.Before.Segment]) = ((file, header), header);
-        if (header.Before.Segment == 0 && _segments.Count == 1)
-            Bases.Add(new(new(number, LogHeader.Size), Snapshot: null, header));
-    }
+    private RecordFile Open(Segment segment, long offset) =>
+        new(source, new(segment.Name, segment.Length), segment.Number, offset);
 }

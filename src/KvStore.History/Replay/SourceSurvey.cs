@@ -84,7 +84,7 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
         await log.ReadSnapshotAsync(from, state.ApplyFromSnapshot);
         (_state, _markerMs, _wholeUntilMs, _group) = (state, state.SnapshotEndMs, 0, state.Group ?? _group);
         _last = (from.Position, -1);
-        await log.ReadAsync(from, OnItem, OnProcessEnd);
+        await log.ReadAsync(from.Position, from.Header.Replica, OnItem, OnProcessEnd);
     }
 
     private bool OnItem(LogItem item, LogPosition record, int index)

@@ -51,7 +51,7 @@ public sealed partial class Recovery
                 EnterNext();
                 return;
             }
-            if (_reader.Read(out var record, out var payload) != ReadOutcome.Record)
+            if (!_reader.TryRead(out var record, out var payload))
             {
                 OnNoRecord(end);
                 return;

@@ -166,7 +166,7 @@ public sealed partial class Recovery : IDisposable
                 _markers.Add(name);
             }
         }
-        _files = new SegmentChain(_disk, _replica);
+        _files = SegmentChain.Read(_disk.Files, _disk.Open, _replica);
         Report.WasEmpty = newest == 0 && _files.Files.Count == 0;
         BytesTotal = _files.Files.Sum(static s => s.Length);
         // Not the number of one that was not completed: its file is deleted when the next may be under way already.
@@ -190,7 +190,7 @@ public sealed partial class Recovery : IDisposable
         catch (CorruptLogException error) when (MayPass(error))
         {
             ReportAccepted(error);
-            _chain = _files.BuildForward(_replayFrom.Segment);
+            _chain = [.. _files.Forward(_replayFrom.Segment)];
         }
     }
 

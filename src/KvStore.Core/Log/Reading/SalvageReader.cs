@@ -77,7 +77,7 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
         IsInSnapshot = false;
         var (gaps, hasEnd) = (Gaps, false);
         var marker = names.Select(SegmentMarker.Parse).LastOrDefault(static m => m is not null);
-        foreach (var (number, endOffset) in ListSegments())
+        foreach (var (number, endOffset) in SegmentChain.Read(names, open, replica).Uncut(_replayFrom.Segment))
         {
             var header = Open(LogFormat.SegmentName(number), LogFileKind.Segment, number);
             var follows = number == _next || (_next == 0 && header?.Before == _end);
@@ -93,28 +93,13 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
         IsLogWhole = hasEnd && Gaps == gaps;
     }
 
-    // What an earlier start has cut stays cut. Its header says where the log ended.
-    private Stack<LogPosition> ListSegments()
-    {
-        var ends = new Stack<LogPosition>();
-        var cut = new LogPosition(long.MaxValue, 0);
-        foreach (var name in names.Reverse())
-        {
-            if (!LogFormat.TrySegment(name, out var number) || number < _replayFrom.Segment || number > cut.Segment)
-                continue;
-            ends.Push(number == cut.Segment && cut.Offset > 0 ? cut : new(number, long.MaxValue));
-            cut = Open(name, LogFileKind.Segment, number)?.Before ?? cut;
-        }
-        return ends;
-    }
-
     private IEnumerable<int> ReadFile(LogPosition from, long endOffset, LogHeader? header)
     {
         (_end, _next) = (from, 0);
         var reader = new RecordReader(_file!, from.Segment, from.Offset);
         while (reader.Offset < endOffset && _next == 0)
         {
-            if (reader.Read(out var record, out var payload) == ReadOutcome.Record)
+            if (reader.TryRead(out var record, out var payload))
             {
                 _end = new(from.Segment, reader.Offset);
                 Take(record, payload, header?.Version ?? LogFormat.Version);

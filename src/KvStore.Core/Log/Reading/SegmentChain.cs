@@ -12,24 +12,15 @@ internal sealed record Segment(long Number, LogHeader? Header, long Length)
 }
 
 /// <summary>
-/// Which segments make up the log: the newest one with a header, the one that its header names as the one before, and
-/// so on, to the one in which the replay begins.
+/// Which segments make up the log. Each header names the segment before it, because a restart leaves no seal and skips
+/// numbers. Recovery, salvage, pruning and restores all follow these links here.
 /// </summary>
 internal sealed class SegmentChain
 {
     private readonly SortedDictionary<long, Segment> _files = [];
 
-    public SegmentChain(IDisk disk, ReplicaId replica)
-    {
-        foreach (var name in disk.Files)
-        {
-            if (!LogFormat.TrySegment(name, out var number))
-                continue;
-            using var file = disk.Open(name);
-            var isValid = LogHeader.TryRead(file, LogFileKind.Segment, number, replica, out var header);
-            _files.Add(number, new Segment(number, isValid ? header : null, file.Length));
-        }
-    }
+    // By the number of the previous segment. A restart's segment replaces the spare one.
+    private readonly Dictionary<long, Segment> _successors = [];
 
     /// <summary>All segment files, ascending.</summary>
     public IReadOnlyCollection<Segment> Files => _files.Values;
@@ -48,6 +39,34 @@ internal sealed class SegmentChain
     }
 
     private Segment? Newest => _files.Values.LastOrDefault(static s => s.Header is not null);
+
+    /// <summary>Reads the headers of the segments among the files, which are in ordinal order.</summary>
+    public static SegmentChain Read(IEnumerable<string> names, Func<string, IDiskFile> open, ReplicaId replica)
+    {
+        var chain = new SegmentChain();
+        foreach (var name in names)
+        {
+            if (!LogFormat.TrySegment(name, out var number))
+                continue;
+            using var file = open(name);
+            var isValid = LogHeader.TryRead(file, LogFileKind.Segment, number, replica, out var header);
+            chain.Add(new(number, isValid ? header : null, file.Length));
+        }
+        return chain;
+    }
+
+    /// <summary>Adds a segment with a higher number than all before.</summary>
+    public void Add(Segment segment)
+    {
+        _files.Add(segment.Number, segment);
+        if (segment.Header?.Before.Segment is { } before && before < segment.Number)
+            _successors[before] = segment;
+    }
+
+    public Segment? Find(long number) => _files.GetValueOrDefault(number);
+
+    /// <summary>The segment that continues one; null if there is none.</summary>
+    public Segment? After(long number) => _successors.GetValueOrDefault(number);
 
     /// <summary>The chain from <paramref name="replayFrom"/>, or from the beginning, ascending.</summary>
     /// <param name="replayFrom">The segment in which the replay begins; 0 without a snapshot.</param>
@@ -87,14 +106,30 @@ internal sealed class SegmentChain
     /// <summary>
     /// As much of the chain as there is, from its first segment on; nothing when that is what is missing.
     /// </summary>
-    public List<Segment> BuildForward(long replayFrom)
+    public IEnumerable<Segment> Forward(long replayFrom)
     {
-        var chain = new List<Segment>();
-        var segment = _files.Values.FirstOrDefault(
-            s => s.Header is { } header && (replayFrom == 0 ? header.Before.Segment == 0 : s.Number == replayFrom));
-        for (; segment is not null; segment = _files.Values.LastOrDefault(s => s.Number > chain[^1].Number && s.Header?.Before.Segment == chain[^1].Number))
-            chain.Add(segment);
-        return chain;
+        var segment = Find(replayFrom)
+            ?? Files.FirstOrDefault(s => replayFrom == 0 && s.Header?.Before.Segment == 0);
+        for (; segment?.Header is not null; segment = After(segment.Number))
+            yield return segment;
+    }
+
+    /// <summary>
+    /// Every segment that no later start has cut, also across damage, ascending. Each has the offset at which such a
+    /// start has ended it, or else <see cref="long.MaxValue"/>.
+    /// </summary>
+    public Stack<LogPosition> Uncut(long replayFrom)
+    {
+        var ends = new Stack<LogPosition>();
+        var cut = new LogPosition(long.MaxValue, 0);
+        foreach (var (number, header, _) in Files.Reverse())
+        {
+            if (number < replayFrom || number > cut.Segment)
+                continue;
+            ends.Push(number == cut.Segment && cut.Offset > 0 ? cut : new(number, long.MaxValue));
+            cut = header?.Before ?? cut;
+        }
+        return ends;
     }
 
     private static CorruptLogException Missing(long number, string why) =>

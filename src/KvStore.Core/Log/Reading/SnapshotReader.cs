@@ -29,7 +29,7 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
         while (budget > 0)
         {
             var offset = _reader.Offset;
-            if (_reader.Read(out var record, out var payload) != ReadOutcome.Record)
+            if (!_reader.TryRead(out var record, out var payload))
                 throw Damage(offset, offset >= file.Length ? "the snapshot is truncated" : "the snapshot is damaged");
             budget -= record.Size;
             Claim = record.Synced > Claim ? record.Synced : Claim;

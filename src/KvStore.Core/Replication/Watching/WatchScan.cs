@@ -70,7 +70,7 @@ public sealed record WatchScan(WatchCursor From, LogPosition End, WatchMark Mark
     // Null where the valid records of the segment end.
     private static IEnumerable<LogItem>? ReadItems(RecordReader reader, out bool isSealed)
     {
-        var isValid = reader.Read(out var record, out var payload) == ReadOutcome.Record;
+        var isValid = reader.TryRead(out var record, out var payload);
         isSealed = isValid && record.Kind == LogRecordKind.Seal;
         return isValid && !isSealed ? LogItemCodec.ReadAll(payload) : null;
     }
