@@ -136,6 +136,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The scheduled backups of {{ $labels.instance }} fail."
+      - alert: KvStoreHistoryShort
+        expr: kvstore_history_span_seconds and kvstore_history_shortened > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The history of {{ $labels.instance }} lacks space, and reaches back only {{ $value }} s."
       - alert: KvStoreArchiveFailing
         expr: kvstore_archive_failing > 0 or kvstore_archive_lag_seconds > 60
         for: 2m

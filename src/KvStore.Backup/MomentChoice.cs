@@ -67,7 +67,7 @@ internal sealed class MomentChoice(IReadOnlyList<IHistorySource> sources)
     private static DateTimeOffset LatestOf(Timeline timeline) => timeline.Spans switch
     {
         // Damage must not silently make the latest moment an earlier one.
-        [.., var last] when timeline.Problems.FirstOrDefault() is { } problem => throw new BackupException(
+        [.., var last] when timeline.ProblemAfter(last.To) is { } problem => throw new BackupException(
             $"the end of the history is uncertain: {problem}; it is readable until {MomentText.Of(last.To)}"),
         _ => timeline.ExtendToLatest()
             ?? throw new BackupException(string.Join("; ", timeline.Problems.Prepend("no moment can be restored"))),

@@ -81,6 +81,11 @@ public sealed class Timeline
         static long HighestMs(SourceSurvey node) => node.Spans.Select(static span => span.ToMs).DefaultIfEmpty().Max();
     }
 
+    /// <summary>A problem that may hide moments after a time; null if there is none.</summary>
+    internal string? ProblemAfter(DateTimeOffset time) => _nodes
+        .Where(node => !(node.Log.ArchivedUntilMs < time.ToUnixTimeMilliseconds()))
+        .Select(static node => node.EndProblem).FirstOrDefault(static problem => problem is not null);
+
     /// <summary>Warns of the stopped groups whose logs do not end with the latest moment.</summary>
     internal IEnumerable<string> UnevenEnds(long latestMs) =>
         from ends in _nodes.Where(static node => node.Log.IsStopped && node.Group is not null && node.EndMs != 0)

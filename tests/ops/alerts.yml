@@ -19,6 +19,19 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: late}
             exp_annotations: {summary: The archive of late has a period that cannot be restored.}
+  - name: The alert on the history names a node that lacks space, and not one that is new
+    interval: 1m
+    input_series:
+      - {series: 'kvstore_history_span_seconds{instance="short"}', values: 40x8}
+      - {series: 'kvstore_history_shortened{instance="short"}', values: 1x8}
+      - {series: 'kvstore_history_span_seconds{instance="new"}', values: 0+60x8}
+      - {series: 'kvstore_history_shortened{instance="new"}', values: 0x8}
+    alert_rule_test:
+      - alertname: KvStoreHistoryShort
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: short}
+            exp_annotations: {summary: "The history of short lacks space, and reaches back only 40 s."}
   - name: The alerts on backups name only nodes with a schedule that they do not keep
     interval: 1m
     input_series:

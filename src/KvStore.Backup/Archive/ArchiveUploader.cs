@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using KvStore.Backup.Storage;
+using KvStore.Core.Log;
 using KvStore.History;
 
 namespace KvStore.Backup.Archive;
@@ -30,6 +31,10 @@ public sealed class ArchiveUploader(
 
     private readonly string _group = $"{owner.Cluster:x16}/{Uri.EscapeDataString(owner.Group)}/";
     private readonly long _createdMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    // The node's damaged files, and their last message. They are treated as pruned, as is the log before them.
+    private readonly HashSet<string> _damaged = new(StringComparer.Ordinal);
+    private string? _damage;
     private ChainWriter? _writer;
     private long? _prunedAt;
     private long? _watchedAt;
@@ -43,6 +48,9 @@ public sealed class ArchiveUploader(
     /// <summary>The group's archive as last seen.</summary>
     public ArchiveCoverage Coverage { get; private set; } = new(EndMs: null, []);
 
+    /// <summary>The archive has this node's log before this segment; 0 while it has no restorable chain.</summary>
+    public long NextSegment => _writer?.End?.Position.Segment ?? 0;
+
     /// <summary>Ends this node's chain, and follows the progress of the node that uploads.</summary>
     public Task StandByAsync(CancellationToken cancellation)
     {
@@ -51,12 +59,32 @@ public sealed class ArchiveUploader(
     }
 
     /// <summary>Uploads what is new, and prunes. Returns true if a snapshot remains to be uploaded.</summary>
+    /// <exception cref="CorruptLogException">
+    /// A file of the node is damaged, which calls for a new snapshot. Later calls do without that file.
+    /// </exception>
     public async Task<bool> UploadAsync(NodeHistory source, CancellationToken cancellation)
     {
         var files = await source.ListAsync(cancellation);
-        // The log's time, because the node does not follow a sudden step of its wall clock.
-        var nowMs = source.CompleteUntilMs!.Value;
-        var log = new LocalLog(folder, files, nowMs);
+        var segment = _damaged.Where(static name => LogFormat.TrySegment(name, out _)).Max(StringComparer.Ordinal);
+        // In ordinal order, all snapshots follow the segments.
+        var usable = files.Where(f => !_damaged.Contains(f.Name) && string.CompareOrdinal(f.Name, segment) > 0);
+        _damaged.RemoveWhere(name => name != segment && !files.Any(file => file.Name == name));
+        try
+        {
+            // The log's time, because the node does not follow a sudden step of its wall clock.
+            return await UploadAsync(new LocalLog(folder, usable, source.CompleteUntilMs!.Value), cancellation);
+        }
+        catch (CorruptLogException error)
+        {
+            _damaged.Add(error.File);
+            _damage = error.Message;
+            throw;
+        }
+    }
+
+    private async Task<bool> UploadAsync(LocalLog log, CancellationToken cancellation)
+    {
+        var nowMs = log.UntilMs;
         if (_writer?.CanContinue(log) != true)
         {
             await ReadMarksAsync(cancellation);
@@ -64,8 +92,8 @@ public sealed class ArchiveUploader(
             var chain = new ChainId(_group, uploader, nowMs);
             var fromMs = _lostFromMs ?? Coverage.EndMs ?? _createdMs;
             if (await log.FindStartAsync(chain, fromMs, cancellation) is not { } start)
-                return false;
-            (_writer, _prunedAt, _lostFromMs) = (new(store, start), null, null);
+                throw new IOException($"waiting for a new snapshot: {_damage ?? "the node has no start of its log"}");
+            (_writer, _prunedAt, _lostFromMs, _damage) = (new(store, start), null, null, null);
         }
         var writer = _writer;
         await writer.StepAsync(log, cancellation);

@@ -24,7 +24,7 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
         {
             Options = ["--until", "--match", "--db", "--output"],
         },
-        ["history"] = new(0, int.MaxValue, "[FOLDER ...]", ["--purge"], ["--yes"]),
+        ["history"] = new(0, int.MaxValue, "[FOLDER ...]", ["--purge", "--verify"], ["--yes"]),
         ["import"] = new(
             1,
             1,

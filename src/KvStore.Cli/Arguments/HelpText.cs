@@ -63,6 +63,7 @@ internal static class HelpText
             --without-pins                 leave out the backup's pins
             --plain-keys, --encoded-keys   the key format of an old backup; use only if restore asks for it
           history [FOLDER ...]             list the times that can be restored, and the command that undoes each flush
+            --verify                       read and replay all of it, or of an archive; fails at damage or a gap
             --purge [--yes]                delete the history on all nodes; asks first
           restore [FOLDER ...] --until TIME
                                            go back to "10 minutes ago", 2026-05-04T13:30:00+02:00, latest or last-flush,

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using KvStore.Backup.Archive;
 using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
@@ -6,7 +7,7 @@ using KvStore.Cli.Printing;
 
 namespace KvStore.Cli.Backup;
 
-/// <summary>Runs <c>kv history</c>, which lists what can be restored.</summary>
+/// <summary>Runs <c>kv history</c>, which lists what can be restored, or verifies it.</summary>
 internal sealed class HistoryCommand(CommandLine line, Terminal terminal)
 {
     /// <summary>Returns the exit code.</summary>
@@ -15,6 +16,8 @@ internal sealed class HistoryCommand(CommandLine line, Terminal terminal)
         using var progress = new Progress(terminal);
         using var sources = new HistorySources();
         await sources.OpenAsync(line);
+        if (line.Data!.Flags.Contains("--verify"))
+            return await VerifyAsync(sources, progress);
         var outline = await HistoryOutline.ReadAsync(sources.All, progress.Show, CancellationToken.None);
         progress.Clear();
         if (line.Json)
@@ -30,6 +33,19 @@ internal sealed class HistoryCommand(CommandLine line, Terminal terminal)
         word.All(static c => char.IsLetterOrDigit(c) || c is '/' or '.' or ':' or '-' or '_') ? word
         : OperatingSystem.IsWindows() ? $"\"{word}\""
         : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
+
+    private async Task<int> VerifyAsync(HistorySources sources, Progress progress)
+    {
+        var proof = await HistoryProof.RunAsync(sources.All, sources.Archives, progress.Show, CancellationToken.None);
+        progress.Clear();
+        if (line.Json)
+            terminal.WriteLine(JsonSerializer.Serialize(proof, JsonSerializerOptions.Web));
+        else if (proof.Latest is not null)
+            terminal.WriteLine($"replayed up to {proof.Latest}: {proof.Keys} keys");
+        foreach (var fault in proof.Faults)
+            terminal.WriteError($"kv: {fault}");
+        return proof.Faults.Count == 0 ? ExitCode.Ok : throw new FailedException("some history cannot be restored");
+    }
 
     private void Print(HistoryOutline outline)
     {

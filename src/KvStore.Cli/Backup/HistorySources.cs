@@ -18,6 +18,8 @@ internal sealed class HistorySources : IDisposable
 
     public IReadOnlyList<IHistorySource> All => _all;
 
+    public IEnumerable<IObjectStore> Archives => _opened.OfType<IObjectStore>();
+
     public async Task OpenAsync(CommandLine line)
     {
         foreach (var word in line.Data!.Words)

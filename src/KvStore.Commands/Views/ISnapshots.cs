@@ -50,6 +50,9 @@ public sealed record PersistenceInfo
     /// <summary>The spans of history that were pruned early for space, since the start.</summary>
     public long HistoryEvictions { get; init; }
 
+    /// <summary>How far back the history reaches.</summary>
+    public HistorySpan HistorySpan { get; init; }
+
     /// <summary>The background check of the files.</summary>
     public ScrubInfo Scrub { get; init; }
 

@@ -60,7 +60,7 @@ public sealed partial class LogWriter
     public int Segments => _segments.Count;
 
     /// <summary>Gives <see cref="DeleteFile.KeptAtMs"/> for a file that a snapshot replaces now.</summary>
-    public Func<long?> KeptAtMs { get; set; } = static () => null;
+    public Func<string, long?> KeptAtMs { get; set; } = static _ => null;
 
     internal ReplicaId Replica => _tail.Replica;
 
@@ -86,7 +86,8 @@ public sealed partial class LogWriter
         ArgumentOutOfRangeException.ThrowIfGreaterThan(replayFrom, Written);
         while (_segments.Count > 0 && _segments[0] < replayFrom.Segment)
         {
-            Delete(LogFormat.SegmentName(_segments[0]), KeptAtMs());
+            var name = LogFormat.SegmentName(_segments[0]);
+            Delete(name, KeptAtMs(name));
             _segments.RemoveAt(0);
         }
     }
@@ -199,7 +200,7 @@ public sealed partial class LogWriter
             _tail.Sealed?.Dispose();
             TrimTail();
             foreach (var name in _tail.Leftovers)
-                Delete(name, IsReplaced(name) ? KeptAtMs() : null);
+                Delete(name, IsReplaced(name) ? KeptAtMs(name) : null);
             EnterSpare();
         }
         else

@@ -197,7 +197,7 @@ public sealed class SnapshotWriter : IDisposable
         _log.HasSnapshot = false;
         _older.RemoveRange(0, older.Length);
         foreach (var name in older)
-            Delete(name, _log.KeptAtMs());
+            Delete(name, _log.KeptAtMs(name));
         _log.Truncate(ReplayFrom);
         _log.Counters.Snapshots++;
         Published = (_number, ReplayFrom.Segment);

@@ -37,6 +37,17 @@ internal sealed class RecordFile(IHistorySource source, HistoryFile file, long n
         return Unread.Span.ContainsAnyExcept((byte)0) ? throw Damage() : null;
     }
 
+    /// <summary>Reads a snapshot up to an offset. Returns that of the next record, or the maximum at the end.</summary>
+    public async Task<long> CheckSnapshotAsync(long to, CancellationToken cancellation)
+    {
+        while (Offset < to || Offset == file.Length)
+        {
+            if ((await ReadAsync(cancellation) ?? throw Damage()).Kind == LogRecordKind.SnapshotEnd)
+                return long.MaxValue;
+        }
+        return Offset;
+    }
+
     public CorruptLogException Damage() =>
         new($"{file.Name} is damaged or cut off at offset {Offset}") { File = file.Name };
 

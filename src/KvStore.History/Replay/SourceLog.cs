@@ -17,14 +17,19 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
 {
     private readonly SegmentChain _segments = new();
     private long _completeUntilMs;
-    private bool _lacksLastHeader;
 
     public string Name => source.Name;
 
     public string? Group => source.Group;
 
     /// <summary>Whether only its last marker tells how long the node ran.</summary>
-    public bool IsStopped => source.CompleteUntilMs is null;
+    public bool IsStopped { get; private set; }
+
+    /// <summary>The time at which an archive's chain ends; null for any other source.</summary>
+    public long? ArchivedUntilMs => source.IsRunningNode ? null : source.CompleteUntilMs;
+
+    /// <summary>Whether the header of its last segment is unreadable.</summary>
+    public bool LacksLastHeader { get; private set; }
 
     /// <summary>In the order of the log.</summary>
     public List<ReplayBase> Bases { get; } = [];
@@ -51,12 +56,12 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
     public async Task ListAsync()
     {
         var files = await source.ListAsync(cancellation);
-        _completeUntilMs = source.CompleteUntilMs ?? 0;
+        (_completeUntilMs, IsStopped) = (source.CompleteUntilMs ?? 0, source.CompleteUntilMs is null);
         foreach (var file in files)
         {
             var isRead = await TryAsync(() => AddAsync(file));
             if (LogFormat.TrySegment(file.Name, out _))
-                _lacksLastHeader = !isRead;
+                LacksLastHeader = !isRead;
         }
         if (Bases.Count == 0 && _segments.Files.FirstOrDefault() is { } first)
             throw new IOException($"the snapshot or the segment before {first.Name} is missing");
@@ -127,7 +132,7 @@ internal sealed class SourceLog(IHistorySource source, Action<int> onRead, Cance
                     || (next is not null && await Open(next, LogHeader.Size).ReadAsync(cancellation) is not null))
                     throw file.Damage();
                 var later = _segments.Files.FirstOrDefault(other => other.Number > (next ?? segment).Number);
-                onEnd?.Invoke(later is null && !_lacksLastHeader ? _completeUntilMs : 0);
+                onEnd?.Invoke(later is null && !LacksLastHeader ? _completeUntilMs : 0);
                 return later is null ? 0 : throw Missing(later.Header!.Value.Before.Segment);
             }
             if (kind == LogRecordKind.Seal)

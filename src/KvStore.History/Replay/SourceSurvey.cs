@@ -29,6 +29,7 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
     private long _wholeUntilMs;
     private long _lastMarkerMs;
     private bool _repeatsMoment;
+    private bool _isEndRead;
 
     public SourceLog Log => log;
 
@@ -41,6 +42,9 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
     /// <summary>The names of its group's replicas at the end of its log.</summary>
     public IEnumerable<string> Replicas => _state.Registry.Current.Select(static replica => replica.Name);
 
+    /// <summary>Why the end of its log is unknown; null if it was read, whatever is wrong before it.</summary>
+    public string? EndProblem => _isEndRead && !log.LacksLastHeader ? null : log.Problems.LastOrDefault();
+
     public List<CoveredSpan> Spans { get; } = [];
 
     public Queue<(long TimeMs, VersionStamp Version, int? Database)> Flushes { get; } = [];
@@ -49,17 +53,14 @@ internal sealed class SourceSurvey(SourceLog log, long? momentMs)
     {
         await log.TryAsync(log.ListAsync);
         // After a missing or damaged file, the history begins again with the next snapshot.
-        foreach (var from in log.Bases)
-        {
-            if (from.Position > _last.Record && await log.TryAsync(() => ReadAsync(from)))
-                return;
-        }
+        foreach (var from in log.Bases.Where(from => !_isEndRead && from.Position > _last.Record))
+            _isEndRead = await log.TryAsync(() => ReadAsync(from));
     }
 
     /// <summary>Lets the end of an intact log cover the times up to a later one.</summary>
     public void ExtendTo(long timeMs)
     {
-        if (EndMs == 0 || timeMs <= EndMs || log.Problems.Count > 0)
+        if (EndMs == 0 || timeMs <= EndMs || EndProblem is not null)
             return;
         _markerMs = EndMs;
         EndInterval(timeMs + 1);

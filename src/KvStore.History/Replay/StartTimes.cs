@@ -8,34 +8,23 @@ namespace KvStore.History.Replay;
 /// </summary>
 internal static class StartTimes
 {
-    public static Task<long?> OfSegmentAsync(
-        IHistorySource source, HistoryFile file, long number, CancellationToken cancellation) =>
-        FirstMarkerAsync(new(source, file, number, LogHeader.Size), LogRecordKind.Batch, cancellation);
-
-    /// <summary>Skips from head to head, because the marker is in the last block.</summary>
-    public static async Task<long?> OfSnapshotAsync(
+    public static async Task<long?> OfSegmentAsync(
         IHistorySource source, HistoryFile file, long number, CancellationToken cancellation)
     {
-        var (head, lastBlock) = (new byte[LogRecord.HeadBytes], (long)LogHeader.Size);
-        for (var offset = lastBlock; ;)
+        var records = new RecordFile(source, file, number, LogHeader.Size);
+        while (await records.ReadAsync(cancellation) is (LogRecordKind.Batch, var payload))
         {
-            if (await source.ReadAsync(file.Name, offset, head, cancellation) < head.Length
-                || !LogRecord.TryReadHead(head, number, offset, out var record))
-                throw new IOException($"{file.Name} is damaged at offset {offset}");
-            if (record.Kind != LogRecordKind.Block)
-                return await FirstMarkerAsync(new(source, file, number, lastBlock), LogRecordKind.Block, cancellation);
-            (lastBlock, offset) = (offset, offset + record.Size);
-        }
-    }
-
-    private static async Task<long?> FirstMarkerAsync(
-        RecordFile file, LogRecordKind kind, CancellationToken cancellation)
-    {
-        while (await file.ReadAsync(cancellation) is { } record && record.Kind == kind)
-        {
-            if (LogItemCodec.ReadAll(record.Payload).OfType<TimeItem>().FirstOrDefault() is { } marker)
-                return marker.UnixMs;
+            if (BaseTime.InBatch(payload) is { } unixMs)
+                return unixMs;
         }
         return null;
+    }
+
+    public static async Task<long?> OfSnapshotAsync(
+        IHistorySource source, HistoryFile file, CancellationToken cancellation)
+    {
+        var trailer = new byte[BaseTime.TrailerBytes];
+        await source.ReadAsync(file.Name, Math.Max(file.Length - trailer.Length, 0), trailer, cancellation);
+        return BaseTime.InTrailer(trailer);
     }
 }

@@ -1,6 +1,7 @@
 using KvStore.Backup;
 using KvStore.Backup.Archive;
 using KvStore.Backup.Storage;
+using KvStore.Core.Log;
 using KvStore.Hosting.Web.Access;
 using KvStore.Node;
 using KvStore.Node.Observation;
@@ -29,7 +30,7 @@ internal sealed class ArchiveSchedule(
 
     public void Start()
     {
-        node.Archive = Figures;
+        (node.Archive, node.ArchiveLink.NextSegment) = (Figures, 0);
         _loop = RunAsync(_stop.Token);
     }
 
@@ -44,6 +45,8 @@ internal sealed class ArchiveSchedule(
         }
         catch (Exception error) when (!cancellation.IsCancellationRequested)
         {
+            if (error is CorruptLogException damage)
+                node.ArchiveLink.Report(damage);
             // Whatever has failed, the schedule must go on and report it.
             Report(error.Message.ReplaceLineEndings(" "));
             return false;
@@ -110,6 +113,7 @@ internal sealed class ArchiveSchedule(
 
     private void Report(string error)
     {
+        node.ArchiveLink.NextSegment = _uploader?.NextSegment ?? 0;
         var (before, coverage) = (_last, _uploader?.Coverage);
         _last = new(coverage?.EndMs ?? before.EndMs, coverage?.Gaps ?? before.Gaps, error);
         if (error.Length > 0 && before.Error.Length == 0 && !node.IsStopping)

@@ -126,6 +126,9 @@ internal sealed class NodeInstruments : IDisposable
         Counter("snapshot.failures", "Snapshots that failed.", static s => s.Log.FailedSnapshots);
         Gauge("history", "Size of the files kept as history.", static s => s.Log.HistoryBytes, "By");
         Counter("history.evictions", "Spans of history pruned early for space.", static s => s.Log.HistoryEvictions);
+        Gauge("history.span", "Age of the oldest restorable moment.", static s => s.Log.HistorySpan.Seconds, "s");
+        Gauge("history.shortened", "1 while a lack of space keeps the history below half of its retention.", static s =>
+            s.Log.HistorySpan.ShortenedBy is null ? 0 : 1);
         Counter("scrub.passes", "Background checks of the data files.", static s => s.Log.Scrub.Passes);
         Counter("scrub.checked", "Bytes verified by background checks.", static s => s.Log.Scrub.CheckedBytes, "By");
         Counter("scrub.findings", "Background checks that found damage.", static s => s.Log.Scrub.Findings);

@@ -2,22 +2,29 @@ using KvStore.Commands.Views;
 using KvStore.Core.Log;
 using KvStore.Core.Log.Scrubbing;
 using KvStore.Core.Replication;
+using KvStore.Node.Disk;
 using KvStore.Node.Reporting;
 
 namespace KvStore.Node.Log;
 
 /// <summary>Runs the <see cref="Scrubber"/> while the replica serves, and takes the snapshots that it needs.</summary>
-internal sealed class BackgroundScrub(Scrubber scrubber, Snapshotter snapshots, Replica replica, OperatorLog log)
+internal sealed class BackgroundScrub(
+    Scrubber scrubber, Snapshotter snapshots, Replica replica, OperatorLog log, ArchiveLink archive)
 {
     private bool _wasDamaged;
 
     public ScrubInfo Info =>
         new(scrubber.Passes, scrubber.CheckedBytes, scrubber.Findings, scrubber.IsDamaged, scrubber.LastDamage);
 
+    /// <summary>Whether a file is of no use as history. A damaged segment is, up to its damage.</summary>
+    public bool IsUseless(string file) => file == scrubber.DamagedFile && LogFormat.TrySnapshot(file, out _);
+
     public void Tick()
     {
         if (!replica.Ready)
             return;
+        if (archive.TakeDamage() is { } damage && damage.File != scrubber.DamagedFile)
+            scrubber.Report(damage.File, damage.Message);
         scrubber.Tick(replica.ElapsedMs);
         // The schedule retries a failed snapshot, with a backoff.
         if (scrubber.NeedsSnapshot && snapshots is { IsBusy: false, Error: null })

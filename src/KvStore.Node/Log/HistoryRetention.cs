@@ -2,16 +2,21 @@ using KvStore.Commands.Views;
 using KvStore.Core.Log;
 using KvStore.Core.Log.Retention;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Node.Disk;
 
 namespace KvStore.Node.Log;
 
 /// <summary>Decides when kept files are pruned, and purges them. Used on the store's turn.</summary>
 internal sealed class HistoryRetention(
-    IHistoryDisk disk, DurabilitySettings settings, Replica replica, WriteAheadLog log, Snapshotter snapshots)
+    IHistoryDisk disk, DurabilitySettings settings, Replica replica, WriteAheadLog log, Snapshotter snapshots,
+    HistoryReach reach, ArchiveLink archive)
 {
     /// <summary>How often the age and the free space are checked, and a failed purge is retried.</summary>
     private const long CheckIntervalMs = 1000;
+
+    /// <summary>A purge waits this long for the archive, which uploads every 4 s, and then leaves it a gap.</summary>
+    private const long ArchivePatienceMs = 30_000;
 
     private readonly LogWriter _writer = log.Writer!;
     private long? _prunedSnapshots;
@@ -20,10 +25,16 @@ internal sealed class HistoryRetention(
     private long? _oldestMs;
     private long _nextCheckMs;
 
+    // The size of the kept files when it was last seen. Only a full disk lowers it without this class.
+    private long _seenBytes;
+
     // During a purge: the last segment that must go, and the clients that wait.
     private long? _purgedSegment;
     private DiskResult<bool>? _purged;
     private long _snapshotsAtPurge;
+
+    // While a purge keeps the files for the archive: when it gives up, which is not set before its snapshot.
+    private long? _archiveUntilMs;
 
     // The last mutation of a rebuild's merge; null until the replica serves.
     private long? _mergedNumber = 0;
@@ -37,6 +48,13 @@ internal sealed class HistoryRetention(
 
     public bool IsPurging => _purgedSegment is not null;
 
+    /// <summary>Whether the files that a snapshot replaces are deleted at once.</summary>
+    public bool KeepsNothing => IsPurging && _archiveUntilMs is null;
+
+    public HistoryReach Reach => reach;
+
+    private long ArchiveNeeds => replica.Leadership.IsLeading ? archive.NextSegment : long.MaxValue;
+
     private long SinceMs => replica.NowMs - (long)settings.HistoryRetention.TotalMilliseconds;
 
     // Half is left for the log's growth and for other programs.
@@ -46,12 +64,15 @@ internal sealed class HistoryRetention(
     public void BeginPurge()
     {
         (_purgedSegment, _snapshotsAtPurge) = (_writer.Written.Segment, snapshots.Ended);
-        _prunedSnapshots = null;
+        (_prunedSnapshots, _archiveUntilMs) = (null, null);
     }
 
+    /// <summary>An operator's purge. It deletes the files only once the archive has them.</summary>
     public DiskResult<bool> Purge()
     {
+        var waits = !KeepsNothing && log.Markers.IsActive && ArchiveNeeds != long.MaxValue;
         BeginPurge();
+        _archiveUntilMs = waits ? long.MaxValue : null;
         return _purged ??= new();
     }
 
@@ -71,9 +92,11 @@ internal sealed class HistoryRetention(
             _mergedNumber = null;
         }
         _rebuilds = log.Rebuilds;
-        if (_prunedSnapshots != _writer.Counters.Snapshots
+        reach.Tick();
+        if (_prunedSnapshots != _writer.Counters.Snapshots || Bytes < _seenBytes
             || (isCheckDue && Bytes > 0 && (_oldestMs is null || _oldestMs < SinceMs || Bytes > RoomBytes)))
             Prune();
+        _seenBytes = Math.Max(_seenBytes, _isPruning ? 0 : Bytes);
         if (_purgedSegment is { } segment)
             ContinuePurge(segment, isCheckDue);
     }
@@ -82,16 +105,29 @@ internal sealed class HistoryRetention(
     {
         if (_isPruning)
             return;
-        var clears = IsPurging || settings.HistoryRetention <= TimeSpan.Zero;
+        var clears = KeepsNothing || settings.HistoryRetention <= TimeSpan.Zero;
         _prunedSnapshots = _writer.Counters.Snapshots;
-        if (Bytes == 0 && (_writer.Counters.Snapshots == 0 || !log.Markers.IsActive))
+        var wasFull = Bytes < _seenBytes;
+        if (Bytes == 0 && !wasFull && (_writer.Counters.Snapshots == 0 || !log.Markers.IsActive))
             return;
         var (id, limits) = (replica.Persistence.Folder, new HistoryLimits(SinceMs, settings.HistoryBytes, RoomBytes));
-        (long? OldestMs, int Evicted) result = default;
-        _isPruning = true;
-        Queue.Add(
-            clears ? Pruning.Clear : folder => result = Pruning.Run(folder, id, limits),
-            _ => (_isPruning, _oldestMs, Evictions) = (false, result.OldestMs, Evictions + result.Evicted));
+        (PruningResult Result, long? FromMs) done = default;
+        (_isPruning, _seenBytes) = (true, 0);
+        Queue.Add(clears ? Pruning.Clear : Run, _ => OnPruned());
+
+        void Run(IHistoryFolder folder)
+        {
+            var result = Pruning.Run(folder, id, limits);
+            done = (result, result.OldestBase is { } name ? BaseTime.Of(name, folder.Open) : null);
+        }
+
+        void OnPruned()
+        {
+            var (oldestMs, evicted, isForRoom, _) = done.Result;
+            (_isPruning, _oldestMs, Evictions) = (false, oldestMs, Evictions + evicted);
+            var limit = isForRoom || wasFull ? HistorySpan.Room : HistorySpan.Size;
+            reach.MoveTo(done.FromMs, evicted > 0 || wasFull ? limit : null);
+        }
     }
 
     private void ContinuePurge(long segment, bool mayRetry)
@@ -99,22 +135,35 @@ internal sealed class HistoryRetention(
         var clients = _purged;
         if (snapshots.FirstSegment > segment)
         {
-            (_purgedSegment, _purged) = (null, null);
             var first = snapshots.FirstSegment;
+            if (_archiveUntilMs == long.MaxValue)
+                _archiveUntilMs = replica.ElapsedMs + ArchivePatienceMs;
+            if (replica.ElapsedMs < _archiveUntilMs && ArchiveNeeds < first)
+                return;
+            (_purgedSegment, _purged, _archiveUntilMs) = (null, null, null);
+            reach.MoveTo(snapshots.PublishedAtMs, limit: null);
             if (clients is not null)
-                Queue.Add(folder => Verify(folder, first), error => End(clients, error?.Message));
+                Queue.Add(folder => Verify(folder, first), error => OnPurged(clients, error));
             return;
         }
         var failure = _writer.BlockedBy ?? (snapshots.Ended > _snapshotsAtPurge ? snapshots.Error : null);
         if (failure is not null && clients is not null)
         {
-            _purged = null;
+            (_purged, _archiveUntilMs, _prunedSnapshots) = (null, null, null);
             End(clients, failure);
         }
         if (_writer.Written.Segment <= segment)
             _writer.SealEarly();
         else if (replica.Ready && HasDeliveredMerge() && !snapshots.IsBusy && (failure is null || mayRetry))
             snapshots.Request();
+    }
+
+    // A pruning that was queued earlier may have moved the reach back.
+    private void OnPurged(DiskResult<bool> clients, Exception? error)
+    {
+        _seenBytes = 0;
+        reach.MoveTo(snapshots.PublishedAtMs, limit: null);
+        End(clients, error?.Message);
     }
 
     // After a crash, the log can send a merge again as one write. A snapshot has only its entries.

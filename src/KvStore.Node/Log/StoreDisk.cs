@@ -23,6 +23,7 @@ internal sealed class StoreDisk : IStoreLog
     private readonly IActorRef _store;
     private readonly SetAsideBackups _setAside;
     private readonly FolderRepair _repair;
+    private readonly ArchiveLink _archive;
     private ITimerScheduler? _timers;
     private bool _isRepairStepQueued;
 
@@ -44,8 +45,10 @@ internal sealed class StoreDisk : IStoreLog
         IActorRef store,
         Action<double> progress,
         EarlyRecovery? early,
-        bool hasContacts)
+        bool hasContacts,
+        ArchiveLink archive)
     {
+        _archive = archive;
         (_disk, _settings, _replica, _operatorLog, _time, _store) = (disk, settings, replica, operatorLog, time, store);
         Recovery = new(disk, settings, replica, operatorLog, time, progress, early);
         Log = new(disk, settings, replica, time);
@@ -88,7 +91,12 @@ internal sealed class StoreDisk : IStoreLog
     public long LastSnapshotMs => _snapshots?.PublishedAtMs ?? 0;
 
     public PersistenceInfo Info => DiskInfo.Summarize(Log, _snapshots, _scrub, _setAside, _replica.Status.Changes)
-        with { HistoryBytes = _retention?.Bytes ?? 0, HistoryEvictions = _retention?.Evictions ?? 0 };
+        with
+        {
+            HistoryBytes = _retention?.Bytes ?? 0,
+            HistoryEvictions = _retention?.Evictions ?? 0,
+            HistorySpan = _retention?.Reach.Span ?? default,
+        };
 
     public IHistoryFiles? History => _history;
 
@@ -105,9 +113,10 @@ internal sealed class StoreDisk : IStoreLog
         IActorRef store,
         Action<double> progress,
         EarlyRecovery? early = null,
-        bool hasContacts = false) =>
-        disk is null ? new NoLog()
-            : new StoreDisk(disk, settings ?? new(), replica, operatorLog, time, store, progress, early, hasContacts);
+        bool hasContacts = false,
+        ArchiveLink? archive = null) =>
+        disk is null ? new NoLog() : new StoreDisk(
+            disk, settings ?? new(), replica, operatorLog, time, store, progress, early, hasContacts, archive ?? new());
 
     public void Start(ITimerScheduler timers)
     {
@@ -205,6 +214,8 @@ internal sealed class StoreDisk : IStoreLog
         info.Field("history_enabled", _history is { Refusal: null } ? 1 : 0);
         info.Field("history_bytes", _retention?.Bytes ?? 0);
         info.Field("history_evictions", _retention?.Evictions ?? 0);
+        info.Field("history_span_seconds", _retention?.Reach.Span.Seconds ?? 0);
+        info.Field("history_shortened_by", _retention?.Reach.Span.ShortenedBy ?? "");
         info.Field("history_purging", _retention is { IsPurging: true } ? 1 : 0);
         _setAside.AppendInfo(info);
         DiskInfo.AppendRecovery(info, Recovery);
@@ -249,7 +260,7 @@ internal sealed class StoreDisk : IStoreLog
             Markers = Log.Markers,
         };
         var scrubIntervalMs = (long)_settings.ScrubInterval.TotalMilliseconds;
-        _scrub = new(new(_disk, writer, file, scrubIntervalMs), _snapshots, _replica, _operatorLog);
+        _scrub = new(new(_disk, writer, file, scrubIntervalMs), _snapshots, _replica, _operatorLog, _archive);
         // A snapshot removes the skipped damage from the folder before anything builds on what is left.
         if (report.AcceptedDamage)
             _snapshots.Request();
@@ -260,10 +271,11 @@ internal sealed class StoreDisk : IStoreLog
 
     private void OpenHistory(IHistoryDisk disk, LogWriter writer)
     {
-        _retention = new(disk, _settings, _replica, Log, _snapshots!);
+        var reach = new HistoryReach(disk, _settings.HistoryRetention, _replica, Log.Markers, _operatorLog);
+        _retention = new(disk, _settings, _replica, Log, _snapshots!, reach, _archive);
         _history = new(_settings, Log, _retention, _replica.Persistence.Folder);
-        writer.KeptAtMs = () =>
-            Log.Markers.IsActive && !_retention.IsPurging && !_scrub!.Info.IsDamaged ? _replica.NowMs : null;
+        writer.KeptAtMs = file =>
+            Log.Markers.IsActive && !_retention.KeepsNothing && !_scrub!.IsUseless(file) ? _replica.NowMs : null;
         // History was turned off, or the last run ended before its purge did.
         if ((_replica.Persistence.HasTimeMarkers && !Log.Markers.IsActive) || _replica.Persistence.HasDiscardedHistory)
             _retention.BeginPurge();

@@ -1,4 +1,5 @@
 using System.Net;
+using KvStore.Node.Disk;
 using KvStore.Node.Observation;
 
 namespace KvStore.Node;
@@ -105,6 +106,9 @@ public sealed class NodeEndpoints
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
     } = static () => ArchiveFigures.None;
+
+    /// <summary>For whoever uploads the archive.</summary>
+    public ArchiveLink ArchiveLink { get; } = new();
 
     /// <summary>Writes the reply of SYNC. Set by an owner that can export.</summary>
     public Func<Stream, Task>? SendRdb

@@ -56,6 +56,8 @@ internal static class UpkeepConcerns
         if (upkeep.Backup is { } backup && BackupProblem(backup) is { } problem)
             yield return new("backup", problem,
                 "check the node's log and the backup folder; meanwhile, run kv backup DIR");
+        if (status.Log.HistorySpan.Concern is { } history)
+            yield return history;
         foreach (var archive in status.Archive.Concerns())
             yield return archive;
     }

@@ -182,6 +182,8 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
 
     public void FileReplaced() => log.Warning("a new snapshot has replaced the damaged file; check the disk");
 
+    public void HistoryShortened(string text) => log.Warning("{0}", text);
+
     /// <summary>Says so when the log can't be written, and when it can again.</summary>
     public void Blocked(string? refusal)
     {

@@ -35,7 +35,8 @@ internal sealed record StoreParts(
             ? NoLog.WithFolder(folder, replica, operatorLog.SetAside, store)
             : StoreDisk.Open(
                 node.Disk, node.Settings.Durability, replica, operatorLog, node.Time, store,
-                share => node.Endpoints.Recovered = share, node.Recovery, HasContacts(node, link.Cluster));
+                share => node.Endpoints.Recovered = share, node.Recovery, HasContacts(node, link.Cluster),
+                node.Endpoints.ArchiveLink);
         var shard = new Shard(replica, log, link, operatorLog, store);
         var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
         var services = new NodeServices(node, shard, cluster, operatorLog, store);

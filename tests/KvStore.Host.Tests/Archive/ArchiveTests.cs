@@ -12,7 +12,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace KvStore.Host.Tests.Archive;
 
 /// <summary>Archives a real node. Each write adds a key, so the number of keys identifies a moment.</summary>
-public sealed class ArchiveTests : IAsyncLifetime, IDisposable
+public sealed partial class ArchiveTests : IAsyncLifetime, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-archive-").FullName;
     private readonly FakeTimeProvider _time = new();

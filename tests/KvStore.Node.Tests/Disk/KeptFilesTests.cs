@@ -84,6 +84,46 @@ public sealed class KeptFilesTests : NodeSpec
     }
 
     [Theory]
+    [InlineData("*.kvs")]
+    [InlineData("*1.kvl")]
+    public async Task The_repair_of_a_damaged_file_keeps_the_history_before_the_damage(string pattern)
+    {
+        await using var node = await StartAsync("kv.log.scrub-interval = 1s");
+        await node.TalkAsync("SET key 1\n");
+        await node.TalkAsync("FLUSHALL\nSAVE\nSET saved marked\nSAVE\nSET logged later\nKVHISTORY FILES\n");
+        var (source, path) = (new FolderHistory(_folder), Directory.GetFiles(_folder, pattern).Single());
+        var flush = (await Timeline.ReadAsync([source])).Flushes.ShouldHaveSingleItem();
+        using (var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite))
+        {
+            var bytes = new byte[64 * 1024];
+            await RandomAccess.ReadAsync(file, bytes, 0);
+            var offset = Math.Max(bytes.AsSpan().IndexOf("marked"u8), bytes.AsSpan().IndexOf("later"u8));
+            await RandomAccess.WriteAsync(file, "damage"u8.ToArray(), offset);
+        }
+
+        await AwaitReplyContainingAsync(node, "INFO persistence\n", "scrub_findings:1");
+        await AwaitReplyContainingAsync(node, "INFO persistence\n", "scrub_damaged:0");
+        await node.TalkAsync("KVHISTORY FILES\n");
+
+        (await MomentBackup.WriteAsync([source], flush.At, Path.Combine(_folder, "moment.kvb"))).ShouldBe(1);
+        (await source.ListAsync(CancellationToken.None)).ShouldNotContain(file => file.Name == LogFormat.SnapshotName(2)
+            && pattern == "*.kvs");
+    }
+
+    [Fact]
+    public async Task The_doctor_reports_a_history_that_its_size_limit_has_shortened_until_it_is_purged()
+    {
+        await using var node = await StartAsync("kv.history.max-size = 1");
+        (await node.TalkAsync("SET key 1\nKVHISTORY PURGE\nINFO doctor\n")).ShouldNotContain("the history reaches back");
+
+        await node.TalkAsync("SAVE\n");
+
+        await AwaitReplyContainingAsync(node, "INFO persistence\n", "history_shortened_by:size");
+        (await node.TalkAsync("INFO doctor\n")).ShouldMatch(@"the history reaches back \d+ s of 3600 s.*size limit");
+        (await node.TalkAsync("KVHISTORY PURGE\nINFO doctor\n")).ShouldNotContain("the history reaches back");
+    }
+
+    [Theory]
     [InlineData(16)]
     [InlineData(17)]
     public async Task From_protocol_17_a_flush_has_a_later_marker_than_the_write_before_it(int protocol)

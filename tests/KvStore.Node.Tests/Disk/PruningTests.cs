@@ -42,10 +42,10 @@ public sealed class PruningTests : IDisposable
     }
 
     [Theory]
-    [InlineData("l4", "l5 s2")]
-    [InlineData("l5", "")]
+    [InlineData("l4", "l1 l2 l5 s1 s2")]
+    [InlineData("l5", "l1 l2 l4 s1")]
     [InlineData("s2", "l1 l2 l4 l5 s1")]
-    public void Nothing_is_kept_before_a_gap(string lost, string left)
+    public void A_lost_file_costs_only_the_files_that_no_base_leads_to(string lost, string left)
     {
         _folder.Delete([NameOf(lost)]);
         Pruning.Run(_folder, new(1), new(0, 0, long.MaxValue));
@@ -59,7 +59,15 @@ public sealed class PruningTests : IDisposable
         Add("l8", 7, 40);
         Add("s4", 8, 40);
         Pruning.Run(_folder, new(1), new(0, 0, long.MaxValue));
-        ShouldKeep("l5 s2");
+        ShouldKeep("l1 l5 s2");
+    }
+
+    [Fact]
+    public void A_damaged_header_of_the_current_snapshot_costs_no_history()
+    {
+        File.WriteAllText(Path.Combine(_path, NameOf("s3")), "damage");
+        Pruning.Run(_folder, new(1), new(0, 0, long.MaxValue)).OldestBase.ShouldBe(NameOf("l1"));
+        ShouldKeep("l1 l2 l4 l5 s1 s2");
     }
 
     [LinuxFact]

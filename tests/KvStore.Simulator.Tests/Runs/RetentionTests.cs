@@ -63,6 +63,26 @@ public sealed class RetentionTests
 
         node.Disk.History.ShouldBeEmpty();
         node.Process!.Disk!.Info.HistoryEvictions.ShouldBePositive();
+        node.Process.Disk.Info.HistorySpan.ShouldBe(new(Seconds: 3, RetentionSeconds: 3600, HistorySpan.Room));
+    }
+
+    [Fact]
+    public void The_span_of_the_history_outlasts_restarts_and_is_no_concern_while_it_grows()
+    {
+        using var stage = new FaultyDiskStage(1);
+        var node = stage.Leader;
+        stage.Run(seconds: 100);
+        foreach (var command in (string[])["SET key value", "SAVE", "SAVE"])
+        {
+            var before = node.Process!.Disk!.Info.HistorySpan.Seconds;
+            stage.Ask(node, command);
+            stage.Cluster.Kill(node);
+            stage.Cluster.Start(node);
+            stage.Run(seconds: 10);
+
+            node.Process!.Disk!.Info.HistorySpan.Seconds.ShouldBeInRange(Math.Max(before + 10, 110), before + 11);
+            node.Process.Disk.Info.HistorySpan.Concern.ShouldBeNull();
+        }
     }
 
     [Theory]

@@ -1,3 +1,5 @@
+using KvStore.Core.Log.Reading;
+
 namespace KvStore.Core.Log.Retention;
 
 /// <summary>The limits of the kept files.</summary>
@@ -6,33 +8,43 @@ namespace KvStore.Core.Log.Retention;
 /// <param name="RoomBytes">The size that the disk can spare.</param>
 public sealed record HistoryLimits(long SinceMs, long MaxBytes, long RoomBytes);
 
+/// <summary>The outcome of pruning.</summary>
+/// <param name="OldestMs">When the next span to expire was replaced; null without kept files.</param>
+/// <param name="Evicted">The spans that were deleted for space.</param>
+/// <param name="IsForRoom">Whether the disk's room was a lower limit than the size.</param>
+/// <param name="OldestBase">The file with which the history now begins; null if none is readable.</param>
+public readonly record struct PruningResult(long? OldestMs, int Evicted, bool IsForRoom, string? OldestBase);
+
 /// <summary>
 /// Deletes kept files by whole spans, oldest first. A span is a base, which is a snapshot or the log's beginning, and
-/// the segments before the next base. Files that do not lead to the current log are deleted too.
+/// the segments before the next base. Files that no base leads to are deleted too.
 /// </summary>
 public static class Pruning
 {
     /// <summary>The automatic size is at least this.</summary>
     public const long AutomaticBytes = 1L << 30;
 
-    /// <summary>Returns when the next span to expire was replaced, and how many spans were deleted for space.</summary>
-    public static (long? OldestMs, int Evicted) Run(IHistoryFolder folder, ReplicaId replica, HistoryLimits limits)
+    /// <summary>Deletes the files beyond the limits.</summary>
+    public static PruningResult Run(IHistoryFolder folder, ReplicaId replica, HistoryLimits limits)
     {
         ArgumentNullException.ThrowIfNull(folder);
         ArgumentNullException.ThrowIfNull(limits);
         var files = folder.List();
-        var spans = FindSpans(ReadHeaders(folder, files, replica));
+        var entries = ReadHeaders(folder, files, replica);
+        var spans = FindSpans(files, entries).Select(static span => span.Files.FindAll(IsKept))
+            .Where(static kept => kept.Count > 0).ToList();
         spans.RemoveRange(0, spans.FindLastIndex(span => span[0].KeptAtMs < limits.SinceMs) + 1);
         var sizes = spans.ConvertAll(static span => span.Sum(static file => file.Length));
         // By the kept files and not by the live data, so that a flush does not lower the limit.
-        var automatic = Math.Max(AutomaticBytes, 2 * sizes.DefaultIfEmpty().Max());
-        var maxBytes = Math.Clamp(limits.RoomBytes, 0, limits.MaxBytes > 0 ? limits.MaxBytes : automatic);
+        var size = limits.MaxBytes > 0 ? limits.MaxBytes : Math.Max(AutomaticBytes, 2 * sizes.DefaultIfEmpty().Max());
         var evicted = 0;
-        for (var bytes = sizes.Sum(); bytes > maxBytes; evicted++)
+        for (var bytes = sizes.Sum(); bytes > Math.Clamp(limits.RoomBytes, 0, size); evicted++)
             bytes -= sizes[evicted];
         spans.RemoveRange(0, evicted);
-        folder.Delete(files.Where(IsKept).Except(spans.SelectMany(static span => span)).Select(static f => f.Name));
-        return (spans.Min(static span => span[0].KeptAtMs), evicted);
+        var deleted = files.Where(IsKept).Except(spans.SelectMany(static span => span)).ToHashSet();
+        folder.Delete(deleted.Select(static file => file.Name));
+        var oldest = FindSpans(files, entries.FindAll(entry => !deleted.Contains(entry.File))).FirstOrDefault();
+        return new(spans.Min(static span => span[0].KeptAtMs), evicted, limits.RoomBytes < size, oldest.Base);
     }
 
     /// <summary>Deletes all kept files.</summary>
@@ -44,28 +56,27 @@ public static class Pruning
 
     private static bool IsKept(StoredFile file) => file.KeptAtMs is not null;
 
-    // Returns the kept files of each span, its base first.
-    private static List<List<StoredFile>> FindSpans(List<Entry> entries)
+    // Oldest first. A span ends early at a lost segment, since its moments before that are still restorable.
+    private static List<(string Base, List<StoredFile> Files)> FindSpans(
+        IReadOnlyList<StoredFile> files, List<Entry> entries)
     {
-        var segments = entries.Where(static e => e.Header.Kind == LogFileKind.Segment)
-            .ToDictionary(static e => e.Header.Number);
-        var snapshots = entries.Where(static e => e.Header.Kind == LogFileKind.Snapshot)
-            .OrderByDescending(static e => e.Header.Number).SkipWhile(static e => IsKept(e.File)).ToList();
-        var spans = new List<List<StoredFile>>();
-        if (snapshots.Count == 0 || !segments.Remove(snapshots[0].Header.Before.Segment, out var first))
-            return spans;
-        foreach (var snapshot in snapshots.Skip(1).Append<Entry?>(null))
+        var chain = new SegmentChain();
+        var stored = entries.ToDictionary(static e => e.File.Name, StringComparer.Ordinal);
+        foreach (var (file, header) in entries.Where(static e => e.Header.Kind == LogFileKind.Segment))
+            chain.Add(new(header.Number, header, file.Length));
+        // A folder that was put back from a copy may have kept files of a later state.
+        var current = files.Max(static f => !IsKept(f) && LogFormat.TrySnapshot(f.Name, out var n) ? n : (long?)0);
+        var end = chain.Files.Where(s => !IsKept(stored[s.Name].File)).Max(static s => (long?)s.Number) ?? 0;
+        var spans = new List<(string, List<StoredFile>)>();
+        var snapshots = entries.Where(e => e.Header.Kind == LogFileKind.Snapshot && e.Header.Number <= current);
+        foreach (var snapshot in snapshots.Reverse().Append<Entry?>(null))
         {
-            var from = snapshot?.Header.Before.Segment ?? 0;
-            var span = new List<StoredFile>();
-            while (first.Header.Number > from && segments.Remove(first.Header.Before.Segment, out var previous))
-                span.Insert(0, (first = previous).File);
-            if (from != (snapshot is null ? first.Header.Before.Segment : first.Header.Number))
-                break;
-            if (snapshot is not null)
-                span.Insert(0, snapshot.File);
-            if (span.FindAll(IsKept) is { Count: > 0 } kept)
-                spans.Insert(0, kept);
+            var log = chain.Forward(snapshot?.Header.Before.Segment ?? 0);
+            if (log.FirstOrDefault() is not { } first || first.Number > end)
+                continue;
+            List<StoredFile> span = [.. log.TakeWhile(s => s.Number < end).Select(s => stored[s.Name].File)];
+            spans.Insert(0, snapshot is null ? (first.Name, span) : (snapshot.File.Name, [snapshot.File, .. span]));
+            end = first.Number;
         }
         return spans;
     }
@@ -95,7 +106,7 @@ public static class Pruning
                 file?.Dispose();
             }
         }
-        return entries;
+        return [.. entries.OrderBy(static entry => entry.Header.Number)];
     }
 
     private sealed record Entry(StoredFile File, LogHeader Header);

@@ -35,6 +35,9 @@ public sealed class Scrubber(IDisk disk, LogWriter log, SnapshotWriter snapshots
     /// <summary>The file, offset and kind of the last finding; null for none.</summary>
     public string? LastDamage { get; private set; }
 
+    /// <summary>The file of the last finding; null for none.</summary>
+    public string? DamagedFile { get; private set; }
+
     /// <summary>True from a finding until a snapshot has replaced the files.</summary>
     public bool IsDamaged { get; private set; }
 
@@ -71,6 +74,10 @@ public sealed class Scrubber(IDisk disk, LogWriter log, SnapshotWriter snapshots
         }
     }
 
+    /// <summary>Takes a finding, which may be another reader's.</summary>
+    public void Report(string file, string damage) =>
+        (IsDamaged, DamagedFile, LastDamage, Findings, _retired) = (true, file, damage, Findings + 1, null);
+
     /// <summary>Takes a completion; false if it is another's.</summary>
     public bool OnDone(DiskDone done)
     {
@@ -84,7 +91,7 @@ public sealed class Scrubber(IDisk disk, LogWriter log, SnapshotWriter snapshots
         if (check.CannotOpen && _hasLastOpenFailed)
             Error = check.Damage;
         else if (check.Damage is { } damage && !isReplaced)
-            (IsDamaged, LastDamage, Findings) = (true, damage, Findings + 1);
+            Report(check.Name, damage);
         _hasLastOpenFailed = check.CannotOpen;
         if (isReplaced || check.Damage is not null || (check.IsOver && !files.MoveNext()))
             (_pass, Passes) = (null, Passes + 1);

@@ -8,6 +8,8 @@ namespace KvStore.Core.Replication.LogItems;
 /// </summary>
 public static class LogItemCodec
 {
+    internal const byte TimeTag = 33;
+
     // The keys are those of folders that exist: a kind that is no longer written keeps its own.
     private static readonly FormatTable<LogItem> Formats = new(
         new ByteFormat<LogItem, MutationsItem>(1, Write, ReadMutations),
@@ -55,7 +57,7 @@ public static class LogItemCodec
         new ByteFormat<LogItem, IndexesItem>(
             32, Write, static (ref from) => new(IndexTree.Read(ref from), from.Flag())),
         new ByteFormat<LogItem, TimeItem>(
-            33, static (to, item) => to.Int64(item.UnixMs), static (ref from) => new(from.Number())),
+            TimeTag, static (to, item) => to.Int64(item.UnixMs), static (ref from) => new(from.Number())),
         new ByteFormat<LogItem, FlushMarkerItem>(
             34, Write, static (ref from) => new(from.Version(), from.Flag() ? from.Byte() : null)),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),

@@ -1,5 +1,6 @@
 // Shows the times that can be restored, and the flushes among them.
 import { call } from "../lib/api.js";
+import { cluster } from "../lib/cluster.js";
 import { button, empty, fill, h, panel, problem, table } from "../lib/dom.js";
 import { restorePanel } from "./restore.js";
 
@@ -13,7 +14,8 @@ export function historyView(_, signal) {
 }
 
 function panels({ spans, flushes, warnings }, signal) {
-  const notes = warnings.map(empty);
+  const shortened = cluster.warnings.filter(({ check }) => check === "history").map(({ text }) => text);
+  const notes = [...shortened, ...warnings].map(empty);
   if (spans.length === 0)
     return panel("History", empty("Nothing can be restored. History needs durable nodes; see kv.history."), notes);
   const restore = restorePanel(signal);
