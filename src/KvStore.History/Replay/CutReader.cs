@@ -88,7 +88,7 @@ internal sealed class CutReader(long momentMs, bool isBeforeFlush, Action<ReadOn
 
     private void Add(scoped EntryRecord record, bool mayBeCollected)
     {
-        if (record.Kind == RecordKind.Receipt || record.WrittenClock >= HybridClock.Limit
+        if (record.Kind == RecordKind.Receipt || !_state.IsPossible(record.WrittenClock)
             || PatchBases.IsAlias(record.Key))
             return;
         if (FirstFormat.IsUnconverted(record.Key))

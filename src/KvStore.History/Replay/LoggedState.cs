@@ -2,17 +2,19 @@ using KvStore.Core;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
+using KvStore.Core.Replication.Persisting;
 
 namespace KvStore.History.Replay;
 
 /// <summary>The state of a replica apart from its keys, as far as its snapshot and log have been read.</summary>
-internal sealed class LoggedState
+internal sealed class LoggedState : ItemReplay
 {
     /// <summary>A flush's drop of the indexes is logged first, and reaches a peer in a message of its own.</summary>
     private const long DropLeadMs = 250;
 
     private readonly Dictionary<IncarnationId, OriginProgress> _origins = [];
     private long _markerMs;
+    private bool _wasDropped;
 
     /// <summary>The time of a flush that is left out, along with its drop of the indexes.</summary>
     public long? UndoneFlushMs { get; init; }
@@ -34,8 +36,6 @@ internal sealed class LoggedState
 
     public SlotMap Map { get; private set; } = SlotMap.Initial;
 
-    public DefinitionSet Definitions { get; private set; } = DefinitionSet.Empty;
-
     public VersionVector Applied => new(_origins.Select(static o => KeyValuePair.Create(o.Key, o.Value.Mark)).ToList());
 
     /// <summary>The group that the map names for this replica's data; null if there is none.</summary>
@@ -50,7 +50,13 @@ internal sealed class LoggedState
         Apply(item);
     }
 
-    public void Apply(LogItem item)
+    internal override OriginProgress Of(IncarnationId origin) =>
+        _origins.TryGetValue(origin, out var progress) ? progress : _origins[origin] = new();
+
+    internal override void Take(ReplicaRegistry registry) =>
+        (Registry, _wasDropped) = (Registry.FollowedBy(registry, _wasDropped), registry.Generation == 0);
+
+    internal override void Take(LogItem item)
     {
         switch (item)
         {
@@ -61,39 +67,20 @@ internal sealed class LoggedState
                 IsLoaded = true;
                 break;
             case RebuildItem or IdentityItem { BeginsRebuild: true }:
-                (IsLoaded, CollectedClock) = (false, 0);
+                // What was deleted stays deleted until the contents are discarded.
+                (IsLoaded, CollectedClock) = (false, item is RebuildItem ? 0 : CollectedClock);
                 _origins.Clear();
-                break;
-            case RegistryItem registry:
-                Registry = ReplicaRegistry.Decode(registry.State.ToArray());
                 break;
             case SlotMapItem map:
                 Map = map.Map;
                 break;
-            case UsersItem users:
-                Definitions = new UsersItem(users.State.ToArray()).ApplyTo(Definitions);
+            case IndexesItem indexes when _markerMs + DropLeadMs >= UndoneFlushMs
+                && Definitions.HasIndexes && !indexes.ApplyTo(Definitions).HasIndexes:
                 break;
-            case IndexesItem indexes:
-                var after = indexes.ApplyTo(Definitions);
-                Definitions = IsUndoneDrop(after) ? Definitions : after;
-                break;
-            default:
-                ApplyProgress(item);
-                break;
-        }
-    }
-
-    private bool IsUndoneDrop(DefinitionSet after) =>
-        Definitions.HasIndexes && !after.HasIndexes && _markerMs + DropLeadMs >= UndoneFlushMs;
-
-    private void ApplyProgress(LogItem item)
-    {
-        switch (item)
-        {
             case MutationsItem { Message: var message }:
                 var clock = 0UL;
                 for (var rest = message.Records.Span; !rest.IsEmpty;)
-                    clock = Math.Max(clock, EntryRecord.Read(ref rest, message.Origin).WrittenClock);
+                    clock = Math.Max(clock, Possible(EntryRecord.Read(ref rest, message.Origin).WrittenClock));
                 Of(message.Origin).Add(message.First, message.Last, clock);
                 break;
             case EntriesItem entries:
@@ -101,32 +88,22 @@ internal sealed class LoggedState
                 {
                     // A backdated tombstone has the version of another origin's write.
                     var record = EntryRecord.Read(ref rest, IncarnationId.None);
-                    if (record.WrittenClock == record.Version.Clock)
+                    if (Possible(record.WrittenClock) == record.Version.Clock)
                         Of(record.Version.Incarnation).Saw(record.Version.Clock);
                 }
                 break;
             case FlushVersionItem { Version: var version }:
                 Of(version.Incarnation).Saw(version.Clock);
                 break;
-            case BeyondItem beyond:
-                Of(beyond.Origin).Add(beyond.First, beyond.Last, beyond.Clock);
-                break;
-            case CoveredItem covered:
-                Cover(covered.Vector);
-                break;
             case CollectedItem collected:
                 CollectedClock = Math.Max(CollectedClock, collected.Clock);
-                Cover(collected.Vector);
+                base.Take(new CoveredItem(collected.Vector));
+                break;
+            default:
+                base.Take(item);
                 break;
         }
     }
 
-    private void Cover(VersionVector vector)
-    {
-        foreach (var (origin, mark) in vector)
-            Of(origin).CoverUpTo(mark);
-    }
-
-    private OriginProgress Of(IncarnationId origin) =>
-        _origins.TryGetValue(origin, out var progress) ? progress : _origins[origin] = new();
+    private ulong Possible(ulong clock) => IsPossible(clock) ? clock : 0;
 }

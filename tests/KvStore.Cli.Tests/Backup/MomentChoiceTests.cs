@@ -64,6 +64,14 @@ public sealed class MomentChoiceTests
     }
 
     [Fact]
+    public async Task An_item_with_an_impossible_clock_is_left_out_as_recovery_does()
+    {
+        var node = Node().At(20, new CollectedItem(Covered(0).Vector, ulong.MaxValue - 1), Set(1, "a=1"));
+
+        (await RestoreAsync(30, node)).ShouldBe(["a=1"]);
+    }
+
+    [Fact]
     public async Task A_moment_has_its_libraries()
     {
         var library = DefinitionSet.Empty.With(DefinitionKind.Library, 1, ("name", "code"));

@@ -43,7 +43,7 @@ internal sealed class MomentContents : IEntryVisitor
         $"{Encoding.Latin1.GetString(key)}={Encoding.Latin1.GetString(entry.Value)}"
         + (entry.ExpiresAtMs == 0 ? "" : $" until {entry.ExpiresAtMs}"));
 
-    private static string[] Read(string path)
+    public static string[] Read(string path)
     {
         var contents = new MomentContents();
         using var file = new BackupReader(path);

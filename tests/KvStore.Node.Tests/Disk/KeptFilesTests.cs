@@ -106,15 +106,16 @@ public sealed class KeptFilesTests : NodeSpec
         await node.TalkAsync("KVHISTORY FILES\n");
 
         (await MomentBackup.WriteAsync([source], flush.At, Path.Combine(_folder, "moment.kvb"))).ShouldBe(1);
-        (await source.ListAsync(CancellationToken.None)).ShouldNotContain(file => file.Name == LogFormat.SnapshotName(2)
-            && pattern == "*.kvs");
+        var kept = Directory.GetFiles(Path.Combine(_folder, LogFormat.HistoryFolder)).Select(Path.GetFileName);
+        kept.Contains(LogFormat.SnapshotName(2), StringComparer.Ordinal).ShouldBe(pattern != "*.kvs");
     }
 
     [Fact]
     public async Task The_doctor_reports_a_history_that_its_size_limit_has_shortened_until_it_is_purged()
     {
         await using var node = await StartAsync("kv.history.max-size = 1");
-        (await node.TalkAsync("SET key 1\nKVHISTORY PURGE\nINFO doctor\n")).ShouldNotContain("the history reaches back");
+        await node.TalkAsync("SET key 1\nKVHISTORY PURGE\n");
+        (await node.TalkAsync("INFO doctor\n")).ShouldNotContain("the history reaches back");
 
         await node.TalkAsync("SAVE\n");
 

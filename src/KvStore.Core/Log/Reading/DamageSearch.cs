@@ -69,26 +69,7 @@ internal sealed class DamageSearch(IDiskFile file, long number, long from)
         if (record.Synced > Claim)
             Claim = record.Synced;
         HasCleanStop |= record.Kind == LogRecordKind.CleanStop;
-        if (ValidAt is null && IsValid(record, offset))
+        if (ValidAt is null && new RecordReader(file, number, offset).TryRead(out _, out _))
             ValidAt = offset;
-    }
-
-    private bool IsValid(in LogRecord record, long offset)
-    {
-        if (offset + record.Size > file.Length)
-            return false;
-        var crc = LogRecord.CrcStart(number, offset, record.Length);
-        var buffer = new byte[Math.Min(record.Length, WindowBytes)];
-        var end = offset + record.Size;
-        for (var at = offset + LogRecord.FrameBytes; at < end;)
-        {
-            // Full windows are a multiple of eight bytes: the checksum may be taken in chunks.
-            var count = file.Read(at, buffer.AsSpan(0, (int)Math.Min(buffer.Length, end - at)));
-            if (count == 0)
-                return false;
-            crc = Crc32c.Add(crc, buffer.AsSpan(0, count));
-            at += count;
-        }
-        return Crc32c.End(crc) == record.Crc;
     }
 }

@@ -171,7 +171,7 @@ internal sealed class Registrations(ReplicaContext context)
     /// </summary>
     public void Restore(ReplicaRegistry registry)
     {
-        Registry = _wasDropped || Registry.DivergesFrom(registry.Generation) ? registry : Registry.Merge(registry);
+        Registry = Registry.FollowedBy(registry, _wasDropped);
         _wasDropped = registry.Generation == 0;
         ChangedMs = context.ElapsedMs;
     }

@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Persisting;
 /// <summary>Works out what a replica had, from the intact records of its damaged folder. It keeps no entries.</summary>
 /// <param name="reader">The reader that feeds it.</param>
 /// <param name="folder">The replica id in the folder's identity.</param>
-public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogItemSink
+public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : ItemReplay
 {
     private readonly List<ReadOnlyMemory<byte>> _pages = [];
     private long _items;
@@ -52,8 +52,6 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
 
     internal byte RequiredProtocol { get; private set; }
 
-    internal DefinitionSet Definitions { get; private set; } = DefinitionSet.Empty;
-
     /// <summary>The last state of each return. It has its pages if it is unfinished and all are readable.</summary>
     internal Dictionary<ReplicaId, HeldReturn> Returns { get; } = [];
 
@@ -89,9 +87,7 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
     public void Follow(ReplicaRegistry later)
     {
         ArgumentNullException.ThrowIfNull(later);
-        Registry = (_wasDropped && later.Generation != 0) || Registry.DivergesFrom(later.Generation)
-            ? later
-            : Registry.Merge(later);
+        Registry = Registry.FollowedBy(later, _wasDropped && later.Generation != 0);
         _wasDropped = later.Generation == 0;
     }
 
@@ -99,6 +95,23 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
     public override void Apply(LogItem item)
     {
         _items++;
+        base.Apply(item);
+    }
+
+    internal override OriginProgress Of(IncarnationId origin) =>
+        Origins.TryGetValue(origin, out var progress) ? progress : Origins[origin] = new();
+
+    internal override void Take(ReplicaRegistry registry)
+    {
+        // The record that ended the other database may be unreadable.
+        if (Registry.DivergesFrom(registry.Generation))
+            Void();
+        Follow(registry);
+        Stored = Registry;
+    }
+
+    internal override void Take(LogItem item)
+    {
         switch (item)
         {
             case IdentityItem identity:
@@ -109,13 +122,8 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
             case RebuildItem:
                 Void();
                 break;
-            case RegistryItem stored:
-                var registry = ReplicaRegistry.Decode(stored.State).WithPossibleClocks();
-                // The record that ended the other database may be unreadable.
-                if (Registry.DivergesFrom(registry.Generation))
-                    Void();
-                Follow(registry);
-                Stored = Registry;
+            case RegistryItem or UsersItem or IndexesItem:
+                base.Take(item);
                 break;
             case PromiseItem promise when promise.Term > Promised:
                 Promised = promise.Term;
@@ -125,17 +133,11 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
                 Promised = Tail.Term > Promised ? Tail.Term : Promised;
                 Of(Tail.Entry.Origin).Announce(Tail.Entry.First - 1);
                 break;
-            case ClockReservationItem reservation when reservation.Clock < HybridClock.Limit:
+            case ClockReservationItem reservation:
                 ReservedClock = Math.Max(ReservedClock, reservation.Clock);
                 break;
             case ProtocolItem protocol:
                 RequiredProtocol = Math.Max(RequiredProtocol, protocol.Required);
-                break;
-            case UsersItem users:
-                Definitions = users.ApplyTo(Definitions);
-                break;
-            case IndexesItem indexes:
-                Definitions = indexes.ApplyTo(Definitions);
                 break;
             case HeldWritesItem page:
                 if (page.Index == 0)
@@ -208,12 +210,5 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : LogIt
     {
         (VoidItems, Writes, Tail) = (_items, 0, null);
         Origins.Clear();
-    }
-
-    private OriginProgress Of(IncarnationId origin)
-    {
-        if (!Origins.TryGetValue(origin, out var progress))
-            Origins[origin] = progress = new();
-        return progress;
     }
 }

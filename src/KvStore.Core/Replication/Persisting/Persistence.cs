@@ -105,7 +105,7 @@ public sealed class Persistence
         if (item is TimeItem or FlushMarkerItem)
             HasTimeMarkers = true;
         else
-            _recovery.Restore(item);
+            _recovery.Apply(item);
     }
 
     /// <summary>Reports a loss that an operator has accepted. The replica votes once it has caught up.</summary>

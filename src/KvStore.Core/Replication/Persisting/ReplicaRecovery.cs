@@ -1,5 +1,3 @@
-using KvStore.Core.Versioning;
-
 namespace KvStore.Core.Replication.Persisting;
 
 /// <summary>What an earlier process of this node remembered, taken back before the first turn.</summary>
@@ -11,10 +9,17 @@ internal sealed class ReplicaRecovery(
     MutationStream stream,
     MapStore maps,
     Quorum quorum,
-    Returns returns)
+    Returns returns) : ItemReplay
 {
-    /// <summary>Takes back one item of the log or of a snapshot, in the order in which they were written.</summary>
-    public void Restore(LogItem item)
+    internal override DefinitionSet Definitions { get => definitions.Current; set => definitions.Restore(value); }
+
+    internal override OriginProgress Of(IncarnationId origin) => stream.Origins.Of(origin);
+
+    internal override bool IsPossible(ulong clock) => contents.IsPossible(clock);
+
+    internal override void Take(ReplicaRegistry registry) => registrations.Restore(registry);
+
+    internal override void Take(LogItem item)
     {
         switch (item)
         {
@@ -28,11 +33,11 @@ internal sealed class ReplicaRecovery(
                 Restore(entries);
                 contents.Keyspace.IsRecovering = false;
                 break;
-            case FlushVersionItem flush when contents.IsPossible(flush.Version.Clock):
+            case FlushVersionItem flush:
                 context.Clock.Observe(flush.Version.Clock);
                 contents.Keyspace.RaiseFlushVersion(flush.Version);
                 break;
-            case ClockReservationItem reservation when contents.IsPossible(reservation.Clock):
+            case ClockReservationItem reservation:
                 context.Clock.Observe(reservation.Clock);
                 break;
             case ClockStepItem step:
@@ -45,52 +50,24 @@ internal sealed class ReplicaRecovery(
             case FinalExpiryItem final:
                 contents.Expiry.Final.Restore(final.Bound);
                 break;
-            case CoveredItem or BeyondItem:
-                RestoreProgress(item);
+            case BeyondItem beyond when beyond.Origin == registrations.CommitOrigin && beyond.First == beyond.Last
+                && Of(beyond.Origin).CanAdd(beyond.First, beyond.Last):
+                base.Take(item);
+                Of(beyond.Origin).Terms.Add(beyond.First, beyond.Clock);
                 break;
-            case RegistryItem registry:
-                Restore(ReplicaRegistry.Decode(registry.State));
+            case CoveredItem or BeyondItem or RegistryItem or UsersItem or IndexesItem:
+                base.Take(item);
                 break;
             case SlotMapItem map:
                 maps.Restore(map);
                 break;
-            case UsersItem known:
-                definitions.Restore(known.ApplyTo(definitions.Current));
-                break;
-            case IndexesItem indexes:
-                definitions.Restore(indexes.ApplyTo(definitions.Current));
-                break;
-            case CollectedItem collected when contents.IsPossible(collected.Clock):
+            case CollectedItem collected:
                 context.Watermark.Adopt(collected.Vector, collected.Clock);
                 context.Watermark.PersistedClock = context.Watermark.Clock;
-                break;
-            case FlushVersionItem or ClockReservationItem or CollectedItem:
                 break;
             default:
                 RestoreLife(item);
                 break;
-        }
-    }
-
-    private void Restore(ReplicaRegistry registry)
-    {
-        foreach (var entry in registry.Entries)
-            contents.IsPossible(entry.Clock);
-        registrations.Restore(registry.WithPossibleClocks());
-    }
-
-    private void RestoreProgress(LogItem item)
-    {
-        if (item is CoveredItem covered)
-        {
-            foreach (var (origin, mark) in covered.Vector)
-                stream.Origins.Of(origin).CoverUpTo(mark);
-        }
-        else if (item is BeyondItem beyond && stream.Origins.Of(beyond.Origin).CanAdd(beyond.First, beyond.Last))
-        {
-            stream.Origins.Of(beyond.Origin).Add(beyond.First, beyond.Last, beyond.Clock);
-            if (beyond.Origin == registrations.CommitOrigin && beyond.First == beyond.Last)
-                stream.Origins.Of(beyond.Origin).Terms.Add(beyond.First, beyond.Clock);
         }
     }
 
@@ -107,16 +84,14 @@ internal sealed class ReplicaRecovery(
             case VoterItem voter:
                 quorum.Electorate.Restore(voter.Epoch);
                 break;
-            case PromiseItem promise when contents.IsPossible(promise.Term.Clock):
+            case PromiseItem promise:
                 quorum.Tail.Restore(promise.Term);
                 break;
-            case TailItem { Proposal: var (term, entry) } when IsPossible(term, entry):
-                quorum.Tail.Restore(Copy(new Proposal(term, entry)));
+            case TailItem tail:
+                quorum.Tail.Restore(Copy(tail.Proposal));
                 break;
-            case AcknowledgedItem owed when owed.Tail is null || IsPossible(owed.Tail.Term, owed.Tail.Entry):
+            case AcknowledgedItem owed:
                 quorum.Tail.Suspended = owed with { Tail = owed.Tail is null ? null : Copy(owed.Tail) };
-                break;
-            case PromiseItem or TailItem or AcknowledgedItem:
                 break;
             case LoadingItem loading:
                 context.Stage.LoadFrom(new LoadSource(loading.Collected, loading.Clock));
@@ -148,14 +123,6 @@ internal sealed class ReplicaRecovery(
     // The records point into the reader's buffer.
     private static Proposal Copy(Proposal proposal) =>
         proposal with { Entry = proposal.Entry with { Records = proposal.Entry.Records.ToArray() } };
-
-    private bool IsPossible(VersionStamp term, Mutations entry)
-    {
-        var clock = term.Clock;
-        for (var records = entry.Records.Span; !records.IsEmpty;)
-            clock = Math.Max(clock, EntryRecord.Read(ref records, entry.Origin).Version.Clock);
-        return contents.IsPossible(clock);
-    }
 
     private void Restore(EntriesItem entries)
     {

@@ -239,7 +239,7 @@ public sealed class Salvage
 
     private void Keep(LogItem item)
     {
-        _recovery.Restore(item);
+        _recovery.Apply(item);
         _context.Outbox.PersistNow(item);
     }
 

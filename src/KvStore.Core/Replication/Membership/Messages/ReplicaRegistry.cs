@@ -177,6 +177,10 @@ public sealed class ReplicaRegistry
     internal ReplicaRegistry Release(IEnumerable<RegisteredReplica> reserved) =>
         Merge(Generation, FoundedMs, [.. reserved.Select(static e => e with { VoteChanges = e.VoteChanges + 1 })]);
 
+    /// <summary>The result of logging a later registry. One that follows an empty one replaces all before.</summary>
+    internal ReplicaRegistry FollowedBy(ReplicaRegistry later, bool wasDropped) =>
+        wasDropped || DivergesFrom(later.Generation) ? later : Merge(later);
+
     /// <summary>With no time that no clock has: the replica that registers next is later.</summary>
     public ReplicaRegistry WithPossibleClocks() =>
         _entries.All(static e => e.Clock < HybridClock.Limit)
