@@ -8,6 +8,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node;
 using KvStore.Node.Clients;
+using KvStore.Node.Disk;
 using KvStore.Node.Log;
 using KvStore.Node.Services;
 using KvStore.Node.Store;
@@ -134,6 +135,9 @@ internal sealed class NodeProcess
 
     /// <summary>True once it has begun to drain its clients.</summary>
     public bool IsStopping => _node.Endpoints.IsStopping;
+
+    /// <summary>Lets a test play the archive's uploader.</summary>
+    public ArchiveLink ArchiveLink => _node.Endpoints.ArchiveLink;
 
     /// <summary>True once it has been asked to leave the cluster.</summary>
     public bool IsLeaving { get; private set; }

@@ -67,6 +67,33 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    public void A_history_that_a_full_disk_has_deleted_is_reported()
+    {
+        using var stage = new FaultyDiskStage(1);
+        var node = stage.Leader;
+        stage.Ask(node, "SET key value", "KVHISTORY PURGE", "SAVE");
+        stage.Run(seconds: 2);
+
+        node.Disk!.History = node.Disk.History.Clear();
+        stage.Run(seconds: 2);
+
+        node.Process!.Disk!.Info.HistorySpan.ShortenedBy.ShouldBe(HistorySpan.Room);
+    }
+
+    [Fact]
+    public void A_purge_waits_half_a_minute_for_an_archive_that_hangs()
+    {
+        using var stage = new FaultyDiskStage(1);
+        var node = stage.Leader;
+        node.Process!.ArchiveLink.NextSegment = 0;
+
+        stage.Ask(node, "SET key value", "SAVE", "KVHISTORY PURGE").ShouldContain("OK");
+
+        stage.LongestWait.ShouldBeInRange(30, 32);
+        node.Disk!.History.ShouldBeEmpty();
+    }
+
+    [Fact]
     public void The_span_of_the_history_outlasts_restarts_and_is_no_concern_while_it_grows()
     {
         using var stage = new FaultyDiskStage(1);
