@@ -12,6 +12,7 @@ internal sealed class RecordFile(IHistorySource source, HistoryFile file, long n
 
     private byte[] _buffer = [];
 
+    /// <summary>Reads and checks the header of a file.</summary>
     /// <exception cref="CorruptLogException">It is damaged or was never written.</exception>
     public static async Task<LogHeader> ReadHeaderAsync(
         IHistorySource source, HistoryFile file, LogFileKind kind, long number, CancellationToken cancellation)

@@ -66,6 +66,9 @@ internal sealed class ReplicaStage
     /// <summary>The address of a node outside the cluster that has a complete copy; null if none is known.</summary>
     public string? OutsideCopy { get; set; }
 
+    /// <summary>The node whose database an operator has chosen over this replica's, until it has loaded.</summary>
+    public string? ChosenCopy { get; set; }
+
     /// <inheritdoc cref="Persistence.SeedObstacle"/>
     public string? SeedObstacle { get; set; }
 
@@ -110,6 +113,7 @@ internal sealed class ReplicaStage
     public void Complete()
     {
         Require(State is not SettingAside, "complete its keyspace");
+        ChosenCopy = null;
         if (!IsComplete)
             Advance(new CatchingUp());
     }

@@ -56,11 +56,13 @@ internal sealed class Generations(
         if (context.Stage is { Salvage.Origins.Count: > 0, NeedsDonor: false })
             return;
         // A replica that is still loading has no say: it follows its donors for as long as it has any.
+        var evidence = context.Stage.IsComplete
+            ? DivergentHistory.Against(Standing, claim.Standing)
+            : new() { IsAccidental = !peers.Serving().Any() && !IsRepairing };
+        if (evidence.IsChosen)
+            context.Stage.ChosenCopy = peer.Name;
         registrar.LeaveGeneration(
-            context.Stage.IsComplete
-                ? DivergentHistory.Against(Standing, claim.Standing)
-                : new() { IsAccidental = !peers.Serving().Any() && !IsRepairing },
-            $"'{peer.Name}' serves a separately founded database that takes precedence");
+            evidence, $"'{peer.Name}' serves a separately founded database that takes precedence");
     }
 
     /// <summary>Takes an operator's choice of this generation over another.</summary>

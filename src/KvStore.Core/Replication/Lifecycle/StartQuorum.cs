@@ -50,6 +50,9 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
             return null;
         if (!groups.IsNewGroup && context.Stage is { IsComplete: false, OutsideCopy: { } address })
             return $"it is waiting for {address}, which has the data; if that node is lost, restart this one";
+        // It would serve the part that it has loaded, as yet another database.
+        if (context.Stage is { IsComplete: false, ChosenCopy: { } chosen })
+            return $"it is waiting for '{chosen}', which kv keep has chosen; if that node is lost, restart this one";
         if (!groups.IsNewGroup && context.Stage is { IsComplete: false, SeedObstacle: { } obstacle })
             return obstacle;
         if (!context.Settings.WaitsForMajority)

@@ -80,6 +80,28 @@ public sealed class ReplacedDiskTests
     }
 
     [Fact]
+    public void The_side_that_has_given_way_waits_for_the_chosen_one()
+    {
+        using var cluster = Started(voters: 3);
+        ReplaceFirstDisks(cluster, replaced: 2);
+        var survivor = cluster.Replicas.Single(static r => r.Status.NameOf(r.Incarnation) == "n3");
+        cluster.Run(10_000);
+        cluster.Loses = static (_, _, message) => message is TransferChunk;
+        cluster.Turn(survivor, static r => r.Administration.KeepGeneration().ShouldBeNull());
+        cluster.Run(3_000);
+        var stopped = survivor.Incarnation;
+
+        cluster.Kill(survivor);
+        cluster.Loses = static (_, _, _) => false;
+        cluster.Run(60_000);
+
+        cluster.Replicas.ShouldAllBe(static r => !r.Ready && r.Administration.AwaitedMajority!.Contains("'n3'"));
+        cluster.Restart(stopped);
+        cluster.Run(10_000);
+        cluster.ShouldAllServe("old", 100);
+    }
+
+    [Fact]
     public void After_two_lost_disks_commits_wait_for_one_command()
     {
         using var cluster = Started(voters: 3);

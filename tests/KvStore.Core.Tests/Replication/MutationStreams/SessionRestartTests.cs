@@ -1,4 +1,3 @@
-using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.TestKit;

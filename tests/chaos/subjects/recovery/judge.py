@@ -13,6 +13,7 @@ from harness.verdicts import Verdict
 from harness.waiting import PATIENCE_SECONDS
 
 PIPELINE = 500
+LARGE = 100
 OLD_COUNT = 1_000_000
 WRITE_SECONDS = 0.002
 
@@ -96,11 +97,12 @@ class Judge:
     def writing(self) -> Iterator[None]:
         """A client writes random keys through changing nodes, except while `lock` is held."""
         over = threading.Event()
-        # One of each pair of large keys stays the procedure's alone.
-        unwritten = [key for key in self.keys if key.members < 100 and key not in self.sent]
+        unsent = [key for key in self.keys if key not in self.sent]
+        unwritten = [key for key in unsent if key.members < LARGE]
         self.rng.shuffle(unwritten)
-        for key in (key for key in self.keys if key.members >= 100 and key.name.endswith(":0")):
-            unwritten.insert(len(unwritten) - self.rng.randrange(min(2000, len(unwritten))), key)
+        # One of each pair of large keys stays the procedure's alone, and the other is written early.
+        for key in (key for key in unsent if key.members >= LARGE and key.name.endswith(":0")):
+            unwritten.insert(max(0, len(unwritten) - self.rng.randrange(2000)), key)
 
         def write() -> None:
             while unwritten and not over.wait(WRITE_SECONDS):

@@ -14,7 +14,7 @@ from harness.subject import Scenarios
 from harness.verdicts import require
 from harness.waiting import PATIENCE_SECONDS, wait_until
 
-from .judge import ask_all, keys_of
+from .judge import LARGE, ask_all, keys_of
 
 SCENARIOS = Scenarios()
 
@@ -58,8 +58,8 @@ class Site(LoopbackCluster):
     def fill(self) -> None:
         with self.running()[0].connect(PATIENCE_SECONDS) as connection:
             connection.ask("FLUSHALL")
-            ask_all(connection, [command for key in self.keys if key.members < 100 for command in key.fill()])
-            for command in (command for key in self.keys if key.members >= 100 for command in key.fill()):
+            ask_all(connection, [command for key in self.keys if key.members < LARGE for command in key.fill()])
+            for command in (command for key in self.keys if key.members >= LARGE for command in key.fill()):
                 connection.ask(command)
 
     def flush(self) -> None:
