@@ -86,6 +86,11 @@ public sealed class Timeline
         .Where(node => !(node.Log.ArchivedUntilMs < time.ToUnixTimeMilliseconds()))
         .Select(static node => node.EndProblem).FirstOrDefault(static problem => problem is not null);
 
+    /// <summary>The problems of the sources whose history is not unbroken from a time to its end.</summary>
+    internal IEnumerable<string> ProblemsSince(DateTimeOffset time) => _nodes
+        .Where(node => node.EndProblem is not null || node.Spans is not [.., var last] || TimeOf(last.FromMs) > time)
+        .SelectMany(static node => node.Log.Problems);
+
     /// <summary>Warns of the stopped groups whose logs do not end with the latest moment.</summary>
     internal IEnumerable<string> UnevenEnds(long latestMs) =>
         from ends in _nodes.Where(static node => node.Log.IsStopped && node.Group is not null && node.EndMs != 0)

@@ -16,7 +16,7 @@ public static class LastFlush
         var last = flushes.FirstOrDefault();
         // Only one node records a FLUSHDB, so without its history an earlier flush would be undone in its place.
         var late = last is null ? [] : timeline.BeginningAfter(last.At);
-        var doubt = timeline.Problems.Concat(timeline.Absences)
+        var doubt = (last is null ? timeline.Problems : timeline.ProblemsSince(last.At)).Concat(timeline.Absences)
             .Concat(late.Select(static node => $"the history of {node} is too short")).FirstOrDefault();
         if (doubt is not null)
             throw new BackupException($"the last flush is uncertain: {doubt}; name a time, with help from kv history");

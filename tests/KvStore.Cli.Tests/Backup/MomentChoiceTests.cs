@@ -190,6 +190,19 @@ public sealed class MomentChoiceTests
     }
 
     [Fact]
+    public async Task Only_damage_after_the_last_flush_makes_it_uncertain()
+    {
+        var node = Node().At(15, Write(1, RecordKind.Flush, "=")).Seal().At(20, Set(2, "a=1")).Seal().At(30);
+        node.AddSnapshot(new(3, LogHeader.Size), Entry(2, "a=1"), Covered(2), new ReadyItem(), new TimeItem(25));
+        node.Files.Remove(LogFormat.SegmentName(2));
+
+        await Should.ThrowAsync<BackupException>(() => LastFlush.FindAsync([node], null, null, default));
+        node.At(5_000, Write(3, RecordKind.Flush, "="));
+
+        (await LastFlush.FindAsync([node], null, null, default))[0].ShouldBe(Flush(5_000, database: null));
+    }
+
+    [Fact]
     public async Task The_latest_moment_has_the_end_of_every_stopped_group_even_after_a_flush()
     {
         var idle = Node().At(20, Map(2, hasMoved: true), Set(1, "b=1"));

@@ -95,7 +95,8 @@ public sealed class UndoTests
 
         output.ShouldContain("it deleted no key");
         output.ShouldContain("index idx restored");
-        (await node.AskAllAsync(["GET a", "DBSIZE", "FLUSHALL", "SET b new", "FLUSHALL"]))[..2].ShouldBe(["old", "2"]);
+        (await node.AskAllAsync(["GET a", "DBSIZE", "FLUSHALL", "SET b new", "FLUSHALL"]))
+            .ShouldBe(["old", "2", "OK", "OK", "OK"]);
         (await KvAsync(cluster, 0, undo)).ShouldMatch("came before; undo it too with --until 2");
         (await node.AskAllAsync(["GET b", "DBSIZE"])).ShouldBe(["new", "1"]);
     }
