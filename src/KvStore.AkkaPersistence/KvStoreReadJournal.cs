@@ -52,7 +52,7 @@ public sealed class KvStoreReadJournal :
     public Source<string, NotUsed> PersistenceIds() => Ids().Live(_interval, _log);
 
     /// <inheritdoc/>
-    public Source<string, NotUsed> CurrentPersistenceIds() => Ids().Current();
+    public Source<string, NotUsed> CurrentPersistenceIds() => Ids().Current(_log);
 
     /// <inheritdoc/>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(
@@ -62,7 +62,7 @@ public sealed class KvStoreReadJournal :
     /// <inheritdoc/>
     public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(
         string persistenceId, long fromSequenceNr, long toSequenceNr) =>
-        ById(persistenceId, fromSequenceNr, toSequenceNr).Current().SelectMany(Envelopes);
+        ById(persistenceId, fromSequenceNr, toSequenceNr).Current(_log).SelectMany(Envelopes);
 
     /// <summary>Streams a tag's events after an offset, in commit order, and then waits for more.</summary>
     public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset = null) =>
@@ -70,7 +70,7 @@ public sealed class KvStoreReadJournal :
 
     /// <summary>Streams a tag's events after an offset, in commit order, and then completes.</summary>
     public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset? offset = null) =>
-        ByTag(tag, offset).Current().SelectMany(Envelopes);
+        ByTag(tag, offset).Current(_log).SelectMany(Envelopes);
 
     private static Func<Task<long>> After(long position) => () => Task.FromResult(position);
 

@@ -28,7 +28,7 @@ public sealed partial class KvClient
         KvValue prefix, string? cursor = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         cursor ??= ListCursor;
-        var (isListing, sessionErrors) = (false, new WatchErrors());
+        var isListing = false;
         while (true)
         {
             if (await ReadChangesAsync(prefix, cursor, cancellation).ConfigureAwait(false) is not { } page)
@@ -47,7 +47,7 @@ public sealed partial class KvClient
             {
                 // The caller reads the key over another connection, which may lead to a node that is behind.
                 if (Volatile.Read(ref _connections) is var current && current != connections
-                    && !await TryCatchUpAsync(page[3].Value, sessionErrors, cancellation).ConfigureAwait(false))
+                    && !await TryCatchUpAsync(page[3].Value, cancellation).ConfigureAwait(false))
                 {
                     (next, isWhole) = (i == 0 ? cursor : again, false);
                     break;
@@ -78,19 +78,17 @@ public sealed partial class KvClient
                 Math.Min(fields[3].Integer, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())),
         };
 
-    private static WatchRemedy RemedyFor(KvException error, WatchErrors errors)
+    private static WatchRemedy RemedyFor(KvException error) => error switch
     {
-        if (error is KvErrorException refusal)
-            return errors.RemedyFor(refusal.Code);
-        errors.Clear();
-        return error is KvConnectionException or KvReplyLostException ? WatchRemedy.Repeat : WatchRemedy.None;
-    }
+        KvErrorException refusal => WatchErrors.RemedyFor(refusal),
+        KvConnectionException or KvReplyLostException => WatchRemedy.Repeat,
+        _ => WatchRemedy.None,
+    };
 
     // Null if the watch must list again.
     private async Task<IReadOnlyList<Reply>?> ReadChangesAsync(
         KvValue prefix, string cursor, CancellationToken cancellation)
     {
-        var errors = new WatchErrors();
         while (true)
         {
             try
@@ -98,7 +96,7 @@ public sealed partial class KvClient
                 KvValue[] command = ["KVWATCH", prefix, cursor, "BLOCK", WatchBlockMs];
                 return await BlockAsync(command, static reply => reply.Items, cancellation).ConfigureAwait(false);
             }
-            catch (KvException error) when (RemedyFor(error, errors) is var remedy and not WatchRemedy.None)
+            catch (KvException error) when (RemedyFor(error) is var remedy and not WatchRemedy.None)
             {
                 if (remedy == WatchRemedy.List)
                     return null;
@@ -109,15 +107,14 @@ public sealed partial class KvClient
         }
     }
 
-    private async Task<bool> TryCatchUpAsync(KvValue session, WatchErrors errors, CancellationToken cancellation)
+    private async Task<bool> TryCatchUpAsync(KvValue session, CancellationToken cancellation)
     {
         try
         {
             await AwaitSessionAsync(session, cancellation).ConfigureAwait(false);
-            errors.Clear();
             return true;
         }
-        catch (KvException error) when (RemedyFor(error, errors) != WatchRemedy.None)
+        catch (KvException error) when (RemedyFor(error) != WatchRemedy.None)
         {
             await Task.Delay(WatchRetryPause, _options.TimeoutClock, cancellation).ConfigureAwait(false);
             return false;
@@ -165,7 +162,7 @@ public sealed partial class KvClient
         }
         catch (KvException error)
         {
-            return RemedyFor(error, new()) == WatchRemedy.List;
+            return RemedyFor(error) == WatchRemedy.List;
         }
     }
 }

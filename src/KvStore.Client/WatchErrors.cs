@@ -16,27 +16,17 @@ internal enum WatchRemedy
     Move,
 }
 
-/// <summary>The rule for the errors of one watch, by their codes. The client and <c>kv watch</c> share it.</summary>
-internal sealed class WatchErrors
+/// <summary>The rule for the errors of a watch. The client and <c>kv watch</c> share it.</summary>
+internal static class WatchErrors
 {
-    private string? _lastCode;
-
-    /// <summary>Notes an answer that was no error, or the loss of a connection before one.</summary>
-    public void Clear() => _lastCode = null;
-
-    public WatchRemedy RemedyFor(string code)
+    public static WatchRemedy RemedyFor(KvErrorException error) => error.Code switch
     {
-        var isRepeated = code == _lastCode;
-        _lastCode = code;
-        return code switch
-        {
-            "NOHISTORY" or "FLUSHED" => WatchRemedy.List,
-            "TRYAGAIN" or "LOADING" or "CLUSTERDOWN" or "MISCONF" => WatchRemedy.Move,
-            "TIMEOUT" or "BUSY" or "SESSIONLOST" => WatchRemedy.Repeat,
-            // A node that stops, or cannot write its log, gives up its waiting commands with ERR. A wrong call gets it
-            // every time.
-            "ERR" when !isRepeated => WatchRemedy.Repeat,
-            _ => WatchRemedy.None,
-        };
-    }
+        "NOHISTORY" or "FLUSHED" => WatchRemedy.List,
+        "TRYAGAIN" or "LOADING" or "CLUSTERDOWN" or "MISCONF" => WatchRemedy.Move,
+        "TIMEOUT" or "BUSY" or "SESSIONLOST" => WatchRemedy.Repeat,
+        // A node that stops, or cannot write its log, gives up its waiting commands with no code of its own.
+        "ERR" when error.Message.Contains("may or may not have been applied", StringComparison.Ordinal) =>
+            WatchRemedy.Move,
+        _ => WatchRemedy.None,
+    };
 }

@@ -66,6 +66,10 @@ internal sealed class FakeCluster : IDisposable
         Net.Replicas.First(r => r.Groups.Served.Unpinned.ContainsSlot(Slot.Of(Encoding.UTF8.GetBytes(key)))),
         replica => ReplicaCluster.Set(replica, key, value));
 
+    /// <summary>The reply to <c>KVDATA MARK</c>.</summary>
+    public byte[] Marks() => Encoding.ASCII.GetBytes($"*{Net.Replicas.Count}\r\n" + string.Concat(Net.Replicas.Select(
+        static r => $"*3\r\n+{r.Groups.Name}={r.Data.NewestClock}\r\n:1000000\r\n:1000\r\n")));
+
     public void Pass(long ms)
     {
         lock (Turn)

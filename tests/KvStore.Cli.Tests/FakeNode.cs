@@ -174,6 +174,8 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
             Replica.Dispose();
     }
 
+    private static ReadOnlySpan<byte> Mark => "*2\r\n$6\r\nKVDATA\r\n$4\r\nMARK\r\n"u8;
+
     private CommandViews Views(ReplicaViews shown) => new()
     {
         Databases = shown.Databases,
@@ -217,11 +219,16 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
         {
             for (int count; (count = await socket.ReceiveAsync(buffer)) > 0;)
             {
+                // No node here forwards commands, so the cluster answers for all groups.
+                var asksMarks = _cluster is not null && buffer.AsSpan(0, count).EndsWith(Mark);
+                count -= asksMarks ? Mark.Length : 0;
                 for (var at = 0; at < count;)
                 {
                     at += parser.Parse(buffer.AsMemory(at, count - at), batch);
                     await ExecuteAsync(socket, batch, session);
                 }
+                if (asksMarks)
+                    await socket.SendAsync(_cluster!.Marks());
             }
         }
         catch (Exception error) when (error is SocketException or ObjectDisposedException)

@@ -42,10 +42,11 @@ public sealed class WatchCommandTests
     }
 
     [Fact]
-    public async Task An_ERR_ends_a_watch_only_if_it_comes_twice_in_a_row_whatever_its_text()
+    public async Task An_ERR_ends_a_watch_unless_the_node_has_given_up_the_call()
     {
         var kv = new KvRun();
-        using var server = new ScriptedServer([Hello + NoNodes, "-ERR a\r\n", Page, "-ERR b\r\n", "-ERR b\r\n"]);
+        const string givenUp = "-ERR the last request may or may not have been applied: the disk is full\r\n";
+        using var server = new ScriptedServer([Hello + NoNodes, givenUp, givenUp, Page, "-ERR b\r\n"]);
 
         (await kv.RunAsync("watch", "a", "--at", $"127.0.0.1:{server.Port}")).ShouldBe(ExitCode.ErrorReply);
 

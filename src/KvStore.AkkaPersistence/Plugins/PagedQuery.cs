@@ -20,7 +20,15 @@ internal sealed class PagedQuery<T>(
     public bool Resumes { get; init; }
 
     /// <summary>Ends at the head that it finds at the first demand.</summary>
-    public Source<T, NotUsed> Current() => Unfold(AdvanceAsync, static cursor => cursor.After >= cursor.Head);
+    public Source<T, NotUsed> Current(ILoggingAdapter log) => Unfold(
+        async cursor =>
+        {
+            var next = await AdvanceAsync(cursor, checksStart: false).ConfigureAwait(false);
+            if (Resumes && next.After > next.Head)
+                log.Warning("{0}", LossOf(next.After.Value, next.Head));
+            return next;
+        },
+        static cursor => cursor.After >= cursor.Head);
 
     /// <summary>Polls the head, with pauses that double from a 64th of the interval while nothing arrives.</summary>
     public Source<T, NotUsed> Live(TimeSpan interval, ILoggingAdapter log) => Unfold(
@@ -32,7 +40,7 @@ internal sealed class PagedQuery<T>(
             await Task.Delay(pause).ConfigureAwait(false);
             try
             {
-                return await AdvanceAsync(cursor with { Pause = pause }).ConfigureAwait(false);
+                return await AdvanceAsync(cursor with { Pause = pause }, Resumes).ConfigureAwait(false);
             }
             catch (TimeoutException error)
             {
@@ -52,17 +60,17 @@ internal sealed class PagedQuery<T>(
         .TakeWhile(cursor => !isLast(cursor), inclusive: true)
         .SelectMany(static cursor => cursor.Items);
 
-    private async Task<Cursor> AdvanceAsync(Cursor cursor)
+    private static string LossOf(long reached, long head) =>
+        $"The query has reached position {reached}, but the store ends at {head}, so it has lost data. "
+        + "It may have been flushed or restored. Start the query again from the beginning.";
+
+    private async Task<Cursor> AdvanceAsync(Cursor cursor, bool checksStart)
     {
         var after = cursor.After ?? Math.Max(0, await readStart().ConfigureAwait(false));
         var head = after < cursor.Head ? cursor.Head : Math.Min(end, await readHead().ConfigureAwait(false));
         // Positions begin again, so going on would skip the new items up to this one.
-        if (Math.Max(cursor.Head, Resumes ? after : 0) is var reached && head < reached)
-        {
-            throw new InvalidOperationException(
-                $"The query has reached position {reached}, but the store ends at {head}, so it has lost data. "
-                + "It may have been flushed or restored. Start the query again from the beginning.");
-        }
+        if (Math.Max(cursor.Head, checksStart ? after : 0) is var reached && head < reached)
+            throw new InvalidOperationException(LossOf(reached, head));
         if (after >= head)
             return new(after, head, [], cursor.Pause);
         var page = await readPage(after, head).ConfigureAwait(false);

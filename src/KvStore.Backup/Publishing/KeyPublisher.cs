@@ -89,14 +89,21 @@ public sealed class KeyPublisher
             _warn($"keys are written member by member, and may overwrite what clients write meanwhile: {Obstacle}");
         foreach (var batch in Batches(keys))
         {
-            if (Obstacle is not null)
-                await UnstagedWrites.SendAsync(batch, Send);
-            else if (batch is [var large] && large.Cost > _pieceBytes)
-                await PublishAsync(large, isComplete: true);
-            else
-                await PublishSmallAsync(batch);
-            foreach (var key in batch)
+            KeyRefusedException? refusal = null;
+            try
+            {
+                await (Obstacle is not null ? UnstagedWrites.SendAsync(batch, Send)
+                    : batch is [var large] && large.Cost > _pieceBytes ? PublishAsync(large, isComplete: true)
+                    : PublishSmallAsync(batch));
+            }
+            catch (KeyRefusedException error)
+            {
+                refusal = error;
+            }
+            foreach (var key in batch.TakeWhile(key => key.Name != refusal?.Name && (key.IsKept || key.Parts > 0)))
                 yield return key;
+            if (refusal is not null)
+                throw refusal;
         }
     }
 

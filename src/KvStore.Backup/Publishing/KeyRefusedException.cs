@@ -8,6 +8,9 @@ namespace KvStore.Backup.Publishing;
 public sealed class KeyRefusedException(byte[] name, Reply reply)
     : BackupException($"the node refused the key {RestorePlan.Shown(name)}: {reply}")
 {
+    /// <summary>The storage key.</summary>
+    public byte[] Name { get; } = name;
+
     /// <summary>The error.</summary>
-    public Reply Reply => reply;
+    public Reply Reply { get; } = reply;
 }

@@ -68,8 +68,7 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
         }
         catch (BackupException error)
         {
-            throw new FailedException(
-                $"{error.Message}; {restorer.Restored} were restored; when that is resolved, {howToResume}");
+            throw new FailedException($"{error.Message}; when that is resolved, {howToResume}");
         }
         terminal.WriteLine(Summary(restorer, plan.Deletions.Count));
         if (!_onlyMissing)

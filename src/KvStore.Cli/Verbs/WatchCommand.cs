@@ -18,7 +18,6 @@ internal sealed class WatchCommand(CommandLine line, Terminal terminal)
 
     private readonly DataArguments _data = line.Data!;
     private readonly WatchNodes _nodes = new(line.Endpoint!);
-    private readonly WatchErrors _errors = new();
     private string _cursor = "";
 
     private string Prefix => _data.Words.Count > 0 ? _data.Words[0] : "";
@@ -44,7 +43,6 @@ internal sealed class WatchCommand(CommandLine line, Terminal terminal)
                 if (isConnected)
                     terminal.WriteError($"kv: lost the connection to {_nodes.Current}; waiting for it");
                 isConnected = false;
-                _errors.Clear();
                 await terminal.Pause(RetryPause);
                 await TryMoveAsync();
             }
@@ -64,13 +62,12 @@ internal sealed class WatchCommand(CommandLine line, Terminal terminal)
             var reply = await connection.SendAsync("KVWATCH", Prefix, _cursor, "BLOCK", "1000");
             if (!reply.IsError)
             {
-                _errors.Clear();
                 Print(reply);
                 _cursor = reply.Items[0].Value.ToString();
                 continue;
             }
-            var code = new KvErrorException(reply).Code;
-            var remedy = _errors.RemedyFor(code);
+            var error = new KvErrorException(reply);
+            var (code, remedy) = (error.Code, WatchErrors.RemedyFor(error));
             if (remedy == WatchRemedy.None)
                 return reply;
             if (remedy == WatchRemedy.List)
@@ -79,9 +76,7 @@ internal sealed class WatchCommand(CommandLine line, Terminal terminal)
                 _cursor = "0";
                 continue;
             }
-            // An ERR is printed if it comes again.
-            if (code != "ERR")
-                terminal.WriteError($"kv: {reply}");
+            terminal.WriteError($"kv: {reply}");
             if (remedy == WatchRemedy.Move && await TryMoveAsync())
                 return null;
             await terminal.Pause(RetryPause);

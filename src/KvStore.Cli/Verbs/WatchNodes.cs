@@ -64,7 +64,7 @@ internal sealed class WatchNodes(Endpoint given)
             if (id is not null && (await node.SendAsync("KVCLUSTER", "MYID")).ToString() != id)
                 return false;
             var reply = await node.SendAsync(call);
-            return !reply.IsError || new WatchErrors().RemedyFor(new KvErrorException(reply).Code) == WatchRemedy.List;
+            return !reply.IsError || WatchErrors.RemedyFor(new KvErrorException(reply)) == WatchRemedy.List;
         }
         catch (NoConnectionException)
         {

@@ -19,5 +19,9 @@ public readonly record struct HistorySpan(long Seconds, long RetentionSeconds, s
         "history",
         $"the history reaches back {Seconds} s of {RetentionSeconds} s, because "
             + (ShortenedBy == Room ? "the disk lacks room for more" : "it has reached its size limit"),
-        $"{(ShortenedBy == Room ? "enlarge the disk" : "raise kv.history.max-size")}, or lower kv.history.retention");
+        $"{(ShortenedBy == Room ? "enlarge the disk" : "raise kv.history.max-size")}, or lower kv.history.retention")
+    {
+        // Any busy node reaches the default size.
+        IsAdvice = ShortenedBy == Size,
+    };
 }

@@ -26,7 +26,11 @@ internal static class VectorBlob
         var (index, width) = (0, blob.Length / count);
         foreach (var element in elements.Split((byte)','))
         {
-            if (!DoubleText.TryParse(elements[element], out var number)
+            // KvClient stores a number that a double would round as a string with this ending.
+            var text = elements[element] is [(byte)'"', ..] quoted && quoted.EndsWith("E-0\""u8)
+                ? quoted[1..^1]
+                : elements[element];
+            if (!DoubleText.TryParse(text, out var number)
                 || !TryWrite(options.Type, number, blob.AsSpan(index * width)))
                 return InvalidElement(index);
             index++;

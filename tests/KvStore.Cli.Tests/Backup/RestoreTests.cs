@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Text;
 using KvStore.Cli.Errors;
 using KvStore.Core.Backup;
+using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -21,6 +22,9 @@ public sealed class RestoreTests : IDisposable
         "node-1", new(7), RequestLimits.Default with { MaxKeyBytes = 20, MaxValueBytes = 2000 });
 
     private readonly KvRun _kv = new();
+
+    public RestoreTests() => _node.Replica.Persistence.Restore(
+        new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
 
     public void Dispose()
     {

@@ -62,13 +62,13 @@ public sealed class JournalFaultSpecs(JournalCluster shared)
     }
 
     [Fact]
-    public async Task A_query_fails_if_it_resumes_after_an_offset_that_the_store_has_lost()
+    public async Task Only_a_live_query_fails_if_it_resumes_after_an_offset_that_the_store_has_lost()
     {
         using var kit = new JournalKit(_kv, "resumed:");
         await kit.WriteAsync("a", 1, Tag("x", "t"));
 
-        (await kit.EventsAsync(kit.Queries.CurrentEventsByTag("t", Offset.Sequence(1)))).ShouldBeEmpty();
-        var beyond = kit.EventsAsync(kit.Queries.CurrentEventsByTag("t", Offset.Sequence(2)));
+        (await kit.EventsAsync(kit.Queries.CurrentEventsByTag("t", Offset.Sequence(2)))).ShouldBeEmpty();
+        var beyond = kit.EventsAsync(kit.Queries.EventsByTag("t", Offset.Sequence(2)));
         (await Should.ThrowAsync<AggregateException>(beyond)).Message.ShouldContain("has lost");
     }
 

@@ -51,6 +51,22 @@ public sealed class FullStoreLockTests(FullStoreLockTests.Store store) : IClassF
     }
 
     [Fact]
+    public async Task Far_above_the_limit_LOCK_only_renews()
+    {
+        await using var kv = new KvClient($"{await NodeAsync(true)},consistency=linearizable");
+        var token = (await kv.LockAsync(_key, Duration)).ShouldNotBeNull();
+        KvValue[] large = ["large-1", "large-2", "large-3"];
+        await Task.WhenAll(large.Select(key => kv.SetAsync(key, new string('v', 6_000_000))));
+        await using var full = await FullStore.FillAsync(_cluster.Client);
+
+        var refusal = await Should.ThrowAsync<KvErrorException>(kv.LockAsync("another", Duration));
+        var renewed = await kv.LockAsync(_key, Duration, token);
+        await kv.ExecuteAsync(["DEL", .. large]);
+
+        (refusal.Code, renewed).ShouldBe(("OOM", token));
+    }
+
+    [Fact]
     public async Task A_user_without_scripts_has_locks_until_the_store_is_full_and_then_learns_why_not()
     {
         var leader = await _cluster.GetLeaderAsync();

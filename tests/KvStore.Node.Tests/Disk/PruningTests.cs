@@ -53,6 +53,14 @@ public sealed class PruningTests : IDisposable
     }
 
     [Fact]
+    public void The_base_before_a_lost_snapshot_stays_for_as_long_as_that_would_have()
+    {
+        _folder.Delete([NameOf("s2")]);
+        Pruning.Run(_folder, new(1), new(21, 0, long.MaxValue)).OldestMs.ShouldBe(30);
+        ShouldKeep("l2 l4 l5 s1");
+    }
+
+    [Fact]
     public void Files_of_another_folder_or_of_a_later_state_are_deleted()
     {
         Add("l2", 1, 20, replica: 2);

@@ -12,6 +12,9 @@ namespace KvStore.Commands.Families.Strings;
 /// </summary>
 internal static class LockCommands
 {
+    /// <summary>How far new locks may exceed the memory limit: about 100,000 of them.</summary>
+    private const long OverdraftBytes = 16 * 1024 * 1024;
+
     /// <summary>
     /// <c>LOCK key milliseconds [token]</c>: the token; null where another has the lock. With the token of the present
     /// holder the time begins anew, and the token stays.
@@ -34,6 +37,12 @@ internal static class LockCommands
             }
             else
                 context.Reply.Null();
+            return;
+        }
+        if (!context.Keyspace.MakeRoom()
+            && context.Replica.Data.MemoryBytes > context.Replica.Status.EffectiveLimitBytes + OverdraftBytes)
+        {
+            context.ExceedLimit(Errors.OutOfMemory);
             return;
         }
         // The token is the version of a first write, which no later one is below. The second keeps it, since a version

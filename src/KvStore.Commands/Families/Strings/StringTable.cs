@@ -222,7 +222,7 @@ internal static class StringTable
             Syntax = "key expected value",
             Summary = "Set a key only if it has the expected value, keeping its time to live",
         },
-        // Not DenyOom: a lock expires, and its holder may be the only one who can free a full store.
+        // Not DenyOom: a lock's holder may be the only one who can free a full store.
         new(Group, "lock", -3, Lock, OneKey, LockCommands.Lock)
         {
             Syntax = "key milliseconds [token]",

@@ -33,7 +33,7 @@ public static class Pruning
         var entries = ReadHeaders(folder, files, replica);
         var spans = FindSpans(files, entries).Select(static span => span.Files.FindAll(IsKept))
             .Where(static kept => kept.Count > 0).ToList();
-        spans.RemoveRange(0, spans.FindLastIndex(span => span[0].KeptAtMs < limits.SinceMs) + 1);
+        spans.RemoveRange(0, spans.FindLastIndex(span => KeptAtMs(span) < limits.SinceMs) + 1);
         var sizes = spans.ConvertAll(static span => span.Sum(static file => file.Length));
         // By the kept files and not by the live data, so that a flush does not lower the limit.
         var size = limits.MaxBytes > 0 ? limits.MaxBytes : Math.Max(AutomaticBytes, 2 * sizes.DefaultIfEmpty().Max());
@@ -44,7 +44,7 @@ public static class Pruning
         var deleted = files.Where(IsKept).Except(spans.SelectMany(static span => span)).ToHashSet();
         folder.Delete(deleted.Select(static file => file.Name));
         var oldest = FindSpans(files, entries.FindAll(entry => !deleted.Contains(entry.File))).FirstOrDefault();
-        return new(spans.Min(static span => span[0].KeptAtMs), evicted, limits.RoomBytes < size, oldest.Base);
+        return new(spans.Min(KeptAtMs), evicted, limits.RoomBytes < size, oldest.Base);
     }
 
     /// <summary>Deletes all kept files.</summary>
@@ -55,6 +55,9 @@ public static class Pruning
     }
 
     private static bool IsKept(StoredFile file) => file.KeptAtMs is not null;
+
+    // A span goes on past a damaged snapshot, so its last file may have been replaced long after its base.
+    private static long? KeptAtMs(List<StoredFile> span) => span.Max(static file => file.KeptAtMs);
 
     // Oldest first. A span ends early at a lost segment, since its moments before that are still restorable.
     private static List<(string Base, List<StoredFile> Files)> FindSpans(

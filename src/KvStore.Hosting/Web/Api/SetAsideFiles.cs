@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Backup;
+using KvStore.Backup.Publishing;
 using KvStore.Client;
 using KvStore.Core.Slots;
 using KvStore.Hosting.Web.Access;

@@ -1,10 +1,9 @@
-using KvStore.Backup.Publishing;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Versioning;
 
-namespace KvStore.Backup;
+namespace KvStore.Backup.Publishing;
 
 /// <summary>How a backup meets the keys that the cluster has.</summary>
 public enum RestoreMode
@@ -72,10 +71,19 @@ public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
         ArgumentNullException.ThrowIfNull(publisher);
         ArgumentNullException.ThrowIfNull(onProgress);
         var sent = new Queue<KeyEntries>();
-        await foreach (var key in publisher.PublishAsync(ReadKeys(publisher).Select(Stage)))
+        try
         {
-            Count(sent.Dequeue(), key);
-            await onProgress();
+            await foreach (var key in publisher.PublishAsync(ReadKeys(publisher).Select(Stage)))
+            {
+                Count(sent.Dequeue(), key);
+                await onProgress();
+            }
+        }
+        catch (KeyRefusedException error)
+        {
+            var name = RestorePlan.Shown(error.Name);
+            throw new BackupException(
+                $"the node refused the key {name} after {Restored} were restored: {error.Reply}");
         }
 
         StagedKey Stage(KeyEntries entries)
