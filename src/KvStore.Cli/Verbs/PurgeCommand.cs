@@ -16,6 +16,7 @@ internal sealed class PurgeCommand(CommandLine line, Terminal terminal)
     private static readonly TimeSpan SnapshotTime = TimeSpan.FromMinutes(30);
 
     private readonly List<string> _purged = [];
+    private readonly SortedSet<string> _forgotten = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, string> _failed = new(StringComparer.Ordinal);
 
     /// <summary>Returns the exit code.</summary>
@@ -35,6 +36,8 @@ internal sealed class PurgeCommand(CommandLine line, Terminal terminal)
         _purged.ForEach(name => _failed.Remove(name));
         if (line.Json)
             terminal.WriteLine(JsonSerializer.Serialize(new { purged = _purged, failed = _failed }));
+        foreach (var name in _forgotten.Except(_purged.Concat(_failed.Keys), StringComparer.Ordinal))
+            terminal.WriteError($"kv: warning: {name} was removed or forgotten; its data folder still has its history");
         foreach (var (name, reason) in _failed)
             terminal.WriteError($"kv: {name} may still have its history: {reason}");
         return _failed.Count == 0 ? ExitCode.Ok : ExitCode.ErrorReply;
@@ -46,7 +49,12 @@ internal sealed class PurgeCommand(CommandLine line, Terminal terminal)
         {
             using var connection = await node.ConnectIfReachableAsync(line);
             foreach (var replica in (await connection.AskAsync("KVDATA", "REPLICAS")).Items)
-                _failed.TryAdd(replica.Text("name"), "it is away; purge again when it is back");
+            {
+                if (replica.Text("state") == "forgotten")
+                    _forgotten.Add(replica.Text("name"));
+                else
+                    _failed.TryAdd(replica.Text("name"), "it is away; purge again when it is back");
+            }
             connection.ExtendTimeout(SnapshotTime);
             var reply = await connection.SendAsync("KVHISTORY", "PURGE");
             if (reply.IsError && !reply.ToString().EndsWith("kv.durability is off", StringComparison.Ordinal))

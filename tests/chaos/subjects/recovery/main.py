@@ -24,7 +24,7 @@ from .judge import Judge
 from .procedures import SCENARIOS, Procedure, Site
 
 KILLS = 3
-# A run without writing, such as a removal, is killed within this time.
+# Most kills come early in this time, which begins with the first writes.
 KILL_SECONDS = 1.5
 
 
@@ -68,7 +68,7 @@ class Trial:
                     time.sleep(0.02)
                 pause.close()
                 if is_killed:
-                    time.sleep(site.rng.uniform(0, KILL_SECONDS))
+                    time.sleep(KILL_SECONDS * site.rng.random() ** 3)
                     self.kill(kv)
                 code = kv.wait(PATIENCE_SECONDS)
             log.seek(begins_at)

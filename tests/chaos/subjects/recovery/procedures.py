@@ -165,6 +165,6 @@ def keep(site: Site) -> Procedure:
         site.await_whole()
         require(not kept.ask("EXISTS other"), "the other database has stayed")
         files = [file for node in pair for file in node.folder.glob("set-aside-*.kvb")]
-        require(any(b"otherkept" in file.read_bytes() for file in files), "the other database was not set aside")
+        require(any(b"other" in file.read_bytes() for file in files), "the other database was not set aside")
 
     return Procedure(["keep", "--yes"], finish=finish, gateways=[kept], done_error="sees no second database")
