@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Commands.Families.Administration;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
@@ -111,58 +110,17 @@ internal sealed class KeyEntries(byte[] name)
             for (var rest = block.WrittenSpan; !rest.IsEmpty;)
             {
                 var record = EntryRecord.Read(ref rest, IncarnationId.None);
-                if (runs?.TryAdd(record) == true)
+                if (runs is not null && StorageKey.Parse(record.Key) is var member
+                    && MemberRun.Supports(member.Collection))
+                {
+                    runs.Add(member.Collection, member.Member, record.Value, record.ExpiresAtMs);
                     continue;
+                }
                 byte[][] entry = [record.Value.ToArray(), Word($"{record.ExpiresAtMs}")];
                 key.Add(Import(record.Key.ToArray(), isCompared ? [.. entry, .. Newer(record.Version)] : entry));
             }
         }
         runs?.Flush();
         _blocks.Clear();
-    }
-
-    /// <summary>Gathers members into commands of <c>KVDATA IMPORT name MEMBERS</c>.</summary>
-    private sealed class MemberRuns(StagedKey key, long stageBytes)
-    {
-        private const int HeadWords = 5;
-
-        /// <summary>Long keys make a run costly if the node must write it member by member.</summary>
-        private const long MaxRepeatedBytes = 64 * 1024 * 1024;
-
-        private readonly ArrayBufferWriter<byte> _members = new();
-        private (KeyType Type, long ExpiresAtMs) _shared;
-        private int _count;
-
-        public bool TryAdd(scoped in EntryRecord record)
-        {
-            var member = StorageKey.Parse(record.Key);
-            if (!MemberRun.Supports(member.Collection))
-                return false;
-            if (_shared != (member.Collection, record.ExpiresAtMs)
-                || HeadWords + (2 * _count) + 2 > StagedCommands.MaxWords
-                || _members.WrittenCount + (long)record.Key.Length + record.Value.Length > stageBytes / 4
-                || (long)_count * key.Name.Length > MaxRepeatedBytes)
-                Flush();
-            _shared = (member.Collection, record.ExpiresAtMs);
-            StagedCommands.WriteWord(_members, member.Member);
-            StagedCommands.WriteWord(_members, record.Value);
-            _count++;
-            return true;
-        }
-
-        public void Flush()
-        {
-            if (_count == 0)
-                return;
-            var command = new ArrayBufferWriter<byte>(_members.WrittenCount + key.Name.Length + 100);
-            StagedCommands.WriteCount(command, HeadWords + (2 * _count));
-            var prefix = StorageKey.Parse(key.Name).As(_shared.Type).ToArray();
-            foreach (var word in Import(prefix, Word("MEMBERS"), Word($"{_shared.ExpiresAtMs}")))
-                StagedCommands.WriteWord(command, word);
-            command.Write(_members.WrittenSpan);
-            key.Add(command.WrittenMemory, writes: 1);
-            _members.ResetWrittenCount();
-            _count = 0;
-        }
     }
 }

@@ -38,6 +38,25 @@ public sealed class PublishedKeyTests : IDisposable
     }
 
     [Theory]
+    [InlineData("set", "[", "\"N\"", "]", "")]
+    [InlineData("hash", "{", "\"N\":\"V\"", "}", "")]
+    [InlineData("zset", "{", "\"N\":-V.5", "}", "")]
+    [InlineData("hash", "{", "\"N\":\"V\"", "}", ",\"expiresAt\":4102444800000")]
+    public async Task A_published_key_equals_one_that_is_written_with_commands(
+        string type, string open, string member, string close, string more)
+    {
+        using var older = new StoreServer();
+        var members = Enumerable.Range(0, 3_000).Select(i => member
+            .Replace("N", $"m{i % 2_500}", StringComparison.Ordinal).Replace("V", $"{i}", StringComparison.Ordinal));
+        var input =
+            $$"""{"key":"k","type":"{{type}}"{{more}},"value":{{open}}{{string.Join(',', members)}}{{close}}}""";
+
+        (await older.ImportAsync(input), await _server.ImportAsync(input)).ShouldBe((0, 0));
+
+        _server.Contents().ShouldBe(older.Contents());
+    }
+
+    [Theory]
     [InlineData("STAGE", 2)]
     [InlineData("PUBLISH", 1)]
     public async Task An_interrupted_replacement_leaves_only_the_old_value(string step, int number)

@@ -28,6 +28,7 @@ internal sealed class StoreServer : IDisposable
     public StoreServer(int maxValueBytes = MaxValueBytes)
     {
         _store = new(RequestLimits.Default with { MaxKeyBytes = MaxKeyBytes, MaxValueBytes = maxValueBytes });
+        _store.ServerInfo.Data.Target = _store.Replica;
         _listener.Start();
         _ = ServeAsync();
     }

@@ -23,6 +23,9 @@ internal sealed record ImportTarget(int MaxKeyBytes, int MaxValueBytes, int MaxR
     /// <summary>True if the user is known to be allowed RESTORE. Strings alone need only SET.</summary>
     public bool MayRestore { get; init; }
 
+    /// <summary>True if the user is allowed KVDATA IMPORT.</summary>
+    public bool MayImport { get; init; }
+
     /// <summary>Asks the node. The defaults apply if the user may not ask; the node still enforces its own.</summary>
     public static async Task<ImportTarget> AskAsync(NodeConnection connection)
     {
@@ -33,6 +36,7 @@ internal sealed record ImportTarget(int MaxKeyBytes, int MaxValueBytes, int MaxR
             ? new(usual.MaxKeyBytes, usual.MaxValueBytes, usual.MaxRequestBytes)
             : new(Limit("key-limit"), Limit("value-limit"), Limit("request-limit"))
             {
+                MayImport = true,
                 MayRestore = await MayRestoreAsync(connection),
             };
     }

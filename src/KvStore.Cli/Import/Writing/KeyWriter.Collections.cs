@@ -212,7 +212,14 @@ internal sealed partial class KeyWriter
         {
             DeadlineMs = _key.ExpiresAtMs ?? 0,
         };
-        _large = new PublishedKey(Publisher, _pipeline, Report, _key.Name, staged);
+        _large = new PublishedKey(Publisher, _pipeline, Report, _key.Name, staged)
+        {
+            // RPUSH writes runs itself.
+            Runs = _target.MayImport
+                && _key.Kind is CollectionKind.Hash or CollectionKind.Set or CollectionKind.SortedSet
+                ? new(staged, Publisher.StageBytes)
+                : null,
+        };
         _large.Write("RESTORE"u8, ["0"u8.ToArray(), payload.ToArray(), "REPLACE"u8.ToArray()], members: 0);
     }
 

@@ -1,11 +1,14 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
+using KvStore.Backup.Publishing;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
 using KvStore.Commands.Families.Hashes;
+using KvStore.Commands.Families.SortedSets;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Import.Writing;
 
@@ -68,6 +71,12 @@ internal sealed class MemberBuffer(CollectionKind kind)
             key.Write("APPEND"u8, [bytes], bytes.Length);
             return;
         }
+        if (key.Runs is { } runs && _members.TrueForAll(m => kind != CollectionKind.Hash || m.Score == 0))
+        {
+            WriteTo(runs);
+            key.SendIfFull();
+            return;
+        }
         var words = new List<byte[]>(2 * _members.Count);
         foreach (var (name, value, score) in _members)
         {
@@ -104,6 +113,18 @@ internal sealed class MemberBuffer(CollectionKind kind)
 
     private static string ScoreText(double score) =>
         double.IsFinite(score) ? ((KvValue)score).ToString() : score > 0 ? "inf" : "-inf";
+
+    private void WriteTo(MemberRuns runs)
+    {
+        Span<byte> stored = stackalloc byte[Score.Size];
+        foreach (var (name, value, score) in _members)
+        {
+            if (kind == CollectionKind.SortedSet)
+                runs.Add(KeyType.SortedSet, name, Score.Write(stored, score), expiresAtMs: 0);
+            else
+                runs.Add(value is null ? KeyType.Set : KeyType.Hash, name, value, expiresAtMs: 0);
+        }
+    }
 
     private byte[] Joined() => [.. _members.SelectMany(static part => part.Name)];
 

@@ -17,22 +17,33 @@ internal sealed class PublishedKey(
     public string? Refusal { get; private set; }
 
     /// <inheritdoc/>
+    public MemberRuns? Runs { get; init; }
+
+    /// <inheritdoc/>
     public void Write(ReadOnlySpan<byte> command, IReadOnlyList<byte[]> words, int members)
     {
         if (Refusal is not null)
             return;
+        Runs?.Flush();
         if (command.SequenceEqual("XCLAIM"u8))
             _claims.Add(_commands);
         _commands++;
         // The members of APPEND are bytes.
         staged.Add([command.ToArray(), key, .. words], Math.Clamp(members, 1, words.Count));
-        if (staged.Cost > publisher.StageBytes)
+        SendIfFull();
+    }
+
+    /// <inheritdoc/>
+    public void SendIfFull()
+    {
+        if (Refusal is null && staged.Cost > publisher.StageBytes)
             Publish(isComplete: false);
     }
 
     /// <inheritdoc/>
     public void Commit()
     {
+        Runs?.Flush();
         if (Refusal is null)
             Publish(isComplete: true);
         if (Refusal is null)
