@@ -14,7 +14,7 @@ from argparse import ArgumentParser, Namespace
 from collections.abc import Iterator
 
 from harness.connection import ErrorReply, parse_info
-from harness.loopback import add_loopback_options
+from harness.loopback import GROUP_SIZE, add_loopback_options
 from harness.node import Node
 from harness.subject import Subject, add_list, add_seed
 from harness.verdicts import Report, Verdict, require
@@ -88,8 +88,9 @@ class Trial:
     def complete(self) -> Iterator[Verdict]:
         code, text = self.run()
         require(code == 0, f"kv exited with {code}: {text}")
-        self.procedure.finish()
-        self.site.await_whole()
+        with self.judge.writing():
+            self.procedure.finish()
+            self.site.await_whole()
         yield self.judge.verdict(is_done=True, note=next(reversed(text.splitlines()), "")[:110])
 
     def check(self, code: int, note: str) -> Iterator[Verdict]:
@@ -136,7 +137,7 @@ def run(arguments: Namespace, report: Report) -> None:
             site.build()
             for name, condition in itertools.product(arguments.scenarios, arguments.conditions):
                 if name != "keep" or groups == 1:
-                    title = f"{name}, {condition}, {groups} of 3 nodes, {level}, seed {arguments.seed}"
+                    title = f"{name}, {condition}, {GROUP_SIZE * groups} nodes, {level}, seed {arguments.seed}"
                     report.line(title, steps(site, name, condition))
 
 
