@@ -90,8 +90,7 @@ function confirmRestore(request, plan, onStart) {
     async run(progress) {
       onStart();
       const { restored, deleted, skipped, warnings } = await run({ ...request, dryRun: false }, progress);
-      const kept =
-        `Skipped ${count(skipped.count, "key")} that clients wrote meanwhile, such as ${skipped.examples[0]}.`;
+      const kept = `Skipped ${count(skipped.count, "key")} that clients wrote meanwhile, such as ${skipped.examples[0]}.`;
       return [
         `Restored ${count(restored, "key")}, and deleted ${whole(deleted)}.`,
         ...(skipped.count > 0 ? [kept] : []),
