@@ -333,7 +333,6 @@ step_bench() {
   local status=0
   install_packages dataset-fashion-mnist dict-gcide postgresql || return 1
   bench/run --rounds 1 --scale 0.05 || status=1
-  dotnet run -c Release --project bench/KvStore.Actors.Bench -- --short || status=1
   bench/persistence 1 0.5 || status=1
   return $status
 }

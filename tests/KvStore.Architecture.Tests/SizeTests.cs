@@ -24,7 +24,6 @@ public sealed partial class SizeTests
     private static readonly Dictionary<string, int> OldLongLines = new()
     {
         ["KvStore.Actors"] = 3,
-        ["KvStore.Actors.Bench"] = 3,
         ["KvStore.Actors.Cluster"] = 3,
         ["KvStore.Actors.Remoting"] = 1,
         ["KvStore.Actors.Tests"] = 8,
