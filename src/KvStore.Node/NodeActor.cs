@@ -45,7 +45,8 @@ internal sealed class NodeActor(
             _log.Warning("{0}", warning);
         if (OpenPeerPort.Applies(settings, gateway: null))
             _log.Warning("{0}: {1}", OpenPeerPort.Concern.Problem, OpenPeerPort.Concern.Remedy);
-        var memory = MachineMemory.Budget(settings.Gateway?.BufferBytes ?? 0, isEmbedded: settings.Heap is null);
+        var memory = MachineMemory.Budget(
+            settings.Gateway?.BufferBytes ?? 0, settings.Gateway?.InputBytes ?? 0, isEmbedded: settings.Heap is null);
         var clients = new ClientRegistry
         {
             IdBase = ClientRegistry.IdBaseOf(identity.Incarnation),
@@ -57,8 +58,6 @@ internal sealed class NodeActor(
             Memory = memory,
             // Until the store has read the ACL file.
             NeedsLogin = () => UsersFile.Of(settings) is not null,
-            Large = new(LargeRequests.ShareOf(
-                settings.Gateway?.InputBytes ?? 0, settings.Gateway?.BufferBytes ?? 0, MachineMemory.Bytes)),
         };
         var node = new NodeEnvironment(runtime, settings, identity, time, disk, clients, endpoints)
         {

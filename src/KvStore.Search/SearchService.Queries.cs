@@ -68,7 +68,7 @@ public sealed partial class SearchService : IPagedQueries
 
     private void RunQuery(ref CommandContext context)
     {
-        var run = context.Session.Waiting as QueryRun;
+        var run = context.Session.Continuation as QueryRun;
         if (run is null || (run.Error is null && run.IsOutdated()))
         {
             var began = run?.Began ?? context.Time.GetTimestamp();
@@ -91,7 +91,9 @@ public sealed partial class SearchService : IPagedQueries
         {
             var build = _builds.GetValue(index.Documents, _ => $"{++_buildCount}");
             var numbering = $"{context.Replica.Incarnation} {build} {_mapChanges}";
-            began -= context.Session.Waiting is QueryRun ? 0 : fetch.ElapsedMs * context.Time.TimestampFrequency / 1000;
+            began -= context.Session.Continuation is QueryRun
+                ? 0
+                : fetch.ElapsedMs * context.Time.TimestampFrequency / 1000;
             work = work with { Steps = view => new LocalHits(view, request).AnswerPart(fetch, numbering) };
         }
         else if (!isPart && (request.KeyPlan is null || MayFetch(in context)))

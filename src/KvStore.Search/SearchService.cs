@@ -85,7 +85,7 @@ public sealed partial class SearchService : ISearch, IDisposable
     {
         try
         {
-            if (context.Session.Waiting is not QueryRun run)
+            if (context.Session.Continuation is not QueryRun run)
             {
                 var query = Parse(_catalog.Resolve(Encoding.Latin1.GetString(part[1])), TextsOf(part), in context);
                 run = new(_runs, context.Session, context.Time.GetTimestamp(), TimeoutOf(query.TimeoutMs))

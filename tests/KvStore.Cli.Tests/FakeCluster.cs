@@ -84,7 +84,7 @@ internal sealed class FakeCluster : IDisposable
         for (Net.Turn(replica, _ => status = batch()); status == BatchStatus.Suspended;)
         {
             Pass(100);
-            if (session.Waiting!.IsOver)
+            if (session.Continuation!.IsOver)
                 Net.Turn(replica, _ => status = batch());
         }
         return status;

@@ -259,8 +259,8 @@ internal sealed class FakeNode : IServerInfo, IDataAdministration, ISnapshots, I
     {
         BatchStatus status;
         while ((status = _dispatcher.Run(batch, session)) == BatchStatus.Suspended
-            && session.Waiting is SlicedReply sliced)
-            sliced.GoOn();
+            && session.Continuation is SlicedReply)
+            continue;
         return status;
     }
 }

@@ -16,12 +16,8 @@ internal sealed class TestChannels : ISubscriptionsHost
 
     public List<ClientSession> CutOff { get; } = [];
 
-    public int Retries { get; private set; }
-
     public void Forward(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message) =>
         Forwarded.Add((isSharded ? "shard " : "") + Latin1(channel) + ": " + Latin1(message));
-
-    public void RetrySuspended(ClientSession session) => Retries++;
 
     private static string Latin1(ReadOnlySpan<byte> bytes) => Encoding.Latin1.GetString(bytes);
 

@@ -1,7 +1,7 @@
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Remote;
-using KvStore.Commands.Remote.Callee;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -15,19 +15,20 @@ internal sealed class TestHost
 {
     private readonly ReplicaCluster _net;
     private readonly List<(Func<bool> IsOver, Action Continue)> _held = [];
+    private string? _error;
 
     public TestHost(TestStore store, ReplicaCluster net)
     {
         (_net, Store) = (net, store);
         Store.ServerInfo.Data.Target = Replica;
-        Store.Parts.Blocked.Woken = session => Woken.Add(session);
         Remote.Connect(
             (to, message) =>
             {
                 if (!net.Loses(Replica.Incarnation, to, message))
                     net.UnderWay.Add((Replica.Incarnation, to, message));
             },
-            static () => { });
+            static () => { },
+            remote => Execute(remote.Commands, remote.Session, remote.OnExecuted));
     }
 
     public TestStore Store { get; }
@@ -36,11 +37,7 @@ internal sealed class TestHost
 
     public Replica Replica => Store.Replica;
 
-    /// <summary>The connections whose wait has ended since their batch last ran.</summary>
-    public HashSet<ClientSession> Woken { get; } = [];
-
-    /// <summary>The remote session that ran last.</summary>
-    public RemoteSession? LastRemote { get; private set; }
+    public ReadyQueue Ready => Store.Parts.Ready;
 
     /// <summary>Whether large removals go on.</summary>
     public bool Removes { get; set; } = true;
@@ -48,6 +45,7 @@ internal sealed class TestHost
     public void Tick()
     {
         Store.Parts.Blocked.Tick();
+        Ready.Tick();
         Remote.Tick();
     }
 
@@ -70,20 +68,28 @@ internal sealed class TestHost
         }
     });
 
+    /// <summary>Fails the batches that wait, as a store does when it stops.</summary>
+    public void FailWaiting(string error)
+    {
+        _error = error;
+        Ready.Close();
+        _error = null;
+    }
+
     /// <summary>Runs a batch, and holds it while it is suspended or its replies must wait.</summary>
     public void Execute(CommandBatch batch, ClientSession session, Action<BatchStatus> executed)
     {
-        var status = Store.Dispatcher.Run(batch, session);
-        Woken.Remove(session);
-        if (status != BatchStatus.Suspended)
-            _held.Add((() => session.Announcement is not { IsOver: false }, Return));
-        else if (session.Waiting is { IsWoken: true, IsOver: false })
-            _held.Add((() => Woken.Contains(session), Resume));
+        if (_error is not null)
+        {
+            batch.Abandon(_error);
+            executed(BatchStatus.Close);
+            return;
+        }
+        var status = CommandDispatcher.Hold(batch, session) ?? Store.Dispatcher.Run(batch, session);
+        if (status == BatchStatus.Suspended)
+            Ready.Park(session, () => Execute(batch, session, executed));
         else
-            _held.Add((() => session.Closing || session.Waiting is SliceWait or { IsOver: true }, Resume));
-
-        void Return() => executed(status);
-        void Resume() => Execute(batch, session, executed);
+            _held.Add((() => session.Announcement is not { IsOver: false }, () => executed(status)));
     }
 
     private bool RunWaiting()
@@ -93,8 +99,9 @@ internal sealed class TestHost
             Store.Removals.RunSlice();
         Remote.Settle();
         Store.Parts.Tracking.Flush();
-        for (; Remote.TryTake(out var remote); hasRun = true)
-            Execute((LastRemote = remote).Commands, remote.Session, remote.OnExecuted);
+        Ready.GrantSlice();
+        while (Ready.RunNext())
+            hasRun = true;
         if (_held.FindIndex(static held => held.IsOver()) is not (>= 0 and var at))
             return hasRun;
         var next = _held[at].Continue;

@@ -52,7 +52,7 @@ internal sealed class TestNodes : IDisposable
         {
             ticks.ShouldBeLessThan(1_000, "the command is never answered");
             Exchange();
-            if (node.Session.Waiting is { IsOver: false })
+            if (node.Session.Continuation is { IsOver: false })
                 Cluster.Tick();
             else
                 HostOf(node).Turn(() => output.Append(node.Resume()));

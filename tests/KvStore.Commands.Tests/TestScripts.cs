@@ -12,7 +12,7 @@ namespace KvStore.Commands.Tests;
 /// </summary>
 internal sealed class TestScripts : IScripts
 {
-    public ISuspension? RoundTrip { get; init; }
+    public IContinuation? RoundTrip { get; init; }
 
     private readonly Dictionary<string, Script> _scripts = new(StringComparer.OrdinalIgnoreCase);
 
@@ -57,7 +57,7 @@ internal sealed class TestScripts : IScripts
 
     public void Keep(IScript script) => ((Script)script).IsKept = true;
 
-    public ISuspension? AwaitRoundTrip() => RoundTrip;
+    public IContinuation? AwaitRoundTrip() => RoundTrip;
 
     public void Flush() => _scripts.Clear();
 

@@ -68,6 +68,7 @@ internal sealed class TestStore : IDisposable
         };
         Parts = new CommandParts(table, views, Limits) { Memory = memory ?? new() };
         Dispatcher = new CommandDispatcher(Parts);
+        Channels.Subscriptions.Pushed = Parts.Ready.Wake;
         KeyEvents = new SharedKeyEvents(new PeerLinks(() => Replica.ElapsedMs, 1024, 1024), Replica);
         Notifier = new KeyspaceNotifier(Parts, Channels.Subscriptions, Replica, KeyEvents) { Events = default };
         _ = new MonitorFeed(Parts.Executor, Channels.Subscriptions);
@@ -160,6 +161,14 @@ internal sealed class TestStore : IDisposable
         return IsSuspended ? replies : replies + Send("");
     }
 
+    /// <summary>Parks the suspended batch as the store does; true if its wait is over.</summary>
+    public bool MayResume()
+    {
+        if (!Parts.Ready.Parked.Contains(Session))
+            Parts.Ready.Park(Session, static () => { });
+        return Parts.Ready.RunNext();
+    }
+
     private string Execute()
     {
         var output = new StringBuilder();
@@ -170,8 +179,8 @@ internal sealed class TestStore : IDisposable
             status = Dispatcher.Run(_batch, Session);
             output.Append(Encoding.Latin1.GetString(_batch.Output.Written));
             _batch.Output.Clear();
-            (Session.Waiting as IOutsideWork)?.Run();
-            hasRemoved = Removals.HasWork && Session.Waiting is not null;
+            (Session.Continuation as IOutsideWork)?.Run();
+            hasRemoved = Removals.HasWork && Session is not { Wait: null, Continuation: null };
             while (hasRemoved && Removals.HasWork)
                 Removals.RunSlice();
         }

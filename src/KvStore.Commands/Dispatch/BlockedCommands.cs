@@ -53,7 +53,7 @@ internal sealed class BlockedCommands(BlockedClients blocked, Replica replica)
     /// </summary>
     public Verdict ResolveDoubt(Verdict verdict, ref readonly CommandContext context)
     {
-        var (remote, client) = (context.Session.Remote, context.Session.Waiting as BlockedClient);
+        var (remote, client) = (context.Session.Remote, context.Session.Continuation as BlockedClient);
         if ((remote?.Doubt ?? client?.Doubt) is not { } doubt
             || verdict.Kind is VerdictKind.Wait or VerdictKind.Answered)
             return verdict;

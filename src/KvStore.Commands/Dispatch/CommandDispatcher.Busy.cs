@@ -27,7 +27,7 @@ public sealed partial class CommandDispatcher
     {
         ArgumentNullException.ThrowIfNull(batch);
         ArgumentNullException.ThrowIfNull(session);
-        if (session.Closing || session.Routes is { HasReplies: true })
+        if (session.Closing || session.Wait is not null || session.Routes is { HasReplies: true })
             return BatchStatus.Suspended;
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
@@ -51,10 +51,11 @@ public sealed partial class CommandDispatcher
 
     // Other outside work, such as that of ACL SAVE, has already had its effect.
     private static bool IsLoggingIn(CommandBatch batch, ClientSession session) =>
-        session.Waiting is IOutsideWork && batch[batch.Next].Command is CommandSpec spec
+        session.Continuation is IOutsideWork && batch[batch.Next].Command is CommandSpec spec
         && spec.Has(CommandFlags.NoAuth);
 
-    private Verdict DecideWhileBusy(CommandSpec spec, ref CommandContext context, ref readonly NodeState state)
+    private Verdict DecideWhileBusy(
+        CommandSpec spec, CommandBatch batch, ref CommandContext context, ref readonly NodeState state)
     {
         // WATCH reads keys. A follower is free to obey an operator.
         var isAllowed = spec.Has(CommandFlags.Admin)
@@ -68,7 +69,8 @@ public sealed partial class CommandDispatcher
                 (context.Session.Watch ??= new Watch()).IsBroken = true;
             return Verdict.Refuse(LongScripts.BusyError(_blocking!), spec.Role);
         }
-        var verdict = _admission.Decide(spec, _admission.ChecksFor(spec, in context, in state), ref context, in state);
+        var checks = _admission.ChecksFor(spec, in context, in state);
+        var verdict = _admission.Decide(spec, checks, batch, ref context, in state);
         if (verdict.Kind != VerdictKind.Run || !IsInScript)
             return verdict;
         // Not through the executor, whose observers are in the middle of the script.

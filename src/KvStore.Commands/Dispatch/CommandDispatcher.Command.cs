@@ -25,12 +25,12 @@ public sealed partial class CommandDispatcher
         }
         if (context.Spec != spec)
             (context.Spec, session.LastCommand) = (spec, spec.Name);
-        if ((session.Waiting is not null || session.Routes is not null) && TryResume(batch, ref context, ref state))
+        if (session is not { Continuation: null, Routes: null } && TryResume(batch, ref context, ref state))
             return;
         if (_blocking is not null)
-            CarryOut(DecideWhileBusy(spec, ref context, in state), batch, ref context, ref state);
+            CarryOut(DecideWhileBusy(spec, batch, ref context, in state), batch, ref context, ref state);
         else if (_admission.ChecksFor(spec, in context, in state) is not Checks.None and var checks)
-            CarryOut(_admission.Decide(spec, checks, ref context, in state), batch, ref context, ref state);
+            CarryOut(_admission.Decide(spec, checks, batch, ref context, in state), batch, ref context, ref state);
         else
             _executor.Call(spec, ref context);
     }
@@ -46,11 +46,9 @@ public sealed partial class CommandDispatcher
     // False if the command has not run anywhere, and so must be admitted.
     private bool TryResume(CommandBatch batch, ref CommandContext context, ref NodeState state)
     {
-        var waiting = context.Session.Waiting;
-        if (waiting is IAdmissionWait)
-            context.Session.Waiting = null;
+        var continuation = context.Session.Continuation;
         var relayed = context.Session.Routes is null ? null : Remote.Replies.Resume(batch, ref context);
-        var resumed = relayed ?? waiting switch
+        var resumed = relayed ?? continuation switch
         {
             Removal removal => RemovalRunner.Resume(removal, ref context),
             BlockedClient client => _blocked.Resume(client, batch, ref context),

@@ -2,11 +2,13 @@ using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Remote;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Core;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -26,6 +28,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private readonly CommandCounters _counters = parts.Statistics.Counters;
     private readonly Admission _admission = parts.Admission;
     private readonly BatchBudget _budget = parts.Budget;
+    private readonly BatchLimits _batchLimits = parts.BatchLimits;
     private readonly DueFields _dueFields = new(parts.Views.Replica);
     private readonly MemoryBudget _memory = parts.Memory;
     private readonly int _lightOutputBytes = Math.Min(parts.Limits.MaxOutputBytes, ReplyBuffer.RetainedBytes / 2);
@@ -48,6 +51,26 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     public bool ServeWaiters() => _waiters.Serve();
 
     /// <summary>
+    /// Keeps a batch whose wait is not over from running. It may only take pushes to its client, and then leaves its
+    /// credit's queue, because it cannot use a grant while it is away.
+    /// </summary>
+    /// <returns>Null if the batch should be run.</returns>
+    public static BatchStatus? Hold(CommandBatch batch, ClientSession session)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        if (session is not { Wait: { } wait, Closing: false } || batch.Output.Claim is ReplyClaim { IsGivenUp: true }
+            || wait.Test())
+            return null;
+        if (wait is not SliceWait)
+            session.MovePushesTo(batch.Reply);
+        if (batch.Output.Length == 0)
+            return BatchStatus.Suspended;
+        if (wait is Claim claim)
+            claim.Credit.Leave(claim);
+        return BatchStatus.OutputFull;
+    }
+
+    /// <summary>
     /// Runs the batch from where it stopped, until it ends, its output is full, its budget is spent, the connection
     /// must close or a command waits. A command that throws is answered with an error, and the batch goes on.
     /// </summary>
@@ -56,22 +79,26 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         ArgumentNullException.ThrowIfNull(batch);
         ArgumentNullException.ThrowIfNull(session);
         session.LastActiveAtMs = _views.Databases[0].NowMs;
-        if (session.Waiting is BatchYield)
-            session.Waiting = null;
-        // The requests of a round share one budget.
-        if (!session.IsInRounds)
-            _budget.Renew();
-        var waited = session.Waiting as ReplyClaim;
-        if (session.Closing || waited is { IsAbandoned: true })
+        if (session.Closing || (session.Wait is not null && batch.Output.Claim is ReplyClaim { IsGivenUp: true }))
         {
+            session.EndWait()?.EndTurn();
             _blockedClients.Check(session);
             return Close(batch);
         }
-        if (waited?.TryTakeTurn() == false)
-            return waited.TryLeaveWithPushes() ? BatchStatus.OutputFull : BatchStatus.Suspended;
-        if (_memory.IsShort(ownBytes: 0) && waited is null && !IsInScript
-            && batch.Output.Claim is ReplyClaim claim && claim.TryWaitAhead())
-            return BatchStatus.Suspended;
+        var turn = session.EndWait();
+        // A round has asked the limits already, and its requests share one budget.
+        if (!session.IsInRounds)
+        {
+            _budget.Renew();
+            if (!IsInScript && _batchLimits.Find(batch, session, turn) is { } wait)
+            {
+                turn?.EndTurn();
+                session.Wait = wait;
+                return BatchStatus.Suspended;
+            }
+        }
+        session.Turn = turn?.Credit;
+        _batchLimits.BeforeRun();
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
         _blocking = TryBegin(batch, session) && session.Remote is null ? _longScripts.Blocking : null;
@@ -79,7 +106,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
         _views.Replica.Data.IgnoresUses = session.IgnoresUses;
         var status = RunAndRecover(batch, session);
-        waited?.EndTurn();
+        _batchLimits.OnRun(session);
+        turn?.EndTurn();
         if (status == BatchStatus.Done && session is { HasUsedLeader: true, Remote: null })
             _views.Replica.Leadership.CountClientBatch();
         session.KnownNumber = _views.Replica.Status.LastNumber;
@@ -93,7 +121,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     // False for a batch that resumes: a suspended command may already have been sent at the old levels.
     private static bool TryBegin(CommandBatch batch, ClientSession session)
     {
-        if (batch.Next != 0 || session.Waiting is not null)
+        if (batch.Next != 0 || session.IsResumed)
             return false;
         session.UpdateLevels();
         (session.IsCaughtUp, session.ExtraBarriers, session.WasHandedBack) = (false, 0, false);
@@ -115,10 +143,11 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             }
             catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
             {
-                if (error is ReplyTooLongException { CanWait: true } && batch.Output.Claim is ReplyClaim claim
-                    && claim.TryDefer(_views.Replica.ElapsedMs))
+                if (error is ReplyTooLongException { CanWait: true } tooLong && batch.Output.Claim is ReplyClaim claim
+                    && claim.TryDefer(tooLong.LackingBytes, _views.Replica.ElapsedMs))
                     return Suspend(batch, ref context);
-                (session.Waiting, session.DefinesAt) = (null, null);
+                session.EndCommand();
+                session.DefinesAt = null;
                 context.IsSuspended = false;
                 _executor.Recover(ref context, error);
                 if (session.Replies != ReplyMode.Sent)
@@ -130,8 +159,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private BatchStatus Run(CommandBatch batch, ref CommandContext context)
     {
         var session = context.Session;
-        var (isResumed, counted) = (session.Waiting is not (null or ReplyClaim), CountOf(session));
-        var state = _admission.ReadState(hasStarted: isResumed || session.Remote is { IsClosed: false }) with
+        var (isResumed, counted) = (session.IsResumed || session.Turn is not null, CountOf(session));
+        var state = _admission.ReadState(hasStarted: session.IsResumed || session.Remote is { IsClosed: false }) with
         {
             IsAtLeader = _admission.IsAtLeader(session),
         };
@@ -142,7 +171,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             // After a LOADING, the rest must be refused in this run.
             if ((_budget.IsSpent || _dueFields.MayBeMany) && state.Closed is null && Yields(batch, session))
             {
-                session.Waiting = new BatchYield();
+                session.Wait = new SliceWait();
                 return BatchStatus.OutputFull;
             }
             if (batch.Next % Keyspace.MaxAhead == 0 && batch.Count - batch.Next > 1 && RunsHereNow(session))
@@ -169,7 +198,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 TypingHints.AppendTo(batch.Reply, context.Arguments);
             if (isResumed)
             {
-                session.Waiting = null;
+                session.EndCommand();
                 isResumed = false;
             }
             if (session.Replies != ReplyMode.Sent)
@@ -190,7 +219,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     // A remote session that has spent its budget is handed back instead, and a round expires fields before a request.
     private bool Yields(CommandBatch batch, ClientSession session) => !IsInScript
         && ((_budget.IsSpent && session.Remote is null)
-            || (session.Waiting is null && !session.IsInRounds && UsesLocalKeys(session)
+            || (!session.IsResumed && !session.IsInRounds && UsesLocalKeys(session)
                 && _dueFields.RunSlice(batch, commands: 1, session)));
 
     // Above level leader, a client's own batch relays the replies of a round, unless it reads as a follower.
@@ -230,19 +259,20 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     // Steps back, so that the batch goes on with this command when its wait is over.
     private BatchStatus Suspend(CommandBatch batch, ref CommandContext context)
     {
-        context.IsSuspended = false;
+        var session = context.Session;
+        (context.IsSuspended, session.IsResumed) = (false, true);
         batch.Reply.Rollback();
         batch.Next--;
-        _counters.Processed -= CountOf(context.Session);
-        if (context.Session.Remote is { HasStopped: true })
+        _counters.Processed -= CountOf(session);
+        if (session.Remote is { HasStopped: true })
         {
-            context.Session.Waiting = null;
+            session.EndCommand();
             return BatchStatus.Done;
         }
-        if (batch.Output.Length == 0 && context.Session.Waiting is ReplyClaim claim)
-            claim.Enqueue();
+        if (session.Continuation is SlicedWork)
+            session.Wait = new SliceWait();
         // Earlier replies, and messages to a subscriber, do not wait with it.
-        return batch.Output.Length > 0 || context.Session.Waiting is IOutsideWork
+        return batch.Output.Length > 0 || session.Continuation is IOutsideWork
             ? BatchStatus.OutputFull
             : BatchStatus.Suspended;
     }

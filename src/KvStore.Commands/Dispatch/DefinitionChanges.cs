@@ -49,7 +49,7 @@ internal static class DefinitionChanges
             context.Suspend(wait);
             return Verdict.Wait;
         }
-        session.Waiting = null;
+        session.Continuation = null;
         session.Closing |= wait.Closes;
         if (shortfall is not null)
         {
@@ -84,7 +84,7 @@ internal static class DefinitionChanges
 /// <param name="Reply">Its reply; null if it has not run yet.</param>
 /// <param name="Closes">True if it has deleted its own user, so that the connection closes after the reply.</param>
 internal sealed record DefinitionWait(Confirmation Confirmation, byte[]? Reply = null, bool Closes = false)
-    : ISuspension
+    : IContinuation
 {
     public bool IsOver => Confirmation.IsOver;
 

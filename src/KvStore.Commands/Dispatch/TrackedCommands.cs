@@ -35,7 +35,7 @@ internal sealed class TrackedCommands : ICommandObserver
     public void BeginRequest(CommandSpec? spec, ref readonly CommandContext context)
     {
         var session = context.Session;
-        if (session.Waiting is null)
+        if (!session.IsResumed)
         {
             var isClient = spec is { Name: "client" } && context.Count > 1
                 && spec.FindSubcommand(context[1]) is not null;
@@ -50,7 +50,7 @@ internal sealed class TrackedCommands : ICommandObserver
         // NOLOOP covers only commands that name their keys: not FLUSHDB, nor the evictions between a script's calls.
         _tracking.SetWriter(context.Spec is { Writes: true, HasKeys: true } ? context.Session.Tracking : null);
         // The first slice of a long read tracks all its keys, and their invalidations wait for the reply.
-        _isLaterSlice = context.Session.Waiting is SlicedReply;
+        _isLaterSlice = context.Session.Continuation is SlicedReply;
         if (context.Session.Tracking is { TracksReads: true } && context.Spec.IsScript)
             _declared = DeclaredKeys(in context);
     }

@@ -48,7 +48,7 @@ internal static class WorkerDrain
         return false;
     }
 
-    private sealed record UntilStopping(IServerInfo Server) : ISuspension
+    private sealed record UntilStopping(IServerInfo Server) : IContinuation
     {
         public bool IsOver => Server.Stopping;
     }

@@ -1,36 +1,74 @@
-using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
-using KvStore.Commands.Sessions;
+using KvStore.Commands.Execution.Waits;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Execution;
 
-/// <content>Holds a command back while an offer, a removal or a round uses its keys.</content>
+/// <content>What a command waits for before it goes to its place.</content>
 internal sealed partial class Admission
 {
-    // Only once, so that a busy key cannot starve the command.
-    private bool WaitsForOffer(CommandSpec spec, ref CommandContext context)
+    // All commands that are behind one round, or behind the recovery of a new leader, share a wait.
+    private (Round? Round, Condition? Wait) _round;
+
+    private Verdict? Await(Place place, CommandSpec spec, Checks checks, ref CommandContext context)
     {
-        var wait = context.Session.Waiting;
-        if (wait is null && waiters.OfferBefore(spec, context.Arguments, context.Session.Database) is { } offer)
-            wait = new OfferWait(offer, _groups);
-        if (wait is not OfferWait { IsOver: false })
-            return false;
-        context.Suspend(wait);
-        return true;
+        // The client's own node holds these, wherever the command runs.
+        if (checks.Has(Checks.Pause))
+            return pause.Hold(ref context);
+        if (checks.Has(Checks.Routing) && placement.Moves.Holds(spec, context.Arguments, context.Session))
+            return placement.Moves.Hold(ref context);
+        if (!place.IsInGroup || checks.Has(Checks.Round))
+            return null;
+        if (checks.Has(Checks.Eviction) && _eviction.Decide(spec, ref context) is { } evicting)
+            return evicting;
+
+        var runsHere = place.Kind == VerdictKind.Run && checks.Has(Checks.Place);
+        var wait = place.Level > ConsistencyLevel.Leader
+            ? (runsHere ? followerReads.WaitOf(context.Session) : null)
+            : (checks.Has(Checks.Removal) ? ForRemoval(spec, in context) : null)
+                ?? (checks.Has(Checks.Offer) ? ForOffer(spec, in context) : null)
+                ?? (runsHere && place.Level == ConsistencyLevel.Leader ? ForRound(spec, in context) : null);
+        return wait is null ? null : context.Await(wait);
     }
 
-    private bool WaitsForRemoval(CommandSpec spec, ref CommandContext context)
+    // A read that is itself running in slices must keep its state.
+    private Wait? ForRemoval(CommandSpec spec, ref readonly CommandContext context) =>
+        context.Session.Continuation is { HasRead: true } ? null : RemovalLocking(spec, in context)?.Lock;
+
+    // Only once, so that a busy key cannot starve the command.
+    private Wait? ForOffer(CommandSpec spec, ref readonly CommandContext context)
     {
-        // A read that is itself running in slices keeps its state in the suspension.
-        if (context.Session.Waiting is { HasRead: true })
-            return false;
-        var removal = RemovalLocking(spec, in context);
-        if (removal is not null)
-            context.Suspend(new KeyLockWait(removal));
-        return removal is not null;
+        if (context.Session is not { Continuation: null, HasAwaitedOffer: false } session
+            || waiters.OfferBefore(spec, context.Arguments, session.Database) is not { } offer)
+            return null;
+        session.HasAwaitedOffer = true;
+        return offer.Await(_groups);
+    }
+
+    // The keyspace does not show the undecided entry, which would then overwrite this command or be overwritten.
+    private Condition? ForRound(CommandSpec spec, ref readonly CommandContext context)
+    {
+        var isRecovering = _sequencer.IsRecovering();
+        if (!_leadership.IsLeading || context.Session.Continuation is not null
+            || !(isRecovering || (spec.MayWrite && _sequencer.Undecided is not null)))
+            return null;
+
+        var waits = isRecovering || spec.ExecutesOthers || !spec.HasKeys;
+        foreach (var i in spec.KeysIn(context.Arguments))
+            waits |= _sequencer.IsWriting(new StorageKey(context.Session.Database, context[i]).ToArray());
+        return waits ? WaitFor(isRecovering ? null : _sequencer.Undecided) : null;
+    }
+
+    private Condition WaitFor(Round? round)
+    {
+        if (_round.Round != round || _round.Wait is not { IsOver: false })
+            _round = (round, new("round", IsOver));
+        return _round.Wait;
+
+        bool IsOver() => round is null ? !_sequencer.IsRecovering() : _sequencer.Undecided != round;
     }
 
     private Removal? RemovalLocking(CommandSpec spec, ref readonly CommandContext context)
@@ -42,42 +80,5 @@ internal sealed partial class Admission
                 removal ??= RemovalLocking((CommandSpec)command.Command, transaction.ArgumentsOf(command));
         }
         return removal;
-    }
-
-    // A draft cannot wait, so its command is handed back instead.
-    private Verdict DecideInRound(CommandSpec spec, ref readonly CommandContext context, ConsistencyLevel level)
-    {
-        if (_sequencer.IsFull || (removals.Count > 0 && RemovalLocking(spec, in context) is not null))
-            return new Verdict(VerdictKind.ToGroups);
-        // The first command of a request has already waited for offers, before the round.
-        if (context.Session.Remote!.IsPastFirstCommand
-            && waiters.OfferBefore(spec, context.Arguments, context.Session.Database) is not null)
-            return new Verdict(VerdictKind.ToGroups);
-        counters.Linearizable += level == ConsistencyLevel.Linearizable ? 1 : 0;
-        counters.AtQuorum += level is ConsistencyLevel.Quorum or ConsistencyLevel.All ? 1 : 0;
-        return Verdict.Run;
-    }
-
-    // The keyspace does not show the undecided entry, which would then overwrite this command or be overwritten.
-    private bool WaitsForRound(CommandSpec spec, ref CommandContext context)
-    {
-        var isRecovering = _sequencer.IsRecovering();
-        if (!(isRecovering || (spec.MayWrite && _sequencer.Undecided is not null))
-            || context.Session.Waiting is not (null or RoundWait or KeyLockWait or OfferWait or { HasBegun: false }))
-            return false;
-        var waits = isRecovering || spec.ExecutesOthers || !spec.HasKeys;
-        foreach (var i in spec.KeysIn(context.Arguments))
-            waits |= _sequencer.IsWriting(new StorageKey(context.Session.Database, context[i]).ToArray());
-        if (waits)
-            context.Suspend(new RoundWait(_sequencer, isRecovering ? null : _sequencer.Undecided));
-        return waits;
-    }
-
-    /// <summary>Waits for a round, or without one for the recovery of a new leader.</summary>
-    private sealed record RoundWait(Sequencer Sequencer, Round? Round) : ISuspension
-    {
-        public bool IsOver => Round is null ? !Sequencer.IsRecovering() : Sequencer.Undecided != Round;
-
-        public bool IsBlocked => false;
     }
 }

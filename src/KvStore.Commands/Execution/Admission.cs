@@ -14,8 +14,9 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Execution;
 
 /// <summary>
-/// Decides whether a command runs, is refused, waits or is forwarded, whether a connection sent it, EXEC runs it or a
-/// script calls it. The order of the checks and their errors are those of Redis. Used on the store's turn.
+/// Answers three questions about a command: may it run, where, and what does it wait for? This file has the first,
+/// also for the commands of transactions and scripts. The order of the refusals and their errors are those of Redis.
+/// Used on the store's turn.
 /// </summary>
 internal sealed partial class Admission(
     CommandViews views,
@@ -28,7 +29,8 @@ internal sealed partial class Admission(
     CommandCounters counters,
     RunningTransaction running,
     BatchBudget budget,
-    Fallback fallback)
+    Fallback fallback,
+    FollowerReads followerReads)
 {
     private readonly Groups _groups = views.Replica.Groups;
     private readonly ClientWrites _writes = views.Replica.Data.Writes;
@@ -72,7 +74,7 @@ internal sealed partial class Admission(
             checks |= Checks.Node | Checks.Eviction;
         if (pause.Holds(spec, session))
             checks |= Checks.Pause;
-        if (_writes.IsMakingRoom || session.Waiting is not null)
+        if (_writes.IsMakingRoom)
             checks |= Checks.Eviction;
         if (session.Remote is { IsInRounds: true })
             checks |= Checks.Round;
@@ -84,69 +86,25 @@ internal sealed partial class Admission(
             return checks | Checks.Place;
         session.HasUsedLeader |= state.IsAtLeader;
         return state.IsAtLeader
-            || PlaceOf(CommandLevels.Of(spec, context.Arguments, session.PreferredLevels), spec, in context)
-                == VerdictKind.Run
+            || RunsAtOnce(CommandLevels.Of(spec, context.Arguments, session.PreferredLevels), spec, in context)
                 ? Checks.None
                 : Checks.Place;
     }
 
     /// <summary>Makes those checks.</summary>
-    public Verdict Decide(CommandSpec spec, Checks checks, ref CommandContext context, ref readonly NodeState state)
+    public Verdict Decide(
+        CommandSpec spec, Checks checks, CommandBatch batch, ref CommandContext context, ref readonly NodeState state)
     {
-        var session = context.Session;
-        if (checks.Has(Checks.Arity))
-            return Reject(Errors.WrongArity(spec), spec.Role);
-        if (checks.Has(Checks.Permission)
-            && Denial(spec, context.Arguments, session, CommandOrigin.Connection) is { } denial)
-            return Reject(denial, spec.Role == TransactionRole.Executes ? spec.Role : TransactionRole.Queued);
-        if (checks.Has(Checks.Node) && state.Closed is not null && MustWaitForUsers(spec, context.Count, session))
-            return Verdict.Refuse(Errors.Loading);
-        if (checks.Has(Checks.Listener) && RefusalForListener(spec, in context) is { } barred)
-            return Reject(barred, TransactionRole.Queued);
-        if (checks.Has(Checks.Transaction) && spec.Role == TransactionRole.Queued)
-            return DecideOnQueueing(spec, context.Arguments, session, session.Transaction!, in state);
-        // This node's memory and disk do not matter to a command that another group runs.
-        var isRouted = checks.Has(Checks.Routing) && IsRouted(spec, context.Arguments, session);
-        if (checks.Has(Checks.Node)
-            && (isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } refusal)
-            return Verdict.Refuse(refusal);
-        if (checks.Has(Checks.Pause))
-        {
-            pause.Hold(ref context);
-            return Verdict.Wait;
-        }
-        if (checks.Has(Checks.Routing) && placement.Moves.Holds(spec, context.Arguments, session))
-            return placement.Moves.Hold(ref context);
-        if (isRouted)
-            return new Verdict(VerdictKind.ToGroups);
-        if (checks.Has(Checks.Eviction) && _eviction.Decide(spec, ref context) is { } held)
-            return held;
-        if (checks.Has(Checks.SeveralKeys) && !_groups.IsRouting)
-            placement.Crossings.OnCommand(spec, context.Arguments, session);
-        var level = LevelOf(spec, context.Arguments, session);
-        if (checks.Has(Checks.OwnLevel)
-            && CommandLevels.RefusalOf(spec, context.Arguments, session.Levels) is { } unsupported)
-            return Verdict.Refuse(unsupported, spec.Role);
-        if (checks.Has(Checks.Round))
-            return DecideInRound(spec, in context, level);
-        if (checks.Has(Checks.Removal) && level <= ConsistencyLevel.Leader && WaitsForRemoval(spec, ref context))
-            return Verdict.Wait;
-        if (checks.Has(Checks.Offer) && level <= ConsistencyLevel.Leader && WaitsForOffer(spec, ref context))
-            return Verdict.Wait;
-        var kind = checks.Has(Checks.Place) ? PlaceOf(level, spec, in context) : VerdictKind.Run;
-        return kind == VerdictKind.Wait && !WaitsForRound(spec, ref context) ? Verdict.Run : new Verdict(kind);
+        if (Judge(spec, checks, in context, in state) is { } verdict)
+            return verdict;
+        var place = Locate(spec, checks, batch, in context);
+        if (RefusalAt(place, spec, checks, in context, in state) is { } refusal)
+            return refusal;
+        if (Await(place, spec, checks, ref context) is { } wait)
+            return wait;
+        Count(place, spec, checks, in context);
+        return new(place.Kind);
     }
-
-    /// <summary>The level of a command in this node's group now.</summary>
-    public ConsistencyLevel LevelOf(CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
-        fallback.LevelIn(_groups.Name, spec, arguments, session) is var level
-        && level == ConsistencyLevel.One && QueriesOnLeader(spec)
-            ? ConsistencyLevel.Leader
-            : level;
-
-    /// <summary>Whether a command is a query that would wait here for indexes which the leader may have.</summary>
-    public bool QueriesOnLeader(CommandSpec spec) =>
-        spec.Has(CommandFlags.Query) && isRebuildingIndexes() && _leadership.Followed is not null;
 
     /// <summary>Whether a later command of a pipeline passes the checks that only its client's node makes.</summary>
     public bool MaySendAhead(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
@@ -227,35 +185,37 @@ internal sealed partial class Admission(
         return Errors.OutOfMemory;
     }
 
-    // Wait means that a command runs here, but that a round may be in its way.
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private VerdictKind PlaceOf(ConsistencyLevel level, CommandSpec spec, ref readonly CommandContext context)
+    // May it run anywhere? Null if so; otherwise it is refused, or queued in a transaction.
+    private Verdict? Judge(
+        CommandSpec spec, Checks checks, ref readonly CommandContext context, ref readonly NodeState state)
     {
-        if (level == ConsistencyLevel.One)
-            return VerdictKind.Run;
-        context.Session.HasUsedLeader = true;
-        return level > ConsistencyLevel.Leader ? VerdictKind.ToRound
-            : !_leadership.IsLeading ? (IsCaughtUpRead(spec, in context) ? VerdictKind.Run : VerdictKind.ToLeader)
-            : AwaitsRound ? VerdictKind.Wait
-            : VerdictKind.Run;
+        var session = context.Session;
+        if (checks.Has(Checks.Arity))
+            return Reject(Errors.WrongArity(spec), spec.Role);
+        if (checks.Has(Checks.Permission)
+            && Denial(spec, context.Arguments, session, CommandOrigin.Connection) is { } denial)
+            return Reject(denial, spec.Role == TransactionRole.Executes ? spec.Role : TransactionRole.Queued);
+        if (checks.Has(Checks.Node) && state.Closed is not null && MustWaitForUsers(spec, context.Count, session))
+            return Verdict.Refuse(Errors.Loading);
+        if (checks.Has(Checks.Listener) && RefusalForListener(spec, in context) is { } barred)
+            return Reject(barred, TransactionRole.Queued);
+        return checks.Has(Checks.Transaction) && spec.Role == TransactionRole.Queued
+            ? DecideOnQueueing(spec, context.Arguments, session, session.Transaction!, in state)
+            : null;
     }
 
-    private bool IsCaughtUpRead(CommandSpec spec, ref readonly CommandContext context) =>
-        context.Session.IsCaughtUp && spec.Has(CommandFlags.ReadOnly) && !spec.MayWrite && !QueriesOnLeader(spec)
-        && !Reads.FindsExpiredKey(spec, context.Arguments, context.Session);
-
-    private bool IsRouted(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        (_groups.IsActive && !placement.RunsHere(spec, arguments, session))
-        || (session.Remote is { } remote
-            ? IsHandedBack(spec, session, remote)
-            : placement.NeedsOthers(spec, arguments, session));
-
-    private bool IsHandedBack(CommandSpec spec, ClientSession session, IRemoteSession remote) =>
-        ((remote.IsFull || budget.IsSpent) && session.Waiting is null) || (spec.MayWrite && !MayWrite(remote));
-
-    // The caller of a write that is handed back finds a node with a better disk, or the next leader.
-    private bool MayWrite(IRemoteSession remote) => remote.HasLease && (remote.IsLocal || remote.IsInRounds
-        || !(views.Replica.Disks.IsAvoided || (views.Server.WriteRefusal is not null && _leadership.CanHandOver)));
+    // This node's memory and disk do not matter to a command that another group runs.
+    private Verdict? RefusalAt(
+        Place place, CommandSpec spec, Checks checks, ref readonly CommandContext context, ref readonly NodeState state)
+    {
+        if (checks.Has(Checks.Node)
+            && (place.IsInGroup ? RefusalByNode(spec, in state) : state.ClosedTo(spec)) is { } refusal)
+            return Verdict.Refuse(refusal);
+        return place.IsInGroup && checks.Has(Checks.OwnLevel)
+            && CommandLevels.RefusalOf(spec, context.Arguments, context.Session.Levels) is { } unsupported
+                ? Verdict.Refuse(unsupported, spec.Role)
+                : null;
+    }
 
     private Verdict DecideOnQueueing(
         CommandSpec spec, RequestArguments arguments, ClientSession session, Transaction transaction,

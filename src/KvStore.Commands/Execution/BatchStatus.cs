@@ -10,8 +10,7 @@ public enum BatchStatus
 
     /// <summary>
     /// The output is full, or the next command has to wait: send and clear it, do the work in
-    /// <see cref="ClientSession.Waiting"/> if it is <see cref="IOutsideWork"/>, and run the batch again. If it is a
-    /// <see cref="Slices.BatchYield"/>, serve the other clients first.
+    /// <see cref="ClientSession.Continuation"/> if it is <see cref="IOutsideWork"/>, and run the batch again.
     /// </summary>
     OutputFull,
 
@@ -19,8 +18,8 @@ public enum BatchStatus
     Close,
 
     /// <summary>
-    /// A command waits: keep the batch and run it again when <see cref="ClientSession.Waiting"/> is over. The output is
-    /// empty, and later commands wait too.
+    /// A command waits: park the batch in the <see cref="Waits.ReadyQueue"/>. The output is empty, and later commands
+    /// wait too.
     /// </summary>
     Suspended,
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
 
 namespace KvStore.Commands.Execution;
@@ -31,7 +32,7 @@ internal sealed class ClientPause(TimeProvider time)
     /// <summary>Ends it; who waits goes on within the next tenth of a second.</summary>
     public void End() => _until = 0;
 
-    /// <summary>True when the command has to wait. One that waits for something else already does not.</summary>
+    /// <summary>True when the command has to wait. One that has begun does not.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool Holds(CommandSpec spec, ClientSession session) => _until != 0 && HoldsNow(spec, session);
 
@@ -39,12 +40,13 @@ internal sealed class ClientPause(TimeProvider time)
     /// Has a command that this holds wait until the pause is over. Where its client has gone, and would keep its
     /// connection for too long, it is not executed, and the connection closes.
     /// </summary>
-    public void Hold(ref CommandContext context)
+    public Verdict Hold(ref CommandContext context)
     {
-        if (context.Session.MayWait(MsLeft))
-            context.Suspend(new Held(this, context.Session));
-        else
-            context.Session.Closing = true;
+        var session = context.Session;
+        if (session.MayWait(MsLeft))
+            return context.Await(new Condition(ClientSession.Paused, () => IsOver || !session.MayWait(MsLeft)));
+        session.Closing = true;
+        return Verdict.Wait;
     }
 
     private bool HoldsNow(CommandSpec spec, ClientSession session)
@@ -56,16 +58,11 @@ internal sealed class ClientPause(TimeProvider time)
         }
         // Redis keeps CLIENT UNPAUSE waiting too, so that a pause can't be ended that is too long.
         return (!_isForWrites || MayWrite(spec, session))
-            && session.Waiting is null
+            && session.Continuation is null
             && session.Remote is null
             && spec.Name != "client|unpause";
     }
 
     public static bool MayWrite(CommandSpec spec, ClientSession session) =>
         spec.Role == TransactionRole.Executes ? session.Transaction is { MayWrite: true } : spec.MayWrite;
-
-    private sealed record Held(ClientPause Pause, ClientSession Session) : IAdmissionWait
-    {
-        public bool IsOver => Pause.IsOver || !Session.MayWait(Pause.MsLeft);
-    }
 }

@@ -11,6 +11,7 @@ using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Commands.Views.Types;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Protocol.Resp;
 
@@ -242,18 +243,20 @@ public ref struct CommandContext
         return false;
     }
 
-    /// <summary>
-    /// Has the command, which wrote no reply that counts, executed again when the store finds that what it waits for
-    /// may have come. Then <see cref="ClientSession.Waiting"/> is <paramref name="state"/>: by this the command knows
-    /// what it has done.
-    /// </summary>
-    public void Suspend(ISuspension state)
+    /// <summary>Has a command that has begun run again when its state is over. Its reply so far is dropped.</summary>
+    public void Suspend(IContinuation state)
     {
         ArgumentNullException.ThrowIfNull(state);
         if (IsNested)
             throw new InvalidOperationException($"'{Spec.Name}' can't wait within another command.");
-        Session.Waiting = state;
-        IsSuspended = true;
+        (Session.Continuation, IsSuspended) = (state, true);
+    }
+
+    /// <summary>Has a command that has not begun admitted again after a wait.</summary>
+    internal Verdict Await(Wait wait)
+    {
+        (Session.Wait, Session.Continuation, IsSuspended) = (wait, null, true);
+        return Verdict.Wait;
     }
 
     /// <summary>True when argument <paramref name="index"/> is <paramref name="word"/>, in any case.</summary>

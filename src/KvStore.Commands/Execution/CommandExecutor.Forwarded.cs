@@ -18,7 +18,7 @@ public sealed partial class CommandExecutor
     {
         var (statistics, log) = (_statistics.ForwardedOf(spec), _statistics.SlowLog);
         // A blocking command was counted when it was sent, since it may never get a reply.
-        if (session.Waiting is not BlockedClient)
+        if (session.Continuation is not BlockedClient)
             statistics.AddCall(microseconds);
         if (reply.HasError)
         {

@@ -2,10 +2,12 @@ using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Functions;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Tracking;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Types;
+using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -36,7 +38,7 @@ public sealed class CommandParts
         Running = new(views.Replica.Scope, CheckedStreams.Clear);
         Watched = new(views.Replica.Changes, Running);
         Waiters = new(views.Replica.Changes, table.Types);
-        Blocked = new(views.Replica, views.Server, Waiters);
+        Blocked = new(views.Replica, views.Server, Waiters, Ready);
         Tracking = new(views);
         Connections = new(views, Watched, Tracking);
         Pause = new(views.Time);
@@ -46,7 +48,8 @@ public sealed class CommandParts
         Fallback = new(views);
         Admission = new(
             views, () => Limits, () => IsRebuildingIndexes, Pause, Removals, Waiters, Placement, Statistics.Counters,
-            Running, Budget, Fallback);
+            Running, Budget, Fallback, FollowerReads = new(views, table, Placement, Statistics));
+        BatchLimits = new(this);
         Sentinel = new(views.Replica);
         LongScripts = new(views.Replica);
         Settings = new(
@@ -75,6 +78,12 @@ public sealed class CommandParts
         get;
         init => (field = value).AddGauge(() => Waiters.Bytes + Tracking.Table.Bytes + Connections.Stages.Bytes);
     } = new();
+
+    /// <summary>The window of published messages.</summary>
+    public Credit Messages { get; init; } = new("messages", long.MaxValue);
+
+    /// <summary>The batches that wait, and those that can go on.</summary>
+    public ReadyQueue Ready { get; } = new();
 
     /// <summary>The counts and times of commands.</summary>
     public CallStatistics Statistics { get; }
@@ -132,6 +141,10 @@ public sealed class CommandParts
     internal Admission Admission { get; }
 
     internal Fallback Fallback { get; }
+
+    internal FollowerReads FollowerReads { get; }
+
+    internal BatchLimits BatchLimits { get; }
 
     internal BatchBudget Budget { get; }
 

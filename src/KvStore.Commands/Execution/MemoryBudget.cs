@@ -1,118 +1,142 @@
+using KvStore.Core.Flow;
+
 namespace KvStore.Commands.Execution;
 
 /// <summary>
-/// Counts the bytes that a node holds for its clients: <c>kv.limits.buffers</c>. Each use has its own share, since
+/// Counts the bytes that a node holds for its clients: <c>kv.limits.buffers</c>. Each use has its own credit, since
 /// input that filled the budget would stop the replies that free it. The first 64 KiB of a buffer are not counted, so
 /// light clients do not wait. Any thread, unless a member says otherwise.
 /// </summary>
-/// <param name="limitBytes">The budget.</param>
-/// <param name="heapLimitBytes">The size at which the heap would end the process.</param>
-public sealed class MemoryBudget(long limitBytes = long.MaxValue, long heapLimitBytes = long.MaxValue)
+public sealed class MemoryBudget
 {
+    /// <summary>The reason of its waits.</summary>
+    public const string Reason = "memory";
+
+    /// <summary>For how long others wait for the memory of a client that has stalled.</summary>
+    public const int PatienceSeconds = 5;
+
     /// <summary>A reply that is sent to another node is copied this often.</summary>
     private const int Copies = 3;
 
+    /// <summary>Light clients and peers wait this long for each burst.</summary>
+    private const long BurstMs = 20;
+
     private readonly List<Func<long>> _gauges = [];
-    private long _replyBytes;
-    private long _requestBytes;
-    private long _inputBytes;
+    private readonly long _heapLimitBytes;
     private long _pushBytes;
     private long _sampledBytes;
-    private int _waitingReplies;
-    private bool _isOverdrawn;
+    private long _burstBeganMs;
+
+    /// <summary>Creates the credits.</summary>
+    /// <param name="limitBytes">The budget.</param>
+    /// <param name="heapLimitBytes">The size at which the heap would end the process.</param>
+    /// <param name="requestBytes">The share of large requests.</param>
+    public MemoryBudget(
+        long limitBytes = long.MaxValue, long heapLimitBytes = long.MaxValue, long requestBytes = long.MaxValue / 8)
+    {
+        (LimitBytes, _heapLimitBytes) = (limitBytes, heapLimitBytes);
+        DangerBytes = Math.Max(limitBytes, heapLimitBytes / 4);
+        // A slow reader keeps the overdraft only until the next tick.
+        Replies = new(Reason, limitBytes / 2) { IsMemory = true, PatienceMs = 0, CeilingBytes = DangerBytes };
+        Replies.Parts.Add(Burst);
+        Input = new(Reason, limitBytes / 4) { IsMemory = true };
+        Requests = new(Reason, requestBytes) { IsMemory = true };
+        Bodies = new(Reason, limitBytes / 8) { IsMemory = true, PatienceMs = PatienceSeconds * 1000 };
+        (Requests.Freed, Bodies.Freed) = (() => GrantAll(Requests), () => GrantAll(Bodies));
+    }
 
     /// <summary>The budget.</summary>
-    public long LimitBytes => limitBytes;
+    public long LimitBytes { get; }
+
+    /// <summary>Long replies. The store grants them, so its owner sets <see cref="Credit.Freed"/>.</summary>
+    public Credit Replies { get; }
+
+    /// <summary>Input that awaits execution. One pipeline may exceed it.</summary>
+    public Credit Input { get; }
+
+    /// <summary>Large requests and transactions.</summary>
+    public Credit Requests { get; }
+
+    /// <summary>The bodies of HTTP requests and responses. Each also needs <see cref="Requests"/>.</summary>
+    public Credit Bodies { get; }
+
+    /// <summary>
+    /// The long replies between two polls of the sockets. Fast readers never fill the budget, but take all the time.
+    /// The largest burst is about 5 ms of copying and sending on an idle machine.
+    /// </summary>
+    public Credit Burst { get; } = new(Reason, 8 << 20) { LeastBytes = 1 << 20, IsAwaited = false };
 
     /// <summary>The bytes that are held or reserved.</summary>
     public long UsedBytes => ConnectionBytes + Volatile.Read(ref _sampledBytes);
 
-    /// <summary>The connections that wait for room for a reply.</summary>
-    public int WaitingReplies => Volatile.Read(ref _waitingReplies);
+    /// <summary>The clients that wait for room.</summary>
+    public int Waiting => Replies.Waiting + Requests.Waiting + Bodies.Waiting;
 
     /// <summary>True if reads wait for memory that only the end of a stalled client would free.</summary>
-    public bool NeedsRepliesBack => WaitingReplies > 0 && IsExhausted;
+    public bool NeedsRepliesBack => Replies.Waiting > 0 && Replies.UsedBytes >= DangerBytes;
 
-    /// <summary>True if the input that awaits execution has filled its share.</summary>
-    public bool IsInputShort => Volatile.Read(ref _inputBytes) >= limitBytes / 4;
-
-    /// <summary>The input of the one pipeline that may exceed that share.</summary>
-    public long PipelineBytes => limitBytes / 2;
-
-    /// <summary>The long replies since the other connections were last served.</summary>
-    public ReplyBurst Burst { get; } = new();
-
-    /// <summary>Has the store look at its suspended batches. Set before the first batch runs.</summary>
-    public Action? WakeStore { get; set; }
+    /// <summary>The input of the one pipeline that may exceed its share.</summary>
+    public long PipelineBytes => LimitBytes / 2;
 
     /// <summary>Returns the replies that wait in links to other nodes. Used on the store's turn.</summary>
     internal Func<long> LinkBytes { get; set; } = static () => 0;
 
-    /// <summary>The last claim that went beyond the share, which the next awaits. Used on the store's turn.</summary>
-    internal ReplyClaim? PassHolder { get; set; }
-
-    internal bool HasRoomForReply => ReplyBytes < ReplyShareBytes;
-
     /// <summary>More replies, or pushes, endanger the heap. A small budget alone disconnects nobody.</summary>
-    internal long DangerBytes { get; } = Math.Max(limitBytes, heapLimitBytes / 4);
+    internal long DangerBytes { get; }
 
     /// <summary>The heap for stages. Publishing one takes some more copies of it, for the log and the peers.</summary>
-    internal long StageBytes => heapLimitBytes / 8;
-
-    internal bool IsExhausted => ReplyBytes >= DangerBytes;
+    internal long StageBytes => _heapLimitBytes / 8;
 
     internal long PushBytes => Volatile.Read(ref _pushBytes);
 
     private long ConnectionBytes =>
-        ReplyBytes + PushBytes + Volatile.Read(ref _requestBytes) + Volatile.Read(ref _inputBytes);
+        Replies.UsedBytes + PushBytes + Requests.UsedBytes + Input.UsedBytes + Bodies.UsedBytes;
 
-    private long ReplyShareBytes => limitBytes / 2;
-
-    private long ReplyBytes => Volatile.Read(ref _replyBytes);
-
-    /// <summary>Samples the gauges, and takes the pass from a slow reader. Call it on the store's turn.</summary>
-    public void Tick()
+    /// <summary>Samples the gauges, and takes overdrafts from slow clients. Call it on the store's turn.</summary>
+    public void Tick(long passedMs)
     {
         Volatile.Write(ref _sampledBytes, LinkBytes() + _gauges.Sum(static gauge => gauge()));
-        if (!IsExhausted)
-            PassHolder = null;
+        Replies.Tick(passedMs);
+        Bodies.Tick(passedMs);
     }
 
-    /// <summary>Counts more bytes of large requests, or fewer.</summary>
-    public void AddRequests(long bytes) => Interlocked.Add(ref _requestBytes, bytes);
+    /// <summary>True once for each burst. Call <see cref="EndBurst"/> when the other clients were served.</summary>
+    public bool TryBeginBurst(long nowMs)
+    {
+        if (Burst.IsAwaited || Burst.UsedBytes == 0)
+            return false;
+        (Burst.IsAwaited, _burstBeganMs) = (true, nowMs);
+        return true;
+    }
 
-    /// <summary>Counts more bytes of other input, or fewer.</summary>
-    public void AddInput(long bytes) => Interlocked.Add(ref _inputBytes, bytes);
-
-    /// <summary>Counts more connections that wait for room for a reply, or fewer.</summary>
-    public void AddWaitingReplies(int count) => Interlocked.Add(ref _waitingReplies, count);
-
-    /// <summary>Lets one pipeline at a time exceed the share, so that incomplete ones cannot deadlock.</summary>
-    public bool TryOverdraw() => !Interlocked.Exchange(ref _isOverdrawn, value: true);
-
-    /// <summary>Lets the next pipeline exceed the share.</summary>
-    public void EndOverdraft() => Volatile.Write(ref _isOverdrawn, value: false);
+    /// <summary>Lets long replies go on, and sizes the next burst.</summary>
+    public void EndBurst(long nowMs)
+    {
+        var (bytes, tookMs) = (Burst.UsedBytes, nowMs - _burstBeganMs);
+        // A small burst is too short to time.
+        if (bytes >= Burst.LimitBytes || tookMs > BurstMs)
+            Burst.Follow(bytes, tookMs, BurstMs);
+        Burst.Add(-bytes);
+        Burst.IsAwaited = false;
+    }
 
     /// <summary>Counts memory that waiting would not free, at each tick. Call it on the store's turn.</summary>
     internal void AddGauge(Func<long> bytes) => _gauges.Add(bytes);
 
     internal void AddPushes(long bytes) => Interlocked.Add(ref _pushBytes, bytes);
 
-    internal void AddReplies(long bytes)
-    {
-        Interlocked.Add(ref _replyBytes, bytes);
-        if (bytes > 0)
-            Burst.Add(bytes);
-        else if (WaitingReplies > 0)
-            WakeStore?.Invoke();
-    }
-
     /// <summary>Whether a long reply must queue. Its own bytes do not count, so one can always proceed.</summary>
     internal bool IsShort(long ownBytes) =>
-        WaitingReplies > 0 || Burst.IsSpent || ReplyBytes - ownBytes >= ReplyShareBytes;
+        Replies.Waiting > 0 || Burst.IsFull || Replies.UsedBytes - ownBytes >= Replies.LimitBytes;
 
     /// <summary>The last resort for replies that do not queue. Direct ones leave room for the others.</summary>
     internal bool FitsHeap(long bytes, long ownBytes, bool isDirect) =>
-        ConnectionBytes - ownBytes + LinkBytes()
-        <= Math.Max(isDirect ? (heapLimitBytes / 2) - bytes : heapLimitBytes - (Copies * bytes), heapLimitBytes / 4);
+        ConnectionBytes - ownBytes + LinkBytes() <= Math.Max(
+            isDirect ? (_heapLimitBytes / 2) - bytes : _heapLimitBytes - (Copies * bytes), _heapLimitBytes / 4);
+
+    private static void GrantAll(Credit credit)
+    {
+        while (credit.TryGrant())
+            continue;
+    }
 }

@@ -110,7 +110,7 @@ internal static class Audit
         {
             method(ref context);
             // The method of a command that has begun a removal does not run again.
-            if ((!context.IsSuspended || context.Session.Waiting is Removal) && !IsQuery(in context))
+            if ((!context.IsSuspended || context.Session.Continuation is Removal) && !IsQuery(in context))
                 context.Server.OnAdministered(context.Session, Describe(in context));
         };
 

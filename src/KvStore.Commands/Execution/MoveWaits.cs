@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Messages;
@@ -12,6 +13,7 @@ internal sealed class MoveWaits
     private readonly HeldWriters _held;
     private readonly IServerInfo _server;
     private readonly ScopeFinder _keys;
+    private (MoveHold? Cause, Condition? Wait) _last;
     private bool _hasHeldKey;
 
     public MoveWaits(Groups groups, Reach[] reaches, IServerInfo server)
@@ -26,7 +28,7 @@ internal sealed class MoveWaits
     public bool Holds(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
         // A blocking pop must keep its timeout, and runs out of elements once the pushes wait.
-        if (Current is null || session is not { Remote: null, Waiting: null } || spec.Has(CommandFlags.Blocking)
+        if (Current is null || session is not { Remote: null, Continuation: null } || spec.Has(CommandFlags.Blocking)
             || !ClientPause.MayWrite(spec, session))
             return false;
         _hasHeldKey = false;
@@ -37,14 +39,9 @@ internal sealed class MoveWaits
     /// <summary>Suspends a command until the hold has changed or ended.</summary>
     public Verdict Hold(ref CommandContext context)
     {
-        context.Suspend(new Wait(this, Current));
-        return Verdict.Wait;
-    }
-
-    private sealed record Wait(MoveWaits Waits, MoveHold? Cause) : IAdmissionWait
-    {
-        public bool IsOver => Cause is null || !ReferenceEquals(Waits.Current, Cause);
-
-        public bool IsBlocked => false;
+        var cause = Current;
+        if (!ReferenceEquals(_last.Cause, cause) || _last.Wait is not { IsOver: false })
+            _last = (cause, new("move", () => cause is null || !ReferenceEquals(Current, cause)) { IsSlow = true });
+        return context.Await(_last.Wait);
     }
 }

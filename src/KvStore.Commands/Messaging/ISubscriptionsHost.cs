@@ -10,12 +10,6 @@ public interface ISubscriptionsHost
     /// <summary>Sends a message to the subscribers of the other nodes, as they can be reached.</summary>
     void Forward(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message);
 
-    /// <summary>
-    /// A message came for a connection whose batch is with the store, since its next command waits: the batch is to be
-    /// run again, which takes the message to the client.
-    /// </summary>
-    void RetrySuspended(ClientSession session);
-
     /// <summary>A connection did not keep up and is closed; it had so many bytes to read.</summary>
     void OnCutOff(ClientSession session, long bytes);
 }

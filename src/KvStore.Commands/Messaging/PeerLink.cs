@@ -1,5 +1,5 @@
 using KvStore.Core;
-using KvStore.Core.Replication.Health;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Messaging;
@@ -12,15 +12,13 @@ namespace KvStore.Commands.Messaging;
 /// <param name="epoch">Greater than that of any earlier end of this process.</param>
 /// <param name="peerEpoch">The other end's epoch; 0 while it is unknown, and this end only greets.</param>
 /// <param name="nowMs">The current time.</param>
-internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, long nowMs)
+/// <param name="window">Counts the published messages that no acknowledged update has followed yet.</param>
+internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, long nowMs, Credit window)
 {
     /// <summary>Two ticks. The pause grows with the time that the peer has been silent.</summary>
     private const long MinRetryMs = 200;
 
     private const long MaxRetryMs = 2000;
-
-    /// <summary>One half is sent while the other is acknowledged.</summary>
-    private const long LeastWindowBytes = 2 * PeerLinks.MarkBytes;
 
     // A link begins with an update even if there are no items: it tells the peer this end's epoch.
     private IReadOnlyList<SharedItem>? _inFlight = peerEpoch == 0 ? [] : null;
@@ -31,7 +29,7 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
     private long _retryAtMs = nowMs;
     private bool _owesAcknowledgement;
 
-    // The part of MessageBytes that was sent before the update in flight.
+    // The part of the window that was sent before the update in flight.
     private long _markedBytes;
 
     public long Epoch => epoch;
@@ -42,15 +40,11 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
 
     public ChangeQueue Queue { get; } = new();
 
-    /// <summary>The published messages that no acknowledged update has followed yet.</summary>
-    public long MessageBytes { get; set; }
-
-    /// <summary>Publishers wait beyond this many of them. It follows their rate of delivery.</summary>
-    public long WindowBytes { get; private set; } = LeastWindowBytes;
+    public Credit Window => window;
 
     /// <summary>True if <see cref="Begin"/> is due.</summary>
     public bool NeedsUpdate => _inFlight is null
-        && (_sent == 0 || Queue.OldestChange != long.MaxValue || MessageBytes >= PeerLinks.MarkBytes);
+        && (_sent == 0 || Queue.OldestChange != long.MaxValue || window.UsedBytes >= PeerLinks.MarkBytes);
 
     /// <summary>Whether the peer has acknowledged a change and all before it.</summary>
     public bool HasAcknowledged(long change) =>
@@ -62,7 +56,7 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
     /// <summary>Puts the next update in flight.</summary>
     public void Begin(IReadOnlyList<SharedItem> items, long oldestChange, long atMs)
     {
-        (_inFlight, _oldestInFlight, _markedBytes) = (items, oldestChange, MessageBytes);
+        (_inFlight, _oldestInFlight, _markedBytes) = (items, oldestChange, window.UsedBytes);
         _waitingSinceMs = _retryAtMs = atMs;
         _sent++;
     }
@@ -73,11 +67,9 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
         if (sequence != _sent || _sent == 0)
             return;
         if (_markedBytes >= PeerLinks.MarkBytes)
-        {
-            var bytes = DeliveryRate.NextLimit(WindowBytes, _markedBytes, SilentMs(atMs), allowedMs);
-            WindowBytes = Math.Clamp(bytes, LeastWindowBytes, PeerLinks.WindowBytes);
-        }
-        (_inFlight, MessageBytes, _markedBytes) = (null, MessageBytes - _markedBytes, 0);
+            window.Follow(_markedBytes, SilentMs(atMs), allowedMs);
+        window.Add(-_markedBytes);
+        (_inFlight, _markedBytes) = (null, 0);
     }
 
     /// <summary>Takes in the peer's update. Returns true if its items are new and must be applied.</summary>

@@ -1,5 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Core;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Messaging;
@@ -28,13 +29,11 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     /// <summary>An update follows this much of published messages, so its acknowledgement covers them.</summary>
     public const long MarkBytes = WindowBytes / 8;
 
-    /// <summary>Publishers go on without a peer that has left an update unanswered for this long.</summary>
-    public const long PatienceMs = 2 * MaxWaitMs;
-
     private readonly Dictionary<SharedKind, ISharedState> _stateByKind = [];
     private readonly List<ISharedState> _states = [];
     private readonly Dictionary<IncarnationId, PeerLink> _links = [];
     private long _lastEpoch;
+    private long _flushedMs;
 
     /// <summary>Called when a change is queued, so that the owner calls <see cref="Flush"/> soon.</summary>
     public Action? Announced { get; set; }
@@ -46,21 +45,24 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     public Func<IncarnationId, bool> IsHealthy { get; set; } = static _ => true;
 
     /// <summary>Says for how long messages to a peer should be in flight at most.</summary>
-    public Func<IncarnationId, long> FlightMsOf { get; set; } = static _ => PatienceMs;
+    public Func<IncarnationId, long> FlightMsOf { get; set; } = static _ => MaxWaitMs;
 
-    /// <summary>True while publishers should wait.</summary>
-    public bool IsWindowFull { get; private set; }
+    /// <summary>Names a peer in reports.</summary>
+    public Func<IncarnationId, string> NameOf { get; set; } = static peer => $"{peer}";
 
-    /// <summary>The peers that keep the message window full.</summary>
-    public IEnumerable<IncarnationId> AwaitedPeers => _links.Keys.Where(peer => IsAwaited(peer, _links[peer]));
+    /// <summary>Publishers go on without a peer that has taken no messages for this long.</summary>
+    public long PatienceMs { get; init; } = 2 * MaxWaitMs;
+
+    /// <summary>The credit for which publishers wait. It has a part for each link.</summary>
+    public Credit Window { get; } =
+        new("messages", long.MaxValue) { LeastBytes = MarkBytes / 2, ReserveBytes = MarkBytes / 2 };
 
     /// <summary>Counts published messages that have just been sent to a peer.</summary>
     public void CountMessages(IncarnationId peer, long bytes)
     {
         if (!_links.TryGetValue(peer, out var link))
             return;
-        link.MessageBytes += bytes;
-        IsWindowFull |= IsAwaited(peer, link);
+        link.Window.Add(bytes);
         if (link.NeedsUpdate)
             Announced?.Invoke();
     }
@@ -103,7 +105,7 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     }
 
     /// <summary>A wait that ends when live peers have all changes so far, or after <see cref="MaxWaitMs"/>.</summary>
-    public ISuspension AwaitPeers() => new Wait(this, LastChange, elapsedMs() + MaxWaitMs);
+    public IContinuation AwaitPeers() => new Announcement(this, LastChange, elapsedMs() + MaxWaitMs);
 
     /// <summary>Takes in a peer's message. Follow with <see cref="Flush"/>.</summary>
     public void Receive(IncarnationId self, SharedUpdate update)
@@ -132,25 +134,39 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
             Greet(peer.Key);
         }
         var nowMs = elapsedMs();
-        IsWindowFull = false;
         foreach (var (peer, link) in _links)
         {
             if (link.NeedsUpdate)
                 BeginUpdate(link, nowMs);
             if (link.TakeMessage(self, nowMs) is { } message)
                 send(message);
-            IsWindowFull |= IsAwaited(peer, link);
+            link.Window.IsAwaited = link.Window.UsedBytes < MarkBytes || IsHealthy(peer);
+            link.Window.Tick(nowMs - _flushedMs);
         }
+        _flushedMs = nowMs;
     }
 
-    private bool IsAwaited(IncarnationId peer, PeerLink link) =>
-        link.MessageBytes >= link.WindowBytes && link.SilentMs(elapsedMs()) < PatienceMs && IsHealthy(peer);
+    private void Greet(IncarnationId peer) => Open(peer, ++_lastEpoch, peerEpoch: 0);
 
-    private void Greet(IncarnationId peer) => _links.Add(peer, new(peer, ++_lastEpoch, peerEpoch: 0, elapsedMs()));
+    private PeerLink Open(IncarnationId peer, long epoch, long peerEpoch)
+    {
+        // One half of the smallest window is sent while the other is acknowledged.
+        var window = new Credit(Window.Reason, 2 * MarkBytes)
+        {
+            MostBytes = WindowBytes,
+            PatienceMs = PatienceMs,
+            Consumers = () => [NameOf(peer)],
+        };
+        Window.Parts.Add(window);
+        return _links[peer] = new(peer, epoch, peerEpoch, elapsedMs(), window);
+    }
 
     private void End(IncarnationId peer)
     {
-        if (!_links.Remove(peer, out var link) || !link.IsEstablished)
+        if (!_links.Remove(peer, out var link))
+            return;
+        Window.Parts.Remove(link.Window);
+        if (!link.IsEstablished)
             return;
         foreach (var state in _states)
             state.Forget(peer);
@@ -160,13 +176,12 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     private PeerLink Establish(IncarnationId peer, long epoch, long peerEpoch)
     {
         End(peer);
-        var link = new PeerLink(peer, epoch, peerEpoch, elapsedMs());
+        var link = Open(peer, epoch, peerEpoch);
         foreach (var (kind, state) in _stateByKind)
         {
             foreach (var name in state.Names(kind))
                 link.Queue.Add(kind, name, change: 0);
         }
-        _links.Add(peer, link);
         return link;
     }
 
@@ -202,10 +217,8 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
         return true;
     }
 
-    private sealed class Wait(PeerLinks links, long change, long untilMs) : ISuspension
+    private sealed class Announcement(PeerLinks links, long change, long untilMs) : IContinuation
     {
         public bool IsOver => links.IsWaitOver(change, untilMs);
-
-        public bool HasBegun => false;
     }
 }

@@ -80,10 +80,10 @@ public sealed class SharedScripts : IScripts, ISharedState
     }
 
     /// <inheritdoc/>
-    public ISuspension AwaitPeers() => _links.AwaitPeers();
+    public IContinuation AwaitPeers() => _links.AwaitPeers();
 
     /// <inheritdoc/>
-    public ISuspension AwaitRoundTrip()
+    public IContinuation AwaitRoundTrip()
     {
         // Repeating the last flush changes nothing, and it leaves after this turn's messages.
         _links.Announce(SharedKind.ScriptFlush, []);

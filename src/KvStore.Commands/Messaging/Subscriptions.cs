@@ -41,6 +41,9 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     /// <summary>The cost of all published messages to the other nodes: their bytes and their deliveries.</summary>
     public long PublishedBytes { get; private set; }
 
+    /// <summary>Wakes the batch of a waiting connection, which then takes a message to its client.</summary>
+    public Action<ClientSession>? Pushed { get; set; }
+
     /// <summary>Counts the pushes that wait.</summary>
     public PushMemory Memory { get; set; } = new(new(), static () => []);
 
@@ -260,8 +263,8 @@ public sealed class Subscriptions(ISubscriptionsHost host) : ISubscriptions
     {
         if (session.Pushes is { } queue && !Memory.TryAdd(queue, session.PushFormat, message))
             _overrun.Add(session);
-        else if (session.Waiting is not null)
-            host.RetrySuspended(session);
+        else if (session is not { Wait: null, Continuation: null })
+            Pushed?.Invoke(session);
     }
 
     // Not while its subscriptions are gone over.

@@ -1,11 +1,10 @@
-using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Remote.Callee;
 using KvStore.Commands.Remote.Caller;
 using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Remote.Links;
-using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -17,8 +16,7 @@ namespace KvStore.Commands.Remote;
 /// <list type="number">
 /// <item>calls <see cref="Connect"/> once;</item>
 /// <item>passes it the messages of links, and calls <see cref="Tick"/> about ten times a second;</item>
-/// <item>after every input of the store calls <see cref="Settle"/>, and runs the sessions that <see cref="TryTake"/>
-/// gives and the batches that were woken;</item>
+/// <item>after every input of the store calls <see cref="Settle"/>, and runs the ready queue;</item>
 /// <item>at the end of a round in which it was asked to, publishes the replica's mutations and calls
 /// <see cref="Flush"/>.</item>
 /// </list>
@@ -38,6 +36,7 @@ public sealed class RemoteExecution
     private readonly NodeCalls _nodeCalls;
     private readonly RemoteTracking _tracking;
     private readonly FollowerReads _reads;
+    private readonly BatchLimits _limits;
     private readonly Func<bool> _holdsReads;
     private long _tickedMs;
     private long _lastClient;
@@ -47,10 +46,10 @@ public sealed class RemoteExecution
         var (replica, placement, admission) = (parts.Views.Replica, parts.Placement, parts.Admission);
         var (blocked, tracking) = (parts.Blocked, parts.Tracking);
         (_replica, _transport, _nodes) = (replica, new(replica), new(replica));
-        _rounds = new(replica, _transport, parts.Running, waiters, execute, parts.Budget);
+        _rounds = new(replica, _transport, parts.Running, waiters, execute, parts);
         _incoming = new(
             replica, parts.Views.Server, _transport, new(parts.Table, replica.Quorum, tracking), parts.Waiters, _rounds,
-            (link, id) => OpenSession(parts, link, id));
+            parts.Ready, (link, id) => OpenSession(parts, link, id));
         parts.Memory.LinkBytes = () => _incoming.BacklogBytes;
         _outgoing = new(replica, _transport, _nodes);
 
@@ -67,12 +66,12 @@ public sealed class RemoteExecution
         _scatterer = new(replica.Groups, targets, writer, _retries);
         _nodeCalls = new(replica.Groups, targets, _outgoing, writer);
         _tracking = new(replica.Groups, tracking, targets, writer);
-        _reads = new(parts, _transport);
+        (_reads, _limits) = (parts.FollowerReads, parts.BatchLimits);
+        _reads.FlushNeeded = _transport.RequestFlush;
         _holdsReads = () => parts.Waiters.HasOffers || waiters.HasReadyForRound || parts.Removals.Count > 0;
         Router = new(
             replica, placement, admission, blocked, targets, _retries, writer,
-            new(replica, placement, admission, parts.Fallback, targets, writer), _scatterer, _nodeCalls, _reads,
-            _barriers);
+            new(replica, placement, admission, parts.Fallback, targets, writer), _scatterer, _nodeCalls, _barriers);
         Replies = new(
             parts.Executor, parts.Statistics, blocked, replica.Leadership.Forwards, targets, _retries, reads,
             admission.Reads, _scatterer);
@@ -89,11 +88,6 @@ public sealed class RemoteExecution
     /// <summary>True if the clients of the last round may be about to send requests for the next.</summary>
     public bool ExpectsRequests => _rounds.ExpectsRequests;
 
-    /// <summary>The connections that the write window keeps out of this node's rounds, or that a link holds.</summary>
-    public IEnumerable<ClientSession> HeldWriters =>
-        _rounds.Waiting.Where(static remote => remote.AwaitsWindow).Select(static remote => remote.Session)
-            .Concat(_outgoing.Held);
-
     internal Router Router { get; }
 
     internal ReplyRelay Replies { get; }
@@ -101,8 +95,9 @@ public sealed class RemoteExecution
     /// <summary>Connects it to the other nodes.</summary>
     /// <param name="send">Sends a message to another node, at most once.</param>
     /// <param name="flushNeeded">Asks for a call of <see cref="Flush"/> at the end of this round.</param>
-    public void Connect(Action<IncarnationId, PeerMessage> send, Action flushNeeded) =>
-        (_transport.Transmit, _transport.FlushNeeded) = (send, flushNeeded);
+    /// <param name="run">Runs a session's batch, until <see cref="RemoteSession.OnExecuted"/>.</param>
+    public void Connect(Action<IncarnationId, PeerMessage> send, Action flushNeeded, Action<RemoteSession> run) =>
+        (_transport.Transmit, _transport.FlushNeeded, _incoming.Run) = (send, flushNeeded, run);
 
     /// <summary>Takes in a message of a link.</summary>
     public void Receive(LinkMessage message)
@@ -130,9 +125,6 @@ public sealed class RemoteExecution
             _transport.RequestFlush();
     }
 
-    /// <summary>Takes the next session whose batch must run, until <see cref="RemoteSession.OnExecuted"/>.</summary>
-    public bool TryTake([NotNullWhen(true)] out RemoteSession? session) => _incoming.TryTake(out session);
-
     /// <summary>Sends the requests and replies of this round, and proposes the commands that wait for one.</summary>
     /// <param name="beforeRound">Called before those commands run, which may take long.</param>
     public void Flush(Action? beforeRound = null)
@@ -156,6 +148,7 @@ public sealed class RemoteExecution
     {
         var passedMs = _replica.Groups.RunningMs - _tickedMs;
         _tickedMs += passedMs;
+        _limits.Tick(passedMs);
         _nodes.Tick();
         _nodeCalls.Tick();
         _outgoing.Tick(passedMs);

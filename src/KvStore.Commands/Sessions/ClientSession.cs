@@ -29,7 +29,7 @@ public enum ReplyMode
 /// turn alone, but for <see cref="Closing"/> and <see cref="IsRemembered"/>, which the connection reads once it has its
 /// batch back, and <see cref="IsGone"/>, which it writes.
 /// </summary>
-public sealed class ClientSession
+public sealed partial class ClientSession
 {
     /// <summary>
     /// A client that has only ended its sending may still read, and is answered if that takes no longer. One that has
@@ -109,12 +109,6 @@ public sealed class ClientSession
     /// <summary>The name of the command that it sent last; null before the first.</summary>
     public string? LastCommand { get; internal set; }
 
-    /// <summary>
-    /// What the connection's next command waits for since it was suspended, in that command's own terms; null when none
-    /// waits. Goes by itself when the command has answered.
-    /// </summary>
-    public ISuspension? Waiting { get; internal set; }
-
     /// <summary>What becomes of its replies.</summary>
     public ReplyMode Replies { get; internal set; }
 
@@ -159,10 +153,7 @@ public sealed class ClientSession
     /// Set when the connection has changed a subscription, script or setting that peers must know. Its replies and its
     /// forwarded commands wait until this is over.
     /// </summary>
-    public ISuspension? Announcement { get; set; }
-
-    /// <summary>The reason for which flow control holds it now. Written by the owner of its batch.</summary>
-    public SlowReason SlowedBy { get; set; }
+    public IContinuation? Announcement { get; set; }
 
     /// <summary>Where messages of channels go; null for a connection that is sent nothing but replies.</summary>
     public PushQueue? Pushes { get; init; }
@@ -254,7 +245,7 @@ public sealed class ClientSession
     internal bool HasUsedLeader { get; set; }
 
     /// <summary>The barrier for the current batch's reads, until the batch has seen how it ended.</summary>
-    internal ISuspension? Barrier { get; set; }
+    internal object? Barrier { get; set; }
 
     /// <summary>True once a replica has handed a command of the current batch back for its leader.</summary>
     internal bool WasHandedBack { get; set; }
@@ -310,7 +301,7 @@ public sealed class ClientSession
     /// </summary>
     internal void MovePushesTo(ReplyWriter reply)
     {
-        var hasRead = Waiting is { HasRead: true } || Routes is { HasRead: true };
+        var hasRead = Continuation is { HasRead: true } || Routes is { HasRead: true };
         if (Tracking is null || !hasRead)
             Pushes?.MoveTo(reply);
     }

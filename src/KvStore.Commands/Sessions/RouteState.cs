@@ -1,4 +1,5 @@
 using KvStore.Core;
+using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Sessions;
@@ -53,6 +54,9 @@ internal interface IRemoteSession
     /// <summary>True once its replies are so large that it must begin no further command.</summary>
     bool IsFull { get; }
 
+    /// <summary>True if its request may write.</summary>
+    bool MayWrite { get; }
+
     /// <summary>True if a command of its request has run before the current one.</summary>
     bool IsPastFirstCommand { get; }
 
@@ -64,6 +68,12 @@ internal interface IRemoteSession
 
     /// <summary>Set during a request whose caller has monitors.</summary>
     ScriptTrace? Trace { get; set; }
+
+    /// <summary>The wait of its request until the link has room for the replies; null if it may begin.</summary>
+    Claim? AwaitLink();
+
+    /// <summary>Charges its replies so far to the link's credit.</summary>
+    void CountReplies();
 
     /// <summary>Hands the current command and the rest of the request back to the caller.</summary>
     void Stop(bool needsLeader);

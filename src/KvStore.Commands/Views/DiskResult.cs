@@ -4,7 +4,7 @@ namespace KvStore.Commands.Views;
 
 /// <summary>The result of work on the disk's thread. It is set and read on the store's turn.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
-public sealed class DiskResult<T> : ISuspension
+public sealed class DiskResult<T> : IContinuation
 {
     /// <inheritdoc/>
     public bool IsOver { get; private set; }

@@ -125,10 +125,10 @@ public interface IScripts
     }
 
     /// <summary>A bounded wait until peers have the changes so far; null if the cache is not shared.</summary>
-    ISuspension? AwaitPeers() => null;
+    IContinuation? AwaitPeers() => null;
 
     /// <summary>Like <see cref="AwaitPeers"/>, for every message that this turn sends to peers.</summary>
-    ISuspension? AwaitRoundTrip() => null;
+    IContinuation? AwaitRoundTrip() => null;
 
     /// <summary>Runs a script and answers what it returns, or the error that has ended it.</summary>
     void Run(IScript script, in ScriptCall call, ReplyWriter reply);

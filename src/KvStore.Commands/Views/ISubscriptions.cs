@@ -24,6 +24,9 @@ public interface ISubscriptions
     /// <summary>Connections that were closed because they did not keep up with their messages.</summary>
     long CutOff { get; }
 
+    /// <summary>The cost of all messages that this node has published, in bytes.</summary>
+    long PublishedBytes { get; }
+
     /// <summary>
     /// Sends a message to the subscribers of a channel, and of patterns that match it, on all nodes. Returns the
     /// number of subscriptions that it reaches, here and on reachable peers.

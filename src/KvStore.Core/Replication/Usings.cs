@@ -1,4 +1,5 @@
 // The parts of a replica name each other freely; ReplicaLayoutTests checks the direction.
+global using KvStore.Core.Flow;
 global using KvStore.Core.Replication.AntiEntropy;
 global using KvStore.Core.Replication.Backups;
 global using KvStore.Core.Replication.Consensus;

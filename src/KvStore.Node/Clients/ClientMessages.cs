@@ -22,3 +22,9 @@ internal sealed record AwaitPeers : INoSerializationVerificationNeeded
 {
     public static readonly AwaitPeers Instance = new();
 }
+
+/// <summary>To a connection: its claim is granted. To the store: a reply that waits may have room.</summary>
+internal sealed record RoomGranted : INoSerializationVerificationNeeded
+{
+    public static readonly RoomGranted Instance = new();
+}

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
+using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Node.Clients;
@@ -47,12 +48,6 @@ public sealed class ClientRegistry
 
     /// <summary>The budget for their input and replies.</summary>
     internal MemoryBudget Memory { get; init; } = new();
-
-    /// <summary>The memory for which large requests take turns.</summary>
-    internal LargeRequests Large { get; init; } = new(long.MaxValue);
-
-    /// <summary>The connections whose next request or reply waits for the budget.</summary>
-    internal int WaitingForMemory => Memory.WaitingReplies + Large.WaitingCount;
 
     /// <summary>The limits before protocol 16. A client within them may stall for any time.</summary>
     internal RequestLimits FramedLimits { get; init; } = RequestLimits.Default;
@@ -150,6 +145,15 @@ public sealed class ClientRegistry
 
     /// <summary>How many connections the node has ended for this reason.</summary>
     public long Ended(EndReason reason) => Volatile.Read(ref _ended[(int)reason]);
+
+    /// <summary>Lists an HTTP request while it waits, until <see cref="Leave"/>.</summary>
+    internal long List(Wait wait, string address, long nowMs)
+    {
+        var id = IdBase + Interlocked.Increment(ref _received);
+        Interlocked.Increment(ref _open);
+        Add(new(id, address, localAddress: "", nowMs) { Wait = wait });
+        return id;
+    }
 
     /// <summary>Lists a session that was counted in.</summary>
     public void Add(ClientSession session) => _sessions[session.Id] = session;

@@ -18,15 +18,11 @@ internal sealed partial class ConnectionActor : ActorBase
     /// <summary>A draining connection ends after this much silence. A request sent just then would be lost.</summary>
     public static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long others wait for the memory of a client that has stalled.</summary>
-    private const int MaxStalledSeconds = 5;
-
-    /// <summary>How long they wait for that of a command that does not end, such as WAIT.</summary>
+    /// <summary>How long others wait for the memory of a command that does not end, such as WAIT.</summary>
     private const int MaxRunningSeconds = 60;
 
     private readonly GatewayEnvironment _gateway;
     private readonly IClientTransport _transport;
-    private readonly InputClaim _claim;
     private readonly ConnectionInput _input;
     private readonly ConnectionPushes _pushes;
     private readonly ConnectionBatch _batch;
@@ -59,8 +55,7 @@ internal sealed partial class ConnectionActor : ActorBase
             PortShift = client.PortShift,
             IsSocketClosed = _transport.IsClosedByClient,
         };
-        _claim = new InputClaim(Self, session, _transport, gateway);
-        _input = new ConnectionInput(_transport, _claim, gateway);
+        _input = new ConnectionInput(Self, _transport, gateway);
         _batch = new ConnectionBatch(session, Self, gateway);
     }
 
@@ -78,7 +73,7 @@ internal sealed partial class ConnectionActor : ActorBase
 
     private CommandBatch Commands => _batch.Commands;
 
-    private TimeSpan Waited => _claim.IsWaiting && !_transport.IsStalled
+    private TimeSpan Waited => _input.IsWaiting && !_transport.IsStalled
         ? TimeSpan.Zero
         : _gateway.Time.GetElapsedTime(_waitingSince);
 
@@ -93,11 +88,11 @@ internal sealed partial class ConnectionActor : ActorBase
     protected override void PostStop()
     {
         Session.IsGone = true;
+        (Commands.Output.Claim as ReplyClaim)?.Abandon();
         if (Commands.Count > 0)
             ReportLeaving();
         _input.Abandon();
         EndDownload();
-        (Commands.Output.Claim as ReplyClaim)?.Abandon();
         _batch.Release();
         _ = _transport.CloseAsync(isAbort: !_isClosedInOrder);
     }
@@ -118,7 +113,7 @@ internal sealed partial class ConnectionActor : ActorBase
                 _gateway.Clients.CountEnded(EndReason.Idle);
                 Close();
                 return true;
-            case CheckProgress when _claim.CountStall() > MaxStalledSeconds:
+            case CheckProgress when _input.CountStall() > MemoryBudget.PatienceSeconds:
                 if (_input.OnStalled() is { } error)
                     Refuse(error);
                 return true;
@@ -156,7 +151,7 @@ internal sealed partial class ConnectionActor : ActorBase
                 OnExecuted(executed.Status);
                 return true;
             case CommandBlocked:
-                _claim.Release();
+                _input.ReleaseTurn();
                 Become(Blocked);
                 if (Session.IsGone)
                     ReportLeaving();
@@ -189,7 +184,7 @@ internal sealed partial class ConnectionActor : ActorBase
                 _waitingSince = _gateway.Time.GetTimestamp();
                 return true;
             case CheckTimeouts when Waited > _gateway.Settings.WriteTimeout:
-            case CheckTimeouts when _transport.CountStall() > MaxStalledSeconds && _batch.HoldsNeededMemory:
+            case CheckTimeouts when _transport.CountStall() > MemoryBudget.PatienceSeconds && _batch.HoldsNeededMemory:
                 Abort(EndReason.Write);
                 return true;
             case CheckTimeouts when _pushes.IsBehindForLong():
@@ -213,8 +208,8 @@ internal sealed partial class ConnectionActor : ActorBase
             case Drain:
                 BeginDraining();
                 return true;
-            case CheckProgress when _claim.CountStall() > MaxRunningSeconds:
-                _claim.Release();
+            case CheckProgress when _input.CountStall() > MaxRunningSeconds:
+                _input.ReleaseTurn();
                 return true;
             case Status.Failure failure:
                 ExceptionDispatchInfo.Throw(failure.Cause);
@@ -236,7 +231,7 @@ internal sealed partial class ConnectionActor : ActorBase
                 _input.HasEnded = Session.IsGone = true;
                 return true;
             case RoomGranted:
-                _claim.OnGranted();
+                _input.OnGranted(Session);
                 return true;
             case PushesQueued:
                 _pushes.AreQueued = true;
@@ -287,7 +282,7 @@ internal sealed partial class ConnectionActor : ActorBase
             Context.Parent.Tell(new SpokeHttp(Session.Address), Self);
             Close();
         }
-        else if (_input.HasEnded && !_claim.IsWaiting)
+        else if (_input.HasEnded && !_input.IsWaiting)
         {
             Close();
         }

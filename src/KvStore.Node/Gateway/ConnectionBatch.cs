@@ -29,7 +29,7 @@ internal sealed class ConnectionBatch(ClientSession session, IActorRef connectio
     public void Submit()
     {
         Interlocked.Increment(ref _holders);
-        if (session.Waiting is IOutsideWork { IsOver: false } work)
+        if (session.Continuation is IOutsideWork { IsOver: false } work)
             _ = SubmitAfterAsync(work);
         else
             Send();
@@ -41,7 +41,7 @@ internal sealed class ConnectionBatch(ClientSession session, IActorRef connectio
     /// <inheritdoc/>
     public override void OnSuspended()
     {
-        if (session.Waiting is BlockedClient)
+        if (session.Continuation is BlockedClient)
             connection.Tell(CommandBlocked.Instance, ActorRefs.NoSender);
     }
 

@@ -9,7 +9,8 @@ namespace KvStore.Node.Gateway;
 /// The bytes that a connection has received and not yet executed, and their parser. Commands point into the bytes, so
 /// these are kept until the batch is reset. The transport bounds them.
 /// </summary>
-internal sealed class ConnectionInput(IClientTransport transport, InputClaim claim, GatewayEnvironment gateway)
+internal sealed partial class ConnectionInput(
+    IActorRef connection, IClientTransport transport, GatewayEnvironment gateway)
 {
     // What Redis takes of a client that has yet to log in: ten arguments of 16 KiB. Few of them could else hold all
     // that kv.limits.input allows.
@@ -48,9 +49,6 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
     // The size of the open transaction after the last batch.
     private long _queuedBytes;
 
-    // The request or transaction has stalled, and goes on without a claim while it is within the earlier limits.
-    private bool _hasLostTurn;
-
     // The rest of the input was dropped. The commands before it still run, and then the client gets an error.
     private bool _isCut;
 
@@ -59,9 +57,6 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
 
     /// <summary>True if the client spoke HTTP. Nothing of what it sent may be executed.</summary>
     public bool IsHttp => _parser.IsHttp;
-
-    private bool IsWithinEarlierLimits => _parser.LongestArgumentBytes <= gateway.Clients.FramedLimits.MaxValueBytes
-        && _queuedBytes <= gateway.Clients.FramedLimits.MaxTransactionBytes;
 
     public void Add(Received chunk)
     {
@@ -83,7 +78,7 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
         if (batch.Count == 0)
         {
             Reset(batch);
-            if (HasEnded && !claim.IsWaiting)
+            if (HasEnded && !IsWaiting)
                 _parser.Finish(batch);
         }
         return batch.Count > 0 && !IsHttp;
@@ -95,21 +90,10 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
         Reset(batch);
         if (session.QueuedBytes < Math.Max(_queuedBytes, RequestLimits.LargeRequestBytes))
         {
-            claim.Release();
+            ReleaseTurn();
             _hasLostTurn = false;
         }
         _queuedBytes = session.QueuedBytes;
-    }
-
-    /// <summary>Lets the waiting clients go on. If that takes dropping the request, returns the error.</summary>
-    public byte[]? OnStalled()
-    {
-        claim.Release();
-        _hasLostTurn = IsWithinEarlierLimits;
-        if (_hasLostTurn)
-            return null;
-        Abandon();
-        return Stalled;
     }
 
     /// <summary>Reads on while a send waits. True if the input was cut now, so the client gets more time.</summary>
@@ -153,7 +137,7 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
             return null;
         _countedBytes += more;
         CountInBudget();
-        var error = !gateway.Clients.TryHold(more, session.IsSpared) && claim.Bytes == 0 ? TooMuchInput
+        var error = !gateway.Clients.TryHold(more, session.IsSpared) && !HasClaim ? TooMuchInput
             : (isLarge || _countedBytes > MaxBytesBeforeLogin) && HasToLogIn(session) ? NotLoggedIn
             : null;
         // The error may wait for its client, and meanwhile others would be refused for what this one holds.
@@ -166,7 +150,7 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
     public void Abandon()
     {
         _parser.Abandon();
-        claim.Release();
+        ReleaseTurn();
         gateway.Clients.TryHold(-_countedBytes);
         _countedBytes = 0;
         CountInBudget();
@@ -174,30 +158,10 @@ internal sealed class ConnectionInput(IClientTransport transport, InputClaim cla
 
     private void CountInBudget()
     {
-        var bytes = claim.Bytes > 0 && !claim.IsWaiting ? 0 : Math.Max(0, _countedBytes - ReadAhead.LightBytes);
+        var bytes = HasClaim && !IsWaiting ? 0 : Math.Max(0, _countedBytes - ReadAhead.LightBytes);
         if (bytes != _budgetBytes)
-            gateway.Clients.Memory.AddInput(bytes - _budgetBytes);
+            gateway.Clients.Memory.Input.Add(bytes - _budgetBytes);
         _budgetBytes = bytes;
-    }
-
-    // While memory is short, all but light requests take turns like the large ones.
-    private bool NeedsTurn(long bytes, ClientSession session) => bytes > RequestLimits.LargeRequestBytes
-        || (_parser.AnnouncedBytes > ReadAhead.LightBytes
-            && (claim.Bytes > 0 || (gateway.Clients.Memory.IsInputShort && !HasToLogIn(session))));
-
-    private bool MayParse(CommandBatch batch, ClientSession session)
-    {
-        var bytes = _parser.AnnouncedBytes + _queuedBytes;
-        _parser.ReservedBytes = 0;
-        if (!NeedsTurn(bytes, session) || session.IsSpared || (_hasLostTurn && IsWithinEarlierLimits))
-            return true;
-        // Earlier commands, such as AUTH, run first.
-        if (batch.Count > 0 || (_queuedBytes == 0 && HasToLogIn(session)) || !claim.TryCover(bytes))
-            return false;
-        claim.NoteSize(_parser.ArrivedBytes + _queuedBytes);
-        // A request that may outlast its claim must not keep memory for a mere header.
-        _parser.ReservedBytes = IsWithinEarlierLimits ? 0 : _parser.AnnouncedBytes;
-        return true;
     }
 
     private bool HasToLogIn(ClientSession session) =>

@@ -136,8 +136,8 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
             if (limitsIdling || transport.IsStalled)
                 connection.Tell(CheckTimeouts.Instance);
         }
-        foreach (var holder in _environment.Clients.Large.Awaited())
-            holder.Tell(CheckProgress.Instance);
+        if (_environment.Clients.Memory.Requests.Waiting > 0)
+            TellAll(CheckProgress.Instance);
         // Gives the system back what a burst of large requests has taken.
         if (_environment.Settings.CollectsAfterBursts
             && _burst.HasEnded(

@@ -10,8 +10,6 @@ namespace KvStore.Node.Gateway;
 /// <summary>Connects callers in this process to the gateway without a socket.</summary>
 internal sealed class LocalGateway(GatewayEnvironment environment, ClientListener listener) : ILocalGateway
 {
-    private readonly BufferClaims _buffers = new(environment.Clients.Memory, environment.Time);
-
     /// <inheritdoc/>
     public bool NeedsLogin => environment.Clients.NeedsLogin();
 
@@ -40,7 +38,7 @@ internal sealed class LocalGateway(GatewayEnvironment environment, ClientListene
     public Stream OpenForTransfer() => OpenStream(NodeJob.Transfer);
 
     /// <inheritdoc/>
-    public IBufferClaim ClaimBuffer() => _buffers.Open();
+    public IBufferClaim ClaimBuffer() => new HttpBody(environment.Clients, environment.Time);
 
     private Stream OpenStream(NodeJob job)
     {

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Flow;
 
 namespace KvStore.Node.Gateway;
 
@@ -14,6 +15,7 @@ internal sealed class ReadAhead(MemoryBudget budget)
     /// <summary>Enough for a client that reads its replies. One read must not reach it.</summary>
     private const int UsualBytes = ReadSize.MaxBytes + (256 * 1024);
 
+    private readonly Claim _overdraft = new(budget.Input);
     private long _heldBytes;
     private long _stuckLimitBytes;
     private volatile bool _isPaused;
@@ -33,25 +35,25 @@ internal sealed class ReadAhead(MemoryBudget budget)
     public void OnStuck(bool isLoggedIn)
     {
         Volatile.Write(ref _stuckLimitBytes, isLoggedIn ? Math.Max(UsualBytes, budget.PipelineBytes) : UsualBytes);
-        if (isLoggedIn && HeldBytes >= UsualBytes && budget.TryOverdraw())
+        if (isLoggedIn && HeldBytes >= UsualBytes && budget.Input.TryOverdraw(_overdraft))
             _mayOverdraw = true;
     }
 
     public void OnSent() => Volatile.Write(ref _stuckLimitBytes, 0);
 
     /// <summary>Shortens a large read while the budget is short.</summary>
-    public int Bound(int readBytes) => readBytes > LightBytes && budget.IsInputShort ? LightBytes : readBytes;
+    public int Bound(int readBytes) => readBytes > LightBytes && budget.Input.IsFull ? LightBytes : readBytes;
 
     public void Add(long bytes)
     {
         var after = Interlocked.Add(ref _heldBytes, bytes);
         var counted = Math.Max(after, LightBytes) - Math.Max(after - bytes, LightBytes);
         if (counted != 0)
-            budget.AddInput(counted);
+            budget.Input.Add(counted);
         if (bytes < 0 && after < UsualBytes && _mayOverdraw)
         {
             _mayOverdraw = false;
-            budget.EndOverdraft();
+            _overdraft.Release();
         }
     }
 
@@ -62,7 +64,7 @@ internal sealed class ReadAhead(MemoryBudget budget)
     {
         var isNeeded = heldBytes < Volatile.Read(ref _stuckLimitBytes);
         return heldBytes < UsualBytes
-            ? isNeeded || !budget.IsInputShort
-            : isNeeded && (_mayOverdraw || !budget.IsInputShort);
+            ? isNeeded || !budget.Input.IsFull
+            : isNeeded && (_mayOverdraw || !budget.Input.IsFull);
     }
 }

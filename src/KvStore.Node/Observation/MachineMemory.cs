@@ -28,9 +28,14 @@ public static class MachineMemory
         bytes >= highLoadBytes ? bytes : highLoadBytes * 10 / 9;
 
     /// <summary>Creates the budget of <c>kv.limits.buffers</c>, where 0 stands for a share of the memory.</summary>
-    public static MemoryBudget Budget(long configuredBytes, bool isEmbedded) => new(
+    public static MemoryBudget Budget(long configuredBytes, long inputBytes, bool isEmbedded) => new(
         configuredBytes > 0 ? configuredBytes : Bytes / (isEmbedded ? 8 : 4),
-        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
+        RequestShare(inputBytes, configuredBytes, Bytes));
+
+    /// <summary>The share of large requests. Each is copied several times for the log and the peers.</summary>
+    public static long RequestShare(long inputBytes, long bufferBytes, long machineBytes) =>
+        Math.Min(inputBytes / 8, bufferBytes > 0 ? bufferBytes / 8 : machineBytes / 32);
 
     /// <summary>A problem if the limit can never be reached, and advice if it leaves too little room.</summary>
     public static Concern? Check(long limitBytes, long? machineBytes) => limitBytes > machineBytes / 2

@@ -25,13 +25,12 @@ internal sealed class LinkDriver
             IsHealthy = node => _outsiders.Contains(node)
                 || shard.Replica.Health.Describe(NameOf(node)) is ("healthy", _),
             FlightMsOf = node => shard.Replica.Health.Of(node).FlightMs,
+            NameOf = NameOf,
+            PatienceMs = shard.Replica.Window.PatienceMs,
         };
     }
 
     public PeerLinks Links { get; }
-
-    /// <summary>The names of the nodes for which publishers wait.</summary>
-    public IEnumerable<string> AwaitedNodes => Links.AwaitedPeers.Select(NameOf);
 
     /// <summary>Counts published messages that were sent to the whole group.</summary>
     public void CountBroadcast(long bytes)

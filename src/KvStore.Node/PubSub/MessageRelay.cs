@@ -25,7 +25,6 @@ internal sealed class MessageRelay : ISubscriptionsHost
     private long _lastBatch;
     private long _countedBytes;
     private bool _isForwardQueued;
-    private bool _isRetryQueued;
 
     public MessageRelay(IActorRef store, Shard shard, OperatorLog log, bool isClusterMode)
     {
@@ -61,10 +60,6 @@ internal sealed class MessageRelay : ISubscriptionsHost
                 Send();
                 OtherGroups.Flush();
                 return true;
-            case RetrySuspended:
-                _isRetryQueued = false;
-                _shard.Gate.RetrySuspended();
-                return true;
             default:
                 return false;
         }
@@ -73,11 +68,7 @@ internal sealed class MessageRelay : ISubscriptionsHost
     /// <summary>Delivers the messages whose writes have arrived.</summary>
     public void Release() => _inbox.Release(_replica.ElapsedMs);
 
-    public void Tick()
-    {
-        _inbox.Tick(_replica.ElapsedMs);
-        _shard.Gate.Publishers.Tick();
-    }
+    public void Tick() => _inbox.Tick(_replica.ElapsedMs);
 
     /// <inheritdoc/>
     public void Forward(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> message)
@@ -96,16 +87,6 @@ internal sealed class MessageRelay : ISubscriptionsHost
             Send();
         OtherGroups.Publish(isSharded, channel, message);
         QueueForward();
-    }
-
-    /// <inheritdoc/>
-    void ISubscriptionsHost.RetrySuspended(ClientSession session)
-    {
-        _shard.Gate.Wake(session);
-        if (_isRetryQueued)
-            return;
-        _isRetryQueued = true;
-        _store.Tell(RetrySuspended.Instance, _store);
     }
 
     /// <inheritdoc/>

@@ -10,15 +10,6 @@ internal sealed record ForwardMessages : INoSerializationVerificationNeeded
 }
 
 /// <summary>
-/// The store to itself, when a message came for a connection whose command waits for something: what waits is tried
-/// again. Not lost while the store lives.
-/// </summary>
-internal sealed record RetrySuspended : INoSerializationVerificationNeeded
-{
-    public static readonly RetrySuspended Instance = new();
-}
-
-/// <summary>
 /// The store to itself, when a subscription, script or setting has changed: it sends the changes so far to the peers.
 /// Not lost while the store lives.
 /// </summary>

@@ -126,7 +126,7 @@ internal sealed class NodeInfo(
                 info.Field("protocol_newest", replica.Upgrades.Own.Newest);
                 break;
             case "clients":
-                info.Field("clients_waiting_for_memory", clients.WaitingForMemory);
+                info.Field("clients_waiting_for_memory", clients.Memory.Waiting);
                 Slowed?.AppendInfo(info);
                 break;
             case "memory":
@@ -137,7 +137,7 @@ internal sealed class NodeInfo(
                 info.Field("dataset_ceiling_bytes", replica.Status.MemoryCeiling.Bytes);
                 break;
             case "persistence":
-                log.AppendInfo(info, gate.Count(HoldReason.Sync));
+                log.AppendInfo(info, gate.AwaitingSync);
                 var backups = endpoints.Backups();
                 info.Field("backup_interval_seconds", backups.IntervalSeconds);
                 info.Field("backup_last_age_seconds", backups.LastAgeSeconds);

@@ -58,8 +58,10 @@ internal sealed class NodeServices : IDisposable
         Commands = new CommandParts(StoreCommands.Table, views, settings.FramedLimits())
         {
             Memory = node.Clients.Memory,
+            Messages = Links.Window,
         };
-        Commands.Memory.WakeStore = () => store.Tell(RoomGranted.Instance, ActorRefs.NoSender);
+        Messages.Subscriptions.Pushed = Commands.Ready.Wake;
+        Commands.Memory.Replies.Freed = () => store.Tell(RoomGranted.Instance, ActorRefs.NoSender);
         Commands.Tracking.MaxKeys = settings.TrackedKeys;
         Commands.RedisVersion = settings.RedisVersion;
         var disk = node.Disk as FileDisk;
@@ -80,7 +82,7 @@ internal sealed class NodeServices : IDisposable
         _ = new MonitorFeed(Commands.Executor, Messages.Subscriptions);
         _reporter = new(
             settings, node.Endpoints, Commands, views, _replica, node.Clients, new(node, _replica, _info),
-            cluster.Events, cluster.Healing, _info.Slowed = new(node.Clients, shard, _links));
+            cluster.Events, cluster.Healing, _info.Slowed = new(node.Clients, Commands.Ready));
         _info.AppendDoctor = _reporter.AppendDoctor;
         JitWarmUp.RunOnce(settings, _info, views);
     }
@@ -91,8 +93,6 @@ internal sealed class NodeServices : IDisposable
 
     /// <summary>Shares subscriptions, scripts and the notification setting with peers.</summary>
     public PeerLinks Links => _links.Links;
-
-    public SlowedClients Slowed => _info.Slowed!;
 
     public bool IsStopping => _node.Endpoints.IsStopping;
 
@@ -130,7 +130,6 @@ internal sealed class NodeServices : IDisposable
         var lateMs = _replica.ElapsedMs - _tickedAtMs - interval.TotalMilliseconds;
         Commands.Statistics.Latency.Record(LatencyMonitor.Pause, lateMs ?? 0);
         _tickedAtMs = _replica.ElapsedMs;
-        Commands.Memory.Tick();
         _notifier.Tick();
         Messages.Tick();
         _sentinel.Tick();

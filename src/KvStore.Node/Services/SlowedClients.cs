@@ -1,15 +1,15 @@
-using KvStore.Commands.Remote;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Core.Flow;
 using KvStore.Node.Clients;
 using KvStore.Node.Observation;
-using KvStore.Node.PubSub;
-using KvStore.Node.Shards;
 
 namespace KvStore.Node.Services;
 
-/// <summary>Reports which clients flow control holds now, and why. Used on the store's turn.</summary>
-internal sealed class SlowedClients(ClientRegistry clients, Shard shard, LinkDriver links)
+/// <summary>Reports which clients wait now, and why. Used on the store's turn.</summary>
+internal sealed class SlowedClients(ClientRegistry clients, ReadyQueue ready)
 {
     /// <summary>Enough to recognize an application. CLIENT LIST has them all.</summary>
     private const int MaxNamed = 3;
@@ -17,20 +17,17 @@ internal sealed class SlowedClients(ClientRegistry clients, Shard shard, LinkDri
     /// <summary>A client may choose a name of any length.</summary>
     private const int MaxNameLength = 40;
 
-    public RemoteExecution? Remote { get; set; }
+    /// <summary>These have a figure even while nobody waits, so that their metrics always exist.</summary>
+    private static readonly string[] Lasting = [MemoryBudget.Reason, "writes", "messages"];
 
-    private IEnumerable<ClientSession> ShortOfMemory =>
-        clients.WaitingForMemory > 0 ? clients.Sessions.Where(static s => s.SlowedBy == SlowReason.Memory) : [];
-
-    private IEnumerable<ClientSession> Writers => SessionsOf(shard.Gate.Writers).Concat(Remote?.HeldWriters ?? []);
-
-    /// <summary>One figure for each reason. The queues also have the forwarded commands of other nodes.</summary>
-    public SlowedFigure[] Report() =>
-    [
-        Figure(SlowReason.Memory, ShortOfMemory, []),
-        Figure(SlowReason.Writes, Writers, shard.Replica.Window.Awaited),
-        Figure(SlowReason.Messages, SessionsOf(shard.Gate.Publishers), links.AwaitedNodes),
-    ];
+    /// <summary>One figure for each reason. The ready queue also has the forwarded commands of other nodes.</summary>
+    public SlowedFigure[] Report()
+    {
+        var slowed = ready.Parked.Union(clients.Memory.Waiting > 0 ? clients.Sessions : [])
+            .ToLookup(static session => session.SlowedBy, StringComparer.Ordinal);
+        var reasons = Lasting.Union(slowed.Select(static all => all.Key).OfType<string>(), StringComparer.Ordinal);
+        return [.. reasons.Select(reason => Figure(reason, [.. slowed[reason]]))];
+    }
 
     public void AppendInfo(InfoText info)
     {
@@ -44,17 +41,14 @@ internal sealed class SlowedClients(ClientRegistry clients, Shard shard, LinkDri
         }
     }
 
-    private static IEnumerable<ClientSession> SessionsOf(WriterQueue queue) =>
-        queue.Batches.Select(static batch => batch.Session);
-
-    private static SlowedFigure Figure(SlowReason reason, IEnumerable<ClientSession> all, IEnumerable<string> awaits)
+    private static SlowedFigure Figure(string reason, List<ClientSession> slowed)
     {
-        var slowed = all.ToList();
+        var credits = slowed.Select(static session => session.Wait).OfType<Claim>().Select(static c => c.Credit);
         return new(
-            reason.ToString().ToLowerInvariant(),
+            reason,
             slowed.Count,
             [.. slowed.OrderBy(static session => session.Id).Take(MaxNamed).Select(Describe)],
-            [.. awaits]);
+            [.. credits.Distinct().SelectMany(static credit => credit.Awaited).Distinct(StringComparer.Ordinal)]);
     }
 
     // A name may contain the separators of INFO.

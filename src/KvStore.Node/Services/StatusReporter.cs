@@ -79,7 +79,7 @@ internal sealed class StatusReporter(
         return new ClientFigures(
             sessions.Count,
             clients.MaxClients,
-            sessions.Count(static s => s.Waiting is { IsBlocked: true }),
+            sessions.Count(static s => s.IsBlocked),
             sessions.Count(static s => s.IsSubscribed),
             clients.Received,
             clients.Rejected,
@@ -96,7 +96,7 @@ internal sealed class StatusReporter(
             SentBytes = clients.SentBytes,
             BufferBytes = clients.Memory.UsedBytes,
             BufferLimitBytes = clients.Memory.LimitBytes,
-            WaitingForMemory = clients.WaitingForMemory,
+            WaitingForMemory = clients.Memory.Waiting,
         };
     }
 
@@ -116,7 +116,7 @@ internal sealed class StatusReporter(
         return new ReplicationFigures
         {
             Published = counters.Published,
-            WriteWaits = replica.Window.Waits,
+            WriteWaits = replica.Window.Credit.Waits,
             Received = counters.Received,
             Conflicts = counters.Conflicts,
             Diverged = counters.Diverged,

@@ -4,7 +4,6 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Loop;
-using KvStore.Node.Clients;
 using KvStore.Node.Log;
 using KvStore.Node.Polling;
 using KvStore.Node.Replication;
@@ -22,7 +21,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     public const string Topic = "kv.mutations";
 
     private const string Unsettled = "ERR the last request may or may not have been applied: ";
-    private const string Ended = "ERR this node has stopped; the last request may or may not have been applied";
+    public const string Ended = "ERR this node has stopped; the last request may or may not have been applied";
 
     private readonly Reminder _flush = new(store, Flush.Instance);
     private ITimerScheduler _timers = null!;
@@ -40,7 +39,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
 
     public Departure Departure { get; } = new(replica);
 
-    public ReplyGate Gate { get; } = new() { Writers = new(replica.Window.LeastBytes) };
+    public ReplyGate Gate { get; } = new();
 
     public PeerDirectory Peers { get; } = new(link.Cluster.SelfUniqueAddress, link, replica);
 
@@ -53,7 +52,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     // Only when a client or a leader waits for the disk anyway. A thread that is not a loop may be the one that
     // receives heartbeats.
     private bool MayWaitForDisk =>
-        PollLoop.Current is not null && (Gate.Count(HoldReason.Sync) > 0 || replica.Quorum.AwaitsSync);
+        PollLoop.Current is not null && (Gate.AwaitingSync > 0 || replica.Quorum.AwaitsSync);
 
     /// <summary>Begins recovery from the log.</summary>
     public void Start(ITimerScheduler timers)
@@ -201,7 +200,7 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
             QueueFlush();
         log.SnapshotIfDue();
         Gate.Release(log.Answerable);
-        if (replica.Disks.IsOverdue && !replica.Persistence.HasUnwritten && Gate.Count(HoldReason.Sync) > 0)
+        if (replica.Disks.IsOverdue && !replica.Persistence.HasUnwritten && Gate.AwaitingSync > 0)
             GiveUpReplies();
     }
 

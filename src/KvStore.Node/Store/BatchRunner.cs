@@ -3,35 +3,30 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Tracking;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Remote;
-using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.MutationStreams;
-using KvStore.Core.Replication.Writes;
 using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
-using KvStore.Node.PubSub;
 using KvStore.Node.Shards;
 
 namespace KvStore.Node.Store;
 
 /// <summary>
-/// Runs clients' batches on a shard, and hands each to the shard's <see cref="ReplyGate"/>, which returns it to its
-/// connection or keeps it while it waits. Used on the store's turn.
+/// Runs clients' batches on a shard. One that must wait is parked in the <see cref="ReadyQueue"/>, and one that has run
+/// goes back to its connection through the <see cref="ReplyGate"/>. Used on the store's turn.
 /// </summary>
-internal sealed class BatchRunner(
-    Shard shard, CommandParts commands, PeerLinks links, Publishers publishers, IActorRef store)
+internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks links, IActorRef store)
 {
     /// <summary>A client's timeout may be longer than a timer can be.</summary>
     private const long MaxTimerMs = 60_000;
 
-    private readonly ReplyBurst _burst = commands.Memory.Burst;
+    private readonly MemoryBudget _memory = commands.Memory;
     private readonly Reminder _burstOver = new(store, BurstOver.Instance);
     private readonly ReplyGate _gate = shard.Gate;
-    private readonly WriteWindow _window = shard.Replica.Window;
-    private readonly ClientWrites _writes = shard.Replica.Writes;
+    private readonly ReadyQueue _ready = commands.Ready;
     private readonly Reminder _nextSlice = new(store, NextSlice.Instance);
     private readonly BlockedClients _blocked = commands.Blocked;
     private readonly RemovalRunner _removals = commands.Slices;
@@ -40,7 +35,10 @@ internal sealed class BatchRunner(
     private readonly CommandDispatcher _dispatcher = new(commands);
     private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
-    private bool _hasTicked;
+    private bool _hasStopped;
+
+    // The wait of the batches that write, until the clock reservation for their versions is synced.
+    private Condition? _clock;
 
     // When the timer for blocking commands fires, on the replica's clock.
     private long _timerAtMs = long.MaxValue;
@@ -52,8 +50,8 @@ internal sealed class BatchRunner(
     /// <summary>Call it before the first batch.</summary>
     public void Start(ITimerScheduler timers)
     {
-        (_timers, _blocked.Woken) = (timers, _gate.Wake);
-        Remote.Connect(shard.Peers.Send, QueueLinkFlush);
+        _timers = timers;
+        Remote.Connect(shard.Peers.Send, QueueLinkFlush, session => Admit(RemoteBatch.Of(session)));
         shard.Departure.HasCallers = () => Remote.HasCallers;
     }
 
@@ -61,45 +59,43 @@ internal sealed class BatchRunner(
     public void Tick()
     {
         _blocked.Tick();
-        _gate.Writers.Tick();
+        _ready.Tick();
         Remote.Tick();
-        _hasTicked = true;
+        // Forwarded batches are then handed back.
+        if (shard.Replica.Disks.IsAvoided)
+            _clock?.End();
+    }
+
+    /// <summary>Fails the batches that wait, because the store ends.</summary>
+    public void Stop()
+    {
+        _hasStopped = true;
+        _ready.Close();
     }
 
     /// <summary>Runs a batch that has arrived, and those of the blocking commands that it has served.</summary>
     public void Run(ClientBatch batch)
     {
         Admit(batch);
-        if (_gate.HasWoken || _dispatcher.HasReadyWaiters || _blocked.DueAtMs < _timerAtMs)
+        if (_ready.HasWork || _dispatcher.HasReadyWaiters || _blocked.DueAtMs < _timerAtMs)
             RunWaiting();
     }
 
     /// <summary>Runs or returns the batches whose wait is over, after the invalidations of this turn.</summary>
     public void RunWaiting()
     {
-        if (_hasTicked && shard.Replica.Disks.IsAvoided)
-            ReadmitWaiting();
-        _hasTicked = false;
         do
         {
             ServeBlocked();
             Remote.Settle();
             _tracking.Flush();
-            while (_gate.TryAdmit(shard.AwaitsClockReservation, out var batch))
-                Execute(batch);
-            while (!_window.IsFull && _gate.Writers.TryTake(out var writer))
-                Admit(writer);
-            while (Remote.TryTake(out var session))
-                Admit(RemoteBatch.Of(session));
-            while (publishers.TryTake(out var publisher))
-                Admit(publisher);
-            while (_gate.TryResume(out var resumed))
-                Admit(resumed);
+            while (_ready.RunNext())
+                continue;
             ServeBlocked();
         }
-        while (_gate.HasWoken);
+        while (_ready.HasWork);
         // A slow sync can make a reservation durable only after it has run out, and an idle node asks for no other.
-        if (_gate.Count(HoldReason.ClockReservation) > 0 || (_removals.HasWork && shard.AwaitsClockReservation))
+        if (_clock is { IsOver: false } || (_removals.HasWork && shard.AwaitsClockReservation))
             ExtendClockReservation();
         if ((_removals.HasWork && !shard.AwaitsClockReservation) || shard.Replica.HasTombstonesToCollect)
             QueueSlice();
@@ -128,14 +124,14 @@ internal sealed class BatchRunner(
                 _timerAtMs = long.MaxValue;
                 return true;
             case BurstOver:
-                _burst.End(shard.Replica.ElapsedMs);
+                _memory.EndBurst(shard.Replica.ElapsedMs);
                 return true;
             case NextSlice:
                 _isSliceQueued = false;
                 _removals.RunSlice();
                 shard.Replica.CollectTombstones();
-                // Another long command may be waiting too.
-                if (_gate.GrantSlice())
+                _ready.GrantSlice();
+                if (_ready.NeedsSlice)
                     QueueSlice();
                 return true;
             default:
@@ -145,42 +141,38 @@ internal sealed class BatchRunner(
 
     private void Admit(ClientBatch batch)
     {
-        if (publishers.TryHold(batch))
+        if (_hasStopped)
+        {
+            _gate.Fail(batch, Shard.Ended);
             return;
-        // Its connection may return it within the same round, before any other socket was read.
-        if (batch.Session is { Waiting: BatchYield { IsOver: false }, Closing: false })
-        {
-            _gate.Return(batch, BatchStatus.Suspended, isReadOnly: false, awaited: 0, answerable: 0);
-            QueueSlice();
         }
-        else if (_window.IsFull && IsHeldForPeers(batch))
+
+        var held = CommandDispatcher.Hold(batch.Commands, batch.Session);
+        if (held is not null || !shard.AwaitsClockReservation || !batch.Commands.HasWritesAhead || IsHandedBack(batch))
         {
-            _window.Waits++;
+            Execute(batch, held);
+            return;
         }
-        else if (_gate.Admits(batch, shard.AwaitsClockReservation && !IsHandedBack(batch)))
-        {
-            Execute(batch);
-        }
-        else
-        {
-            ExtendClockReservation();
-        }
+
+        if (_clock is not { IsOver: false })
+            _clock = new("clock", () => !shard.AwaitsClockReservation);
+        batch.Session.WaitFor(_clock);
+        Park(batch);
+        ExtendClockReservation();
     }
 
-    // A command that has begun, such as one whose reply has come, goes on. The higher levels wait in their rounds.
-    private bool IsHeldForPeers(ClientBatch batch) =>
-        batch.Session is { Waiting: null or BatchYield, Closing: false, Levels.Write: <= ConsistencyLevel.Leader }
-        && batch.Commands.HasWritesAhead && _gate.Writers.TryHold(batch);
+    private void Park(ClientBatch batch)
+    {
+        _ready.Park(batch.Session, batch.Resume ??= ResumerOf(batch));
+        batch.OnSuspended();
+        if (_ready.NeedsSlice)
+            QueueSlice();
+    }
+
+    private Action ResumerOf(ClientBatch batch) => () => Admit(batch);
 
     // Its writes do not run here, so it needs no clock reservation.
     private bool IsHandedBack(ClientBatch batch) => batch.IsForwarded && shard.Replica.Disks.IsAvoided;
-
-    private void ReadmitWaiting()
-    {
-        var left = _gate.Count(HoldReason.ClockReservation);
-        while (left-- > 0 && _gate.TryAdmit(awaitsClockReservation: false, out var batch))
-            Admit(batch);
-    }
 
     private bool ShowsNoData(ClientBatch batch) =>
         (IsHandedBack(batch) && batch.Commands.Next == 0) || StatusCommands.AreAll(batch.Commands);
@@ -209,30 +201,30 @@ internal sealed class BatchRunner(
         _timers.StartSingleTimer(BlockedDue.Instance, BlockedDue.Instance, delay);
     }
 
-    private void Execute(ClientBatch batch)
+    private void Execute(ClientBatch batch, BatchStatus? held)
     {
         var log = shard.Log;
         var isReadOnly = log.AnswersReads;
-        var (lastChange, publishedBytes) = (links.LastChange, publishers.PublishedBytes);
-        var writtenBytes = _writes.WrittenBytes;
-        var status = _dispatcher.Run(batch.Commands, batch.Session);
-        batch.WrittenBytes = _writes.WrittenBytes - writtenBytes;
-        batch.OnPublished(publishers.PublishedBytes - publishedBytes);
+        var lastChange = links.LastChange;
+        var status = held ?? _dispatcher.Run(batch.Commands, batch.Session);
         if (links.LastChange != lastChange)
             batch.Session.Announcement = links.AwaitPeers();
         else if (batch.Session.Announcement is { IsOver: true })
             batch.Session.Announcement = null;
         shard.Drain();
         isReadOnly |= shard.Replica.Disks.Own.Condition != DiskCondition.Quick && ShowsNoData(batch);
-        _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
-        if (_removals.HasWork || (status == BatchStatus.Suspended && batch.Session.Waiting is SliceWait))
+        if (status == BatchStatus.Suspended)
+            Park(batch);
+        else
+            _gate.Return(batch, status, isReadOnly, log.Awaited, log.Answerable);
+        if (_removals.HasWork)
             QueueSlice();
         EndBurstSoon();
     }
 
     private void EndBurstSoon()
     {
-        if (_burst.TryBegin(shard.Replica.ElapsedMs))
+        if (_memory.TryBeginBurst(shard.Replica.ElapsedMs))
             _burstOver.TellAfterReadySockets();
     }
 

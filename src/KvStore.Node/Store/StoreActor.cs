@@ -61,6 +61,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
         _cluster.Stop();
         _services.CloseFiles();
         _shard.Stop(isInOrder: !_busy.IsInTurn && !_endpoints.IsCrashing);
+        _batches.Stop();
         _services.Dispose();
     }
 

@@ -3,7 +3,6 @@ using KvStore.Node.Disk;
 using KvStore.Node.Forming;
 using KvStore.Node.Log;
 using KvStore.Node.Observation;
-using KvStore.Node.PubSub;
 using KvStore.Node.Replication;
 using KvStore.Node.Reporting;
 using KvStore.Node.Services;
@@ -40,9 +39,7 @@ internal sealed record StoreParts(
         var shard = new Shard(replica, log, link, operatorLog, store);
         var cluster = new ClusterServices(node, link, shard, operatorLog, store, logger);
         var services = new NodeServices(node, shard, cluster, operatorLog, store);
-        var publishers = new Publishers(services.Links, services.Messages.Subscriptions, shard.Gate.Publishers);
-        var batches = new BatchRunner(shard, services.Commands, services.Links, publishers, store);
-        services.Slowed.Remote = batches.Dispatcher.Remote;
+        var batches = new BatchRunner(shard, services.Commands, services.Links, store);
         var busy = new BusySignal(
             shard.Peers, (log as StoreDisk)?.Log.Calls, node.Endpoints, node.Time,
             node.Settings.Scripts.TimeLimit + HungAfter);

@@ -11,7 +11,7 @@ namespace KvStore.Search.Queries;
 /// Runs an aggregation, or a read of its cursor, on the client's node with hits from other nodes. The command waits in
 /// turn for the parts of a fetch and for the work on their hits. Until it replies, it can always begin again.
 /// </summary>
-internal sealed class AggregateGather(QueryRuns runs, AggregateQuery query, long timeoutMs) : Gather, ISuspension
+internal sealed class AggregateGather(QueryRuns runs, AggregateQuery query, long timeoutMs) : Gather, IContinuation
 {
     private readonly long _began = runs.Time.GetTimestamp();
     private AggregateQuery _query = query;
@@ -24,9 +24,9 @@ internal sealed class AggregateGather(QueryRuns runs, AggregateQuery query, long
     /// <inheritdoc/>
     public override bool ExpectsRegion => true;
 
-    bool ISuspension.IsOver => _run!.IsOver || _hits.AwaitsReplies;
+    bool IContinuation.IsOver => _run!.IsOver || _hits.AwaitsReplies;
 
-    bool ISuspension.IsBlocked => false;
+    bool IContinuation.IsBlocked => false;
 
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)

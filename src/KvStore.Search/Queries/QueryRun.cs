@@ -18,7 +18,7 @@ internal delegate bool Until();
 /// <param name="session">Its connection.</param>
 /// <param name="began">The timestamp from which its time counts.</param>
 /// <param name="timeoutMs">Its time limit.</param>
-internal sealed class QueryRun(QueryRuns all, ClientSession session, long began, long timeoutMs) : ISuspension
+internal sealed class QueryRun(QueryRuns all, ClientSession session, long began, long timeoutMs) : IContinuation
 {
     /// <summary>A client that has closed only its own direction, as <c>nc</c> does, may still read the reply.</summary>
     private const int MaxMsWhenGone = 10_000;
@@ -80,7 +80,7 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     {
         if (IsOver)
             return;
-        var isAwaited = IsAwaited?.Invoke() ?? session.Waiting == this;
+        var isAwaited = IsAwaited?.Invoke() ?? session.Continuation == this;
         if (!isAwaited || session.Closing || (session.IsGone && ElapsedMs > MaxMsWhenGone))
             End(new SearchException("ERR the query was cancelled"));
         else

@@ -1,4 +1,5 @@
 using System.Text;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
@@ -91,19 +92,20 @@ internal sealed class BlockingCluster : IDisposable
         /// <summary>The text replies so far, with blanks between the lines.</summary>
         public string Replies => string.Join(' ', Output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
 
-        public bool MayResume => Status == BatchStatus.Suspended
-            && (Session.Waiting!.IsWoken ? _host.Woken.Contains(Session) : Session.Waiting.IsOver);
+        public bool MayResume { get; private set; }
 
         public void Run()
         {
-            _host.Woken.Remove(Session);
+            MayResume = false;
             do
             {
-                Status = Store.Dispatcher.Run(_batch, Session);
+                Status = CommandDispatcher.Hold(_batch, Session) ?? Store.Dispatcher.Run(_batch, Session);
                 Output += Encoding.Latin1.GetString(_batch.Output.Written);
                 _batch.Output.Clear();
             }
             while (Status == BatchStatus.OutputFull);
+            if (Status == BatchStatus.Suspended && !_host.Ready.Parked.Contains(Session))
+                _host.Ready.Park(Session, () => MayResume = true);
         }
     }
 }

@@ -1,3 +1,4 @@
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
@@ -114,12 +115,23 @@ public sealed class ClientTests
     }
 
     [Fact]
+    public void A_batch_that_returns_after_the_pause_has_ended_is_not_parked()
+    {
+        _store.Send("CLIENT PAUSE 1000 WRITE\nSET a 1\n");
+        CommandDispatcher.Hold(_store.Batch, _store.Session).ShouldBe(BatchStatus.Suspended);
+
+        _store.Time.Advance(TimeSpan.FromSeconds(1));
+
+        CommandDispatcher.Hold(_store.Batch, _store.Session).ShouldBeNull();
+    }
+
+    [Fact]
     public void PAUSE_does_not_keep_the_connections_of_clients_that_have_gone()
     {
         _store.Send("CLIENT PAUSE 1000000 WRITE\nSET a 1\n").ShouldBe("OK\n");
-        _store.Session.Waiting!.IsOver.ShouldBeFalse();
+        _store.MayResume().ShouldBeFalse();
         _store.Session.IsGone = true;
-        _store.Session.Waiting!.IsOver.ShouldBeTrue();
+        _store.MayResume().ShouldBeTrue();
         _store.Resume().ShouldBeEmpty();
         _store.IsClosed.ShouldBeTrue();
         _store.SendAs(Other(4), "GET a\n").ShouldBe("(nil)\n");

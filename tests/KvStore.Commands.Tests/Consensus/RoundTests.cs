@@ -158,7 +158,7 @@ public sealed class RoundTests : RoundSpec
         Connect("n1", "one").Lines("SET page 1");
         Client.Begin("INCR n");
         Nodes.Run(500);
-        window.Awaited.ShouldBe(["(vote)"]);
+        window.Credit.Awaited.ShouldBe(["(vote)"]);
 
         Nodes.Delays = static (_, _) => false;
 

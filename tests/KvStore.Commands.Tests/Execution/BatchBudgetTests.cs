@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Protocol.Resp;
 
@@ -107,7 +107,7 @@ public sealed class BatchBudgetTests : IDisposable
             runs.Add(batch.Next - runs.Sum());
             if (status == BatchStatus.Done)
                 return runs;
-            _store.Session.Waiting.ShouldBeOfType<BatchYield>();
+            _store.Session.Wait.ShouldBeOfType<SliceWait>();
         }
     }
 }

@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 
 namespace KvStore.Commands.Tests.Execution;
 
@@ -21,15 +21,18 @@ public sealed class BudgetUseTests : IDisposable
     {
         _store.Resp("SET", "a", new string('v', 100_000));
         _store.Send(commands);
-        var other = _budget.PassHolder = new(_budget, new(_store.Limits), TestStore.Connect(9));
-        other.OnResized(1 << 20);
+        var other = new Claim(_budget.Replies);
+        _budget.Replies.TryOverdraw(other);
+        other.Hold(1 << 20);
         _store.Send("GET n\n").ShouldBe("1\n");
 
-        (_store.Send(commands).Length, _store.Session.SlowedBy).ShouldBe((0, SlowReason.Memory));
+        (_store.Send(commands).Length, _store.Session.SlowedBy).ShouldBe((0, "memory"));
+        _store.MayResume().ShouldBeFalse();
         other.Release();
+        _store.MayResume().ShouldBeTrue();
 
         _store.Resume().Length.ShouldBeGreaterThan(100_000);
-        (_store.Send("GET n\n"), _store.Session.SlowedBy).ShouldBe(("2\n", SlowReason.None));
+        (_store.Send("GET n\n"), _store.Session.SlowedBy).ShouldBe(("2\n", null));
     }
 
     [Fact]
@@ -37,13 +40,14 @@ public sealed class BudgetUseTests : IDisposable
     {
         _store.Resp("SET", "a", new string('v', 100_000));
         _store.Send("GET a\n").Length.ShouldBe(100_001);
-        _budget.Burst.TryBegin(nowMs: 0).ShouldBeTrue();
+        _budget.TryBeginBurst(nowMs: 0).ShouldBeTrue();
         _budget.Burst.Add(_budget.Burst.LimitBytes);
 
         _store.Send("STRLEN a\n").ShouldBe("100000\n");
-        (_store.Send("GET a\n").Length, _store.Session.Waiting!.IsOver).ShouldBe((0, false));
+        (_store.Send("GET a\n").Length, _store.MayResume()).ShouldBe((0, false));
 
-        _budget.Burst.End(nowMs: 1);
+        _budget.EndBurst(nowMs: 1);
+        _store.MayResume().ShouldBeTrue();
         _store.Resume().Length.ShouldBe(100_001);
     }
 
@@ -62,8 +66,8 @@ public sealed class BudgetUseTests : IDisposable
         {
             var burst = _budget.Burst;
             burst.Add(burst.LimitBytes);
-            burst.TryBegin(nowMs: 0).ShouldBeTrue();
-            burst.End(durationMs);
+            _budget.TryBeginBurst(nowMs: 0).ShouldBeTrue();
+            _budget.EndBurst(durationMs);
             return burst.LimitBytes;
         }
     }
@@ -75,7 +79,7 @@ public sealed class BudgetUseTests : IDisposable
     {
         _store.Send(commands);
 
-        _budget.Tick();
+        _budget.Tick(passedMs: 100);
 
         _budget.UsedBytes.ShouldBePositive();
     }

@@ -30,7 +30,7 @@ public sealed class CommandFuzzTests
             if (store.IsSuspended)
             {
                 store.ServerInfo.Snapshots.End();
-                store.Session.Waiting!.TryEnd(withError: false);
+                store.Session.Continuation!.TryEnd(withError: false);
                 store.Session.IsGone = true;
                 store.Replica.Advance(store.Replica.NowMs + 10);
                 reply = store.Resume();

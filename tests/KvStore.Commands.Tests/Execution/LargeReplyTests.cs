@@ -1,5 +1,7 @@
 using System.Text;
+using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
+using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Execution;
@@ -11,29 +13,29 @@ public sealed class LargeReplyTests : IDisposable
 
     private readonly TestStore _store = new(RequestLimits.Default.WithValueBytes(ValueBytes));
     private readonly MemoryBudget _budget = new(limitBytes: 1 << 20, HeapBytes);
-    private readonly ReplyClaim _other;
+    private readonly Claim _other;
 
     public LargeReplyTests()
     {
         _store.Resp("SET", "a", new string('v', ValueBytes));
         _store.Batch.Output.Claim = new ReplyClaim(_budget, _store.Batch, _store.Session);
-        _budget.PassHolder = _other = new(_budget, new(_store.Limits), TestStore.Connect(9));
-        _other.OnResized(HeapBytes);
+        _budget.Replies.TryOverdraw(_other = new(_budget.Replies));
+        _other.Hold(HeapBytes);
     }
 
     [Fact]
     public void A_read_waits_for_the_other_replies_and_may_then_exceed_the_budget()
     {
         var wakes = 0;
-        _budget.WakeStore = () => wakes++;
+        _budget.Replies.Freed = () => wakes++;
         _store.Resp("GET", "a").Length.ShouldBe(0);
-        (_store.Session.Waiting!.IsOver, _budget.WaitingReplies, wakes).ShouldBe((false, 1, 0));
+        (_store.MayResume(), _budget.Waiting, wakes).ShouldBe((false, 1, 0));
 
-        _budget.AddReplies(-HeapBytes);
+        _other.Hold(0);
 
-        (_store.Session.Waiting.IsOver, wakes).ShouldBe((true, 1));
+        (_store.MayResume(), wakes).ShouldBe((true, 1));
         _store.Resume().Length.ShouldBeGreaterThan(ValueBytes);
-        (_budget.UsedBytes, _budget.WaitingReplies).ShouldBe((0, 0));
+        (_budget.UsedBytes, _budget.Waiting).ShouldBe((0, 0));
         _store.Parts.Statistics.Counters.Hits.ShouldBe(1);
     }
 
@@ -42,7 +44,7 @@ public sealed class LargeReplyTests : IDisposable
     {
         _store.Send($"SET b {new string('v', 40_000)}\nSTRLEN b\nMGET b b b b\n").ShouldBe("OK\n40000\n");
 
-        (_budget.UsedBytes, _budget.WaitingReplies).ShouldBe((HeapBytes, 1));
+        (_store.MayResume(), _budget.UsedBytes, _budget.Waiting).ShouldBe((false, HeapBytes, 1));
     }
 
     [Fact]
@@ -54,13 +56,13 @@ public sealed class LargeReplyTests : IDisposable
     [InlineData(HeapBytes, false)]
     public void A_stalled_client_loses_the_pass_or_else_must_give_its_memory_back(int heldBytes, bool proceeds)
     {
-        _other.OnResized(heldBytes);
+        _other.Hold(heldBytes);
         _store.Resp("GET", "a");
-        _store.Session.Waiting!.IsOver.ShouldBeFalse();
+        _store.MayResume().ShouldBeFalse();
 
-        _budget.Tick();
+        _budget.Tick(passedMs: 100);
 
-        (_store.Session.Waiting.IsOver, _budget.NeedsRepliesBack).ShouldBe((proceeds, !proceeds));
+        (_store.MayResume(), _budget.NeedsRepliesBack).ShouldBe((proceeds, !proceeds));
     }
 
     [Fact]
@@ -68,10 +70,13 @@ public sealed class LargeReplyTests : IDisposable
     {
         _store.Resp("GET", "a");
 
-        _store.Session.Waiting.ShouldBeOfType<ReplyClaim>().Abandon();
+        _store.MayResume().ShouldBeFalse();
+        _store.Batch.Output.Claim.ShouldBeOfType<ReplyClaim>().Abandon();
+        _store.Parts.Blocked.Check(_store.Session);
 
-        _store.Session.Waiting.IsOver.ShouldBeTrue();
-        (_store.Resume(), _store.IsClosed, _budget.PassHolder).ShouldBe(("", true, _other));
+        _store.Parts.Ready.RunNext().ShouldBeTrue();
+        (_store.Resume(), _store.IsClosed, _budget.Waiting).ShouldBe(("", true, 0));
+        _budget.Replies.TryOverdraw(_other).ShouldBeTrue();
     }
 
     [Fact]
@@ -81,10 +86,24 @@ public sealed class LargeReplyTests : IDisposable
         _store.Resp("SUBSCRIBE", "news");
         _store.Resp("GET", "a");
 
+        _store.MayResume().ShouldBeFalse();
         _store.SendAs(TestStore.Connect(4), "PUBLISH news hello\n");
 
-        _store.Resume().ShouldEndWith("hello\r\n");
-        _budget.WaitingReplies.ShouldBe(1);
+        CommandDispatcher.Hold(_store.Batch, _store.Session).ShouldBe(BatchStatus.OutputFull);
+        Encoding.ASCII.GetString(_store.Batch.Output.Written).ShouldEndWith("hello\r\n");
+        (_budget.Waiting, _store.Session.SlowedBy).ShouldBe((0, "memory"));
+    }
+
+    [Fact]
+    public void A_steady_flow_of_pushes_does_not_keep_a_waiter_from_its_turn()
+    {
+        _store.Resp("HELLO", "3");
+        _store.Resp("SUBSCRIBE", "news");
+        _store.Resp("GET", "a");
+        _other.Release();
+        _store.SendAs(TestStore.Connect(4), "PUBLISH news hello\n");
+
+        CommandDispatcher.Hold(_store.Batch, _store.Session).ShouldBeNull();
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using KvStore.Commands.Execution;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
@@ -87,13 +86,7 @@ public sealed class LeaderFailureTests : IDisposable
     {
         _client.Begin("BLPOP q 0");
         _nodes.Run(100);
-        var blocked = _nodes["n1"].LastRemote!;
-        _nodes["n1"].Turn(() =>
-        {
-            blocked.Commands.Abandon("ERR stopped");
-            blocked.OnExecuted(BatchStatus.Close);
-            _nodes["n1"].Woken.Clear();
-        });
+        _nodes["n1"].Turn(() => _nodes["n1"].FailWaiting("ERR stopped"));
         _client.AwaitLines().ShouldBe("ERR stopped");
     }
 

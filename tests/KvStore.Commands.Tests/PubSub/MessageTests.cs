@@ -99,9 +99,9 @@ public sealed class MessageTests : IDisposable
         _store.Send("HELLO 3\n");
         _store.Send(TestStore.Encode("SUBSCRIBE", "news") + TestStore.Encode("SAVE")).ShouldBe(
             ">3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n");
-        _store.IsSuspended.ShouldBeTrue();
+        _store.MayResume().ShouldBeFalse();
         _store.SendAs(_other, "PUBLISH news hello\n");
-        _store.Channels.Retries.ShouldBe(1);
+        _store.Parts.Ready.RunNext().ShouldBeTrue();
         _store.Resume().ShouldBe(Pushed("message", "news", "hello"));
         _store.IsSuspended.ShouldBeTrue();
         _store.ServerInfo.Snapshots.End();

@@ -52,7 +52,7 @@ public sealed class LinkCreditTests
         for (var i = 0; i < Clients; i++)
             nodes.Connect("g1-1").Begin($"CONSISTENCY {level}", $"GET {keys[0]}");
         nodes.Run(3_000);
-        // At most twice the credit, however often they are promoted.
+        // At most twice the credit, however long they wait.
         nodes["g2-1"].Store.Parts.Statistics.Counters.Hits.ShouldBeInRange(1, 9);
 
         nodes.Connect("g1-1").Begin($"CONSISTENCY {level}", $"INCR {keys[1]}");

@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Protocol.Resp;
+using KvStore.Core.Flow;
 
 namespace KvStore.Commands.Tests.Routing;
 
@@ -12,21 +12,22 @@ public sealed class RelayedMemoryTests : RoutingSpec
     {
         var budget = new MemoryBudget(LimitBytes);
         Client.Join(budget);
-        budget.PassHolder = new(budget, new(RequestLimits.Default), TestStore.Connect(99));
-        budget.PassHolder.OnResized(LimitBytes);
+        var other = new Claim(budget.Replies);
+        budget.Replies.TryOverdraw(other);
+        other.Hold(LimitBytes);
         Client.Resp($"SET {Far} {new string('v', 100_000)}").ShouldBe("+OK");
 
         Client.Begin($"STRLEN {Far}");
-        (budget.UsedBytes, budget.WaitingReplies).ShouldBe((LimitBytes, 0));
+        (budget.UsedBytes, budget.Waiting).ShouldBe((LimitBytes, 0));
         Client.AwaitLines().ShouldBe("100000");
         Client.Lines($"GET {Far}").Length.ShouldBe(100_000);
         Client.Lines($"PERSIST {Far}").ShouldBe("0");
         Client.Lines($"GET {Far}").Length.ShouldBe(100_000);
 
         Client.Begin($"GET {Far}", $"GET {Far}");
-        (budget.UsedBytes, budget.WaitingReplies).ShouldBe((LimitBytes, 1));
-        budget.AddReplies(-LimitBytes);
+        (budget.UsedBytes, budget.Waiting).ShouldBe((LimitBytes, 1));
+        other.Release();
         Client.AwaitLines().Length.ShouldBe(200_001);
-        (budget.UsedBytes, budget.WaitingReplies).ShouldBe((0, 0));
+        (budget.UsedBytes, budget.Waiting).ShouldBe((0, 0));
     }
 }

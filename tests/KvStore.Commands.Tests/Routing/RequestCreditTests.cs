@@ -38,7 +38,7 @@ public sealed class RequestCreditTests : IDisposable
     {
         var heavy = AppendWithoutReplies("one");
 
-        _nodes["g1-1"].Store.Parts.Blocked.Wake(heavy[3].Session);
+        _nodes["g1-1"].Ready.Wake(heavy[3].Session);
         _nodes.Tick();
 
         _nodes.Net.Loses = static (_, _, _) => false;
@@ -51,7 +51,7 @@ public sealed class RequestCreditTests : IDisposable
     {
         AppendWithoutReplies("one");
 
-        _nodes.Run(2_500);
+        _nodes.Run(3_500);
 
         Appended.ShouldBe(Clients);
     }

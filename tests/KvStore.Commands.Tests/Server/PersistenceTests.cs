@@ -52,11 +52,11 @@ public sealed class PersistenceTests
     {
         _store.Send("PING\nSAVE\n").ShouldBe("PONG\n");
         _store.Resume().ShouldBeEmpty();
-        _store.Session.Waiting.ShouldNotBeNull();
+        _store.Session.Continuation.ShouldNotBeNull();
         Snapshots.End();
         _store.Resume().ShouldBe("OK\n");
         Snapshots.Requests.ShouldBe(["snapshot"]);
-        _store.Session.Waiting.ShouldBeNull();
+        _store.Session.Continuation.ShouldBeNull();
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class PersistenceTests
         Snapshots.Refusal = "this node keeps no files: kv.durability = off";
         _store.Send("SAVE\nBGSAVE\nPING\n").ShouldBe(
             "ERR this node keeps no files: kv.durability = off\nERR this node keeps no files: kv.durability = off\nPONG\n");
-        _store.Session.Waiting.ShouldBeNull();
+        _store.Session.Continuation.ShouldBeNull();
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class PersistenceTests
         _store.Send("SAVE\nPING\n");
         Snapshots.OnCompleted = static () => throw new InvalidOperationException("boom");
         _store.Resume().ShouldBe("ERR internal error\nPONG\n");
-        _store.Session.Waiting.ShouldBeNull();
+        _store.Session.Continuation.ShouldBeNull();
     }
 
     [Fact]

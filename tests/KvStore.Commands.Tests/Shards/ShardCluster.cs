@@ -54,7 +54,7 @@ internal sealed class ShardCluster : IDisposable
         Net.Turn(store.Replica, _ => output.Append(store.Send(input)));
         while (store.IsSuspended)
         {
-            RunUntil(() => store.Session.Waiting!.IsOver);
+            RunUntil(() => store.Session.Continuation!.IsOver);
             Net.Turn(store.Replica, _ => output.Append(store.Resume()));
         }
         return output.ToString();

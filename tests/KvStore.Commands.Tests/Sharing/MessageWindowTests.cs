@@ -13,7 +13,7 @@ public sealed class MessageWindowTests
     {
         Publish(PeerLinks.MarkBytes - 1);
 
-        (Links.IsWindowFull, _nodes.InFlight.Count).ShouldBe((false, 0));
+        (Links.Window.IsFull, _nodes.InFlight.Count).ShouldBe((false, 0));
     }
 
     [Fact]
@@ -26,10 +26,10 @@ public sealed class MessageWindowTests
         _nodes.Deliver(0, keepsCopy: true);
         _nodes.Deliver(0);
 
-        Links.IsWindowFull.ShouldBeTrue();
-        Links.AwaitedPeers.ShouldBe([_nodes[1].Id]);
+        Links.Window.IsFull.ShouldBeTrue();
+        Links.Window.Awaited.ShouldBe([$"{_nodes[1].Id}"]);
         _nodes.Settle();
-        Links.IsWindowFull.ShouldBeFalse();
+        Links.Window.IsFull.ShouldBeFalse();
     }
 
     [Theory]
@@ -44,22 +44,22 @@ public sealed class MessageWindowTests
         _nodes.Settle();
 
         Publish((marks * PeerLinks.MarkBytes) - 1);
-        Links.IsWindowFull.ShouldBeFalse();
+        Links.Window.IsFull.ShouldBeFalse();
         Publish(1);
-        Links.IsWindowFull.ShouldBeTrue();
+        Links.Window.IsFull.ShouldBeTrue();
     }
 
     [Fact]
     public void A_silent_peer_is_awaited_only_once()
     {
         Publish(PeerLinks.WindowBytes);
-        _nodes.Tick(PeerLinks.PatienceMs - 1);
-        Links.IsWindowFull.ShouldBeTrue();
+        _nodes.Tick(Links.PatienceMs - 1);
+        Links.Window.IsFull.ShouldBeTrue();
 
         _nodes.Tick(1);
         Publish(PeerLinks.WindowBytes);
 
-        Links.IsWindowFull.ShouldBeFalse();
+        Links.Window.IsFull.ShouldBeFalse();
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class MessageWindowTests
 
         Publish(PeerLinks.WindowBytes);
 
-        Links.IsWindowFull.ShouldBeFalse();
+        Links.Window.IsFull.ShouldBeFalse();
     }
 
     [Fact]

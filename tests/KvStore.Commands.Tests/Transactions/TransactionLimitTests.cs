@@ -118,7 +118,7 @@ public sealed class TransactionLimitTests
 
         store.SendAs(TestStore.Connect(4), $"MULTI\nRPUSH jobs a\n{TooLong}\nEXEC\n").ShouldContain(Discarded);
 
-        store.Session.Waiting!.IsOver.ShouldBeFalse();
+        store.Session.Continuation!.IsOver.ShouldBeFalse();
         store.SendAs(TestStore.Connect(4), "RPUSH jobs b\n");
         store.Resume().ShouldStartWith("jobs\nb\n");
     }

@@ -12,11 +12,11 @@ public sealed class WaitTests : IDisposable
     {
         _store.Send("SET a 1\nWAIT 1 100\nGET a\n").ShouldBe("OK\n");
         _store.IsSuspended.ShouldBeTrue();
-        _store.Session.Waiting!.IsOver.ShouldBeFalse();
+        _store.Session.Continuation!.IsOver.ShouldBeFalse();
         _store.Replica.Advance(TestStore.StartMs + 100);
-        _store.Session.Waiting!.IsOver.ShouldBeTrue();
+        _store.Session.Continuation!.IsOver.ShouldBeTrue();
         _store.Resume().ShouldBe("0\n1\n");
-        _store.Session.Waiting.ShouldBeNull();
+        _store.Session.Continuation.ShouldBeNull();
     }
 
     [Fact]
@@ -25,7 +25,7 @@ public sealed class WaitTests : IDisposable
         _store.Send("WAIT 1 100\n");
         _store.Replica.Advance(TestStore.StartMs + 60);
         _store.Replica.Advance(TestStore.StartMs - 3_600_000);
-        _store.Session.Waiting!.IsOver.ShouldBeFalse();
+        _store.Session.Continuation!.IsOver.ShouldBeFalse();
         _store.Replica.Advance(TestStore.StartMs - 3_600_000 + 40);
         _store.Resume().ShouldBe("0\n");
     }
@@ -35,9 +35,9 @@ public sealed class WaitTests : IDisposable
     {
         _store.Send("WAIT 1 0\n").ShouldBe("");
         _store.Replica.Advance(TestStore.StartMs + 1_000_000_000);
-        _store.Session.Waiting!.IsOver.ShouldBeFalse();
+        _store.Session.Continuation!.IsOver.ShouldBeFalse();
         _store.Session.IsGone = true;
-        _store.Session.Waiting!.IsOver.ShouldBeTrue();
+        _store.Session.Continuation!.IsOver.ShouldBeTrue();
         _store.Resume().ShouldBe("0\n");
     }
 
@@ -46,7 +46,7 @@ public sealed class WaitTests : IDisposable
     {
         _store.Send("WAIT 1 100\n").ShouldBe("");
         _store.Session.IsGone = true;
-        _store.Session.Waiting!.IsOver.ShouldBeFalse();
+        _store.Session.Continuation!.IsOver.ShouldBeFalse();
         _store.Replica.Advance(TestStore.StartMs + 100);
         _store.Resume().ShouldBe("0\n");
     }
@@ -55,9 +55,9 @@ public sealed class WaitTests : IDisposable
     public void A_client_that_has_gone_is_not_waited_for_until_its_time_is_up()
     {
         _store.Send("WAIT 9 9000000000000000\n").ShouldBe("");
-        _store.Session.Waiting!.IsOver.ShouldBeFalse();
+        _store.Session.Continuation!.IsOver.ShouldBeFalse();
         _store.Session.IsGone = true;
-        _store.Session.Waiting!.IsOver.ShouldBeTrue();
+        _store.Session.Continuation!.IsOver.ShouldBeTrue();
     }
 
     [Theory]
@@ -69,7 +69,7 @@ public sealed class WaitTests : IDisposable
         _store.Send("WAIT 1 0\nPING\n").ShouldBe("");
         var other = TestStore.Connect(4);
         _store.SendAs(other, $"{command}\n{command}\n").ShouldBe("1\n0\n");
-        _store.Session.Waiting!.IsOver.ShouldBeTrue();
+        _store.Session.Continuation!.IsOver.ShouldBeTrue();
         _store.Resume().ShouldBe(answer + "PONG\n");
         _store.SendAs(other, command + "\n").ShouldBe("0\n");
     }
@@ -79,7 +79,7 @@ public sealed class WaitTests : IDisposable
     {
         _store.Send("SAVE\n").ShouldBe("");
         _store.SendAs(TestStore.Connect(4), "CLIENT UNBLOCK 3\n").ShouldBe("0\n");
-        _store.Session.Waiting!.IsOver.ShouldBeFalse();
+        _store.Session.Continuation!.IsOver.ShouldBeFalse();
     }
 
     [Fact]

@@ -70,7 +70,7 @@ public sealed class UserTests : IDisposable
         new RequestParser(_store.Limits, StoreCommands.Table).Parse(input, batch);
         _store.Dispatcher.Run(batch, client).ShouldBe(BatchStatus.OutputFull);
         batch.Output.Length.ShouldBe(0);
-        var work = client.Waiting.ShouldBeAssignableTo<IOutsideWork>()!;
+        var work = client.Continuation.ShouldBeAssignableTo<IOutsideWork>()!;
         work.Run();
         work.Rest.ShouldBeGreaterThan(TimeSpan.Zero);
         _store.Dispatcher.Run(batch, client).ShouldBe(BatchStatus.Done);
@@ -88,7 +88,7 @@ public sealed class UserTests : IDisposable
         var batch = new CommandBatch(_store.Limits);
         new RequestParser(_store.Limits, StoreCommands.Table).Parse("AUTH alice secret\n"u8.ToArray(), batch);
         _store.Dispatcher.Run(batch, client).ShouldBe(BatchStatus.OutputFull);
-        ((IOutsideWork)client.Waiting!).Run();
+        ((IOutsideWork)client.Continuation!).Run();
         _store.Send("ACL SETUSER alice resetpass >another\n").ShouldBe("OK\n");
         _store.Dispatcher.Run(batch, client).ShouldBe(BatchStatus.Done);
         System.Text.Encoding.ASCII.GetString(batch.Output.Written).ShouldStartWith("ERR WRONGPASS");

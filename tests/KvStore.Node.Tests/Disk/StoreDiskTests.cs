@@ -45,7 +45,7 @@ public sealed class StoreDiskTests : NodeSpec
 
         replica.Writes.Set("key"u8, new byte[replica.Window.Log.LimitBytes]);
         Write(log, replica);
-        replica.Window.Awaited.ShouldBe(["(log)"]);
+        replica.Window.Credit.Awaited.ShouldBe(["(log)"]);
 
         await RunUntilAsync(log, replica, () => !replica.Window.IsFull);
         log.Stop(isInOrder: true);

@@ -1,5 +1,5 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Node.Clients;
 using KvStore.Node.Gateway;
 
@@ -10,17 +10,17 @@ public sealed partial class ConnectionActorTests
     [Fact]
     public async Task A_request_below_1_MiB_takes_turns_while_input_is_short()
     {
-        _clients.Memory.AddInput(_clients.Memory.LimitBytes);
-        _clients.Large.TryClaim(TestActor, 1).ShouldBeTrue();
+        _clients.Memory.Input.Add(_clients.Memory.LimitBytes);
+        TryClaim().ShouldBeTrue();
         Type("*2\r\n$4\r\nECHO\r\n$100000\r\n");
         Type(new string('v', 100_000) + "\r\n");
         await ExpectMsgAsync("paused");
-        _clients.Sessions.Single().SlowedBy.ShouldBe(SlowReason.Memory);
+        _clients.Sessions.Single().SlowedBy.ShouldBe("memory");
 
-        _clients.Large.Release(TestActor);
+        Other.Release();
 
         await ExpectMsgAsync("resumed");
-        (await ExpectMsgAsync<ClientBatch>()).Session.SlowedBy.ShouldBe(SlowReason.None);
+        (await ExpectMsgAsync<ClientBatch>()).Session.SlowedBy.ShouldBeNull();
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed partial class ConnectionActorTests
         _connection.Tell(CheckTimeouts.Instance);
         await AwaitIdleAsync();
 
-        _clients.Memory.AddWaitingReplies(1);
+        _clients.Memory.Replies.Join(new Claim(_clients.Memory.Replies).Ask(1));
         _connection.Tell(CheckTimeouts.Instance);
 
         await ExpectMsgAsync("reset");

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Core.Flow;
 using KvStore.Node.Clients;
 using KvStore.Node.Gateway;
 using KvStore.Protocol.Resp;
@@ -17,7 +18,7 @@ public sealed partial class ConnectionActorTests : NodeSpec
     private static readonly GatewaySettings Settings = new() { SubscriberSoftBytes = 10 };
 
     private readonly ClientRegistry _clients =
-        new() { MaxClients = 1, MaxInputBytes = 10_000, Large = new(0), Memory = new(1 << 20, heapLimitBytes: 0) };
+        new() { MaxClients = 1, MaxInputBytes = 10_000, Memory = new(1 << 20, heapLimitBytes: 0, requestBytes: 0) };
 
     private readonly StoppedClock _time = new();
     private readonly ProbeTransport _transport;
@@ -31,6 +32,9 @@ public sealed partial class ConnectionActorTests : NodeSpec
         var gateway = new GatewayEnvironment(Settings, RequestLimits.Default, TestActor, _clients, _time);
         _connection = Sys.ActorOf(Props.Create(() => new ConnectionActor(client, gateway)));
     }
+
+    /// <summary>The claim of another connection on the memory for large requests.</summary>
+    private Claim Other => field ??= new(_clients.Memory.Requests);
 
     [Fact]
     public async Task Text_becomes_a_batch_of_commands_and_its_replies_become_bytes()
@@ -193,17 +197,17 @@ public sealed partial class ConnectionActorTests : NodeSpec
     [Fact]
     public async Task A_large_request_waits_for_memory_even_after_its_input_has_ended_and_keeps_it_until_it_has_run()
     {
-        _clients.Large.TryClaim(TestActor, 1).ShouldBeTrue();
+        TryClaim().ShouldBeTrue();
         Type(LargeHeader);
         Type(new string('v', 2_000_000) + "\r\n");
         _connection.Tell(InputEnded.Instance);
         await ExpectMsgAsync("paused");
         await AwaitIdleAsync();
 
-        _clients.Large.Release(TestActor);
+        Other.Release();
         await ExpectMsgAsync("resumed");
         var batch = await ExpectMsgAsync<ClientBatch>();
-        _clients.Large.TryClaim(TestActor, 1).ShouldBeFalse();
+        TryClaim().ShouldBeFalse();
         Answer(batch, BatchStatus.Done);
         await ExpectMsgAsync<RoomGranted>();
     }
@@ -236,15 +240,17 @@ public sealed partial class ConnectionActorTests : NodeSpec
         (await ExpectMsgAsync<string>()).ShouldStartWith("-NOAUTH");
     }
 
+    private bool TryClaim() => Other.Credit.TryTake(Other.Ask(1), () => TestActor.Tell(RoomGranted.Instance));
+
     private async Task StallAsync()
     {
         for (var second = 0; second < 6; second++)
         {
             Type("v");
             await AwaitIdleAsync();
-            _clients.Large.TryClaim(TestActor, 1).ShouldBeFalse();
+            (second == 0 ? TryClaim() : Other.HasTurn).ShouldBeFalse();
             _time.Advance(TimeSpan.FromSeconds(1));
-            _clients.Large.Awaited().ShouldHaveSingleItem().Tell(CheckProgress.Instance);
+            _connection.Tell(CheckProgress.Instance);
         }
 
         await ExpectMsgAsync<RoomGranted>();

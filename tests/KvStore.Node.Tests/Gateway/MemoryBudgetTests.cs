@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Node.Clients;
+using KvStore.Node.Observation;
 
 namespace KvStore.Node.Tests.Gateway;
 
@@ -54,7 +54,7 @@ public sealed class MemoryBudgetTests : NodeSpec
     [InlineData(0, 100)]
     [InlineData(80, 10)]
     public void Large_requests_keep_a_32nd_of_the_RAM_unless_a_budget_is_set(long bufferBytes, long shareBytes) =>
-        LargeRequests.ShareOf(inputBytes: 8000, bufferBytes, machineBytes: 3200).ShouldBe(shareBytes);
+        MachineMemory.RequestShare(inputBytes: 8000, bufferBytes, machineBytes: 3200).ShouldBe(shareBytes);
 
     private Task AwaitInfoAsync(NodeFixture fixture, string field) =>
         AwaitAssertAsync(async () => (await fixture.TalkAsync("INFO\r\n")).ShouldContain(field));

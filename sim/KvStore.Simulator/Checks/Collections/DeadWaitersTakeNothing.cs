@@ -23,7 +23,7 @@ internal sealed class DeadWaitersTakeNothing(RunView view) : Invariant(view)
             _orphans.AddRange(queues.All
                 .Where(waiter => waiter.Session.Remote?.Caller is IncomingLink link && link.Link.Address.To == dead)
                 .Where(waiter => waiter.Command.MayWrite && !IsOffered(waiter, queues))
-                .Select(waiter => ((BlockedClient)waiter.Session.Waiting!, View.Now)));
+                .Select(waiter => ((BlockedClient)waiter.Session.Continuation!, View.Now)));
         }
     }
 

@@ -24,10 +24,9 @@ internal enum WaitEnd
 
 /// <summary>
 /// A connection's blocking command. It waits in this node's queues or in another's, and moves among them when the
-/// leader or the slot map changes. It is never polled:
-/// <see cref="BlockedClients.Woken"/> reports when its batch must run again.
+/// leader or the slot map changes. <see cref="BlockedClients"/> wakes its batch.
 /// </summary>
-public sealed class BlockedClient : ISuspension
+public sealed class BlockedClient : IContinuation
 {
     private readonly BlockedClients _all;
 
@@ -45,9 +44,6 @@ public sealed class BlockedClient : ISuspension
 
     /// <inheritdoc/>
     public bool IsBlocked => DeadlineMs != 0;
-
-    /// <inheritdoc/>
-    public bool IsWoken => true;
 
     /// <summary>Grows with each blocking command of this node.</summary>
     internal long Number { get; }

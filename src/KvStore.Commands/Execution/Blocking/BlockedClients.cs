@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
@@ -20,6 +21,7 @@ public sealed class BlockedClients
     private readonly Replica _replica;
     private readonly IServerInfo _server;
     private readonly WaitQueues _queues;
+    private readonly ReadyQueue _ready;
     private readonly HashSet<BlockedClient> _waiting = [];
 
     private readonly SortedSet<BlockedClient> _byDeadline = new(Comparer<BlockedClient>.Create(
@@ -27,11 +29,8 @@ public sealed class BlockedClients
 
     private long _count;
 
-    internal BlockedClients(Replica replica, IServerInfo server, WaitQueues queues) =>
-        (_replica, _server, _queues) = (replica, server, queues);
-
-    /// <summary>Called when the wait of a connection is over.</summary>
-    public Action<ClientSession>? Woken { get; set; }
+    internal BlockedClients(Replica replica, IServerInfo server, WaitQueues queues, ReadyQueue ready) =>
+        (_replica, _server, _queues, _ready) = (replica, server, queues, ready);
 
     /// <summary>When <see cref="EndOverdue"/> is next needed, on the replica's monotonic clock.</summary>
     public long DueAtMs { get; private set; } = long.MaxValue;
@@ -51,8 +50,10 @@ public sealed class BlockedClients
     public void Check(ClientSession session)
     {
         ArgumentNullException.ThrowIfNull(session);
-        if (session.Waiting is BlockedClient { IsOver: false } client && EndOf(client) is not WaitEnd.None and var end)
-            End(client, end);
+        if (session.Continuation is BlockedClient { IsOver: false } client && EndOf(client) != WaitEnd.None)
+            End(client, EndOf(client));
+        else if (session.Wait is not null)
+            _ready.Wake(session);
     }
 
     /// <summary>Checks all connections. Call it with the store's timer.</summary>
@@ -104,7 +105,7 @@ public sealed class BlockedClients
     /// <summary>Starts the timeout of a command that another node has queued.</summary>
     internal void OnBlockedElsewhere(ClientSession session, long timeoutMs, RequestArguments? resolved)
     {
-        if (session.Waiting is not BlockedClient { Withdraw: not null } client)
+        if (session.Continuation is not BlockedClient { Withdraw: not null } client)
             return;
         (client.Doubt, client.Resolved) = (null, resolved);
         SetDeadline(client, timeoutMs);
@@ -113,14 +114,14 @@ public sealed class BlockedClients
     /// <summary>Resumes a connection whose command, blocking or not, has waited for another node or the map.</summary>
     internal void Wake(ClientSession session)
     {
-        if (session.Waiting is BlockedClient { Withdraw: not null } client)
+        if (session.Continuation is BlockedClient { Withdraw: not null } client)
         {
             client.Withdraw = null;
             Finish(client);
         }
         else
         {
-            Woken?.Invoke(session);
+            _ready.Wake(session);
         }
     }
 
@@ -175,13 +176,14 @@ public sealed class BlockedClients
         if (client.Session.Remote is { IsInRounds: true } remote)
             remote.Wake();
         else
-            Woken?.Invoke(client.Session);
+            _ready.Wake(client.Session);
     }
 
     // A command that moves to another leader keeps its deadline.
     private BlockedClient Begin(ClientSession session)
     {
-        var client = session.Waiting as BlockedClient ?? new BlockedClient(this, session, _replica.ElapsedMs, ++_count);
+        var client = session.Continuation as BlockedClient
+            ?? new BlockedClient(this, session, _replica.ElapsedMs, ++_count);
         _waiting.Add(client);
         if (client.IsBlocked)
             SetDeadline(client, timeoutMs: 0);

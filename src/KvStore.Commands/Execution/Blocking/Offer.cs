@@ -1,4 +1,6 @@
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Sharding;
 
 namespace KvStore.Commands.Execution.Blocking;
@@ -22,6 +24,13 @@ internal sealed class Offer
 
     public bool HasEnded { get; set; }
 
+    /// <summary>The wait of a command that must not overtake its waiters.</summary>
+    public Wait Await(Groups groups)
+    {
+        var untilMs = groups.RunningMs + PatienceMs;
+        return new Condition("waiters", () => HasEnded || groups.RunningMs > untilMs);
+    }
+
     /// <summary>Whether a caller has answered; null while it still may. The first call sends the probe.</summary>
     public bool? IsAcceptedBy(ICaller caller, long nowMs)
     {
@@ -29,14 +38,4 @@ internal sealed class Offer
             _probes.Add(caller, probe = (caller.Probe(), nowMs));
         return caller.HasAnswered(probe.Number) ? true : nowMs - probe.SentAtMs >= PatienceMs ? false : null;
     }
-}
-
-/// <summary>Keeps a command from overtaking the waiters of an offer.</summary>
-internal sealed class OfferWait(Offer offer, Groups groups) : ISuspension
-{
-    private readonly long _untilMs = groups.RunningMs + Offer.PatienceMs;
-
-    public bool IsOver => offer.HasEnded || groups.RunningMs > _untilMs;
-
-    public bool IsBlocked => false;
 }

@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Writes;
 using KvStore.Protocol.Resp;
@@ -10,6 +11,8 @@ namespace KvStore.Commands.Execution.Slices;
 /// </summary>
 internal sealed class EvictionWaits(ClientWrites writes)
 {
+    private Condition? _pause;
+
     /// <inheritdoc cref="ClientWrites.IsMakingRoom"/>
     public bool IsActive => writes.IsMakingRoom;
 
@@ -17,10 +20,8 @@ internal sealed class EvictionWaits(ClientWrites writes)
     public Verdict? Decide(CommandSpec spec, ref CommandContext context)
     {
         var session = context.Session;
-        if (session.Waiting is NextSlice or Pause)
-            session.Waiting = null;
         // A round holds its requests before the draft.
-        if (!IsActive || session.Waiting is not null || session.IsInRounds
+        if (!IsActive || session.Continuation is not null || session.IsInRounds
             || !MayGrow(spec, context.Arguments, session.Transaction)
             || context.Server.Loading || context.Server.WriteRefusal is not null)
             return null;
@@ -28,8 +29,9 @@ internal sealed class EvictionWaits(ClientWrites writes)
             return null;
         if (!IsActive)
             return spec.NeedsRoom ? Verdict.Refuse(Errors.OutOfMemory) : null;
-        context.Suspend(writes.IsEvictionPaused ? new Pause(writes) : new NextSlice());
-        return Verdict.Wait;
+        if (writes.IsEvictionPaused && _pause is not { IsOver: false })
+            _pause = new("eviction", () => !writes.IsEvictionPaused);
+        return context.Await(writes.IsEvictionPaused ? _pause! : new SliceWait());
     }
 
     /// <summary>Whether any remaining command of a batch may need memory.</summary>
@@ -64,17 +66,5 @@ internal sealed class EvictionWaits(ClientWrites writes)
                 return true;
         }
         return false;
-    }
-
-    private sealed class NextSlice : SliceWait
-    {
-        public override bool IsBlocked => false;
-    }
-
-    private sealed class Pause(ClientWrites writes) : ISuspension
-    {
-        public bool IsOver => !writes.IsEvictionPaused;
-
-        public bool IsBlocked => false;
     }
 }

@@ -1,5 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
@@ -11,7 +12,7 @@ namespace KvStore.Commands.Execution.Slices;
 /// The deletions that a command has yet to write. They are written in slices, between other turns of the store, whether
 /// or not the client is still there. The command is answered after the last slice.
 /// </summary>
-internal abstract class Removal : ISuspension
+internal abstract class Removal : IContinuation
 {
     private string? _error;
 
@@ -22,7 +23,10 @@ internal abstract class Removal : ISuspension
     public RemovingCommand Command { get; set; } = null!;
 
     /// <inheritdoc/>
-    public bool IsOver { get; private set; }
+    public bool IsOver => Lock.IsOver;
+
+    /// <summary>The wait of the other commands on its key.</summary>
+    public Wait Lock { get; } = new("removal");
 
     /// <inheritdoc/>
     public bool IsBlocked => false;
@@ -32,7 +36,11 @@ internal abstract class Removal : ISuspension
     public abstract bool RemoveSlice(ref CommandContext context);
 
     /// <summary>Ends it, with an error if it could not be completed.</summary>
-    public void End(string? error) => (IsOver, _error) = (true, error);
+    public void End(string? error)
+    {
+        _error = error;
+        Lock.End();
+    }
 
     /// <summary>Writes the command's reply, once it is over.</summary>
     public void WriteReply(ReplyWriter writer)

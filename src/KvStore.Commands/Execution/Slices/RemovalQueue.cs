@@ -1,4 +1,3 @@
-using KvStore.Commands.Sessions;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication.Sharding;
 
@@ -58,12 +57,4 @@ internal sealed class RemovalQueue
     // The slots must not move while a removal still writes to them.
     private void UpdateFence() => _groups.HoldFence(!_groups.Map.Fenced.IsEmpty
         && _turns.Any(next => !next.Command.RegionIn(_groups).Within(_groups.Map.Fenced).IsEmpty));
-}
-
-/// <summary>The wait of a command whose key is locked by another command's removal.</summary>
-internal sealed record KeyLockWait(Removal Removal) : ISuspension
-{
-    public bool IsOver => Removal.IsOver;
-
-    public bool IsBlocked => false;
 }

@@ -40,6 +40,6 @@ internal static class RemovingCommands
         var pins = context.Replica.Groups.Map.Pins;
         removal.Command = new(context.Spec, arguments, context.Session, key, region, pins, clock);
         context.Removals.Add(removal);
-        (context.Session.Waiting, context.IsSuspended) = (removal, true);
+        (context.Session.Continuation, context.IsSuspended) = (removal, true);
     }
 }

@@ -6,7 +6,7 @@ namespace KvStore.Commands.Execution.Slices;
 /// What a long command has found when its slice of the store's time is over: the others have theirs, and the command
 /// goes on in the next round. Its reply leaves as a whole. Used on the store's turn only.
 /// </summary>
-public sealed class SlicedReply : SliceWait
+public sealed class SlicedReply : SlicedWork
 {
     private readonly List<byte[]> _parts = [];
     private long _bytes;
@@ -56,7 +56,6 @@ public sealed class SlicedReply : SliceWait
         Count += count;
         Taken += taken;
         (Next, Left) = (next, left);
-        IsOver = false;
         context.Suspend(this);
     }
 

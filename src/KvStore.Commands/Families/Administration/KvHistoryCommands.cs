@@ -60,7 +60,8 @@ internal static class KvHistoryCommands
             context.Reply.Ok();
     }
 
-    private static DiskResult<T>? Resumed<T>(ref CommandContext context) => context.Session.Waiting as DiskResult<T>;
+    private static DiskResult<T>? Resumed<T>(ref CommandContext context) =>
+        context.Session.Continuation as DiskResult<T>;
 
     private static IHistoryFiles? Open(ref CommandContext context, bool needsMarkers = true)
     {

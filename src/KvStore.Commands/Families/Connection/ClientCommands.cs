@@ -118,7 +118,7 @@ internal static class ClientCommands
             context.Reply.Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR"u8);
         else if (context.TryInteger(2, out var id))
         {
-            var waiting = context.Server.Clients.FirstOrDefault(c => c.Id == id)?.Waiting;
+            var waiting = context.Server.Clients.FirstOrDefault(c => c.Id == id)?.Continuation;
             var withError = context.Count == 4 && context.Is(3, "ERROR"u8);
             context.Reply.Integer(waiting?.TryEnd(withError) == true ? 1 : elsewhere);
         }
@@ -197,8 +197,8 @@ internal static class ClientCommands
             .Append($"redir={session.Tracking?.RedirectId ?? -1} resp={session.RespVersion} ")
             .Append($"lib-name={session.LibraryName} lib-ver={session.LibraryVersion}");
         // Never in CLIENT INFO, where a strict parser would reject an unknown field.
-        if (session.SlowedBy is not SlowReason.None and var reason)
-            text.Append(" slowed=").Append(reason.ToString().ToLowerInvariant());
+        if (session.SlowedBy is { } reason)
+            text.Append(" slowed=").Append(reason);
         text.Append('\n');
     }
 
@@ -209,7 +209,7 @@ internal static class ClientCommands
     public static string Flags(ClientSession session)
     {
         var flags = (session.IsMonitor ? "O" : "") + (session.IsSubscribed ? "P" : "")
-            + (session.Transaction is null ? "" : "x") + (session.Waiting is { IsBlocked: true } ? "b" : "")
+            + (session.Transaction is null ? "" : "x") + (session.IsBlocked ? "b" : "")
             + (session.Tracking is null ? "" : "t") + (session.Tracking is { IsRedirectBroken: true } ? "R" : "")
             + (session.Tracking is { Mode: TrackingMode.Broadcast } ? "B" : "")
             + (session.Closing ? "c" : "") + (session.IsOnUnixSocket ? "U" : "")

@@ -23,7 +23,7 @@ internal static class ClientKillCommand
                 continue;
             killed++;
             client.Closing = true;
-            client.Waiting?.TryEnd(withError: false);
+            client.Continuation?.TryEnd(withError: false);
             // This one gets its reply first.
             if (!ReferenceEquals(client, context.Session))
                 context.Server.Disconnect(client);

@@ -39,7 +39,7 @@ internal static class Login
         }
         else if (isRight != true)
         {
-            var attempt = session.Waiting as Attempt
+            var attempt = session.Continuation as Attempt
                 ?? new Attempt(isRight is null ? user!.Rules.Credentials : [], password.ToArray());
             if (!attempt.IsOver)
             {

@@ -67,7 +67,7 @@ internal static class DebugCommand
     private static void Sleep(ref CommandContext context)
     {
         var time = context.Time;
-        if (context.Session.Waiting is not SleepWait wait)
+        if (context.Session.Continuation is not SleepWait wait)
         {
             // What is no number is none, as in Redis.
             _ = double.TryParse(context[2], NumberStyles.Float, null, out var seconds);
@@ -88,7 +88,7 @@ internal static class DebugCommand
     }
 
     /// <summary>Since when it sleeps, as a timestamp, and for how long.</summary>
-    private sealed record SleepWait(TimeProvider Time, long StartedAt, TimeSpan Duration) : ISuspension
+    private sealed record SleepWait(TimeProvider Time, long StartedAt, TimeSpan Duration) : IContinuation
     {
         public bool IsOver => Time.GetElapsedTime(StartedAt) >= Duration;
     }

@@ -57,7 +57,7 @@ internal static class WalkCommands
     /// <summary>Takes the first key after a random cursor. That is a long walk if nearly all have expired.</summary>
     public static void RandomKey(ref CommandContext context)
     {
-        var earlier = context.Session.Waiting as SlicedReply;
+        var earlier = context.Session.Continuation as SlicedReply;
         // From anywhere to the end, and once more from the beginning.
         var passes = earlier?.Left ?? (context.Keyspace.Count == 0 ? 0 : 2);
         var cursor = earlier?.Next ?? (passes == 0 ? 0 : context.Keyspace.NextRandom());
@@ -95,7 +95,7 @@ internal static class WalkCommands
         RangeSet stops = default)
     {
         var start = (cursor, budget);
-        var earlier = context.Session.Waiting as SlicedReply;
+        var earlier = context.Session.Continuation as SlicedReply;
         var keys = new KeyCollector(context.Reply, pattern, type, earlier?.Meter ?? default);
         if (earlier is not null)
             (cursor, budget) = (earlier.Next, earlier.Left);

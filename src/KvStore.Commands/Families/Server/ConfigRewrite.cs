@@ -14,7 +14,7 @@ internal static class ConfigRewrite
             context.Reply.Error("ERR The server is running without a config file"u8);
             return;
         }
-        if (context.Session.Waiting is not Writing { IsOver: true } writing)
+        if (context.Session.Continuation is not Writing { IsOver: true } writing)
             context.Suspend(
                 new Writing(keep, [.. context.Settings.Changed.Select(static s => s.Line).OfType<string>()]));
         else if (writing.Error is { } error)

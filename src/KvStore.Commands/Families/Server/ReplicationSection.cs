@@ -22,9 +22,9 @@ internal static class ReplicationSection
         info.Field("master_repl_offset", status.LastNumber);
         WriteLeader(context.Replica, info);
         WriteMutations(status.Counters, info);
-        info.Field("write_window_bytes", context.Replica.Window.LimitBytes);
-        info.Field("write_window_waits", context.Replica.Window.Waits);
-        info.Field("write_window_awaits", string.Join(',', context.Replica.Window.Awaited));
+        info.Field("write_window_bytes", context.Replica.Window.Credit.LimitBytes);
+        info.Field("write_window_waits", context.Replica.Window.Credit.Waits);
+        info.Field("write_window_awaits", string.Join(',', context.Replica.Window.Credit.Awaited));
         WriteIntegrity(status, info);
         WriteCollection(context.Replica, info);
         WriteGaps(status, context.Server.LoadingMs, info);

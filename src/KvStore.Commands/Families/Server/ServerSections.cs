@@ -36,13 +36,13 @@ internal static class ServerSections
         var clients = context.Server.Clients;
         info.Field("connected_clients", clients.Count);
         info.Field("maxclients", context.Settings["maxclients"]);
-        info.Field("blocked_clients", clients.Count(static c => c.Waiting is { IsBlocked: true }));
+        info.Field("blocked_clients", clients.Count(static c => c.IsBlocked));
         info.Field("tracking_clients", context.Tracking.Clients);
         info.Field("pubsub_clients", clients.Count(static c => c.IsSubscribed));
         info.Field("watching_clients", clients.Count(static c => c.Watch is not null));
         info.Field(
             "clients_in_timeout_table",
-            clients.Count(static c => c.Waiting is BlockedClient { DeadlineMs: > 0 and < long.MaxValue }));
+            clients.Count(static c => c.Continuation is BlockedClient { DeadlineMs: > 0 and < long.MaxValue }));
         info.Field("total_watched_keys", context.Watched.Count);
         info.Field("total_blocking_keys", context.Waiters.Keys);
         info.Field("total_blocking_keys_on_nokey", context.Waiters.NeededKeys);

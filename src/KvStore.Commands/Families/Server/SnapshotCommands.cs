@@ -18,7 +18,7 @@ internal static class SnapshotCommands
     public static void Save(ref CommandContext context)
     {
         var snapshots = context.Snapshots;
-        if (context.Session.Waiting is not SnapshotWait wait)
+        if (context.Session.Continuation is not SnapshotWait wait)
         {
             wait = new SnapshotWait(snapshots, snapshots.Completed + 1);
             if (!TryStart(ref context))
@@ -68,7 +68,7 @@ internal static class SnapshotCommands
     }
 
     /// <summary>SAVE waits until this many snapshots have ended.</summary>
-    private sealed record SnapshotWait(ISnapshots Snapshots, long Completed) : ISuspension
+    private sealed record SnapshotWait(ISnapshots Snapshots, long Completed) : IContinuation
     {
         public bool IsOver => Snapshots.Completed >= Completed;
     }

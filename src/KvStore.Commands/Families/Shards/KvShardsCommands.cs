@@ -115,7 +115,7 @@ internal static class KvShardsCommands
 
     public static bool TryResume(ref CommandContext context)
     {
-        if (context.Session.Waiting is not PlanWait wait)
+        if (context.Session.Continuation is not PlanWait wait)
             return false;
         Continue(ref context, wait);
         return true;

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Families.Shards;
 /// <param name="replica">This node's replica.</param>
 /// <param name="planned">A map with the targets and pins; null to cancel.</param>
 /// <param name="entriesPerSecond">The throttle; 0 for none.</param>
-internal sealed class PlanWait(Replica replica, SlotMap? planned, int entriesPerSecond) : ISuspension
+internal sealed class PlanWait(Replica replica, SlotMap? planned, int entriesPerSecond) : IContinuation
 {
     private const long RepeatMs = 250;
 

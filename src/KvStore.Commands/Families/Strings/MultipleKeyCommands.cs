@@ -55,7 +55,7 @@ internal static class MultipleKeyCommands
 
     private static void GetInSlices(ref CommandContext context)
     {
-        var earlier = context.Session.Waiting as SlicedReply;
+        var earlier = context.Session.Continuation as SlicedReply;
         var mark = context.Reply.BeginDeferred();
         var first = earlier is null ? 1 : (int)earlier.Next;
         var next = first;

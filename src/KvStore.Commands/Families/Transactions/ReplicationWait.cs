@@ -10,7 +10,7 @@ namespace KvStore.Commands.Families.Transactions;
 /// <param name="timeoutMs">When it answers in any case; 0 for never.</param>
 /// <param name="isEnough">What it waits for.</param>
 internal sealed class ReplicationWait(
-    Replica replica, ClientSession session, long number, long timeoutMs, Func<bool> isEnough) : ISuspension
+    Replica replica, ClientSession session, long number, long timeoutMs, Func<bool> isEnough) : IContinuation
 {
     private readonly long _untilMs = timeoutMs == 0 || timeoutMs > long.MaxValue - replica.ElapsedMs
         ? long.MaxValue

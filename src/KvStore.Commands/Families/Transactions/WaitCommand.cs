@@ -54,7 +54,7 @@ internal static class WaitCommand
     /// </summary>
     internal static bool MayAnswer(ref CommandContext context, long timeoutMs, Func<bool> isEnough)
     {
-        var wait = context.Session.Waiting as ReplicationWait
+        var wait = context.Session.Continuation as ReplicationWait
             ?? new ReplicationWait(context.Replica, context.Session, NumberOf(in context), timeoutMs, isEnough);
         if (!wait.IsOver && !context.IsNested)
         {
@@ -73,7 +73,7 @@ internal static class WaitCommand
 
     // What is written while the command waits is none of its business.
     private static long NumberOf(ref readonly CommandContext context) =>
-        context.Session.Waiting is ReplicationWait wait
+        context.Session.Continuation is ReplicationWait wait
             ? wait.Number
             : context.Executor.NumberKnownTo(context.Session);
 }

@@ -32,7 +32,7 @@ internal static class AclChangeCommands
             context.Reply.Error($"ERR Unmatched parenthesis in acl selector starting at '{unmatched}'.");
             return;
         }
-        var passwords = context.Session.Waiting as Passwords ?? new Passwords(modifiers, before.Credentials);
+        var passwords = context.Session.Continuation as Passwords ?? new Passwords(modifiers, before.Credentials);
         if (!passwords.IsOver && Passwords.AreIn(modifiers))
         {
             if (!context.IsNested)

@@ -17,7 +17,7 @@ internal static class AclFileCommands
         if (FindFile(ref context) is not { } file)
             return;
         var users = context.Users;
-        if (context.Session.Waiting is Saving { IsOver: true } saving)
+        if (context.Session.Continuation is Saving { IsOver: true } saving)
             Answer(ref context, saving.Error);
         else
             context.Suspend(new Saving(file, [.. users.All.Where(u => !users.IsConfigured(u.Name)).Select(LineOf)]));
@@ -31,7 +31,7 @@ internal static class AclFileCommands
     {
         if (FindFile(ref context) is not { } file || AclChangeCommands.RefusesChanges(ref context))
             return;
-        if (context.Session.Waiting is not Loading { IsOver: true } loading)
+        if (context.Session.Continuation is not Loading { IsOver: true } loading)
             context.Suspend(new Loading(context.Table, file));
         else
             Answer(ref context, loading.Error ?? Replace(loading.Users, in context));

@@ -13,7 +13,8 @@ namespace KvStore.Commands.Families.Watching;
 /// <summary>
 /// Makes one page from this node's replica. The log says which keys have changed, and the keyspace what they are now.
 /// </summary>
-internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLog log, IServerInfo server) : ISuspension
+internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLog log, IServerInfo server)
+    : IContinuation
 {
     /// <summary>The longest wait for a cursor's writes or for the disk; less than clients' timeouts.</summary>
     private const long PatienceMs = 3_000;

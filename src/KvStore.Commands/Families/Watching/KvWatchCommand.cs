@@ -20,7 +20,7 @@ internal static class KvWatchCommand
 
     private static void Watch(ref CommandContext context)
     {
-        var (watch, groups) = (context.Session.Waiting as GroupWatch, context.Replica.Groups);
+        var (watch, groups) = (context.Session.Continuation as GroupWatch, context.Replica.Groups);
         if ((watch?.Request ?? WatchRequest.Parse(ref context)) is not { } request)
             return;
         if (!request.IsPart && (groups.IsRouting || request.Cursors.Keys.Any(group => group != groups.Name)))

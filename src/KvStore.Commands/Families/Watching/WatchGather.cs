@@ -13,7 +13,7 @@ namespace KvStore.Commands.Families.Watching;
 /// KVWATCH in a cluster with groups. A round takes a page from each group, and then asks the owners about the keys
 /// that a group has logged but does not serve.
 /// </summary>
-internal sealed class WatchGather(WatchRequest request) : Gather, ISuspension
+internal sealed class WatchGather(WatchRequest request) : Gather, IContinuation
 {
     /// <summary>The pause between rounds without changes. A part that blocked would hold up the others.</summary>
     private const long PollMs = 50;

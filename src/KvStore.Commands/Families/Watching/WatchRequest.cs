@@ -98,7 +98,7 @@ internal sealed class WatchRequest(Replica replica, ClientSession session)
     /// <summary>Whether a call that has no events should be answered now.</summary>
     public bool IsDue(bool isAtEnd) => !MayBlock && (isAtEnd || AgeMs >= WorkMs || session.Closing);
 
-    /// <inheritdoc cref="ISuspension.TryEnd"/>
+    /// <inheritdoc cref="IContinuation.TryEnd"/>
     public bool TryEnd(bool withError)
     {
         if (!MayBlock)

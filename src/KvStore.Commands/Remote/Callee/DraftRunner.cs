@@ -23,9 +23,6 @@ internal sealed class DraftRunner(
     /// <summary>True if the draft needs an entry even without a write.</summary>
     public bool NeedsEntry { get; private set; }
 
-    /// <summary>The size of their replies.</summary>
-    public long ReplyBytes { get; private set; }
-
     /// <summary>True if a heavy write has left no room for the requests behind it.</summary>
     public bool IsFilledByWrite { get; private set; }
 
@@ -40,14 +37,14 @@ internal sealed class DraftRunner(
         receipts.Begin();
         budget.Renew();
         sequencer.BeginDraft(mayWrite);
-        (Ran, NeedsEntry, ReplyBytes, IsFilledByWrite) = ([], false, 0, false);
+        (Ran, NeedsEntry, IsFilledByWrite) = ([], false, false);
     }
 
     /// <summary>Runs a request, or goes on with one that was blocked.</summary>
     public void Run(RemoteSession session)
     {
         var request = session.Request!.Value;
-        if (session.Session.Waiting is null && Recall(session, request) is { } known)
+        if (session.Session.Continuation is null && Recall(session, request) is { } known)
         {
             Ran.Add((session, known));
             return;
@@ -56,7 +53,6 @@ internal sealed class DraftRunner(
         var (definitions, scriptChanges) = (replica.Definitions.Current, running.ScriptChanges);
         var outcome = session.RunsAfterRound ? RunOutcome.Ran : session.Run(execute);
         Ran.Add((session, outcome));
-        ReplyBytes += session.ReplyBytes;
         IsFilledByWrite |= session.IsHeavyWrite && IsFull;
         var hasDefined = replica.Definitions.Current != definitions;
         if (hasDefined)

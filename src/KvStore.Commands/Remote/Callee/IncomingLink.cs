@@ -2,9 +2,9 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Binary;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.MutationStreams;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Callee;
@@ -28,10 +28,6 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     /// <summary>A link that is this far behind is ended rather than given another invalidation.</summary>
     private const long MaxBacklogBytes = 1024L * 1024 * 1024;
 
-    /// <summary>A session is light if the link's credit covers this many of its last reply.</summary>
-    private const int LightReplies = 256;
-
-    private readonly long _creditBytes = replica.Administration.Settings.LinkCreditBytes;
     private readonly Dictionary<long, RemoteSession> _sessions = [];
     private readonly PositionQueue<(RemoteSession Session, long Number)> _forLeader =
         new(replica, isStrict: isPeer) { IsForRound = static request => request.Session.IsInRounds };
@@ -39,14 +35,24 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     private readonly PositionQueue<(RemoteSession Session, long Number)> _forReplica = new(replica, isStrict: false);
     private int _blocked;
     private long _lastProbe;
-    private long _lastHeavySegment;
+    private (long FromBytes, long Bytes, long SentMs)? _sample;
     private bool _hasSaidLeaving;
     private bool _isOverrun;
     private bool _hasEnded;
 
     public Link Link => link;
 
-    public ReplyCredit Credit { get; } = new(link, replica);
+    /// <summary>
+    /// The replies that the caller has not acknowledged. A light reply queues behind them, so the limit follows their
+    /// rate. Less than a segment may stay unacknowledged until the caller's next tick, so nothing waits for that rest.
+    /// </summary>
+    public Credit Credit { get; } = new("link", 2L * link.SegmentBytes)
+    {
+        MostBytes = replica.Administration.Settings.LinkCreditBytes,
+        ReserveBytes = long.MaxValue,
+        CeilingBytes = 4 * Math.Max(replica.Administration.Settings.LinkCreditBytes, link.SegmentBytes),
+        Consumers = () => [link.IsLocal ? "(link)" : replica.Health.Of(link.Address.To).Name],
+    };
 
     public bool IsLocal => link.IsLocal;
 
@@ -79,25 +85,27 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         return _lastProbe;
     }
 
-    public WriteWindow Window => replica.Window;
+    /// <summary>The size above which a write is heavy.</summary>
+    public long LightWriteBytes => replica.Window.Credit.LightBytes;
 
-    /// <summary>The replies that its sessions have made outside rounds, and not yet written to the link.</summary>
-    public long HeldBytes { get; set; }
+    /// <summary>Guesses the size of the replies to a session's first request. An unknown size is not light.</summary>
+    public long Estimate(RemoteSession session) =>
+        ReplyEstimate.Of(session.Commands, session.Session.Database, replica.Data) ?? Credit.LightBytes + 1;
 
-    /// <summary>True until the caller has taken the last reply that was not light.</summary>
-    public bool HasHeavyReplies => link.Acknowledged < _lastHeavySegment;
-
-    /// <summary>Whether the replies to a session's request will probably be light; null if unknown.</summary>
-    public bool? ExpectsLight(RemoteSession session) =>
-        ReplyEstimate.Of(session.Commands, session.Session.Database, replica.Data) is { } bytes ? IsLight(bytes) : null;
-
-    /// <summary>Whether a reply of this size takes little of the link's credit.</summary>
-    public bool IsLight(long replyBytes) => replyBytes * LightReplies <= _creditBytes;
-
-    /// <summary>Whether the replies that wait for the link, and for the current round, are within its credit.</summary>
-    public bool HasCredit(long draftedBytes, int shares) =>
-        link.BacklogBytes + HeldBytes + draftedBytes < shares * _creditBytes
-        && (shares == RemoteSession.MostShares || link.UnacknowledgedBytes + HeldBytes < shares * Credit.LimitBytes);
+    /// <summary>Tells the credit what the link holds, and times how long the caller takes for a full one.</summary>
+    public void UpdateCredit()
+    {
+        Credit.Report(link.UnacknowledgedBytes);
+        if (_sample is var (fromBytes, bytes, sentMs) && link.AcknowledgedBytes - fromBytes > bytes - link.SegmentBytes)
+        {
+            Credit.Follow(bytes, replica.ElapsedMs - sentMs, replica.Health.Of(link.Address.To).FlightMs);
+            _sample = null;
+        }
+        else if (_sample is null && link.UnacknowledgedBytes >= Credit.LeastBytes)
+        {
+            _sample = (link.AcknowledgedBytes, link.UnacknowledgedBytes, replica.ElapsedMs);
+        }
+    }
 
     public bool HasAnswered(long probe) => link.Acknowledged >= probe;
 
@@ -177,8 +185,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
             transport.Append(link, replies);
         transport.Append(link, session.Commands.Output.Written);
         transport.EndFrame(link);
-        Credit.OnReply();
-        _lastHeavySegment = IsLight(session.ReplyBytes) ? _lastHeavySegment : link.NextSegment;
+        UpdateCredit();
         transport.AppendPosition(link);
     }
 

@@ -1,5 +1,5 @@
-using System.Diagnostics.CodeAnalysis;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Views;
 using KvStore.Core;
@@ -8,7 +8,7 @@ using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Remote.Callee;
 
-/// <summary>A callee's links from other nodes, and the remote sessions that are ready to run.</summary>
+/// <summary>A callee's links from other nodes.</summary>
 internal sealed class IncomingLinks(
     Replica replica,
     IServerInfo server,
@@ -16,6 +16,7 @@ internal sealed class IncomingLinks(
     RequestReader reader,
     WaitQueues waiters,
     Rounds rounds,
+    ReadyQueue ready,
     Func<IncomingLink, long, RemoteSession> createSession)
 {
     /// <summary>Beyond this many, the callers that are no longer members are forgotten.</summary>
@@ -29,10 +30,9 @@ internal sealed class IncomingLinks(
     // The last link of each caller. A late duplicate must not open one again, or its commands would run twice.
     private readonly Dictionary<IncarnationId, long> _lastLinks = [];
     private readonly List<IncomingLink> _waiting = [];
-    private readonly Queue<RemoteSession> _ready = new();
-    private readonly Queue<RemoteSession> _withoutCredit = new();
-    private RemoteSession? _taken;
     private (long Changes, long Number, long AtMs) _confirmed;
+
+    public Action<RemoteSession> Run { get; set; } = null!;
 
     public RequestReader Reader => reader;
 
@@ -70,7 +70,7 @@ internal sealed class IncomingLinks(
             End(link);
         else if (link.HasWaiting && !_waiting.Contains(link))
             _waiting.Add(link);
-        link.Credit.OnAcknowledged();
+        link.UpdateCredit();
         if (wasProbing && link.Link.Acknowledged > acknowledged)
             waiters.RetryOffers();
     }
@@ -78,9 +78,6 @@ internal sealed class IncomingLinks(
     /// <summary>Starts the requests whose wait is over. Call it after every input.</summary>
     public void Settle()
     {
-        // Ahead of newer requests.
-        while (_withoutCredit.TryDequeue(out var session))
-            _ready.Enqueue(session);
         foreach (var link in _waiting)
         {
             if (link.HasWaiting)
@@ -90,16 +87,6 @@ internal sealed class IncomingLinks(
         _waiting.RemoveAll(static link => !link.HasWaiting);
         if (waiters.Changes != _confirmed.Changes)
             ConfirmBlocked();
-    }
-
-    public bool TryTake([NotNullWhen(true)] out RemoteSession? session)
-    {
-        // The last one has run by now, but its replies may wait for the log or for the rest of its request.
-        _taken?.CountHeldReplies();
-        while (_ready.TryDequeue(out session) && !session.HasCredit())
-            _withoutCredit.Enqueue(session);
-        _taken = session;
-        return session is not null;
     }
 
     public void Tick(long passedMs)
@@ -113,7 +100,6 @@ internal sealed class IncomingLinks(
                 link.SayLeaving();
         }
 
-        _withoutCredit.FirstOrDefault()?.Promote();
         waiters.RetryOffers();
         if (Written != _confirmed.Number && replica.ElapsedMs - _confirmed.AtMs >= ConfirmAfterMs)
             ConfirmBlocked();
@@ -127,9 +113,11 @@ internal sealed class IncomingLinks(
         if (session.IsInRounds)
             rounds.Add(session);
         else
-            _ready.Enqueue(session);
+            ready.Add(session.RunInStore ??= RunnerOf(session));
         transport.RequestFlush();
     }
+
+    private Action RunnerOf(RemoteSession session) => () => Run(session);
 
     private void ConfirmBlocked()
     {

@@ -4,6 +4,7 @@ using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
@@ -16,9 +17,6 @@ namespace KvStore.Commands.Remote.Callee;
 /// </summary>
 public sealed class RemoteSession : IRemoteSession
 {
-    internal const int MostShares = 3;
-    private const int NewShares = 2;
-
     private readonly IncomingLink _link;
     private readonly Connections _connections;
     private readonly BlockedClients _blocked;
@@ -26,6 +24,7 @@ public sealed class RemoteSession : IRemoteSession
     private readonly List<byte[]> _replies = [];
     private long _replyBytes;
     private long _heldBytes;
+    private long? _lastReplyBytes;
     private long _watchNumber;
     private bool _isBlocked;
     private bool _isAbandoned;
@@ -79,18 +78,13 @@ public sealed class RemoteSession : IRemoteSession
     /// <summary>The size of the replies to its request so far.</summary>
     internal long ReplyBytes => _replyBytes + Commands.Output.Length;
 
-    /// <summary>
-    /// Its claim on the link's credit: most after a light reply, and least after a heavy one. So neither heavy nor new
-    /// sessions hold up the light ones.
-    /// </summary>
-    internal int Shares { get; private set; } = NewShares;
-
     /// <summary>True if its request is for a round, and writes much.</summary>
-    internal bool IsHeavyWrite => Request is { MayWrite: true } request && !_link.Window.IsLight(request.SizeBytes);
+    internal bool IsHeavyWrite => Request is { MayWrite: true } request && request.SizeBytes > _link.LightWriteBytes;
 
-    /// <summary>True while the write window keeps its request out of the rounds.</summary>
-    internal bool AwaitsWindow =>
-        _link.Window.IsFull && Request is { MayWrite: true } request && !_link.Window.AdmitsToRound(request.SizeBytes);
+    /// <summary>Has the store run its batch.</summary>
+    internal Action? RunInStore { get; set; }
+
+    bool IRemoteSession.MayWrite => Request is { MayWrite: true };
 
     bool IRemoteSession.IsInRounds => IsInRounds;
 
@@ -145,26 +139,23 @@ public sealed class RemoteSession : IRemoteSession
         _isBlocked = false;
     }
 
-    /// <summary>False while its request should not begin. One that has begun or is closing always goes on.</summary>
-    internal bool HasCredit(long draftedBytes = 0) => (_link.HasCredit(draftedBytes, Shares) && !AwaitsWindow)
-        || Commands.Next > 0 || Session is not { Waiting: null, Closing: false };
+    Claim? IRemoteSession.AwaitLink() =>
+        _link.Credit.IsShort ? _link.Credit.Await(_lastReplyBytes ?? _link.Estimate(this)) : null;
 
-    /// <summary>Charges its replies so far to the link's credit.</summary>
-    internal void CountHeldReplies()
+    /// <inheritdoc cref="IRemoteSession.CountReplies"/>
+    public void CountReplies()
     {
-        _link.HeldBytes += ReplyBytes - _heldBytes;
+        _link.Credit.Add(ReplyBytes - _heldBytes);
         _heldBytes = ReplyBytes;
     }
 
-    /// <summary>Lets its request compete with those that could starve it. Only one joins the light ones.</summary>
-    internal void Promote() => Shares = Math.Max(Shares, _link.HasHeavyReplies ? NewShares : MostShares);
+    /// <summary>Queues its request again.</summary>
+    internal void Continue() => _link.Continue(this);
 
     /// <summary>Accepts a request that has been read into the session and the batch.</summary>
     internal void Begin(Request request)
     {
         (Request, Session.IsGone, Definitions) = (request, false, null);
-        if (Shares == NewShares && _link.ExpectsLight(this) is { } isLight)
-            Shares = isLight ? MostShares : 1;
 
         // A watch that began in another session, or has ended here, has missed changes. The keys that this session
         // has may be those of an earlier watch, and must not count as slots of the transaction.
@@ -220,7 +211,8 @@ public sealed class RemoteSession : IRemoteSession
             return;
         _isAbandoned = true;
         Close();
-        (Session.Waiting, _isAbandoned) = (null, false);
+        Session.EndCommand();
+        _isAbandoned = false;
         Commands.Output.Clear();
         _replies.Clear();
         if (error is not null)
@@ -237,7 +229,9 @@ public sealed class RemoteSession : IRemoteSession
             && Commands.Output.Written is [(byte)'+', ..])
             _watchNumber = request.Number;
         _link.Reply(this, outcome, _replies);
-        Shares = _link.IsLight(ReplyBytes) ? MostShares : 1;
+        _lastReplyBytes = ReplyBytes;
+        Session.EndWait()?.EndTurn();
+        Session.EndCommand();
 
         Session.Remote!.Trace = null;
         Commands.Output.Clear();
@@ -246,7 +240,7 @@ public sealed class RemoteSession : IRemoteSession
         if (request.IsLarge)
             Arguments.Release();
         (Request, HasStarted, _replyBytes, _stoppedAs, Session.Transaction) = (null, false, 0, null, null);
-        CountHeldReplies();
+        CountReplies();
         if (Session.Closing)
             _connections.End(Session);
     }
@@ -258,7 +252,7 @@ public sealed class RemoteSession : IRemoteSession
             return;
         Session.IsGone |= why == Cancellation.Withdrawn;
         if (why != Cancellation.Withdrawn)
-            Session.Waiting?.TryEnd(withError: why == Cancellation.Error);
+            Session.Continuation?.TryEnd(withError: why == Cancellation.Error);
         else if (HasStarted)
             _blocked.Check(Session);
         else if (Commands.HasWrites && !Request.Value.IsRepeat)
@@ -281,7 +275,7 @@ public sealed class RemoteSession : IRemoteSession
     private RunOutcome? OutcomeOf(BatchStatus status)
     {
         // No caller sends a command that needs a connection's own thread, and this would never get past it.
-        if (Session.Waiting is IOutsideWork)
+        if (Session.Continuation is IOutsideWork)
         {
             Commands.Abandon("ERR this command cannot be forwarded");
             status = BatchStatus.Close;

@@ -1,8 +1,10 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
@@ -23,6 +25,8 @@ internal sealed class Rounds
     private readonly WaiterRunner _waiters;
     private readonly Receipts _receipts;
     private readonly DraftRunner _draft;
+    private readonly BatchLimits _limits;
+    private readonly ReadyQueue _ready;
 
     // A session has one request at a time, so the links' sessions bound these.
     private readonly List<(RemoteSession Session, long SinceMs)> _waiting = [];
@@ -35,20 +39,19 @@ internal sealed class Rounds
 
     public Rounds(
         Replica replica, LinkTransport transport, RunningTransaction running, WaiterRunner waiters,
-        BatchExecutor execute, BatchBudget budget)
+        BatchExecutor execute, CommandParts parts)
     {
         (_replica, _transport, _running, _waiters) = (replica, transport, running, waiters);
         _sequencer = replica.Quorum.Sequencer;
         _receipts = new(_sequencer);
-        _draft = new(replica, _sequencer, _receipts, running, execute, budget);
+        _draft = new(replica, _sequencer, _receipts, running, execute, parts.Budget);
+        (_limits, _ready) = (parts.BatchLimits, parts.Ready);
     }
 
     /// <summary>True if the last round had several requests, whose clients may be about to send their next.</summary>
     public bool ExpectsRequests { get => field && _open is null; private set; }
 
     public bool HasWork => _waiting.Count > 0 || _waiters.HasReadyForRound || _asksAll;
-
-    public IEnumerable<RemoteSession> Waiting => _waiting.Select(static w => w.Session);
 
     private long NowMs => _replica.Groups.RunningMs;
 
@@ -57,7 +60,6 @@ internal sealed class Rounds
     /// <summary>Queues a request that has arrived, or a blocked one whose wait is over.</summary>
     public void Add(RemoteSession session)
     {
-        _replica.Window.Waits += session.AwaitsWindow ? 1 : 0;
         // The receipt of a waiter that was served must be in the entry that has its writes.
         if (_replica.Scope.IsDrafting)
             _served.Enqueue(session);
@@ -100,9 +102,7 @@ internal sealed class Rounds
         if (hasAnswered || _open is not null || !HasWork || !MayBegin())
             return;
         var hearsAll = _sequencer.HearsVoters(ConsistencyLevel.All);
-        // Large replies or writes may fill each round, so the light requests go first.
-        if (_draft.ReplyBytes >= _replica.Administration.Settings.LinkCreditBytes / 16)
-            _waiting.AddRange(Take(_waiting, static _ => true).OrderByDescending(static w => w.Session.Shares));
+        // Large writes may fill each round, so the light requests go first.
         if (_draft.IsFilledByWrite)
             _waiting.AddRange(Take(_waiting, static w => w.Session.IsHeavyWrite));
         _running.ClearRound();
@@ -114,7 +114,7 @@ internal sealed class Rounds
         {
             var session = _waiting[i].Session;
             // That is no wait for the voters, so its timeout starts again.
-            if ((_draft.IsFull || !session.HasCredit(_draft.ReplyBytes)) && (hearsAll || !NeedsAll(session)))
+            if (_draft.IsFull && (hearsAll || !NeedsAll(session)))
             {
                 _waiting[kept++] = (session, NowMs);
                 continue;
@@ -126,6 +126,8 @@ internal sealed class Rounds
                 continue;
             }
 
+            if (TryPark(session))
+                continue;
             // It queues again, because slices may fill each round, and the voters are not what it waits for.
             if (DueFields.RunSlice(session.Commands, session.Commands.Count, session.Session))
             {
@@ -149,9 +151,10 @@ internal sealed class Rounds
     /// <summary>Fails the requests that have waited too long for the voters.</summary>
     public void Tick()
     {
-        _waiting.Find(w => !w.Session.HasCredit(_draft.ReplyBytes)).Session?.Promote();
-        for (var i = 0; i < _waiting.Count; i++)
-            _waiting[i] = AwaitsCredit(_waiting[i].Session) ? (_waiting[i].Session, NowMs) : _waiting[i];
+        // Without its voters, a request waits for them and times out. Nor may it keep a grant from other writers.
+        var claimants = _ready.Parked.Concat(_waiting.Select(static w => w.Session.Session));
+        foreach (var session in claimants.Where(IsStranded).ToList())
+            session.EndWait()?.EndTurn();
         var dueMs = NowMs - _replica.Administration.Settings.QuorumTimeoutMs - _replica.Disks.PatienceMs;
         foreach (var (session, _) in Take(_waiting, w => IsDue(w.Session, w.SinceMs)))
             Fail(session, mayHaveRun: session.Request!.Value.IsRepeat);
@@ -170,9 +173,11 @@ internal sealed class Rounds
         // Voters that are alive and busy will still answer.
         bool IsDue(RemoteSession session, long sinceMs) => sinceMs <= dueMs
             && (sinceMs <= dueMs - _replica.Health.QuorumPatienceMs || !HasVoters(session));
-        bool AwaitsCredit(RemoteSession session) => !session.HasCredit() && HasVoters(session);
-        bool HasVoters(RemoteSession s) => _sequencer.HearsVoters(s.Request?.Level ?? ConsistencyLevel.Quorum);
+        bool IsStranded(ClientSession session) =>
+            session is { Wait: not null, Remote: RemoteSession { IsInRounds: true } remote } && !HasVoters(remote);
     }
+
+    private bool HasVoters(RemoteSession s) => _sequencer.HearsVoters(s.Request?.Level ?? ConsistencyLevel.Quorum);
 
     // In a round such a request would get a receipt without replies, and its repeat could no longer run.
     private void DropClosed()
@@ -182,6 +187,21 @@ internal sealed class Rounds
             _waiting.RemoveAll(w => w.Session == session);
             session.Abandon(error: null);
         }
+    }
+
+    // A request waits for credit outside the rounds, so its timeout does not run.
+    private bool TryPark(RemoteSession remote)
+    {
+        var session = remote.Session;
+        var turn = session.Wait is Claim { HasTurn: true } claim ? claim : null;
+        if (session.Wait is not { IsOver: false })
+        {
+            if (_limits.Find(remote.Commands, session, turn) is not { } wait || !HasVoters(remote))
+                return false;
+            session.WaitFor(wait);
+        }
+        _ready.Park(session, remote.Continue);
+        return true;
     }
 
     private bool MayWrite() =>
@@ -196,9 +216,9 @@ internal sealed class Rounds
     private bool MayRun((RemoteSession Session, long SinceMs) request, bool hearsAll)
     {
         var (remote, timeoutMs) = (request.Session, _replica.Administration.Settings.QuorumTimeoutMs);
-        return (hearsAll || !NeedsAll(remote)) && remote.HasCredit()
+        return (hearsAll || !NeedsAll(remote))
             && !(_replica.Data.Writes.IsEvictionPaused && AwaitsRoom(remote))
-            && (remote.Session.Waiting is not null
+            && (remote.Session.Continuation is not null
                 || NowMs - request.SinceMs > Math.Min(Offer.PatienceMs, timeoutMs / 2)
                 || !_waiters.WouldBeOvertakenBy(remote.Commands, remote.Session.Database));
     }
@@ -214,7 +234,7 @@ internal sealed class Rounds
     }
 
     private bool AwaitsRoom(RemoteSession remote) =>
-        _replica.Data.Writes.IsMakingRoom && remote.Request is { MayWrite: true } && remote.Session.Waiting is null
+        _replica.Data.Writes.IsMakingRoom && remote is { Request.MayWrite: true, Session.Continuation: null }
         && EvictionWaits.MayGrow(remote.Commands, remote.Session.Transaction);
 
     // Returns the last one if the draft is too large now.
@@ -316,7 +336,7 @@ internal sealed class Rounds
     {
         foreach (var (session, _) in Take(_waiting, static _ => true))
         {
-            if (session.Session.Waiting is null)
+            if (session.Session.Continuation is null)
                 session.Finish(RunOutcome.NeedsLeader);
             else
                 session.Abandon(error: null);

@@ -13,11 +13,11 @@ namespace KvStore.Commands.Remote.Caller;
 
 /// <summary>
 /// A connection's state on other nodes: its remote sessions, the requests in flight, and the replies that have come
-/// ahead of their turn. It is also the suspension of a command that waits for them.
+/// ahead of their turn. It is also the continuation of a command that waits for them.
 /// </summary>
 internal sealed class ClientRoutes(
     long number, ClientSession session, Replica replica, BlockedClients blocked, ClientTracking tracking)
-    : IRoutes, ISuspension
+    : IRoutes, IContinuation
 {
     /// <summary>A longer pipeline does not keep its table of replies for the next one.</summary>
     private const int RetainedReplies = 256;
@@ -45,16 +45,13 @@ internal sealed class ClientRoutes(
     /// <summary>The number of its last request.</summary>
     public long Requests { get; set; }
 
-    /// <summary>Its wait for a link's credit, until its next request.</summary>
-    public RequestCredit.Turn? Turn { get; set; }
-
     /// <summary>The size of the replies that wait for their turn.</summary>
     public long StoredBytes { get; private set; }
 
     /// <summary>The other groups that it has written to.</summary>
     public IEnumerable<string> WrittenGroups => _writes?.Keys ?? Enumerable.Empty<string>();
 
-    public bool IsInBlockingCommand => session.Waiting is BlockedClient;
+    public bool IsInBlockingCommand => session.Continuation is BlockedClient;
 
     /// <inheritdoc/>
     public bool HasReplies => Asked.Count > 0 || _stored > 0 || Gather is not null;
@@ -73,9 +70,6 @@ internal sealed class ClientRoutes(
 
     /// <inheritdoc/>
     public bool IsBlocked => Gather is { MayBlock: true };
-
-    /// <inheritdoc/>
-    public bool IsWoken => true;
 
     /// <summary>Whether another node has already answered a command of the batch.</summary>
     public bool HasAnswered(int command) => command < _replies.Length && !_replies[command].Bytes.IsEmpty;
@@ -149,7 +143,6 @@ internal sealed class ClientRoutes(
         handle.MayRepeat.Clear();
         // The next read must not show an earlier state than this request does.
         session.Read = null;
-        Turn = null;
         Asked.Add(handle);
         _inFlight++;
         if (handle.Target != Target.Leader)
@@ -157,8 +150,6 @@ internal sealed class ClientRoutes(
         replica.Leadership.Forwards.Sent++;
         replica.Leadership.Forwards.Pending++;
     }
-
-    public void Wake() => blocked.Wake(session);
 
     /// <summary>Forgets the requests that have ended.</summary>
     public void ClearAsked()
@@ -175,7 +166,7 @@ internal sealed class ClientRoutes(
     public void OnEnded(SessionHandle handle, RunOutcome outcome)
     {
         SetBlocked(handle, 0);
-        handle.Charge.Credit?.Refund(handle.Charge.Bytes);
+        handle.Charge.Credit?.Add(-handle.Charge.Bytes);
         handle.Charge = default;
         (handle.Outcome, handle.Request, handle.Repeats) = (outcome, null, 0);
         if (outcome is RunOutcome.Lost or RunOutcome.Overdue)
@@ -205,7 +196,7 @@ internal sealed class ClientRoutes(
     /// <summary>Lets a pop go to the next leader, which runs it only if it can dispel the doubt.</summary>
     public void OnLostWhileBlocked(SessionHandle handle, Doubt doubt)
     {
-        if (session.Waiting is not BlockedClient client)
+        if (session.Continuation is not BlockedClient client)
             return;
         (client.Doubt, handle.Unrepeatable) = (doubt, 0);
         replica.Leadership.Forwards.OrphanedWaiters++;

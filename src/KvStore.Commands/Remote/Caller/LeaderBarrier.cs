@@ -22,8 +22,8 @@ internal sealed class LeaderBarrier(
 
     // Its requests belong to no connection.
     private readonly ClientRoutes _routes = targets.RoutesOf(new(id: 0, "", "", connectedAtMs: 0));
-    private BarrierWait _next = new();
-    private (BarrierWait Wait, SessionHandle Handle, long AtMs)? _sent;
+    private SharedBarrier _next = new();
+    private (SharedBarrier Barrier, SessionHandle Handle, long AtMs)? _sent;
 
     // Since when the leader has been awaited without a timely answer; null while it is not awaited.
     private long? _wantedSinceMs;
@@ -42,7 +42,7 @@ internal sealed class LeaderBarrier(
     public void Want() => _wantedSinceMs ??= NowMs;
 
     /// <summary>Adds a batch to the next barrier. It is woken when that ends, or when the leader is skipped.</summary>
-    public BarrierWait Join(ClientSession session)
+    public SharedBarrier Join(ClientSession session)
     {
         Want();
         _next.Readers.Add(session);
@@ -106,8 +106,8 @@ internal sealed class LeaderBarrier(
         else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && parts.Fallback.Skipped.Add(group))
         {
             _replica.Leadership.Forwards.Fallbacks++;
-            Wake(_sent?.Wait);
-            Wake(_next);
+            _sent?.Barrier.Wait.End();
+            _next.Wait.End();
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class LeaderBarrier(
         NowMs - sinceMs - _replica.Administration.Settings.LeaderTimeoutMs is >= 0 and var overMs
         && overMs >= (nodes.LeaderOf(group) is { } leader ? _replica.Health.Of(leader).PatienceMs : 0);
 
-    private void End(BarrierWait wait, bool isCaughtUp)
+    private void End(SharedBarrier wait, bool isCaughtUp)
     {
         wait.IsOver = true;
         foreach (var session in wait.Readers)
@@ -133,17 +133,6 @@ internal sealed class LeaderBarrier(
                 session.IsCaughtUp |= isCaughtUp;
         }
 
-        Wake(wait);
-    }
-
-    private void Wake(BarrierWait? wait)
-    {
-        if (wait is null)
-            return;
-        foreach (var session in wait.Readers)
-        {
-            if (session.Waiting == wait)
-                parts.Blocked.Wake(session);
-        }
+        wait.Wait.End();
     }
 }

@@ -17,7 +17,7 @@ internal sealed class LeaderBarriers(
     private long _leaderChanges;
 
     /// <summary>Has a batch wait for the next barrier of this node's group.</summary>
-    public BarrierWait Join(ClientSession session)
+    public SharedBarrier Join(ClientSession session)
     {
         var barrier = Of(replica.Groups.Name);
         var wait = barrier.Join(session);

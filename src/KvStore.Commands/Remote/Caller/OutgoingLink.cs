@@ -2,6 +2,7 @@ using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Binary;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Health;
 using KvStore.Core.Replication.Messages;
@@ -33,7 +34,15 @@ internal sealed partial class OutgoingLink(
 
     public Link Link => link;
 
-    public RequestCredit Credit { get; } = new(replica.Administration.Settings.LinkCreditBytes / 4);
+    /// <summary>
+    /// The heavy requests that are not answered. Others wait before they are sent, so that light ones overtake them. A
+    /// callee that answers none gets them all, so that they time out together.
+    /// </summary>
+    public Credit Credit { get; } = new("link", replica.Administration.Settings.LinkCreditBytes / 4)
+    {
+        PatienceMs = replica.Window.PatienceMs,
+        Consumers = () => [replica.Health.Of(link.Address.To).Name],
+    };
 
     public IncarnationId Node => link.Address.To;
 
@@ -171,7 +180,7 @@ internal sealed partial class OutgoingLink(
     public void End()
     {
         DeliverAll(static _ => true);
-        Credit.End();
+        Credit.CancelAll();
         transport.End(link);
         LoseGivenUp();
 

@@ -1,5 +1,4 @@
 using KvStore.Commands.Remote.Links;
-using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
@@ -21,9 +20,6 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
     public Action<SessionHandle> Repeat { get; set; } = null!;
 
     public Dictionary<IncarnationId, OutgoingLink>.ValueCollection All => _links.Values;
-
-    /// <summary>The connections that wait for a link's <see cref="RequestCredit"/>.</summary>
-    public IEnumerable<ClientSession> Held => _links.Values.SelectMany(static link => link.Credit.Waiting);
 
     /// <summary>The link to a node, which is opened if there is none.</summary>
     public OutgoingLink To(IncarnationId node, string group)
@@ -51,8 +47,6 @@ internal sealed class OutgoingLinks(Replica replica, LinkTransport transport, No
         foreach (var link in _waiting)
             link.DeliverReplies();
         _waiting.RemoveAll(static link => !link.HasWaiting);
-        foreach (var link in _links.Values)
-            link.Credit.Settle();
         if (_leaderChanges != replica.Leadership.Changes)
             FollowLeaders();
     }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Sharding;
@@ -33,6 +34,8 @@ internal sealed class PipelineSender(
     private int _count;
     private bool _refusesWrites;
 
+    private long LightBytes => replica.Window.Credit.LightBytes;
+
     /// <summary>The subcommand, or else the command, at a place in a batch; null if it is unknown.</summary>
     public static CommandSpec? SpecOf(CommandBatch batch, int at) =>
         batch[at].Command is CommandSpec { Subcommands.Count: > 0 } container && batch[at].ArgumentCount > 1
@@ -45,8 +48,8 @@ internal sealed class PipelineSender(
         && !spec.Has(CommandFlags.Blocking | CommandFlags.Watches);
 
     /// <summary>Sends the current simple command or EXEC, and later ones.</summary>
-    /// <returns>The wait for the replies, or for credit if nothing was sent; null if the target has no node.</returns>
-    public ISuspension? Send(CommandBatch batch, string group, Target target, ref readonly CommandContext context)
+    /// <returns>Null if the target has no node. Otherwise the command waits: for its reply, or for credit.</returns>
+    public Verdict? Send(CommandBatch batch, string group, Target target, ref CommandContext context)
     {
         var client = targets.RoutesOf(context.Session);
         _count = 0;
@@ -64,14 +67,18 @@ internal sealed class PipelineSender(
                 ? null
                 : targets.SessionAt(share.Group, share.Target, client);
             // The commands of a later share that is not sent are admitted when their turn comes.
-            var heldBytes = handle?.Link.Credit.Holds(client) == true ? CostOf(batch, share, count, client.Session) : 0;
+            var credit = handle?.Link.Credit;
+            var heldBytes = credit is { IsShort: true } && client.Session.Turn != credit
+                ? CostOf(batch, share, count, client.Session)
+                : 0;
             if (handle is not null && heldBytes == 0)
                 Send(batch, handle, share, count, in context);
             else if (i == 0)
-                return handle?.Link.Credit.Await(client, heldBytes);
+                return credit is null ? null : context.Await(new Claim(credit).Ask(heldBytes));
         }
 
-        return client;
+        context.Suspend(client);
+        return Verdict.Wait;
     }
 
     // What a request takes of its link's credit. One with long replies has already waited for room for those.
@@ -80,13 +87,13 @@ internal sealed class PipelineSender(
         var bytes = session.QueuedBytes;
         for (var i = 0; i < count; i++)
             bytes += batch.SizeOf(share.Items[i]);
-        return replica.Window.IsLight(bytes) || batch.Output.Claim is ReplyClaim { ExpectsLong: true } ? 0 : bytes;
+        return bytes <= LightBytes || batch.Output.Claim is ReplyClaim { ExpectsLong: true } ? 0 : bytes;
     }
 
-    // CLIENT PAUSE does not hold a connection whose command has already waited, and CLIENT CACHING is for one command.
+    // CLIENT PAUSE does not hold a connection whose command has begun, and CLIENT CACHING is for one command.
     private bool MayLookAhead(ClientRoutes client, ref readonly CommandContext context) =>
         client.StoredBytes < context.Limits.MaxOutputBytes
-        && context.Session is { Waiting: null, Tracking: not { HasCachingFlag: true } }
+        && context.Session is { Continuation: null, Tracking: not { HasCachingFlag: true } }
         && (context.Session.Transaction is not { } queued || (SharesTransactions(context.Session) && IsSimple(queued)));
 
     // A watch guards one transaction, and may be on another node. Cluster clients get MOVED for other groups.
@@ -224,8 +231,11 @@ internal sealed class PipelineSender(
             writer.Add(spec, arguments);
         }
 
-        if (!replica.Window.IsLight(writer.Length) && CostOf(batch, share, count, session) is > 0 and var bytes)
-            handle.Link.Credit.Charge(handle, bytes);
+        if (writer.Length > LightBytes && CostOf(batch, share, count, session) is > 0 and var bytes)
+        {
+            handle.Charge = (handle.Link.Credit, bytes);
+            handle.Link.Credit.Add(bytes);
+        }
         writer.End();
     }
 

@@ -48,7 +48,7 @@ internal sealed class RemoteTracking(Groups groups, ClientTracking tracking, Tar
         return client;
     }
 
-    private sealed record Confirmation(ClientRoutes Client) : ISuspension
+    private sealed record Confirmation(ClientRoutes Client) : IContinuation
     {
         public bool IsOver => Client.Handles.TrueForAll(static h => h.IsClosed || h.UnconfirmedOptions == 0);
     }

@@ -52,12 +52,12 @@ internal sealed class ReplyRelay(
             session.MovePushesTo(context.Reply);
         if (!client.IsOver)
         {
-            context.Suspend(session.Waiting!);
+            context.Suspend(session.Continuation ?? client);
             return Verdict.Wait;
         }
 
-        if (session.Waiting == client)
-            session.Waiting = null;
+        if (session.Continuation == client)
+            session.Continuation = null;
         if (client.Gather is not null)
             return Join(client, batch, ref context);
         if (client.Asked is [{ Target: Target.Named } called, ..])
@@ -81,7 +81,7 @@ internal sealed class ReplyRelay(
         if (isAnswered)
             return Relay(reply, client, ref context);
         return first is null or { IsBarrier: true, Outcome: RunOutcome.Ran }
-            || (session.Waiting is BlockedClient waiter && blocked.EndOf(waiter) != WaitEnd.None)
+            || (session.Continuation is BlockedClient waiter && blocked.EndOf(waiter) != WaitEnd.None)
             ? null
             : retries.AfterBounce(new(first), isOptional: first.MayRepeat is [true, ..], ref context);
     }

@@ -38,7 +38,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         WriteClient(handle);
         WriteTracking(handle, isLate: true);
 
-        var doubt = (session.Waiting as BlockedClient)?.Doubt;
+        var doubt = (session.Continuation as BlockedClient)?.Doubt;
         var flags = FlagsOf(handle, in context)
             | (region.IsEmpty ? RequestFlags.None : RequestFlags.Region)
             | (doubt is null ? RequestFlags.None : RequestFlags.Doubt)

@@ -3,6 +3,7 @@ using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Sharding;
 
@@ -34,8 +35,8 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     private const long ForgetAfterMs = 1_000;
 
     private readonly Groups _groups = replica.Groups;
-    private readonly List<Retry> _waiting = [];
     private readonly HashSet<IncarnationId> _offered = [];
+    private Wait? _next;
     private long _changedAtMs;
     private long _leaderChanges;
 
@@ -44,7 +45,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     {
         >= MaxMsWhenStopping when context.Server.Stopping => Refuse(Errors.Stopping, ref context),
         >= MaxFenceMs => Refuse(Errors.SlotMoving, ref context),
-        _ => Wait(ref context),
+        _ => Defer(ref context),
     };
 
     /// <summary>Has a command wait until its target has a node, unless that is overdue.</summary>
@@ -60,7 +61,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
             return Refuse(Errors.GroupDown(group), ref context);
 
         // A client that is blocked anyway outlasts a slow election.
-        var isPatient = context.Session.Waiting is BlockedClient { IsBlocked: true } client
+        var isPatient = context.Session.Continuation is BlockedClient { IsBlocked: true } client
             && client.DeadlineMs > replica.ElapsedMs;
         var settings = replica.Administration.Settings;
         var limitMs = target == Target.Round ? settings.QuorumTimeoutMs : settings.ForwardTimeoutMs;
@@ -70,7 +71,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         var cause = group == _groups.Name ? replica.Leadership.LeaderOutOfReach : null;
         return missingMs >= limitMs && !isPatient
             ? Refuse(cause is null ? NoLeader(target) : $"{NoLeader(target)} ({cause})", ref context)
-            : Wait(ref context);
+            : Defer(ref context);
     }
 
     /// <summary>Reacts to a request that has not run a command. Null if that may be admitted again now.</summary>
@@ -104,7 +105,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
 
         // The retry must follow the offer, which leaves with this turn.
         var isOutdated = epoch > _groups.Map.Epoch || (needsLeader && nodes.LeaderOf(group, bounce.Target) == node);
-        return isOutdated || count > QuickRetries ? Wait(ref context) : null;
+        return isOutdated || count > QuickRetries ? Defer(ref context) : null;
     }
 
     public void OnMapChanged()
@@ -128,8 +129,8 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     {
         _leaderChanges = replica.Leadership.Changes;
         _offered.Clear();
-        _waiting.ForEach(static retry => retry.End());
-        _waiting.Clear();
+        _next?.End();
+        _next = null;
     }
 
     private static string NoLeader(Target target) => target == Target.Round ? Errors.NoRound : Errors.NoLeader;
@@ -149,36 +150,22 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         return Verdict.Refuse(error);
     }
 
-    private Verdict Wait(ref CommandContext context)
+    private Verdict Defer(ref CommandContext context)
     {
-        var retry = new Retry(blocked, context.Session);
-        _waiting.Add(retry);
-        retry.Suspension =
-            context.Spec.Has(CommandFlags.Blocking) ? blocked.WaitElsewhere(context.Session, retry.End) : retry;
-        context.Suspend(retry.Suspension);
-        return Verdict.Wait;
-    }
+        _next ??= new("route");
+        if (!context.Spec.Has(CommandFlags.Blocking))
+            return context.Await(_next);
 
-    private sealed class Retry(BlockedClients blocked, ClientSession session) : ISuspension
-    {
-        /// <summary>This, or the blocking command that it is for.</summary>
-        public ISuspension Suspension { get; set; } = null!;
-
-        public bool IsOver { get; private set; }
-
-        public bool IsBlocked => false;
-
-        public bool HasBegun => false;
-
-        public bool IsWoken => true;
-
-        public void End()
+        // It keeps its deadline, and may be withdrawn before the others go on.
+        var (session, own) = (context.Session, new Wait(_next.Reason));
+        var client = blocked.WaitElsewhere(session, own.End);
+        own.Then(() =>
         {
-            // A batch that came back from sending its earlier replies may have gone on without waiting.
-            var isAwaited = !IsOver && session.Waiting == Suspension;
-            IsOver = true;
-            if (isAwaited)
+            if (session.Continuation == client)
                 blocked.Wake(session);
-        }
+        });
+        _next.Then(own.End);
+        context.Suspend(client);
+        return Verdict.Wait;
     }
 }

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
@@ -28,7 +29,6 @@ internal sealed class Router(
     PipelineSender pipelines,
     Scatterer scatterer,
     NodeCalls nodeCalls,
-    FollowerReads reads,
     LeaderBarriers barriers)
 {
     private readonly TrackingTransfer _transfer = new(admission, targets, writer);
@@ -50,8 +50,6 @@ internal sealed class Router(
     {
         if (context.Session.Remote is not null)
             return HandBack(ref context, needsLeader: kind != VerdictKind.ToGroups);
-        if (kind == VerdictKind.ToRound && reads.Admit(batch, ref context) is { } local)
-            return local;
         if (placement.ReachOf(context.Spec) == Reach.Node)
             return nodeCalls.Start(ref context);
         if (placement.ReachOf(context.Spec) == Reach.AllNodes)
@@ -59,10 +57,7 @@ internal sealed class Router(
 
         // The callee must have a script that this pipeline has loaded before it gets the EVALSHA.
         if (context.Session.Announcement is { IsOver: false } announcement)
-        {
-            context.Suspend(announcement);
-            return Verdict.Wait;
-        }
+            return context.Await(new Condition("peers", () => announcement.IsOver));
 
         // A query's reply is made here, where its cursor stays.
         return kind == VerdictKind.ToGroups || (kind == VerdictKind.ToRound && context.Spec.Has(CommandFlags.Query))
@@ -109,7 +104,7 @@ internal sealed class Router(
     private Verdict AwaitBarrier(ref CommandContext context)
     {
         var (session, own) = (context.Session, replica.Groups.Name);
-        var wait = session.Barrier as BarrierWait;
+        var wait = session.Barrier as SharedBarrier;
         if (wait is not { IsOver: false })
         {
             session.Barrier = null;
@@ -125,8 +120,7 @@ internal sealed class Router(
             wait = barriers.Join(session);
         }
 
-        context.Suspend(wait);
-        return Verdict.Wait;
+        return context.Await(wait.Wait);
     }
 
     private Verdict ToGroups(CommandBatch batch, ref CommandContext context)
@@ -177,18 +171,12 @@ internal sealed class Router(
         if (isTransaction || pipelines.IsSimple(spec))
         {
             var claim = batch.Output.Claim as ReplyClaim;
-            if (claim?.TryReserve(spec) == false)
-            {
-                context.Suspend(claim);
-                return Verdict.Wait;
-            }
-            if (pipelines.Send(batch, group, target, in context) is not { } wait)
-            {
-                claim?.OnRelayed(client.StoredBytes);
-                return retries.AwaitNode(group, target, ref context);
-            }
-            context.Suspend(wait);
-            return Verdict.Wait;
+            if (claim?.Reserve(spec) is { } room)
+                return context.Await(room);
+            if (pipelines.Send(batch, group, target, ref context) is { } verdict)
+                return verdict;
+            claim?.OnRelayed(client.StoredBytes);
+            return retries.AwaitNode(group, target, ref context);
         }
 
         var cursor = target == Target.Round ? 0 : placement.CursorOf(spec, context.Arguments, session);
@@ -208,7 +196,7 @@ internal sealed class Router(
     private BlockedClient Block(SessionHandle handle, ref readonly CommandContext context)
     {
         // Monitors and statistics see it when it arrives, since it may never be served.
-        if (context.Session.Waiting is not BlockedClient && !handle.IsInOwnRound)
+        if (context.Session.Continuation is not BlockedClient && !handle.IsInOwnRound)
         {
             context.Executor.NoteRelayed(context.Spec, context.Arguments, context.Session, context.Reply);
             context.Statistics.ForwardedOf(context.Spec).AddCall(microseconds: 0);

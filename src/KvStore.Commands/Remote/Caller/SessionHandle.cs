@@ -1,5 +1,6 @@
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Slots;
 
@@ -86,7 +87,7 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     public int Unrepeatable { get; set; }
 
     /// <summary>What its request takes of a link's credit, until it ends.</summary>
-    public (RequestCredit? Credit, long Bytes) Charge { get; set; }
+    public (Credit? Credit, long Bytes) Charge { get; set; }
 
     /// <summary>The timestamp at which its request was sent.</summary>
     public long SentAt { get; set; }

@@ -10,14 +10,8 @@ namespace KvStore.Core.Replication.MutationStreams;
 /// <remarks>No safety rule depends on it. A peer that is not waited for catches up by backfill.</remarks>
 public sealed class WriteWindow
 {
-    /// <summary>A write is light if the smallest window has room for this many like it.</summary>
-    public const int LightWrites = 32;
-
     /// <summary>The largest window is this many of the smallest.</summary>
     private const int Range = 64;
-
-    /// <summary>A request's head and a few short commands, which are light however small the window is.</summary>
-    private const int ShortRequestBytes = 512;
 
     private readonly ReplicaContext _context;
     private readonly Peers _peers;
@@ -29,88 +23,71 @@ public sealed class WriteWindow
     private long _markedBytes;
     private long? _fullAtMs;
 
-    // By how much the lower levels have written more than the rounds, within a window either way.
-    private long _owedBytes;
-
-    // What light requests have added to a full window since the last tick.
-    private long _passedBytes;
-
     internal WriteWindow(ReplicaContext context, Peers peers)
     {
         (_context, _peers) = (context, peers);
-        LimitBytes = DeliveryRate.Growth * LeastBytes;
+        var (mostBytes, leastBytes) = (context.Settings.WriteWindowBytes, context.Settings.WriteWindowBytes / Range);
         // One half is written while the other is synced.
-        Log = new(context, "(log)", 2 * context.Settings.WriteWindowBytes);
-        Indexes = new(context, "(indexes)", context.Settings.WriteWindowBytes);
-        Vote = new(context, "(vote)", limitBytes: 1);
+        Log = PartOf("(log)", 2 * mostBytes);
+        Indexes = PartOf("(indexes)", mostBytes);
+        Vote = PartOf("(vote)", limitBytes: 1);
+        Credit = new("writes", Credit.Growth * leastBytes)
+        {
+            LeastBytes = leastBytes,
+            MostBytes = mostBytes,
+            ReserveBytes = leastBytes,
+            Consumers = () => AwaitedPeers,
+            Parts = { Log, Indexes, Vote },
+        };
     }
 
     /// <summary>
     /// Behind while a round waits for this voter to get the leader's mutations. Voters that are too far behind to be
     /// waited for could otherwise keep each other there, and so stop all commits.
     /// </summary>
-    internal LocalConsumer Vote { get; }
+    internal Credit Vote { get; }
 
     /// <summary>The log, whose backlog is what it has not synced.</summary>
-    public LocalConsumer Log { get; }
+    public Credit Log { get; }
 
     /// <summary>The search indexes, whose backlog is the keys that they have not read.</summary>
-    public LocalConsumer Indexes { get; }
+    public Credit Indexes { get; }
 
-    /// <summary>The size of the window.</summary>
-    public long LimitBytes { get; private set; }
+    /// <summary>The window, for which writers wait.</summary>
+    public Credit Credit { get; }
 
     /// <summary>True while writers should wait.</summary>
-    public bool IsFull => AwaitsPeers || AwaitsThisNode;
+    public bool IsFull => Credit.IsFull;
 
-    /// <summary>Counted by the owner: the batches that have had to wait.</summary>
-    public long Waits { get; set; }
-
-    /// <summary>The smallest window.</summary>
-    public long LeastBytes => _context.Settings.WriteWindowBytes / Range;
+    /// <summary>For how long any credit waits for a healthy node that makes no progress.</summary>
+    public long PatienceMs => _context.Times.PatienceMs;
 
     /// <summary>True while writers explain the backlog. One beyond the smallest window is a sick link's.</summary>
-    public bool IsSaturated => _context.RunningMs - _fullAtMs < _context.Times.TimeoutMs && LimitBytes > LeastBytes;
+    public bool IsSaturated =>
+        _context.RunningMs - _fullAtMs < _context.Times.TimeoutMs && Credit.LimitBytes > Credit.LeastBytes;
 
     /// <summary>The names of the peers that keep the window full.</summary>
-    public IEnumerable<string> AwaitedPeers => AwaitsPeers && _marks.TryPeek(out var mark)
+    public IEnumerable<string> AwaitedPeers => Credit.IsSpent && _marks.TryPeek(out var mark)
         ? _peers.All.Where(peer => IsAwaited(peer, mark)).Select(static peer => peer.Name)
         : [];
 
-    /// <summary>The names of all that keep it full: those peers, and the parts of this node.</summary>
-    public IEnumerable<string> Awaited =>
-        AwaitedPeers.Concat(new[] { Log, Indexes, Vote }.Where(static c => c.IsAwaited).Select(static c => c.Name));
-
-    internal bool AwaitsThisNode => Log.IsAwaited || Indexes.IsAwaited || Vote.IsAwaited;
-
-    private bool AwaitsPeers => _sentBytes - _applied.EndBytes >= LimitBytes;
-
-    /// <summary>Whether a request of this size for a round may use the reserve.</summary>
-    public bool IsLight(long bytes) => bytes <= Math.Max(LeastBytes / LightWrites, ShortRequestBytes);
-
-    /// <summary>
-    /// Whether a write may join a round of consensus. Writers at the lower levels fill the window as soon as it opens,
-    /// so rounds may add as much as those have.
-    /// </summary>
-    public bool AdmitsToRound(long bytes) =>
-        !IsFull || (IsLight(bytes) && _passedBytes < LeastBytes) || _owedBytes > 0;
+    internal bool AwaitsThisNode => Log.IsFull || Indexes.IsFull || Vote.IsFull;
 
     /// <summary>Renews the reserve, and gives up on the peers that have been waited for long enough.</summary>
     internal void Tick()
     {
-        _passedBytes = 0;
+        foreach (var credit in Credit.Parts.Append(Credit))
+            credit.Tick(_context.TickMs);
         Advance();
     }
 
     /// <summary>Counts a published message. Returns true if the peers should acknowledge it at once.</summary>
     internal bool Add(Mutations message)
     {
-        var (length, isCommit) = (message.Records.Length, message.Origin != _context.Identity.Incarnation);
-        _passedBytes += isCommit && IsFull ? Math.Max(length - Math.Max(_owedBytes, 0), 0) : 0;
-        _owedBytes = Math.Clamp(_owedBytes + (isCommit ? -length : length), -LimitBytes, LimitBytes);
-        _sentBytes += length;
-        _fullAtMs = AwaitsPeers ? _context.RunningMs : _fullAtMs;
-        if (_sentBytes - _markedBytes < Math.Min(LimitBytes / 4, LeastBytes))
+        _sentBytes += message.Records.Length;
+        Credit.Report(_sentBytes - _applied.EndBytes);
+        _fullAtMs = Credit.IsSpent ? _context.RunningMs : _fullAtMs;
+        if (_sentBytes - _markedBytes < Math.Min(Credit.LimitBytes / 4, Credit.LeastBytes))
             return false;
         _marks.Enqueue(new(message.Origin, message.Last, _markedBytes = _sentBytes, _applied.EndBytes, NowMs));
         Advance();
@@ -124,9 +101,8 @@ public sealed class WriteWindow
         {
             _applied = _marks.Dequeue();
             var allowedMs = _peers.All.Max(static p => (long?)p.Health.FlightMs) ?? _context.Times.BacklogMs;
-            var deliveredBytes = mark.EndBytes - mark.AppliedBytes;
-            var bytes = DeliveryRate.NextLimit(LimitBytes, deliveredBytes, NowMs - mark.SentMs, allowedMs);
-            LimitBytes = Math.Clamp(bytes, LeastBytes, _context.Settings.WriteWindowBytes);
+            Credit.Follow(mark.EndBytes - mark.AppliedBytes, NowMs - mark.SentMs, allowedMs);
+            Credit.Report(_sentBytes - _applied.EndBytes);
         }
     }
 
@@ -135,9 +111,13 @@ public sealed class WriteWindow
     {
         _marks.Clear();
         (_applied, _sentBytes, _markedBytes) = (default, 0, 0);
+        Credit.Report(0);
     }
 
     private long NowMs => _context.RunningMs + _context.SinceTickMs;
+
+    private Credit PartOf(string name, long limitBytes) =>
+        new("writes", limitBytes) { PatienceMs = PatienceMs, Consumers = () => [name] };
 
     // One that the window has passed may need minutes of anti-entropy, so it counts again only when it has caught up.
     private bool IsAwaited(Peer peer, Mark mark) =>

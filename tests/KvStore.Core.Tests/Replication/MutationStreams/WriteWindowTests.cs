@@ -53,11 +53,11 @@ public sealed class WriteWindowTests : IDisposable
     {
         for (var i = 0; i < 30; i++, _net.Cluster.DeliverAll())
             _net.Cluster.Turn(_net[1], static r => ReplicaCluster.Set(r, "page", Value));
-        Window.LimitBytes.ShouldBeLessThan(1 << 20);
+        Window.Credit.LimitBytes.ShouldBeLessThan(1 << 20);
 
         for (var i = 0; i < 3; i++, _net.Cluster.DeliverAll())
             Fill();
-        Window.LimitBytes.ShouldBe(8 << 20);
+        Window.Credit.LimitBytes.ShouldBe(8 << 20);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class WriteWindowTests : IDisposable
     public void A_log_that_stays_behind_is_waited_for_once_and_again_when_it_has_caught_up()
     {
         Window.Log.Report(Window.Log.LimitBytes);
-        Window.Awaited.ShouldBe(["(log)"]);
+        Window.Credit.Awaited.ShouldBe(["(log)"]);
         _net.Run(3_100);
         Window.Log.Report(Window.Log.LimitBytes);
         Window.IsFull.ShouldBeFalse();
@@ -109,7 +109,7 @@ public sealed class WriteWindowTests : IDisposable
         Fill();
         _net.Cluster.DeliverAll();
 
-        Window.Awaited.ShouldBe(["n3"]);
+        Window.Credit.Awaited.ShouldBe(["n3"]);
     }
 
     [Fact]
@@ -122,17 +122,6 @@ public sealed class WriteWindowTests : IDisposable
         _net.Cluster.DeliverAll();
 
         _net[1].Quorum.CountHolding(_net[1].Status.LastNumber).ShouldBe(2);
-    }
-
-    [Fact]
-    public void A_full_window_admits_light_writes_to_rounds_and_any_write_once_the_lower_levels_are_ahead()
-    {
-        Window.Log.Report(long.MaxValue);
-        (Window.AdmitsToRound(100), Window.AdmitsToRound(Value.Length)).ShouldBe((true, false));
-
-        _net.Cluster.Turn(_net[1], static r => ReplicaCluster.Set(r, "page", Value));
-
-        Window.AdmitsToRound(100 * Value.Length).ShouldBeTrue();
     }
 
     private void Fill() => Fill(_net);

@@ -48,7 +48,7 @@ internal abstract class Gather
 }
 
 /// <summary>Suspends a command to have it go on as a <see cref="Gather"/>. Its method does not run again.</summary>
-internal sealed class GatherStart(Gather gather) : SliceWait
+internal sealed class GatherStart(Gather gather) : SlicedWork
 {
     public Gather Gather => gather;
 

@@ -96,7 +96,7 @@ async function clients(run, reload) {
     duration(Number(client.age)),
     duration(Number(client.idle)),
     client.cmd.replace("|", " ").toUpperCase(),
-    slowedBy.get(client.slowed) ?? "",
+    slowedBy.get(client.slowed) ?? client.slowed ?? "",
     h(
       "div",
       { class: "buttons" },

@@ -1,9 +1,10 @@
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 
 namespace KvStore.Commands.Remote.Caller;
 
 /// <summary>The reads that share one barrier. They had all arrived before it was sent.</summary>
-internal sealed class BarrierWait : IAdmissionWait
+internal sealed class SharedBarrier
 {
     /// <summary>A connection has one batch at a time, so the limit of clients bounds this.</summary>
     public List<ClientSession> Readers { get; } = [];
@@ -13,7 +14,6 @@ internal sealed class BarrierWait : IAdmissionWait
 
     public bool IsOver { get; set; }
 
-    public bool IsBlocked => false;
-
-    public bool IsWoken => true;
+    /// <summary>Ends with the barrier, or when reads fall back. Those that cannot then get a new one.</summary>
+    public Wait Wait => field is { IsOver: false } ? field : field = new("leader");
 }

@@ -1,77 +1,70 @@
-using KvStore.Commands.Execution;
-using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
-namespace KvStore.Commands.Remote.Caller;
+namespace KvStore.Commands.Execution;
 
 /// <summary>
 /// Runs linearizable reads on the follower that has received them. They wait for the <see cref="ReadIndex"/>, and go
 /// to a round of the leader only if their answer is not certain here. Used on the store's turn.
 /// </summary>
-internal sealed class FollowerReads(CommandParts parts, LinkTransport transport)
+internal sealed class FollowerReads(
+    CommandViews views, CommandTable table, Placement placement, CallStatistics statistics)
 {
-    private readonly Replica _replica = parts.Views.Replica;
-    private readonly ReadIndex _index = parts.Views.Replica.Quorum.Reads;
+    private readonly Replica _replica = views.Replica;
+    private readonly ReadIndex _index = views.Replica.Quorum.Reads;
     private readonly bool[] _isEligible =
-        [.. parts.Table.WithSubcommands.Select(spec => IsEligible(spec, parts.Placement.ReachOf(spec)))];
+        [.. table.WithSubcommands.Select(spec => IsEligible(spec, placement.ReachOf(spec)))];
 
-    // A connection has one batch at a time, so the limit of clients bounds this.
-    private readonly Queue<(ClientSession Session, ReadWait Wait)> _waiting = new();
+    // One for each question that has not ended.
+    private readonly Queue<ReadWait> _waiting = new();
     private ReadWait? _last;
     private byte[] _name = [];
 
     // The reads that are not in the statistics yet. Reading the clock for each would slow pipelines down.
     private (ReadWait? Wait, ConsistencyLevel Level, int Count) _ran;
 
+    /// <summary>Asks for a call of <see cref="Flush"/>.</summary>
+    public Action? FlushNeeded { get; set; }
+
     private bool NeedsQuestion => _last?.Question == _index.Next && _index.MayAsk;
 
-    /// <summary>Lets the batch's current command run or wait; null if it needs a round.</summary>
-    public Verdict? Admit(CommandBatch batch, ref CommandContext context)
+    /// <summary>Whether the current command runs here, after <see cref="WaitOf"/>, and needs no round.</summary>
+    public bool RunsHere(CommandBatch batch, ref readonly CommandContext context)
     {
-        var session = context.Session;
-        if (!_isEligible[context.Spec.Ordinal] || session.Levels.Read == ConsistencyLevel.All
-            || session.Waiting is not null || session.Routes is { HasReplies: true })
-            return null;
-        if (session.Read is null)
-        {
-            // With a write, the whole pipeline takes one round.
-            if (!_index.IsAvailable || batch.HasWritesAhead)
-                return null;
-            session.Read = Join(session);
-        }
+        if (!_isEligible[context.Spec.Ordinal]
+            || context.Session is not { Remote: null, Continuation: null, Routes: not { HasReplies: true } } session
+            || session.Levels.Read == ConsistencyLevel.All)
+            return false;
+        // With a write, the whole pipeline takes one round.
+        return session.Read is { } wait
+            ? !wait.IsOver || IsCertain(wait, in context)
+            : _index.IsAvailable && !batch.HasWritesAhead;
+    }
 
-        if (!session.Read.IsOver)
-        {
-            context.Suspend(session.Read);
-            return Verdict.Wait;
-        }
+    /// <summary>The wait for the leader's position; null if the batch has that.</summary>
+    public ReadWait? WaitOf(ClientSession session) => (session.Read ??= Join()) is { IsOver: false } wait ? wait : null;
 
-        if (!IsCertain(session.Read, in context))
-            return null;
+    /// <summary>Counts a read that runs here.</summary>
+    public void OnRead(ClientSession session)
+    {
         if (_ran.Wait != session.Read || _ran.Level != session.Levels.Read)
             Count();
         _ran = (session.Read, session.Levels.Read, _ran.Count + 1);
-        return Verdict.Run;
     }
 
     /// <summary>Wakes the reads whose question has ended. Call it after every input.</summary>
     public void Settle()
     {
         Count();
-        while (_waiting.TryPeek(out var first) && first.Wait.Question <= _index.Ended)
-        {
-            _waiting.Dequeue().Wait.IsOver = true;
-            if (first.Session.Waiting == first.Wait)
-                parts.Blocked.Wake(first.Session);
-        }
-
+        while (_waiting.TryPeek(out var first) && first.Question <= _index.Ended)
+            _waiting.Dequeue().End();
         if (NeedsQuestion)
-            transport.RequestFlush();
+            FlushNeeded?.Invoke();
     }
 
     /// <summary>Asks once for all reads that have arrived since the last question.</summary>
@@ -87,13 +80,12 @@ internal sealed class FollowerReads(CommandParts parts, LinkTransport transport)
         && !spec.Has(CommandFlags.Blocking | CommandFlags.Watches)
         && spec.Name.Split('|')[0] is not ("ttl" or "pttl" or "xpending" or "xinfo" or "sort_ro");
 
-    private ReadWait Join(ClientSession session)
+    private ReadWait Join()
     {
-        if (_last?.Question != _index.Next)
-            _last = new(_index.Next, parts.Views.Time.GetTimestamp());
-        _waiting.Enqueue((session, _last));
+        if (_last?.Question != _index.Next || _last.IsOver)
+            _waiting.Enqueue(_last = new(_index.Next, views.Time.GetTimestamp()));
         if (_index.MayAsk)
-            transport.RequestFlush();
+            FlushNeeded?.Invoke();
         return _last;
     }
 
@@ -116,10 +108,6 @@ internal sealed class FollowerReads(CommandParts parts, LinkTransport transport)
             return;
         _ran = default;
         _replica.Leadership.Forwards.LocalReads += count;
-        parts.Statistics.CountAtLevel(level, wait.Since, count);
-        if (level == ConsistencyLevel.Linearizable)
-            parts.Statistics.Counters.Linearizable += count;
-        else
-            parts.Statistics.Counters.AtQuorum += count;
+        statistics.CountAtLevel(level, wait.Since, count);
     }
 }

@@ -2,40 +2,44 @@ using System.IO.Pipelines;
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Hosting.Web.Access;
+using KvStore.Node.Clients;
 using KvStore.Node.Gateway;
 using KvStore.Node.Observation;
 
 namespace KvStore.Node.Tests.Gateway;
 
-public sealed class BufferClaimTests
+public sealed class HttpBodyTests
 {
+    private readonly ClientRegistry _clients = new() { Memory = new(1 << 20) };
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_large_body_waits_until_the_one_before_has_ended_or_stalled(bool stalls)
     {
-        var (budget, time) = (new MemoryBudget(1 << 20), new ManualTimer());
-        var claims = new BufferClaims(budget, time);
-        var (first, second) = (claims.Open(), claims.Open());
+        var (first, second) = (Open(), Open());
         await first.CoverAsync(1 << 20, CancellationToken.None);
         second.CoverAsync(1000, CancellationToken.None).IsCompleted.ShouldBeTrue();
         var waiting = second.CoverAsync(1 << 20, CancellationToken.None);
         first.CoverAsync(2 << 20, CancellationToken.None).IsCompleted.ShouldBeTrue();
         waiting.IsCompleted.ShouldBeFalse();
 
-        (stalls ? time.Fire! : first.Dispose)();
+        _clients.Sessions.Single().SlowedBy.ShouldBe("memory");
+        if (stalls)
+            _clients.Memory.Tick(MemoryBudget.PatienceSeconds * 1000);
+        else
+            first.Dispose();
 
         await waiting.WaitAsync(NodeFixture.Patience);
         first.Dispose();
         second.Dispose();
-        budget.UsedBytes.ShouldBe(0);
+        (_clients.Memory.UsedBytes, _clients.Sessions.Count).ShouldBe((0, 0));
     }
 
     [Fact]
     public async Task The_whole_queue_proceeds_once_the_shortage_has_ended()
     {
-        var claims = new BufferClaims(new MemoryBudget(1 << 20), new ManualTimer());
-        using IBufferClaim first = claims.Open(), second = claims.Open(), third = claims.Open();
+        using IBufferClaim first = Open(), second = Open(), third = Open();
         await first.CoverAsync(1 << 20, CancellationToken.None);
         var waiting = Task.WhenAll(
             second.CoverAsync(70_000, CancellationToken.None), third.CoverAsync(70_000, CancellationToken.None));
@@ -49,8 +53,7 @@ public sealed class BufferClaimTests
     [Fact]
     public async Task A_write_waits_before_it_is_sent_and_never_for_its_reply()
     {
-        var claims = new BufferClaims(new MemoryBudget(1 << 20), new ManualTimer());
-        using IBufferClaim other = claims.Open(), own = claims.Open();
+        using IBufferClaim other = Open(), own = Open();
         var (requests, replies) = (new Pipe(), new Pipe(new(pauseWriterThreshold: 0)));
         await using var store = new StoreConnection(
             new Connection(replies.Reader, requests.Writer), TimeProvider.System, 1 << 20, CancellationToken.None);
@@ -68,19 +71,10 @@ public sealed class BufferClaimTests
         await held.WaitAsync(NodeFixture.Patience);
     }
 
+    private HttpBody Open() => new(_clients, TimeProvider.System);
+
     private sealed record Connection(PipeReader Input, PipeWriter Output) : ILocalConnection
     {
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
-    }
-
-    private sealed class ManualTimer : TimeProvider
-    {
-        public Action? Fire { get; private set; }
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Fire = () => callback(state);
-            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
-        }
     }
 }
