@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
@@ -39,6 +40,9 @@ internal static class NodeInspection
 
     /// <summary>The blocked commands that wait on a store.</summary>
     public static WaitQueues WaitersOf(StoreActor store) => ServicesOf(store).Commands.Waiters;
+
+    /// <summary>The batches that wait on a store.</summary>
+    public static ReadyQueue ReadyOf(StoreActor store) => ServicesOf(store).Commands.Ready;
 
     /// <summary>The membership events that a store has seen.</summary>
     public static ClusterEventLog EventsOf(StoreActor store) => ClusterOf(store).Events;

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using KvStore.Actors.Remoting;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
@@ -96,6 +97,9 @@ internal sealed class NodeProcess
 
     /// <summary>The blocked commands that wait on the store; null before it has been made.</summary>
     public WaitQueues? Waiters => _store is { } store ? NodeInspection.WaitersOf(store) : null;
+
+    /// <summary>The batches that wait on the store; null before it has been made.</summary>
+    public ReadyQueue? Ready => _store is { } store ? NodeInspection.ReadyOf(store) : null;
 
     /// <summary>What its remoting counts.</summary>
     public RemotingCounters Remoting => RemotingCounters.Of(_system);

@@ -150,6 +150,7 @@ internal sealed class Invariants
         new FailoverIsQuick(view),
         new MajorityServes(view),
         new MemoryStaysLevel(view),
+        new NoWaitWithRoom(view),
         new OverloadOnlySlows(view),
         new ElementsAreDeliveredOnce(view),
         new WaitersAreServed(view),

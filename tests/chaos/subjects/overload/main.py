@@ -150,6 +150,12 @@ def many_clients(cluster: Cluster, load: Load) -> Iterator[Verdict]:
 
 
 @overload()
+def crowd(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """1,280 clients of each node connect at once, and write small values."""
+    return endures(cluster, load, flood(cluster, cluster.hosts, "-t set -c 1280"))
+
+
+@overload()
 def joining_node(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """An empty node loads 100 MB, which 50 clients of each other node keep overwriting."""
     for number in range(1000):
