@@ -9,8 +9,8 @@ internal sealed record OverloadPlan
     /// <summary>Sizes are divided by this, and times are the defaults.</summary>
     private const int Scale = 16;
 
-    /// <summary>100 Mbit/s. A much slower link needs over a second for the first window of a burst.</summary>
-    private const int LeastRate = 12_500_000 / Scale;
+    /// <summary>40 Mbit/s. A much slower link needs over a second for the first window of a burst.</summary>
+    private const int LeastRate = 5_000_000 / Scale;
 
     /// <summary>When the heavy clients begin.</summary>
     public required TimeSpan From { get; init; }
@@ -34,7 +34,7 @@ internal sealed record OverloadPlan
     public static RunPlan Draw(long seed, bool hasGroups = false)
     {
         var (random, plan) = (new Streams(seed).Overload, LivenessGenerator.Draw(seed, hasGroups));
-        var (nodes, rate, depth) = (hasGroups ? 6 : 3, random.Next(LeastRate, 3 * LeastRate / 2), 1 << random.Next(4));
+        var (nodes, rate, depth) = (hasGroups ? 6 : 3, random.Next(LeastRate, 4 * LeastRate), 1 << random.Next(4));
         var (slowest, from) = (random.Next(nodes), LivenessPlan.Forming + TimeSpan.FromSeconds(hasGroups ? 10 : 0));
         ConsistencyLevel[][] levels =
         [

@@ -37,6 +37,7 @@ public sealed partial class Replica
                 break;
             case Marker marker:
                 Markers.Receive(marker);
+                Window.Advance();
                 _stream.Backfills.RequestAll();
                 break;
             case Acknowledge acknowledge:

@@ -151,18 +151,19 @@ public sealed class RoundTests : RoundSpec
     }
 
     [Fact]
-    public void Voters_hold_their_heavy_writers_while_a_round_waits_for_them_to_catch_up()
+    public void A_full_window_holds_the_heavy_writes_of_all_levels_in_one_queue_and_lets_a_light_one_pass()
     {
-        var window = Nodes["n2"].Replica.Window;
-        Nodes.Delays = static (_, message) => message is Mutations or Marker or BackfillRequest;
-        Connect("n1", "one").Lines("SET page 1");
-        Client.Begin("INCR n");
-        Nodes.Run(500);
-        window.Credit.Awaited.ShouldBe(["(vote)"]);
+        var (leader, page) = (Nodes["n1"], new string('v', 10_000));
+        var (inRound, plain) = (Connect("n2"), Connect("n1", "one"));
+        leader.Replica.Window.Log.Report(long.MaxValue / 2);
+        inRound.Begin($"SET first {page}");
+        plain.Begin($"SET second {page}");
 
-        Nodes.Delays = static (_, _) => false;
+        Client.Lines("INCR n").ShouldBe("1");
+        leader.Ready.Parked.Select(static session => session.SlowedBy).ShouldBe(["writes", "writes"]);
+        leader.Replica.Window.Log.Report(0);
 
-        (Client.AwaitLines(), window.IsFull).ShouldBe(("1", false));
+        (inRound.AwaitLines(), plain.AwaitLines()).ShouldBe(("OK", "OK"));
     }
 
     [Fact]

@@ -27,6 +27,7 @@ public sealed class RequestCreditTests : IDisposable
         _nodes.Run(500);
 
         Appended.ShouldBe(3);
+        heavy[^1].Session.SlowedBy.ShouldBe("link");
         _nodes.Connect("g2-1").Lines($"GET {{{Key}}}light").ShouldBe("1");
         _nodes.Net.Loses = static (_, _, _) => false;
         heavy.Select(static client => client.AwaitLines()).ToList()

@@ -6,8 +6,8 @@ using KvStore.Simulator.Plans;
 namespace KvStore.Simulator.Checks.Overload;
 
 /// <summary>
-/// Overload only makes heavy clients wait. No command fails, each leader stays, counters are exact, light clients are
-/// answered quickly, and no link has a long queue.
+/// Overload only makes heavy clients wait. No command fails, each leader stays, no peer lags, counters are exact, light
+/// clients are answered quickly, and no link has a long queue.
 /// </summary>
 internal sealed class OverloadOnlySlows(RunView view) : Invariant(view)
 {
@@ -35,6 +35,8 @@ internal sealed class OverloadOnlySlows(RunView view) : Invariant(view)
             Begin(machine);
         if (View.Cluster.Network.LongestQueue is var queue && queue > LightLimit)
             Fail($"a link needs {(long)queue.TotalMilliseconds} ms to send its queue");
+        if (machine.Process!.Replica!.Health.All.FirstOrDefault(static peer => peer.Lags) is { } lagging)
+            Fail($"{machine} counts {lagging.Name} as lagging");
         foreach (var operation in _clients.Select(static client => client.Oldest).OfType<ClientOperation>())
             CheckWait(operation);
     }

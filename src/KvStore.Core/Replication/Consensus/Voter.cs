@@ -69,7 +69,6 @@ internal sealed class Voter(
         if (mayAnswer && !HasAllOf(question))
             return;
         _waiting = null;
-        stream.Window.Vote.Report(0);
         if (!mayAnswer)
             return;
 
@@ -90,7 +89,6 @@ internal sealed class Voter(
     /// <summary>Fetches the mutations that are overdue.</summary>
     public void Tick()
     {
-        stream.Window.Vote.Report(context.ElapsedMs - _waiting?.SinceMs >= context.Times.DistanceMs ? 1 : 0);
         if (_waiting is not var (question, sinceMs) || context.ElapsedMs - sinceMs < context.Settings.OverdueMs)
             return;
         stream.Causality.Fetch(question.Position, question.Replica);

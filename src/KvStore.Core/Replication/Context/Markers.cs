@@ -48,6 +48,10 @@ public sealed class Markers
         return false;
     }
 
+    /// <summary>For how long a marker has been awaited; null if none is, or its echo has come.</summary>
+    internal long? WaitedMs(MarkerWait wait) =>
+        _nodes.GetValueOrDefault(wait.Node).Echoed < wait.Number ? _context.ElapsedMs - wait.SinceMs : null;
+
     /// <summary>Whether a large message to or from a node has made progress recently.</summary>
     internal bool IsTransferring(IncarnationId node) => _transfers.ContainsKey(node);
 

@@ -54,7 +54,7 @@ public sealed class PeerHealth
     /// <summary>True while its log makes no progress and this replica's does. It may not send what it has.</summary>
     public bool IsStuck { get; private set; }
 
-    /// <summary>Explains <see cref="State"/> to people. No rule reads it.</summary>
+    /// <summary>Explains <see cref="State"/> to people.</summary>
     public HealthCause Cause => State switch
     {
         HealthState.Healthy => HealthCause.None,
@@ -76,6 +76,9 @@ public sealed class PeerHealth
 
     /// <summary>Its account of its own links; null unless a recent round trip shows that to be current.</summary>
     public ReachReport? Report => IsPresent && Trips is { IsConfirmed: true } trips ? trips.Last : null;
+
+    /// <summary>False if it is healthy, or only on probation.</summary>
+    internal bool HasSymptom => Cause is not (HealthCause.None or HealthCause.Recovering);
 
     /// <summary>Orders nodes by how soon they are likely to send data. 0 for a silent one.</summary>
     internal int Promptness => !IsHeard ? 0 : IsStuck ? 1 : !Answers ? 2 : State == HealthState.Lagging ? 3 : 4;

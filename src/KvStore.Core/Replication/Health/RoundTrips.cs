@@ -35,7 +35,7 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
     /// <summary>The median of the recent round trips, less what the distance takes.</summary>
     public long DelayMs { get; private set; }
 
-    /// <summary>How long a marker has waited behind this replica's data. It fades once the marker is back.</summary>
+    /// <summary>How much longer a marker has waited than flow control explains. It fades once that is back.</summary>
     public long BacklogMs { get; private set; }
 
     /// <summary>True if a round trip has begun and ended within the leader timeout.</summary>
@@ -82,8 +82,9 @@ internal sealed class RoundTrips(ReplicaContext context, IncarnationId node)
         else if ((_marker == default || context.Markers.MayRepeat(node, ref _marker))
             && sentBytes - _markedBytes >= BacklogBytes && !context.Markers.MayRepeat(node, ref _marker))
             _markedBytes = sentBytes;
-        var waitedMs = _marker == default ? 0 : context.ElapsedMs - _marker.SinceMs - DistanceMs;
-        BacklogMs = Math.Max(waitedMs, BacklogMs / 2);
+        // Flow control keeps a queue in each direction of a saturated link. Only a thin link makes them longer.
+        var excessMs = context.Markers.WaitedMs(_marker) - DistanceMs - (2 * context.Times.BacklogMs);
+        BacklogMs = Math.Max(excessMs ?? 0, BacklogMs / 2);
     }
 
     /// <summary>A long command keeps the node from reporting, so its last round trip stays current.</summary>

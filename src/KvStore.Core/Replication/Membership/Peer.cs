@@ -3,6 +3,9 @@ namespace KvStore.Core.Replication.Membership;
 /// <summary>What is known of one other replica that the cluster has as a member.</summary>
 internal sealed class Peer(IncarnationId replica, string member, HealthTracker health)
 {
+    /// <summary>The marker by which the write window sees that it receives what it cannot apply yet.</summary>
+    public MarkerWait Marker;
+
     public IncarnationId Replica { get; } = replica;
 
     public string Member { get; set; } = member;

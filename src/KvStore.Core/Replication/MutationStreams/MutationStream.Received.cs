@@ -53,7 +53,7 @@ internal sealed partial class MutationStream
             context.Outbox.Persist(new MutationsItem(message));
             NoteTerm(message, progress);
             _acknowledge.Add(message.Origin);
-            ForwardedWaits.OnApplied();
+            ForwardedWaits.Answer();
             contents.Renewals.OnApplied(message.Origin, progress.Applied);
             if (message.Origin == peers.Registrations.CommitOrigin && RegistryDecision.Read(message) is { } decided)
                 ApplyDecision(decided, message.Sender);

@@ -49,7 +49,7 @@ internal sealed partial class MutationStream(
 
     public DocumentFetches Documents => field ??= new(context, peers, contents, this);
 
-    private ForwardedWaits ForwardedWaits => field ??= new(context, peers, Origins);
+    private ForwardedWaits ForwardedWaits => field ??= new(context, peers, Origins, Window);
 
     /// <summary>The mutations that are kept for backfills.</summary>
     public Backlog Backlog => _backlog;
@@ -59,7 +59,8 @@ internal sealed partial class MutationStream(
     /// loads can't leave yet: an owner that flushed for their sake would do nothing else until it is done.
     /// </summary>
     public bool NeedsFlush =>
-        Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || _askedCommit > 0 || MayAcknowledge;
+        Origins.Pending.Length > 0 || context.Outbox.HasUnwritten || _asks || _askedCommit > 0 || MayAcknowledge
+        || ForwardedWaits.HasAnswers;
 
     /// <summary>False while no log, peer or subscriber could read a mutation.</summary>
     public bool HasReaders =>
@@ -149,6 +150,7 @@ internal sealed partial class MutationStream(
         (_asks, _asksForClient, _askedCommit) = (false, false, 0);
         if (MayAcknowledge)
             AcknowledgeOrigins();
+        ForwardedWaits.Answer();
     }
 
     /// <summary>Asks the peers for acknowledgements with the next flush: a client waits for them.</summary>

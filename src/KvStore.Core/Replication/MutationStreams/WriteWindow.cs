@@ -19,6 +19,10 @@ public sealed class WriteWindow
     // The places at which acknowledgements were asked for. The window, and the patience with a peer, bound them.
     private readonly Queue<Mark> _marks = new();
     private Mark _applied;
+
+    // Two earlier values of that. The first becomes the second when it is older than the patience.
+    private Mark _aging;
+    private Mark _overdue;
     private long _sentBytes;
     private long _markedBytes;
     private long? _fullAtMs;
@@ -30,22 +34,15 @@ public sealed class WriteWindow
         // One half is written while the other is synced.
         Log = PartOf("(log)", 2 * mostBytes);
         Indexes = PartOf("(indexes)", mostBytes);
-        Vote = PartOf("(vote)", limitBytes: 1);
         Credit = new("writes", Credit.Growth * leastBytes)
         {
             LeastBytes = leastBytes,
             MostBytes = mostBytes,
             ReserveBytes = leastBytes,
             Consumers = () => AwaitedPeers,
-            Parts = { Log, Indexes, Vote },
+            Parts = { Log, Indexes },
         };
     }
-
-    /// <summary>
-    /// Behind while a round waits for this voter to get the leader's mutations. Voters that are too far behind to be
-    /// waited for could otherwise keep each other there, and so stop all commits.
-    /// </summary>
-    internal Credit Vote { get; }
 
     /// <summary>The log, whose backlog is what it has not synced.</summary>
     public Credit Log { get; }
@@ -71,13 +68,19 @@ public sealed class WriteWindow
         ? _peers.All.Where(peer => IsAwaited(peer, mark)).Select(static peer => peer.Name)
         : [];
 
-    internal bool AwaitsThisNode => Log.IsFull || Indexes.IsFull || Vote.IsFull;
+    internal bool AwaitsThisNode => Log.IsFull || Indexes.IsFull;
+
+    /// <summary>True while a serving peer lacks mutations that were sent more than the patience ago.</summary>
+    internal bool HasStraggler =>
+        _peers.Serving().Any(peer => !_peers.IsForgotten(peer) && !HasReached(peer, _overdue));
 
     /// <summary>Renews the reserve, and gives up on the peers that have been waited for long enough.</summary>
     internal void Tick()
     {
         foreach (var credit in Credit.Parts.Append(Credit))
             credit.Tick(_context.TickMs);
+        if (_marks.TryPeek(out var oldest))
+            SendMarkers(oldest);
         Advance();
     }
 
@@ -90,6 +93,7 @@ public sealed class WriteWindow
         if (_sentBytes - _markedBytes < Math.Min(Credit.LimitBytes / 4, Credit.LeastBytes))
             return false;
         _marks.Enqueue(new(message.Origin, message.Last, _markedBytes = _sentBytes, _applied.EndBytes, NowMs));
+        SendMarkers(_applied);
         Advance();
         return true;
     }
@@ -104,13 +108,15 @@ public sealed class WriteWindow
             Credit.Follow(mark.EndBytes - mark.AppliedBytes, NowMs - mark.SentMs, allowedMs);
             Credit.Report(_sentBytes - _applied.EndBytes);
         }
+        if (NowMs - _aging.SentMs >= _context.Times.PatienceMs)
+            (_overdue, _aging) = (_aging, _applied);
     }
 
     /// <summary>The numbers begin again, under a new incarnation.</summary>
     internal void Clear()
     {
         _marks.Clear();
-        (_applied, _sentBytes, _markedBytes) = (default, 0, 0);
+        (_applied, _aging, _overdue, _sentBytes, _markedBytes) = (default, default, default, 0, 0);
         Credit.Report(0);
     }
 
@@ -119,11 +125,27 @@ public sealed class WriteWindow
     private Credit PartOf(string name, long limitBytes) =>
         new("writes", limitBytes) { PatienceMs = PatienceMs, Consumers = () => [name] };
 
-    // One that the window has passed may need minutes of anti-entropy, so it counts again only when it has caught up.
-    private bool IsAwaited(Peer peer, Mark mark) =>
-        !HasReached(peer, mark) && HasReached(peer, _applied)
-        && _peers.IsLive(peer) && peer.Health.State == HealthState.Healthy
-        && NowMs - mark.SentMs < _context.Times.PatienceMs;
+    private bool IsAwaited(Peer peer, Mark mark) => !HasReached(peer, mark) && _peers.IsLive(peer)
+        && (peer.Health.State == HealthState.Healthy && HasReached(peer, _applied)
+            ? NowMs - mark.SentMs < _context.Times.PatienceMs
+            : IsReceiving(peer, mark));
+
+    // One that is behind may need minutes of anti-entropy, so it need not apply. But if it did not even have to
+    // receive, new mutations would crowd out those that it misses.
+    private bool IsReceiving(Peer peer, Mark mark) => _context.Markers.WaitedMs(peer.Marker) is { } waitedMs
+        && waitedMs >= NowMs - mark.SentMs && !peer.Health.HasSymptom
+        && waitedMs < (peer.Health.Lags ? _context.Times.GraceMs : _context.Times.PatienceMs);
+
+    private void SendMarkers(Mark lacked)
+    {
+        foreach (var peer in _peers.All)
+        {
+            // The first call ends an answered wait, and the second begins the next.
+            if (!HasReached(peer, lacked) && !peer.Health.HasSymptom
+                && _context.Markers.MayRepeat(peer.Replica, ref peer.Marker))
+                _context.Markers.MayRepeat(peer.Replica, ref peer.Marker);
+        }
+    }
 
     private bool HasReached(Peer peer, Mark mark) => mark.Origin == _context.Identity.Incarnation
         ? peer.Acknowledged >= mark.Number

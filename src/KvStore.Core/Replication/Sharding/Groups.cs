@@ -223,6 +223,7 @@ public sealed class Groups
     /// <summary>Takes in any peer message, after the rest of the replica has.</summary>
     internal void Receive(PeerMessage message)
     {
+        _mover.ClaimRoom();
         if (message is GroupMessage ofGroups)
         {
             Handle(ofGroups);

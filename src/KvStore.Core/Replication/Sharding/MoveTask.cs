@@ -14,7 +14,12 @@ internal sealed record MoveParts(
 {
     public Causality Causality => Stream.Causality;
 
-    public PacedWrites Pace { get; } = new(Context, Peers, Stream.Origins, Stream);
+    /// <summary>True if the write window has had room since the last slice.</summary>
+    public bool HadRoom { get; set; }
+
+    /// <summary>Whether a slice may be written now.</summary>
+    public bool MayWrite =>
+        (HadRoom || !Stream.Window.IsFull) && Context.Leader.IsEligible && Context.Reservation.MayStamp;
 
     public GroupBarrier Barrier { get; } =
         new(Context, Peers.Registrations, Peers, Stream.Origins, Tail, Stream.Causality);

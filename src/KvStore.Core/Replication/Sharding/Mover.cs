@@ -36,10 +36,17 @@ internal sealed class Mover(MoveParts parts)
         _task?.Settle();
     }
 
+    /// <summary>Clients fill the write window as soon as a message has opened it, so a slice claims its turn.</summary>
+    public void ClaimRoom() => parts.HadRoom |= _task is not null && !parts.Stream.Window.IsFull;
+
     public void Work()
     {
-        if (HasWork)
-            _task!.Work();
+        if (!HasWork)
+            return;
+        _task!.Work();
+        parts.HadRoom = false;
+        // The window counts only what is published.
+        parts.Stream.PublishPending();
     }
 
     private bool StillHas(MoveTask task, SlotMove move) => task switch

@@ -18,7 +18,7 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
     private readonly RangeWalk _walk = new(parts.Contents.Keyspace, move.Region, Keyspace.Everything);
     private VersionVector? _dropped;
 
-    public override bool HasWork => IsDeleting && parts.Pace.MayWrite;
+    public override bool HasWork => IsDeleting && parts.MayWrite;
 
     private bool IsDeleting => Report.Stage == MoveStage.Working && !_walk.IsOver;
 
@@ -28,7 +28,7 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
         if (Report.Stage == MoveStage.Waiting && parts.Barrier.HasPassed(epoch))
             Report = Report with { Stage = MoveStage.Working, TotalKeys = parts.Contents.Keyspace.KeysIn(Move.Region) };
         if (IsDeleting)
-            parts.Pace.Prepare();
+            parts.Context.Reservation.MayStampOrExtend();
         else if (Report.Stage == MoveStage.Working && parts.Barrier.IsOnEveryDisk(_dropped!))
             Enter(MoveStage.Dropped);
     }
@@ -43,7 +43,6 @@ internal sealed class SlotDropper(SlotMove move, long epoch, MoveParts parts) : 
             entries += parts.Contents.Keyspace.CountMembers(key).Live;
             keys += parts.Writes.DropCopy(key) ? 1 : 0;
         }
-        parts.Pace.EndSlice();
         Report = Report with { Keys = keys };
         if (_walk.IsOver)
             _dropped = parts.Causality.Position();

@@ -12,13 +12,14 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
     private readonly Dictionary<long, SlotChunk> _received = [];
     private long _applied;
     private VersionVector? _delivered;
-    private bool _hasStraggler;
 
-    public override bool HasWork => HasNextChunk && parts.Pace.MayWrite;
+    public override bool HasWork => HasNextChunk && parts.MayWrite;
 
     // It goes on importing, but no fence begins and no writer is held until the replica has caught up.
     public override MoveReport Announced =>
-        _hasStraggler && Report.Stage == MoveStage.Working ? Report with { Stage = MoveStage.Waiting } : Report;
+        Report.Stage == MoveStage.Working && _applied > 0 && parts.Stream.Window.HasStraggler
+            ? Report with { Stage = MoveStage.Waiting }
+            : Report;
 
     private bool HasNextChunk => Report.Stage == MoveStage.Working && _received.ContainsKey(_applied + 1);
 
@@ -35,9 +36,8 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
         // No replica may still flush or delete under an older map, and those writes must be older than the import.
         if (Report.Stage == MoveStage.Waiting && parts.Barrier.HasPassed(Move.Attempt))
             Start();
-        _hasStraggler = _applied > 0 && parts.Pace.HasStraggler();
         if (HasNextChunk)
-            parts.Pace.Prepare();
+            parts.Context.Reservation.MayStampOrExtend();
         if (Report.Stage == MoveStage.Working && _delivered is not null && parts.Barrier.IsOnEveryDisk(_delivered))
             Report = Report with { Stage = MoveStage.Delivered, Clock = parts.Context.Clock.Last };
     }
@@ -55,7 +55,6 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
         parts.Context.Clock.Observe(chunk!.Clock);
         for (var from = new ByteReader(chunk.Records, "moved records"); !from.IsEmpty;)
             Write(MovedRecord.Read(ref from));
-        parts.Pace.EndSlice();
         Acknowledge();
         if (chunk.IsLast)
             _delivered = parts.Causality.Position();

@@ -1,6 +1,7 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.TestKit;
+using KvStore.Core.Tests.Replication.Consensus;
 using KvStore.Core.Tests.Replication.Leader;
 
 namespace KvStore.Core.Tests.Replication.MutationStreams;
@@ -31,21 +32,54 @@ public sealed class WriteWindowTests : IDisposable
     public void Writers_run_at_the_rate_of_the_slowest_healthy_peer_and_keep_its_backlog_short()
     {
         const double BytesPerMs = 3_000;
-        double freeAtMs = 0;
-        // The network delivers only at its ticks, so the window must be longer than one.
-        using var net = new FaultyNetwork(3, new() { LeaderTimeoutMs = 4_500 });
+        using var net = NewCoarseNetwork();
         net[1].Health.IsBusy = true;
-        net.OneWay(1, 3, message =>
-        {
-            freeAtMs = Math.Max(freeAtMs, net.NowMs) + (((message as Mutations)?.Records.Length ?? 0) / BytesPerMs);
-            return message is ReplicaStatus or ReachReport ? 0 : (int)(freeAtMs - net.NowMs) + 1;
-        });
-        var writes = 0;
-        for (var tick = 0; tick < 60; tick++, net.Run(100))
-            writes += Fill(net);
 
-        (writes * Value.Length / 6_000.0).ShouldBeInRange(0.7 * BytesPerMs, 1.1 * BytesPerMs);
-        (freeAtMs - net.NowMs).ShouldBeLessThan(400);
+        var (bytesPerMs, queueMs) = Saturate(net, BytesPerMs);
+
+        bytesPerMs.ShouldBeInRange(0.7 * BytesPerMs, 1.1 * BytesPerMs);
+        queueMs.ShouldBeLessThan(400);
+    }
+
+    [Fact]
+    public void A_peer_does_not_lag_because_writers_saturate_its_link_of_40_Mbit()
+    {
+        var (_, queueMs) = Saturate(_net, 5_000);
+
+        _net[1].Health.Describe("n3").State.ShouldBe("healthy");
+        queueMs.ShouldBeLessThan(400);
+    }
+
+    [Theory]
+    [InlineData(5_000, "healthy")]
+    [InlineData(100, "lagging")]
+    public void A_peer_on_a_saturated_link_sets_the_pace_unless_its_rate_is_low(double linkBytesPerMs, string state)
+    {
+        using var net = NewCoarseNetwork();
+
+        var (bytesPerMs, _) = Saturate(net, linkBytesPerMs, ticks: 80);
+
+        net[1].Health.Describe("n3").State.ShouldBe(state);
+        bytesPerMs.ShouldBeGreaterThan(0.7 * linkBytesPerMs);
+        (bytesPerMs < 1.1 * linkBytesPerMs).ShouldBe(state == "healthy");
+    }
+
+    [Fact]
+    public void A_peer_that_is_back_after_a_cut_sets_the_pace_while_it_catches_up()
+    {
+        using var net = NewCoarseNetwork();
+        net.Cut(3, 1, 2);
+        net.Run(5_000);
+        for (var i = 0; i < 2; i++, net.Run(100))
+            Fill(net);
+        net.Heal();
+        var cut = net[1].Status.LastNumber;
+        net[1].Health.IsBusy = true;
+
+        var (_, queueMs) = Saturate(net, 5_000);
+
+        queueMs.ShouldBeLessThan(400);
+        net[1].Quorum.CountHolding(cut).ShouldBe(2);
     }
 
     [Fact]
@@ -113,6 +147,21 @@ public sealed class WriteWindowTests : IDisposable
     }
 
     [Fact]
+    public void A_follower_whose_indexes_are_behind_slows_commits_until_they_have_caught_up()
+    {
+        using var stage = ConsensusStage.WithTerm();
+        stage.N3.Window.Indexes.Report(long.MaxValue);
+        for (var i = 0; i < 200 && !stage.N1.Window.IsFull; i++, stage.Cluster.DeliverAll())
+            stage.Propose(stage.N1, Value);
+        stage.N1.Window.Credit.Awaited.ShouldBe(["n3"]);
+
+        stage.Cluster.Turn(stage.N3, static r => r.Window.Indexes.Report(0));
+        stage.Cluster.DeliverAll();
+
+        stage.N1.Window.IsFull.ShouldBeFalse();
+    }
+
+    [Fact]
     public void Such_a_peer_still_answers_WAIT_at_once()
     {
         _net[3].Window.Indexes.Report(long.MaxValue);
@@ -122,6 +171,26 @@ public sealed class WriteWindowTests : IDisposable
         _net.Cluster.DeliverAll();
 
         _net[1].Quorum.CountHolding(_net[1].Status.LastNumber).ShouldBe(2);
+    }
+
+    // The network delivers only at its ticks, so the window must be longer than one.
+    private static FaultyNetwork NewCoarseNetwork() => new(3, new() { LeaderTimeoutMs = 4_500 });
+
+    // Writes as fast as the window allows. Returns that rate, and the final queue of the link to n3.
+    private static (double BytesPerMs, double QueueMs) Saturate(FaultyNetwork net, double bytesPerMs, int ticks = 60)
+    {
+        double freeAtMs = 0;
+        net.OneWay(1, 3, message =>
+        {
+            var bytes = (message as Mutations)?.Records.Length ?? 0;
+            net[1].Health.SentBytes += bytes;
+            freeAtMs = Math.Max(freeAtMs, net.NowMs) + (bytes / bytesPerMs);
+            return message is ReplicaStatus or ReachReport ? 0 : (int)(freeAtMs - net.NowMs) + 1;
+        });
+        var writes = 0;
+        for (var tick = 0; tick < ticks; tick++, net.Run(100))
+            writes += Fill(net);
+        return (writes * Value.Length / (100.0 * ticks), freeAtMs - net.NowMs);
     }
 
     private void Fill() => Fill(_net);
