@@ -152,6 +152,7 @@ def many_clients(cluster: Cluster, load: Load) -> Iterator[Verdict]:
 @overload()
 def crowd(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """1,280 clients of each node connect at once, and write small values."""
+    measure(cluster, cluster.hosts, "-t set -c 16", 10)  # warms the nodes up
     return endures(cluster, load, flood(cluster, cluster.hosts, "-t set -c 1280"))
 
 
