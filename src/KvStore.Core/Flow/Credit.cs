@@ -196,13 +196,6 @@ public sealed class Credit(string reason, long limitBytes)
         }
     }
 
-    /// <summary>Ends all waits without a grant, because their consumer is gone.</summary>
-    public void CancelAll()
-    {
-        while (_queue.Min is { } first)
-            first.Cancel();
-    }
-
     /// <summary>Counts more bytes, or fewer. Bytes that come back are progress.</summary>
     public void Add(long bytes)
     {

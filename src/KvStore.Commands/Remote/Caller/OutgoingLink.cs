@@ -180,8 +180,9 @@ internal sealed partial class OutgoingLink(
     public void End()
     {
         DeliverAll(static _ => true);
-        Credit.CancelAll();
         transport.End(link);
+        // The waiting requests choose another link, even while repeats are still charged to this one.
+        Credit.IsAwaited = false;
         LoseGivenUp();
 
         // Blocked commands keep their order at the next leader.
