@@ -7,6 +7,9 @@ namespace KvStore.Node.Tests.Gateway;
 
 public sealed partial class ConnectionActorTests
 {
+    /// <summary>The claim of another connection on the memory for large requests.</summary>
+    private Claim Other => field ??= new(_clients.Memory.Requests);
+
     [Fact]
     public async Task A_request_below_1_MiB_takes_turns_while_input_is_short()
     {
@@ -40,4 +43,6 @@ public sealed partial class ConnectionActorTests
         await ExpectMsgAsync("reset");
         (_clients.Ended(EndReason.Write), _clients.Memory.UsedBytes).ShouldBe((1, 0));
     }
+
+    private bool TryClaim() => Other.Credit.TryTake(Other.Ask(1), () => TestActor.Tell(RoomGranted.Instance));
 }

@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Core.Flow;
 using KvStore.Node.Clients;
 using KvStore.Node.Gateway;
 using KvStore.Protocol.Resp;
@@ -32,9 +31,6 @@ public sealed partial class ConnectionActorTests : NodeSpec
         var gateway = new GatewayEnvironment(Settings, RequestLimits.Default, TestActor, _clients, _time);
         _connection = Sys.ActorOf(Props.Create(() => new ConnectionActor(client, gateway)));
     }
-
-    /// <summary>The claim of another connection on the memory for large requests.</summary>
-    private Claim Other => field ??= new(_clients.Memory.Requests);
 
     [Fact]
     public async Task Text_becomes_a_batch_of_commands_and_its_replies_become_bytes()
@@ -239,8 +235,6 @@ public sealed partial class ConnectionActorTests : NodeSpec
         Type(LargeHeader);
         (await ExpectMsgAsync<string>()).ShouldStartWith("-NOAUTH");
     }
-
-    private bool TryClaim() => Other.Credit.TryTake(Other.Ask(1), () => TestActor.Tell(RoomGranted.Instance));
 
     private async Task StallAsync()
     {

@@ -1,10 +1,8 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
-using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
-using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
@@ -16,7 +14,7 @@ namespace KvStore.Commands.Remote.Callee;
 /// Runs the leader's requests above level leader. All that wait run in one draft, and their replies leave when the
 /// voters have committed it. The next round begins only then. Used on the store's turn.
 /// </summary>
-internal sealed class Rounds
+internal sealed partial class Rounds
 {
     private readonly Replica _replica;
     private readonly Sequencer _sequencer;
@@ -25,8 +23,6 @@ internal sealed class Rounds
     private readonly WaiterRunner _waiters;
     private readonly Receipts _receipts;
     private readonly DraftRunner _draft;
-    private readonly BatchLimits _limits;
-    private readonly ReadyQueue _ready;
 
     // A session has one request at a time, so the links' sessions bound these.
     private readonly List<(RemoteSession Session, long SinceMs)> _waiting = [];
@@ -151,10 +147,7 @@ internal sealed class Rounds
     /// <summary>Fails the requests that have waited too long for the voters.</summary>
     public void Tick()
     {
-        // Without its voters, a request waits for them and times out. Nor may it keep a grant from other writers.
-        var claimants = _ready.Parked.Concat(_waiting.Select(static w => w.Session.Session));
-        foreach (var session in claimants.Where(IsStranded).ToList())
-            session.EndWait()?.EndTurn();
+        EndWaitsWithoutVoters();
         var dueMs = NowMs - _replica.Administration.Settings.QuorumTimeoutMs - _replica.Disks.PatienceMs;
         foreach (var (session, _) in Take(_waiting, w => IsDue(w.Session, w.SinceMs)))
             Fail(session, mayHaveRun: session.Request!.Value.IsRepeat);
@@ -173,11 +166,7 @@ internal sealed class Rounds
         // Voters that are alive and busy will still answer.
         bool IsDue(RemoteSession session, long sinceMs) => sinceMs <= dueMs
             && (sinceMs <= dueMs - _replica.Health.QuorumPatienceMs || !HasVoters(session));
-        bool IsStranded(ClientSession session) =>
-            session is { Wait: not null, Remote: RemoteSession { IsInRounds: true } remote } && !HasVoters(remote);
     }
-
-    private bool HasVoters(RemoteSession s) => _sequencer.HearsVoters(s.Request?.Level ?? ConsistencyLevel.Quorum);
 
     // In a round such a request would get a receipt without replies, and its repeat could no longer run.
     private void DropClosed()
@@ -187,21 +176,6 @@ internal sealed class Rounds
             _waiting.RemoveAll(w => w.Session == session);
             session.Abandon(error: null);
         }
-    }
-
-    // A request waits for credit outside the rounds, so its timeout does not run.
-    private bool TryPark(RemoteSession remote)
-    {
-        var session = remote.Session;
-        var turn = session.Wait is Claim { HasTurn: true } claim ? claim : null;
-        if (session.Wait is not { IsOver: false })
-        {
-            if (_limits.Find(remote.Commands, session, turn) is not { } wait || !HasVoters(remote))
-                return false;
-            session.WaitFor(wait);
-        }
-        _ready.Park(session, remote.Continue);
-        return true;
     }
 
     private bool MayWrite() =>
