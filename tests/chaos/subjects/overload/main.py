@@ -156,6 +156,22 @@ def crowd(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     return endures(cluster, load, flood(cluster, cluster.hosts, "-t set -c 1280"))
 
 
+@overload("kv.consistency.local=all", level="mixed")
+def cut_followers(cluster: Cluster, load: Load) -> Iterator[Verdict]:
+    """Two followers write values of 100 kB locally, on links of 200 Mbit/s, and are cut from each other twice."""
+    with (
+        faults.slow_link(cluster, cluster.hosts, kilobits=200_000, only_sending=True),
+        benchmarks(cluster, [2, 3], "-t set -c 50 -d 100000"),
+    ):
+        for seconds in (3, LOAD_SECONDS):
+            time.sleep(3)
+            since = time.monotonic()
+            with faults.cut(cluster, [2], [3]):
+                time.sleep(seconds)
+            time.sleep(LOAD_SECONDS / 2)
+            yield load.judge_pause([1], since)
+
+
 @overload()
 def joining_node(cluster: Cluster, load: Load) -> Iterator[Verdict]:
     """An empty node loads 100 MB, which 50 clients of each other node keep overwriting."""
@@ -189,6 +205,8 @@ def run(arguments: Namespace, report: Report) -> None:
         is_soak = name == "soak"
         levels = [arguments.level] if arguments.level else ["mixed" if is_soak else "default", "linearizable"]
         sizes = [arguments.groups] if arguments.groups else [1] if is_soak else [1, 2]
+        if level := SCENARIOS[name].layout.get("level"):
+            levels, sizes = [level], [1]
         minutes = (30 if arguments.minutes is None else arguments.minutes) / len(levels)
         more = (arguments.faults, minutes, arguments.seed) if is_soak else ()
         for groups, level in itertools.product(sizes, levels):
