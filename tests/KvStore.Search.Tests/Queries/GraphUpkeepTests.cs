@@ -14,7 +14,7 @@ public sealed class GraphUpkeepTests : IDisposable
 
     private ManualHost Host => _cluster[_node];
 
-    private bool HoldsWriters => _cluster.Groups[_node].Replica.Window.Indexes.IsAwaited;
+    private bool HoldsWriters => _cluster.Groups[_node].Replica.Window.Indexes.IsFull;
 
     public void Dispose() => _cluster.Dispose();
 
