@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using KvStore.Client;
 using KvStore.Core;
 using KvStore.Core.Backup;
+using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
@@ -25,6 +26,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     private readonly SourceCheck _sources = new(cluster);
     private ExactCopy? _exact;
     private Spool? _fuzzy;
+    private uint? _format;
 
     /// <summary>Whether to add the users, with the hashes of their passwords.</summary>
     public bool IncludesUsers { get; init; }
@@ -54,16 +56,15 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     public long Length => Encoder.Length;
 
     // The oldest format that can hold the contents, so that earlier releases read as many files as possible.
-    private uint Format => MayNeedFormat8 ? BackupFormat.SketchesVersion
-        : _sources.Indexes.Count > 0 ? BackupFormat.IndexesVersion
-        : !_sources.Pins.IsEmpty ? BackupFormat.PinsVersion
-        : IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion
-        : BackupFormat.Version;
-
-    // Without temporary files, the header is sent before any key is read.
-    private bool MayNeedFormat8 => _exact is null
-        ? _sources.MayNeedFormat8
-        : _fuzzy!.NeedsFormat8 || _exact.Groups.Exists(static group => group.NeedsFormat8);
+    private uint Format => _format ??= ((uint[])
+    [
+        // Without temporary files, the header is sent before any key is read.
+        _exact is null ? _sources.FormatAllowed : _fuzzy!.FormatNeeded,
+        .. _exact?.Groups.Select(static group => group.FormatNeeded) ?? [],
+        _sources.Indexes.Count > 0 ? BackupFormat.IndexesVersion : BackupFormat.Version,
+        _sources.Pins.IsEmpty ? BackupFormat.Version : BackupFormat.VersionNeededBy(PinsOf(_sources.Pins)),
+        IncludesUsers || IncludesSettings ? BackupFormat.ConfigurationVersion : BackupFormat.Version,
+    ]).Max();
 
     private BackupEncoder Encoder => field ??= new(_encoded, createdAtMs, Format);
 
@@ -178,9 +179,15 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
         return count;
     }
 
+    private static PinTable PinsOf(ReadOnlyMemory<byte> table)
+    {
+        var from = new ByteReader(table, "table of pins");
+        return from.Pins();
+    }
+
     private void Add(scoped in EntryRecord record)
     {
-        if (BackupFormat.NeedsFormat8(StorageKey.Parse(record.Key), record.Value) && !MayNeedFormat8)
+        if (BackupFormat.VersionNeededBy(record) > Format)
             throw new BackupException("the cluster was upgraded during the backup; start it again");
         Encoder.Add(record);
         _keys.Add(record.Key);

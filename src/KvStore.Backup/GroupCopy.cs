@@ -14,7 +14,7 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
 
     public long Bytes => _entries.Length + _changes.Length;
 
-    public bool NeedsFormat8 => _entries.NeedsFormat8 || _changes.NeedsFormat8;
+    public uint FormatNeeded => Math.Max(_entries.FormatNeeded, _changes.FormatNeeded);
 
     public CopyState State { get; private set; }
 
@@ -26,7 +26,7 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
         // A node that fails is not asked to end the copy, which could take another timeout.
         (var asked, _ticket) = (_ticket, 0);
         var reply = await cluster.AskAsync(
-            group, "KVDATA", "EXPORT", $"{asked}", "EXACT", $"{BackupFormat.SketchesVersion}");
+            group, "KVDATA", "EXPORT", $"{asked}", "EXACT", $"{BackupFormat.NewestVersion}");
         try
         {
             if (reply.Items is not [var ticket, var entries, var changes, var state, var cut])

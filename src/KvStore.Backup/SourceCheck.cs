@@ -25,8 +25,8 @@ internal sealed class SourceCheck(BackupCluster cluster)
     /// <summary>The definitions of the search indexes and aliases.</summary>
     public IReadOnlyList<Reply> Indexes { get; private set; } = [];
 
-    /// <summary>Whether the protocol of a node allows Bloom filters and consumers' active times.</summary>
-    public bool MayNeedFormat8 { get; private set; }
+    /// <summary>The newest backup format that the protocol of a node allows its entries to need.</summary>
+    public uint FormatAllowed { get; private set; }
 
     /// <summary>Why the nodes may lack acknowledged writes; null if there is no sign of that.</summary>
     public string? Staleness => _cutOffNodes.Count == 0
@@ -47,7 +47,8 @@ internal sealed class SourceCheck(BackupCluster cluster)
         foreach (var (group, first) in asked)
         {
             Pins = Field(first, "pins").Bytes;
-            MayNeedFormat8 |= first.Find("backup-format")?.Integer >= BackupFormat.SketchesVersion;
+            if (first.Find("backup-format")?.Integer is >= BackupFormat.SketchesVersion and var format)
+                FormatAllowed = Math.Max(FormatAllowed, (uint)Math.Min(format, BackupFormat.NewestVersion));
             if (!await HearsMajorityAsync(group, first))
                 _cutOffNodes[group] = Field(first, "node").ToString();
         }

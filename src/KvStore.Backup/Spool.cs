@@ -27,8 +27,8 @@ internal sealed class Spool(string folder) : IDisposable
     /// <summary>The size of the file.</summary>
     public long Length { get; private set; }
 
-    /// <summary>Whether a member of a Bloom filter or a consumer's active time was added.</summary>
-    public bool NeedsFormat8 { get; private set; }
+    /// <summary>The oldest backup format that can hold what was added.</summary>
+    public uint FormatNeeded { get; private set; }
 
     /// <summary>Adds blocks of records without origin. Those of one range keep their order.</summary>
     /// <exception cref="FormatException">They are malformed.</exception>
@@ -83,7 +83,7 @@ internal sealed class Spool(string folder) : IDisposable
             }
             if (record.Kind >= RecordKind.Flush && !IsOfLog)
                 throw new FormatException($"a record is not an entry ({record.Kind})");
-            NeedsFormat8 |= BackupFormat.NeedsFormat8(StorageKey.Parse(record.Key), record.Value);
+            FormatNeeded = Math.Max(FormatNeeded, BackupFormat.VersionNeededBy(record));
             (_sorted[Slot.Of(record.Key) / RangeSet.SlotsPerRange] ??= new()).Write(before[..^rest.Length]);
         }
     }

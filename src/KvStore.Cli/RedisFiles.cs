@@ -41,7 +41,7 @@ public static class RedisFiles
         {
             OnWritten = key => repeats.Add(new RecordKey(key.Database, key.Name)),
         };
-        for (var database = 0; database < ExportCommand.Databases; database++)
+        foreach (var database in await connection.ListDatabasesAsync())
             await export.WriteAsync(database, "*");
         if (repeats.Count() > 0)
             throw new InvalidDataException("a move of slots or a failover repeated keys; try again, or use kv export");

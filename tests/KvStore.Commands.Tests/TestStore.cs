@@ -34,7 +34,8 @@ internal sealed class TestStore : IDisposable
         IReadOnlyDictionary<string, UserRules>? users = null,
         Replica? replica = null,
         CommandTable? table = null,
-        MemoryBudget? memory = null)
+        MemoryBudget? memory = null,
+        int databases = 16)
     {
         table ??= StoreCommands.Table;
         Limits = limits ?? RequestLimits.Default;
@@ -46,7 +47,7 @@ internal sealed class TestStore : IDisposable
         Channels = new TestChannels();
         Session = Connect(3);
         ServerInfo.Sessions.Add(Session);
-        var shown = new ReplicaViews(Replica);
+        var shown = new ReplicaViews(Replica, databases);
         var views = new CommandViews
         {
             Databases = shown.Databases,

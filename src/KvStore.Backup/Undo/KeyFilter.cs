@@ -18,8 +18,8 @@ public sealed class KeyFilter
         (_patterns, Database) = ([.. patterns.Select(Encoding.UTF8.GetBytes)], database);
         if (Array.Exists(_patterns, static pattern => pattern.Length > GlobPattern.MaxBytes))
             throw new FormatException($"a pattern has at most {GlobPattern.MaxBytes} bytes");
-        if (database is < 0 or >= StorageKey.Databases)
-            throw new FormatException($"a database is a number from 0 to {StorageKey.Databases - 1}");
+        if (database is < 0 or >= StorageKey.MaxDatabases)
+            throw new FormatException($"a database is a number from 0 to {StorageKey.MaxDatabases - 1}");
     }
 
     /// <summary>Null for all.</summary>

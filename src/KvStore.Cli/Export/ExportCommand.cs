@@ -2,21 +2,18 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
+using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Export;
 
 /// <summary>Runs <c>kv export</c>, which writes JSON Lines or RDB to a file or to standard output.</summary>
 internal sealed class ExportCommand(CommandLine line, Terminal terminal)
 {
-    public const int Databases = 16;
-
     /// <summary>Exports the keys and returns the exit code.</summary>
     public async Task<int> RunAsync()
     {
         var path = line.Data!.Words is [not "-" and var word] ? word : null;
         var only = line.Data.Number("--db");
-        if (only >= Databases)
-            throw new UsageException($"the node has no database {only}");
         var rdb = RdbOptions.Of(line.Data);
         if (!line.Data.Options.Contains("--format") && Path.GetExtension(path) == ".rdb")
             terminal.WriteError("kv: writing JSON Lines; for an RDB file, add --format rdb");
@@ -25,6 +22,8 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
         if (await connection.SendAsync("KVCLUSTER", "FORWARD") is { IsError: true } refusal
             && (await connection.SendAsync("HELLO")).Find("mode")?.ToString() == "cluster")
             throw new RefusedException(refusal);
+        if (only >= StorageKey.FirstDatabases && only >= await connection.CountDatabasesAsync())
+            throw new UsageException($"the node has no database {only}");
         using var file = path is null ? null : new ExportFile(path);
         using var cleanUp = file is null ? null : terminal.OnInterrupt(file.Discard);
         var output = file?.Stream ?? terminal.Output;
@@ -37,7 +36,7 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
             : new DatabaseExport(connection, lines, () => show(lines.Keys));
         try
         {
-            foreach (var database in only is { } chosen ? [chosen] : Enumerable.Range(0, Databases))
+            foreach (var database in only is { } chosen ? [chosen] : await connection.ListDatabasesAsync())
                 await export.WriteAsync(database, line.Data.Options["--match"].LastOrDefault() ?? "*");
             await export.CompleteAsync();
         }

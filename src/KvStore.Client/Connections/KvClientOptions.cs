@@ -6,6 +6,8 @@ namespace KvStore.Client;
 /// <summary>How a client reaches its nodes, and how patient it is.</summary>
 public sealed class KvClientOptions
 {
+    internal const int MaxDatabase = 1023;
+
     private IList<KvEndpoint> _endpoints = [];
 
     /// <summary>
@@ -50,14 +52,14 @@ public sealed class KvClientOptions
     /// <summary>The certificate of this client, where nodes ask for one.</summary>
     public X509Certificate? Certificate { get; set; }
 
-    /// <summary>The number of the database, from 0 to 15.</summary>
+    /// <summary>The number of the database, from 0 to 1,023. A node has 16 by default.</summary>
     public int Database
     {
         get;
         set
         {
             ArgumentOutOfRangeException.ThrowIfNegative(value);
-            ArgumentOutOfRangeException.ThrowIfGreaterThan(value, 15);
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(value, MaxDatabase);
             field = value;
         }
     }

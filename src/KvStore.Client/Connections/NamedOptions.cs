@@ -97,7 +97,10 @@ internal sealed class NamedOptions(Mistakes mistakes)
 
     private int TakeDatabase(string name, int otherwise)
     {
-        var text = Take(name, static t => t.Length == 0 || Integer(t) is >= -1 and <= 15, "a number from 0 to 15");
+        var text = Take(
+            name,
+            static t => t.Length == 0 || Integer(t) is >= -1 and <= KvClientOptions.MaxDatabase,
+            $"a number from 0 to {KvClientOptions.MaxDatabase}");
         return Integer(text) is int number and >= 0 ? number : otherwise;
     }
 

@@ -7,8 +7,10 @@ using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Leader;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Replication.Writes;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -61,7 +63,7 @@ internal sealed partial class Admission(
         var (session, checks) = (context.Session, spec.Checks);
         if (!spec.Accepts(context.Count))
             return Checks.Arity;
-        if (!session.User.MayDoAll)
+        if (!session.User.MayDoAll || IsTooEarlyFor(session))
             checks |= Checks.Permission;
         if (session.IsListener)
             checks |= Checks.Listener;
@@ -108,7 +110,7 @@ internal sealed partial class Admission(
 
     /// <summary>Whether a later command of a pipeline passes the checks that only its client's node makes.</summary>
     public bool MaySendAhead(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        spec.Accepts(arguments.Count)
+        spec.Accepts(arguments.Count) && !IsTooEarlyFor(session)
         && !pause.Holds(spec, session) && !(_groups.IsActive && placement.Moves.Holds(spec, arguments, session))
         && (session.User.MayDoAll || views.Users.FindRefusal(spec, arguments, session.User) is null);
 
@@ -263,13 +265,24 @@ internal sealed partial class Admission(
 
     private string? Denial(CommandSpec spec, RequestArguments arguments, ClientSession session, CommandOrigin origin) =>
         (session.User.MayDoAll ? null : views.Users.RefusalOf(spec, arguments, session, origin))
-        ?? (spec.SinceProtocol == 0 || spec.IsNeverForwarded ? null : RefusalByProtocol(spec, origin));
+        ?? (spec.SinceProtocol == 0 || spec.IsNeverForwarded ? null : RefusalByProtocol(spec, origin))
+        ?? (IsTooEarlyFor(session) ? RefusalByDatabase(spec, session, origin) : null);
+
+    // A remote session's own node has made this check, and may be the first to use the new protocol.
+    private bool IsTooEarlyFor(ClientSession session) => session.Database >= StorageKey.FirstDatabases
+        && session.Remote is null && views.Replica.Upgrades.Active < ProtocolVersion.OneRedis;
+
+    private string? RefusalByDatabase(CommandSpec spec, ClientSession session, CommandOrigin origin) =>
+        spec is { Group: "connection" or "pubsub" } or { Name: "info" } ? null
+        : origin == CommandOrigin.Connection && IsComing(ProtocolVersion.OneRedis) ? Errors.Loading
+        : DatabaseRules.RefusalByProtocol(views.Replica, session.Database);
+
+    private bool IsComing(byte protocol) => views.Server.Loading || protocol <= views.Replica.Upgrades.Target;
 
     // Clients retry after LOADING, which is safe only if no part of a script or transaction has run.
     private string? RefusalByProtocol(CommandSpec spec, CommandOrigin origin) =>
         spec.SinceProtocol <= views.Replica.Upgrades.Active ? null
-        : origin == CommandOrigin.Connection && spec.HasKeys
-            && (views.Server.Loading || spec.SinceProtocol <= views.Replica.Upgrades.Target) ? Errors.Loading
+        : origin == CommandOrigin.Connection && spec.HasKeys && IsComing(spec.SinceProtocol) ? Errors.Loading
         : $"ERR '{spec.Name}' needs protocol {spec.SinceProtocol}, but the cluster uses "
             + $"{views.Replica.Upgrades.Active}; upgrade all nodes, and lift protocol-limit";
 

@@ -191,18 +191,16 @@ public ref struct CommandContext
         get => _arguments[index];
     }
 
-    /// <summary>How many databases there are.</summary>
-    public readonly int DatabaseCount => _views.Databases.Count;
+    /// <summary>All databases.</summary>
+    public readonly DatabaseViews Databases => _views.Databases;
 
     /// <summary>Keys of all databases.</summary>
-    public readonly long KeyCount => _views.Databases.Sum(static d => d.Count);
+    public readonly long KeyCount => Replica.Data.UsedDatabases().Sum(static database => database.Keys);
 
     /// <summary>The keys of any database.</summary>
-    /// <param name="index">From 0 to <see cref="DatabaseCount"/> − 1.</param>
     public readonly IKeyspace Database(int index) => _views.Databases[index];
 
     /// <summary>Has the connection work on another database from now on.</summary>
-    /// <param name="index">From 0 to <see cref="DatabaseCount"/> − 1.</param>
     public void Select(int index)
     {
         Session.Database = index;

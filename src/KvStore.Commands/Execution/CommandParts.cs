@@ -58,6 +58,7 @@ public sealed class CommandParts
                 Statistics.SlowLog, Statistics.LargeRequests, Statistics.LargeReplies, Statistics.Latency),
             .. Encodings.Settings, Tracking.Setting, .. views.Settings,
             .. LongScripts.Settings,
+            new("databases", () => $"{views.Databases.CountUnder(views.Databases.Configured)}"),
             Setting.Number("search-timeout", 1, MaxSearchTimeoutMs, () => SearchTimeoutMs, v => SearchTimeoutMs = v)
                 .Shared(),
             Setting.Number(

@@ -62,7 +62,7 @@ internal sealed class ScopeFinder(Groups groups, Reach[] reaches, Action<int, Re
     // A malformed number is an error of the command, wherever it runs.
     private static int DatabaseIn(ReadOnlySpan<byte> text, int otherwise) =>
         Utf8Parser.TryParse(text, out int number, out var length) && length == text.Length
-        && number is >= 0 and < StorageKey.Databases
+        && number is >= 0 and < StorageKey.MaxDatabases
             ? number
             : otherwise;
 

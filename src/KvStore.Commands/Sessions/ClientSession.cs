@@ -100,7 +100,7 @@ public sealed partial class ClientSession
     /// <summary>Set by <c>CLIENT CAPA redirect</c>. Only filters read it, because a node forwards commands.</summary>
     internal bool FollowsRedirects { get; set; }
 
-    /// <summary>The database that it works on: from 0 to 15, as <c>SELECT</c> says.</summary>
+    /// <summary>The database that it works on, as <c>SELECT</c> says.</summary>
     public int Database { get; internal set; }
 
     /// <summary>2, or 3 after <c>HELLO 3</c>.</summary>

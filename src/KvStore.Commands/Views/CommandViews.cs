@@ -6,8 +6,8 @@ namespace KvStore.Commands.Views;
 /// <summary>All that commands see of the process around them, each part behind an interface of its own.</summary>
 public sealed record CommandViews
 {
-    /// <summary>The databases, from 0 to 15.</summary>
-    public required IReadOnlyList<IKeyspace> Databases { get; init; }
+    /// <summary>The databases.</summary>
+    public required DatabaseViews Databases { get; init; }
 
     /// <summary>The clock by which commands are timed.</summary>
     public required TimeProvider Time { get; init; }

@@ -13,7 +13,7 @@ public interface IKeyspace
     /// <summary>Unix milliseconds of this turn.</summary>
     long NowMs { get; }
 
-    /// <summary>The number of the database, from 0 to 15.</summary>
+    /// <summary>The number of the database.</summary>
     int Database { get; }
 
     /// <summary>Keys that clients see, and expired ones that were not found yet.</summary>

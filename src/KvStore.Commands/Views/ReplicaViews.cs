@@ -7,15 +7,12 @@ namespace KvStore.Commands.Views;
 public sealed class ReplicaViews
 {
     /// <summary>Shows <paramref name="replica"/>.</summary>
-    public ReplicaViews(Replica replica)
+    public ReplicaViews(Replica replica, int databases = StorageKey.FirstDatabases)
     {
         ArgumentNullException.ThrowIfNull(replica);
-        Databases =
-        [
-            .. Enumerable.Range(0, StorageKey.Databases).Select(database => new DatabaseView(replica.Data, database)),
-        ];
+        Databases = new(replica, databases);
     }
 
-    /// <summary>The databases, from 0 to 15.</summary>
-    public IReadOnlyList<IKeyspace> Databases { get; }
+    /// <summary>The databases.</summary>
+    public DatabaseViews Databases { get; }
 }

@@ -47,10 +47,10 @@ public sealed class BackupDecoder
         if (_checksum != BackupFormat.HeaderChecksum(header[..20]))
             throw Damaged(0, "the checksum is wrong");
         Version = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
-        if (Version is < BackupFormat.OldestVersion or > BackupFormat.SketchesVersion)
+        if (Version is < BackupFormat.OldestVersion or > BackupFormat.NewestVersion)
             throw new FormatException(
                 $"is a backup of format {Version}; this release reads formats "
-                + $"{BackupFormat.OldestVersion} to {BackupFormat.SketchesVersion}");
+                + $"{BackupFormat.OldestVersion} to {BackupFormat.NewestVersion}");
         CreatedAtMs = BinaryPrimitives.ReadInt64LittleEndian(header[12..]);
     }
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Backup;
@@ -41,8 +42,14 @@ public static class BackupFormat
     /// <summary>The format of a file with search indexes.</summary>
     public const uint IndexesVersion = 7;
 
-    /// <summary>The format of a file that may have Bloom filters or active times, and the newest read.</summary>
+    /// <summary>The format of a file that may have Bloom filters or active times.</summary>
     public const uint SketchesVersion = 8;
+
+    /// <summary>The format of a file that may have keys or pins of databases after the first 16.</summary>
+    public const uint DatabasesVersion = 9;
+
+    /// <summary>The newest format that is read.</summary>
+    public const uint NewestVersion = DatabasesVersion;
 
     /// <summary>The last format without chunked strings and JSON. It has the same layout.</summary>
     public const uint CollectionsVersion = 3;
@@ -87,17 +94,26 @@ public static class BackupFormat
     public static ReadOnlySpan<byte> Magic => "KVBACKUP"u8;
 
     /// <summary>The oldest format in which a storage key keeps its meaning.</summary>
-    public static uint VersionNeededBy(ReadOnlySpan<byte> name) => StorageKey.Parse(name).Collection switch
-    {
-        KeyType.None or KeyType.Hash => HashesOnlyVersion,
-        KeyType.Chunks or KeyType.Json or KeyTypes.FieldDeadline => Version,
-        KeyType.Sketch => SketchesVersion,
-        _ => CollectionsVersion,
-    };
+    public static uint VersionNeededBy(ReadOnlySpan<byte> name) => VersionNeededBy(StorageKey.Parse(name));
 
-    /// <summary>Whether a file with this entry has <see cref="SketchesVersion"/>.</summary>
-    public static bool NeedsFormat8(StorageKey name, ReadOnlySpan<byte> value) =>
-        name.Collection == KeyType.Sketch || StreamParts.HasActiveTime(name, value);
+    /// <summary>The oldest format that can hold an entry.</summary>
+    public static uint VersionNeededBy(scoped in EntryRecord record)
+    {
+        var name = StorageKey.Parse(record.Key);
+        return Math.Max(VersionNeededBy(name), StreamParts.HasActiveTime(name, record.Value) ? SketchesVersion : 0);
+    }
+
+    /// <summary>The oldest format that is written for a cluster with these pins.</summary>
+    public static uint VersionNeededBy(PinTable pins) =>
+        pins.IsEmpty ? Version : pins.HasFurtherDatabases ? DatabasesVersion : PinsVersion;
+
+    /// <summary>The newest format that the entries of a cluster with this protocol can need.</summary>
+    public static uint VersionOfProtocol(byte protocol) => protocol switch
+    {
+        >= ProtocolVersion.OneRedis => DatabasesVersion,
+        ProtocolVersion.PeerHealth => SketchesVersion,
+        _ => Version,
+    };
 
     /// <summary>The checksum of the header's bytes before it.</summary>
     internal static uint HeaderChecksum(ReadOnlySpan<byte> header) => Crc32c.Of(header);
@@ -111,4 +127,13 @@ public static class BackupFormat
         BinaryPrimitives.WriteInt32LittleEndian(head[8..], count);
         return Crc32c.End(Crc32c.Add(Crc32c.Add(Crc32c.Start, head), body));
     }
+
+    private static uint VersionNeededBy(scoped StorageKey name) => name.Collection switch
+    {
+        _ when name.Database >= StorageKey.FirstDatabases => DatabasesVersion,
+        KeyType.None or KeyType.Hash => HashesOnlyVersion,
+        KeyType.Chunks or KeyType.Json or KeyTypes.FieldDeadline => Version,
+        KeyType.Sketch => SketchesVersion,
+        _ => CollectionsVersion,
+    };
 }

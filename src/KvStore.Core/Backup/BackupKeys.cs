@@ -87,7 +87,7 @@ public sealed class BackupKeys(uint version)
 
     private static uint LastFormatOf(KeyEncoding encoding) => encoding switch
     {
-        KeyEncoding.Encoded => BackupFormat.SketchesVersion,
+        KeyEncoding.Encoded => BackupFormat.NewestVersion,
         KeyEncoding.WithoutChunks => BackupFormat.CollectionsVersion,
         _ => BackupFormat.HashesOnlyVersion,
     };

@@ -5,8 +5,8 @@ using KvStore.Core.Storage;
 namespace KvStore.Core.Backup;
 
 /// <summary>
-/// Walks over the live entries of a replica for a backup: in each range the members, and then the strings of each
-/// database. A string is read in one step, whatever its form and length, so it is never torn or cut, nor missed if it
+/// Walks over the live entries of a replica for a backup: in each range the members, and then the strings.
+/// A string is read in one step, whatever its form and length, so it is never torn or cut, nor missed if it
 /// changes form during the walk. A chunked one is copied into <see cref="StringPart"/>s, which the next steps visit.
 /// </summary>
 /// <param name="data">The replica.</param>
@@ -19,8 +19,8 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     /// <summary>A step over keys that finds none has passed about as many buckets as this many other steps.</summary>
     private const int CostOfEmptyStep = 400;
 
-    // Pass 0 has the members, and the others one database each.
-    private const int Passes = 1 + StorageKey.Databases;
+    // Pass 0 has the members, and pass 1 the strings.
+    private const int Passes = 2;
 
     // A cursor is a position, and above it the ticket of the parts that are left, or 0.
     private const int PositionBits = 80;
@@ -28,7 +28,6 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     private readonly List<byte[]> _chunked = [];
     private readonly ArrayBufferWriter<byte> _part = new();
     private Queue<CopiedEntry> _parts = [];
-    private byte[] _name = [];
     private int _range = onlyRange ?? 0;
     private int _pass;
     private ulong _within;
@@ -82,7 +81,8 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
         _hasFoundKey = false;
         cursor = _pass == 0
             ? data.Scan(cursor, budget: 1, ref visitor)
-            : data.Keyspace.ScanKeys(cursor, budget: 1, _pass - 1, data.NowMs, ref visitor, stops: RangeSet.All);
+            : data.Keyspace.ScanKeys(
+                cursor, budget: 1, Keyspace.AllDatabases, data.NowMs, ref visitor, stops: RangeSet.All);
         foreach (var key in _chunked)
             ReadChunked(key);
         _chunked.Clear();
@@ -104,12 +104,11 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     void IKeyVisitor.Visit(ReadOnlySpan<byte> key, KeyType type)
     {
         _hasFoundKey = true;
-        var name = new StorageKey(_pass - 1, key).In(ref _name);
         // Reading chunks may expire some, which a visitor must not do.
         if (type == KeyType.Chunks)
-            _chunked.Add(name.ToArray());
-        else if (type == KeyType.String && data.Live.TryGetOwn(name, out var entry))
-            output.Visit(name, entry);
+            _chunked.Add(key.ToArray());
+        else if (type == KeyType.String && data.Live.TryGetOwn(key, out var entry))
+            output.Visit(key, entry);
     }
 
     private void ReadChunked(byte[] key)

@@ -19,8 +19,8 @@ public sealed unsafe partial class Keyspace
     internal (long Keys, long Fields) Expired =>
         (Sum(static p => p.Expirer.ExpiredKeys), Sum(static p => p.Expirer.ExpiredFields));
 
-    /// <inheritdoc cref="PartitionCounts.HashesWithDeadlines"/>
-    internal long HashesWithDeadlines(int database) => Sum(p => p.Counts.HashesWithDeadlines(database));
+    /// <summary>The keys of a database that have an unexpired deadline entry of a field.</summary>
+    internal long HashesWithDeadlines(int database) => Sum(p => p.Counts.Databases[database].WithFieldDeadlines);
 
     /// <summary>Whether a key, or the key of a member, has deadline entries or their tombstones.</summary>
     internal bool HasFieldDeadlines(ReadOnlySpan<byte> name) =>

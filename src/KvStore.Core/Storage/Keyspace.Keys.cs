@@ -7,17 +7,6 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
 
-/// <summary>How many keys of a database clients see; expired ones count until they are found.</summary>
-[StructLayout(LayoutKind.Auto)]
-public record struct DatabaseCounts
-{
-    /// <summary>Keys of any type: a collection is one, however many members it has.</summary>
-    public long Keys { get; set; }
-
-    /// <summary>Those with an expiry.</summary>
-    public long Expiring { get; set; }
-}
-
 /// <summary>The members of a collection that have a value, including expired ones not found yet.</summary>
 /// <param name="Type">The type of the collection; <see cref="KeyType.None"/> if there are no such members.</param>
 /// <param name="Live">How many there are.</param>
@@ -31,22 +20,16 @@ public readonly record struct MemberCounts(KeyType Type, int Live);
 [StructLayout(LayoutKind.Auto)]
 public readonly record struct ExpiryState(ExpiryRule Rule, ulong OwnClock, ulong OldestClock);
 
-/// <summary>Receives the keys of a database from a walk. It must not change the keyspace meanwhile.</summary>
-public interface IKeyVisitor
-{
-    /// <summary>Called once for each key that clients see, as they gave it; the span is good during the call.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="type">Its type.</param>
-    void Visit(ReadOnlySpan<byte> key, KeyType type);
-}
-
 /// <content>
-/// What clients see of the entries: 16 databases of keys, and collections. The entry of a key, a string or a deletion,
+/// What clients see of the entries: databases of keys, and collections. The entry of a key, a string or a deletion,
 /// covers the older members of the collection that it replaced: these are absent and do not come back, in whatever
 /// order they arrive.
 /// </content>
 public sealed unsafe partial class Keyspace
 {
+    /// <summary>Makes <see cref="ScanKeys"/> pass over all databases at once, and show storage keys.</summary>
+    public const int AllDatabases = -1;
+
     /// <summary>
     /// A walk over keys may pass this many buckets, whatever its budget: tombstones, or the keys of other databases,
     /// lie between. They take well under a millisecond.
@@ -71,17 +54,34 @@ public sealed unsafe partial class Keyspace
         KeyRegion.Of(Pins.LastNumber, pin => RangesWhere(partition => partition.Counts.KeysOf(1UL << pin) > 0));
 
     /// <summary>What clients see of a database.</summary>
-    /// <param name="database">From 0 to 15.</param>
+    /// <param name="database">Its number.</param>
     /// <param name="only">The keys to count; null for all.</param>
     public DatabaseCounts CountsOf(int database, KeyRegion? only = null)
     {
-        var sum = default(DatabaseCounts);
+        var sum = new DatabaseCounts { Database = database };
         for (var range = 0; range < Partitions; range++)
         {
             var part = _partitions[range].Counts.Of(database, PinsIn(only, range));
             (sum.Keys, sum.Expiring) = (sum.Keys + part.Keys, sum.Expiring + part.Expiring);
         }
         return sum;
+    }
+
+    /// <summary>The databases that have keys, in ascending order.</summary>
+    /// <param name="only">The keys to count; null for all.</param>
+    public List<DatabaseCounts> UsedDatabases(KeyRegion? only = null)
+    {
+        Span<bool> isUsed = stackalloc bool[StorageKey.MaxDatabases];
+        isUsed.Clear();
+        for (var range = 0; range < Partitions; range++)
+            _partitions[range].Counts.Databases.MarkUsed(isUsed);
+        List<DatabaseCounts> used = [];
+        for (int database = 0, end = isUsed.LastIndexOf(true); database <= end; database++)
+        {
+            if (isUsed[database] && CountsOf(database, only) is { Keys: > 0 } counts)
+                used.Add(counts);
+        }
+        return used;
     }
 
     /// <summary>The keys that clients see in a region, in all databases.</summary>
@@ -274,9 +274,10 @@ public sealed unsafe partial class Keyspace
         while (budget > 0 && buckets-- > 0)
         {
             var shown = 0;
-            var mayHaveLapsed = nowMs == Everything && _partitions[partition].Counts.Tombstones > 0;
-            var pins = PinsIn(only, partition);
-            within = pins == 0 || (_partitions[partition].Counts.Of(database, pins).Keys == 0 && !mayHaveLapsed)
+            var (counts, pins) = (_partitions[partition].Counts, PinsIn(only, partition));
+            var keys = database == AllDatabases ? counts.KeysOf(pins) : counts.Of(database, pins).Keys;
+            var mayHaveLapsed = nowMs == Everything && counts.Tombstones > 0;
+            within = pins == 0 || (keys == 0 && !mayHaveLapsed)
                 ? 0
                 : new KeyWalk(_partitions[partition], database, pins, nowMs).Step(within, ref visitor, out shown);
             budget -= shown;

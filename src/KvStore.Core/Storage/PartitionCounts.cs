@@ -10,10 +10,11 @@ namespace KvStore.Core.Storage;
 /// </summary>
 internal sealed unsafe class PartitionCounts
 {
-    private readonly DatabaseCounts[] _databases = new DatabaseCounts[StorageKey.Databases];
-    private readonly int[] _withDeadlines = new int[StorageKey.Databases];
     private PinTable _pins = PinTable.None;
     private DatabaseCounts[] _pinned = [];
+
+    /// <summary>The keys that clients see, by database.</summary>
+    public DatabaseTallies Databases { get; } = new();
 
     /// <summary>Entries of any kind.</summary>
     public long Entries { get; private set; }
@@ -98,19 +99,16 @@ internal sealed unsafe class PartitionCounts
         Tombstones += key.Key->HasHead && Record.Head(key.Key)->IsSpent ? by : 0;
         if (!IsCounted(key, out var isExpiring))
             return;
-        ref var database = ref _databases[StorageKey.DatabaseOf(Record.Key(key.Key))];
+        ref var database = ref Databases.Open(StorageKey.DatabaseOf(Record.Key(key.Key)));
         Keys += by;
         ExpiringKeys += isExpiring ? by : 0;
         database.Keys += by;
         database.Expiring += isExpiring ? by : 0;
         if (key.Key->Form != RecordForm.Plain && key.First is { Exists: true, Type: KeyTypes.FieldDeadline, Live: > 0 })
-            _withDeadlines[StorageKey.DatabaseOf(Record.Key(key.Key))] += by;
+            database.WithFieldDeadlines += by;
         if (!_pins.IsEmpty)
             AddPinned(key.Key, by, isExpiring);
     }
-
-    /// <summary>The keys of a database that have an unexpired deadline entry of a field.</summary>
-    public int HashesWithDeadlines(int database) => _withDeadlines[database];
 
     /// <summary>Counts by another table. <see cref="AddPinned(in KeyMembers)"/> must follow for every key.</summary>
     public void UsePins(PinTable pins) => (_pins, _pinned) = (pins, new DatabaseCounts[pins.LastNumber + 1]);
@@ -125,7 +123,8 @@ internal sealed unsafe class PartitionCounts
     public DatabaseCounts Of(int database, ulong pins)
     {
         var hasUnpinned = (pins & 1) != 0;
-        var counts = hasUnpinned ? _databases[database] : default;
+        var all = hasUnpinned ? Databases[database] : default;
+        var counts = new DatabaseCounts { Keys = all.Keys, Expiring = all.Expiring };
         for (var at = 0; at < _pins.All.Count; at++)
         {
             var pin = _pins.All[at];
@@ -153,8 +152,7 @@ internal sealed unsafe class PartitionCounts
     {
         (Entries, Own, Paged, Rules, Keys, ExpiringKeys) = (0, 0, 0, 0, 0, 0);
         (Tombstones, PagedTombstones, TombstoneBytes, Missing, Expiring) = (0, 0, 0, 0, 0);
-        Array.Clear(_databases);
-        Array.Clear(_withDeadlines);
+        Databases.Clear();
         Array.Clear(_pinned);
     }
 

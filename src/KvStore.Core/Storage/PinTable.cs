@@ -27,7 +27,9 @@ public sealed class PinTable : IEquatable<PinTable>
     /// <summary>No pins.</summary>
     public static readonly PinTable None = new([]);
 
-    // For each database, the longest prefix first.
+    private static readonly KeyRegion Unpinned = RangeSet.All;
+
+    // For each database up to the last with a pin, the longest prefix first.
     private readonly (byte[] Prefix, int Number)[][] _rules;
     private readonly KeyRegion[] _databases;
 
@@ -36,13 +38,14 @@ public sealed class PinTable : IEquatable<PinTable>
     {
         All = [.. pins.OrderBy(static pin => pin.Number)];
         LastNumber = All.Count == 0 ? 0 : All[^1].Number;
+        var databases = Enumerable.Range(0, All.Count == 0 ? 0 : All.Max(static pin => pin.Database) + 1).ToList();
         _rules =
         [
-            .. Enumerable.Range(0, StorageKey.Databases).Select(database => All.Where(pin => pin.Database == database)
+            .. databases.Select(database => All.Where(pin => pin.Database == database)
                 .OrderByDescending(static pin => pin.Prefix.Length)
                 .Select(static pin => (pin.PrefixBytes(), pin.Number)).ToArray()),
         ];
-        _databases = [.. Enumerable.Range(0, StorageKey.Databases).Select(database => RegionOf(database, []))];
+        _databases = [.. databases.Select(database => RegionOf(database, []))];
         Everything = _databases.Aggregate((KeyRegion)RangeSet.All, static (all, next) => all.With(next));
     }
 
@@ -55,17 +58,20 @@ public sealed class PinTable : IEquatable<PinTable>
     /// <summary>True if there is no pin.</summary>
     public bool IsEmpty => LastNumber == 0;
 
+    /// <summary>True if a pin is of a database after the first 16.</summary>
+    public bool HasFurtherDatabases => _rules.Length > StorageKey.FirstDatabases;
+
     /// <summary>The region of all keys.</summary>
     public KeyRegion Everything { get; }
 
     /// <summary>The smallest region that has all keys of a database.</summary>
-    public KeyRegion RegionOf(int database) => _databases[database];
+    public KeyRegion RegionOf(int database) => database < _databases.Length ? _databases[database] : Unpinned;
 
     /// <summary>The smallest region that has all keys with a prefix.</summary>
     public KeyRegion RegionOf(int database, ReadOnlySpan<byte> prefix)
     {
         var region = KeyRegion.Of(NumberOf(database, prefix), RangeSet.All);
-        foreach (var (longer, number) in _rules[database])
+        foreach (var (longer, number) in RulesOf(database))
             region = longer.AsSpan().StartsWith(prefix) ? region.With(KeyRegion.Of(number, RangeSet.All)) : region;
         return region;
     }
@@ -77,7 +83,7 @@ public sealed class PinTable : IEquatable<PinTable>
     /// <summary>The number of the pin of a client's key; 0 if it is not pinned.</summary>
     public int NumberOf(int database, ReadOnlySpan<byte> key)
     {
-        foreach (var (prefix, number) in _rules[database])
+        foreach (var (prefix, number) in RulesOf(database))
         {
             if (key.StartsWith(prefix))
                 return number;
@@ -136,4 +142,6 @@ public sealed class PinTable : IEquatable<PinTable>
 
     /// <inheritdoc/>
     public override int GetHashCode() => LastNumber;
+
+    private (byte[] Prefix, int Number)[] RulesOf(int database) => database < _rules.Length ? _rules[database] : [];
 }

@@ -4,7 +4,7 @@ using KvStore.Core.Memory;
 namespace KvStore.Core.Storage;
 
 /// <summary>
-/// The name of an entry. Clients see 16 databases, and collections whose members are entries of their own. Entries
+/// The name of an entry. Clients see databases, and collections whose members are entries of their own. Entries
 /// have one flat namespace, so that versions, digests, sessions and the log need to know about neither.
 /// <code>
 ///   key                        a key of database 0 that does not begin with FF, as the client gave it
@@ -12,22 +12,30 @@ namespace KvStore.Core.Storage;
 ///   FF td length key member    a member of the collection under a key of database d; the key's length is a varint
 ///   FF Ed length key field     the deadline entry of a field of a hash
 ///   FF Fd length key "x"       the expiry entry of a key, which is stored and replicated like a member
+///   FF D0 h ...                any of these from its second byte on, in database 16 h + d; h is from 1 to 63
 /// </code>
 /// The half byte t is the collection's <see cref="KeyType"/> minus 1.
 /// </summary>
 public readonly ref struct StorageKey
 {
-    /// <summary>How many databases there are.</summary>
-    public const int Databases = 16;
+    /// <summary>The databases whose number fits in the tag. The names of the others need protocol 18.</summary>
+    public const int FirstDatabases = 16;
+
+    /// <summary>The most databases that there can be.</summary>
+    public const int MaxDatabases = 1024;
+
+    /// <summary>The most that encoding adds to a key and a member's name.</summary>
+    public const int MaxOverheadBytes = 2 + EscapeBytes + MaxVarintBytes;
 
     private const byte Marker = 0xFF;
+    private const byte Escape = 0xD0;
+    private const int EscapeBytes = 2;
     private const byte DatabaseMask = 0x0F;
     private const int TypeShift = 4;
     private const int MaxVarintBytes = 5;
-    private const int MaxOverheadBytes = 2 + MaxVarintBytes;
 
     /// <summary>Names a key, or one member of the collection under it.</summary>
-    /// <param name="database">From 0 to 15.</param>
+    /// <param name="database">Below <see cref="MaxDatabases"/>.</param>
     /// <param name="key">The key as the client gave it.</param>
     /// <param name="collection">The type of the collection; <see cref="KeyType.None"/> to name the key itself.</param>
     /// <param name="member">The name of the member; empty to name the key itself.</param>
@@ -40,7 +48,7 @@ public readonly ref struct StorageKey
         Member = member;
     }
 
-    /// <summary>From 0 to 15.</summary>
+    /// <summary>Below <see cref="MaxDatabases"/>.</summary>
     public int Database { get; }
 
     /// <summary>The key as the client gave it.</summary>
@@ -88,7 +96,7 @@ public readonly ref struct StorageKey
     /// <summary>The hash by which a keyspace with this seed finds an encoded storage key.</summary>
     public static ulong Hash(ReadOnlySpan<byte> name, ulong seed) => ByteHash.Of(name, seed);
 
-    /// <summary>The database of an entry, from 0 to 15.</summary>
+    /// <summary>The database of an entry.</summary>
     public static int DatabaseOf(ReadOnlySpan<byte> name) =>
         name.Length < 2 || name[0] != Marker ? 0 : Parse(name).Database;
 
@@ -97,9 +105,10 @@ public readonly ref struct StorageKey
     {
         if (name.Length < 2 || name[0] != Marker)
             return new StorageKey(0, name);
-        var type = TypeOf(name[1]);
-        var database = name[1] & DatabaseMask;
-        var rest = name[2..];
+        var at = TagAt(name);
+        var type = TypeOf(name[at]);
+        var database = (name[at] & DatabaseMask) + (at == 1 ? 0 : name[2] * FirstDatabases);
+        var rest = name[(at + 1)..];
         if (type == KeyType.String)
             return new StorageKey(database, rest);
         return TryReadLength(ref rest, out var length)
@@ -147,13 +156,16 @@ public readonly ref struct StorageKey
 
     /// <summary>False, without parsing, unless a name has the tag of a key's or field's deadline entry.</summary>
     internal static bool MayNameDeadline(ReadOnlySpan<byte> name) =>
-        IsMarked(name) && TypeOf(name[1]) >= KeyTypes.FieldDeadline;
+        IsMarked(name) && TypeOf(name[TagAt(name)]) >= KeyTypes.FieldDeadline;
+
+    private static int TagAt(ReadOnlySpan<byte> name) =>
+        name is [_, Escape, > 0 and < MaxDatabases / FirstDatabases, _, ..] ? 1 + EscapeBytes : 1;
 
     private static KeyType TypeOf(byte tag) => KeyType.String + (byte)(tag >> TypeShift);
 
     private int WriteMarked(Span<byte> destination)
     {
-        if (Database is < 0 or >= Databases)
+        if (Database is < 0 or >= MaxDatabases)
             throw new InvalidOperationException($"There is no database {Database}.");
         if (IsMember && !IsExpiry && !Collection.IsCollection() && !IsFieldDeadline)
             throw new InvalidOperationException($"A key of type {Collection} has no members.");
@@ -165,8 +177,14 @@ public readonly ref struct StorageKey
     {
         var isMember = type != KeyType.None;
         destination[0] = Marker;
-        destination[1] = (byte)((isMember ? (type - KeyType.String) << TypeShift : 0) | database);
-        var at = isMember ? 2 + WriteLength(destination[2..], key.Length) : 2;
+        var at = 1;
+        if (database >= FirstDatabases)
+        {
+            destination[at++] = Escape;
+            destination[at++] = (byte)(database / FirstDatabases);
+        }
+        destination[at++] = (byte)((isMember ? (type - KeyType.String) << TypeShift : 0) | (database & DatabaseMask));
+        at += isMember ? WriteLength(destination[at..], key.Length) : 0;
         return at + ShortCopy.Copy(key, destination[at..]).Length;
     }
 
@@ -202,7 +220,7 @@ public readonly ref struct StorageKey
 /// <summary>
 /// The type of a key. Every type after <see cref="String"/> is a collection: each of its members is an entry of its
 /// own. The numbers are stored as part of each member's <see cref="StorageKey"/>, so they never change, and a new type
-/// takes the next one, up to 14. If a key gets members of two types concurrently, the higher number wins.
+/// takes the next one, up to 13. If a key gets members of two types concurrently, the higher number wins.
 /// </summary>
 public enum KeyType : byte
 {

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Storage;
 
 namespace KvStore.Host.RedisConf;
 
@@ -12,6 +13,7 @@ internal static class TuningDirectives
     [
         ("maxmemory", "kv.limits.memory", static d => d.Bytes() == 0 ? 0 : Math.Max(d.Bytes(), 1 << 20)),
         ("maxmemory-policy", "kv.limits.eviction", Policy),
+        ("databases", "kv.databases", static d => Databases(d)),
         ("maxclients", "kv.gateway.max-clients", static d => Math.Min(d.Number(), 1_000_000)),
         ("timeout", "kv.gateway.idle-timeout", static d => $"{d.Number()}s"),
         ("tcp-keepalive", "kv.gateway.tcp-keepalive", static d => $"{Math.Min(d.Number(), 3600)}s"),
@@ -34,6 +36,8 @@ internal static class TuningDirectives
             conf.Warn(policy, "evicts the least recently used keys instead, so reads also keep a key");
         if (conf.Take("notify-keyspace-events") is { } events && EventClasses(events) != events.Text)
             conf.Warn(events, $"ignores the classes '{MissingEventClasses}', whose events are never published");
+        if (conf.Take("databases") is { } databases && Databases(databases) != databases.Number())
+            conf.Warn(databases, $"gives {Databases(databases)} databases, because there are from 16 to 1,024");
         foreach (var limits in conf.TakeAll("client-output-buffer-limit"))
             TranslateOutputLimits(conf, limits);
         var accepted = new List<Directive>();
@@ -60,6 +64,9 @@ internal static class TuningDirectives
             ? $"{name} {(name == "timeout" ? parts[1].TrimEnd('s') : parts[1])}"
             : null;
     }
+
+    private static long Databases(Directive databases) =>
+        Math.Clamp(databases.Number(), StorageKey.FirstDatabases, StorageKey.MaxDatabases);
 
     private static string Policy(Directive policy) =>
         policy.Text.ToLowerInvariant().Replace("-lrm", "-lru", StringComparison.Ordinal);

@@ -26,7 +26,6 @@ internal static class UnsupportedDirectives
             conf.Warn(module, "is ignored: JSON, search and Bloom filters are built in, and other types are missing");
         }
 
-        Warn("databases", static d => d.Number() > 16, "cannot exceed 16: SELECT 16 and above fail");
         Warn("daemonize", static d => d.IsYes, "is ignored: the node stays in the foreground");
         Warn("supervised", static d => d.Words is not ["no"], "is ignored: a systemd unit needs Type=exec");
         Warn("logfile", static d => d.Text != "", "is ignored: the log goes to standard output and standard error");

@@ -38,10 +38,11 @@ internal sealed class SetAsideWriter : IEntryVisitor
         (_disk, Name, Held) = (disk, name, held);
         var definitions = replica.Definitions.Current;
         // The header is written before any key is read.
-        var format = replica.Upgrades.Own.Required >= ProtocolVersion.PeerHealth ? BackupFormat.SketchesVersion
-            : definitions.HasIndexes ? BackupFormat.IndexesVersion
-            : held is null ? BackupFormat.Version
-            : BackupFormat.ConfigurationVersion;
+        var format = Math.Max(
+            BackupFormat.VersionOfProtocol(replica.Upgrades.Own.Required),
+            definitions.HasIndexes ? BackupFormat.IndexesVersion
+                : held is null ? BackupFormat.Version
+                : BackupFormat.ConfigurationVersion);
         _backup = new(_buffer, replica.NowMs, format);
         foreach (var (_, code) in definitions.Libraries)
             _backup.AddLibrary(Encoding.Latin1.GetBytes(code));

@@ -175,7 +175,7 @@ internal sealed class NodeServices : IDisposable
         if (UsersFile.Of(settings) is { } file)
             _initialUsers = new(file, accounts, _replica, log);
         _node.Clients.NeedsLogin = () => accounts.NeedsLogin;
-        var data = new ReplicaViews(_replica);
+        var data = new ReplicaViews(_replica, settings.Databases);
         return new CommandViews
         {
             Databases = data.Databases,

@@ -3,6 +3,7 @@ using KvStore.Commands.Views;
 using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
+using KvStore.Core.Storage;
 using KvStore.Engine;
 using KvStore.Node.Clients;
 using KvStore.Node.Healing;
@@ -100,9 +101,11 @@ internal sealed class StatusReporter(
         };
     }
 
-    private DataFigures Data() => new(
-        views.Databases.Sum(static d => d.Count),
-        views.Databases.Sum(static d => d.ExpiringCount),
+    private DataFigures Data() => Data(replica.Data.UsedDatabases());
+
+    private DataFigures Data(IReadOnlyList<DatabaseCounts> databases) => new(
+        databases.Sum(static d => d.Keys),
+        databases.Sum(static d => d.Expiring),
         replica.Data.Tombstones,
         views.Databases[0].MemoryBytes,
         replica.Administration.Settings.MemoryLimitBytes,

@@ -5,6 +5,7 @@ using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Node.Disk;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Sandbox;
@@ -66,6 +67,9 @@ public sealed record NodeSettings
 
     /// <summary><c>kv.gateway.redis-version</c>: the version that INFO and HELLO report.</summary>
     public string RedisVersion { get; init; } = StoreCommands.RedisVersion;
+
+    /// <summary><c>kv.databases</c>: how many databases this node's clients may select.</summary>
+    public int Databases { get; init; } = StorageKey.FirstDatabases;
 
     /// <summary><c>kv.discovery</c>; null if the node uses seed nodes.</summary>
     public DiscoverySettings? Discovery { get; init; }

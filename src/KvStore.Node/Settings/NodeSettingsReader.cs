@@ -5,6 +5,7 @@ using KvStore.Commands.Views;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
 using KvStore.Engine;
 using KvStore.Loop;
 using KvStore.Node.Disk;
@@ -57,6 +58,7 @@ internal static class NodeSettingsReader
             Limits = limits.WithValueBytes(limits.MaxValueBytes),
             TrackedKeys = Number(config, "kv.limits.tracked-keys", 0, int.MaxValue),
             RedisVersion = ReadRedisVersion(config),
+            Databases = Number(config, "kv.databases", StorageKey.FirstDatabases, StorageKey.MaxDatabases),
             Scripts = ReadScripts(config),
             InitialValues = config.GetStringList("kv.config-set").Select(ReadInitialValue).ToArray(),
             NamesGroup = GroupConfiguration.NamedGroup(config) is not null,

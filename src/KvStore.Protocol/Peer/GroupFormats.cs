@@ -55,12 +55,7 @@ internal static class GroupFormats
         to.UInt16(heartbeat.Registered);
         to.Text(heartbeat.Missing);
         to.Int64(heartbeat.Keys);
-        to.Byte((byte)heartbeat.Databases.Count);
-        foreach (var database in heartbeat.Databases)
-        {
-            to.Int64(database.Keys);
-            to.Int64(database.Expiring);
-        }
+        DatabaseCountsFormat.Write(to, heartbeat.Databases);
         to.Int64(heartbeat.StrayKeys);
         to.Region(heartbeat.Strays);
         to.Byte((byte)heartbeat.PinnedKeys.Count);
@@ -97,7 +92,7 @@ internal static class GroupFormats
             Registered = from.UInt16(),
             Missing = from.Text(),
             Keys = from.Number(),
-            Databases = ReadDatabases(ref from),
+            Databases = DatabaseCountsFormat.Read(ref from),
             StrayKeys = from.Number(),
             Strays = from.Region(),
             PinnedKeys = ReadPinnedKeys(ref from),
@@ -127,17 +122,6 @@ internal static class GroupFormats
         foreach (ref var crossing in crossings.AsSpan())
             crossing = from.Crossing();
         return crossings;
-    }
-
-    private static DatabaseCounts[] ReadDatabases(ref ByteReader from)
-    {
-        int count = from.Byte();
-        if (count > StorageKey.Databases)
-            throw from.Malformed("too many databases");
-        DatabaseCounts[] databases = count == 0 ? [] : new DatabaseCounts[count];
-        foreach (ref var database in databases.AsSpan())
-            database = new() { Keys = from.Number(), Expiring = from.Number() };
-        return databases;
     }
 
     private static void Write(ByteWriter to, MapUpdate update)

@@ -69,6 +69,28 @@ public sealed class BackupFixtureTests : IDisposable
     }
 
     [Fact]
+    public async Task Databases_above_15_wait_for_protocol_18_and_are_backed_up_and_exported_under_any_setting()
+    {
+        _node.Replica.Upgrades.Limit = ProtocolVersion.Oldest;
+        await _kv.RunAsync(["restore", PathOf(9), "--at", _node.Port]);
+        _kv.Error.ShouldContain("nothing was changed: the backup has databases above 15");
+        _node.Replica.Persistence.Restore(
+            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
+        var folder = Directory.CreateTempSubdirectory();
+
+        (await RunAsync("restore", PathOf(9))).ShouldBe("4 keys restored");
+        (await RunAsync("backup", folder.FullName)).ShouldStartWith("4 keys");
+
+        var file = await File.ReadAllBytesAsync(folder.GetFiles().Single().FullName);
+        folder.Delete(recursive: true);
+        file[BackupFormat.Magic.Length].ShouldBe((byte)9);
+        var export = await RunAsync("export");
+        export.ShouldContain("""{"db":16,"key":"text","type":"string","value":"sixteen"}""");
+        export.ShouldContain("""{"db":1023,"key":"hash","type":"hash","value":[["f","v",9000000000000]]}""");
+        (await _kv.RunAsync([_node.Port, "KVDATA", "EXPORT", "0", "FORMAT", "8"])).ShouldBe(ExitCode.ErrorReply);
+    }
+
+    [Fact]
     public async Task A_merge_replaces_a_string_whole_although_the_backup_has_it_in_chunks()
     {
         await AskAsync("SET", "long", new string('x', 9_000));

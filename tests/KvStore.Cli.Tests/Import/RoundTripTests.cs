@@ -27,6 +27,20 @@ public sealed class RoundTripTests : IDisposable
     }
 
     [Fact]
+    public async Task An_import_fills_the_databases_that_the_node_has_and_names_the_others()
+    {
+        using var server = new StoreServer(databases: 64);
+        server.ActivateNewestProtocol();
+        var lines = ((int[])[63, 64, 16]).Select(static n => $$"""{"db":{{n}},"key":"k","value":"{{n}}"}""").ToList();
+
+        (await server.ImportAsync(string.Join('\n', lines))).ShouldBe(1);
+
+        (server.Kv.Output + server.Kv.Error).ShouldContain("database not available on the target");
+        var keyspace = server.Call("INFO", "keyspace").ToString().Split("\r\n").Select(static l => l.Split(',')[0]);
+        keyspace.ShouldBe(["# Keyspace", "db16:keys=1", "db63:keys=1", ""]);
+    }
+
+    [Fact]
     public async Task Random_keys_of_every_type_come_back_exactly()
     {
         for (var i = 0; i < 120; i++)

@@ -25,9 +25,11 @@ internal sealed class StoreServer : IDisposable
     // An import blocks a thread of the pool that also serves it here, and the pool adds threads slowly.
     static StoreServer() => ThreadPool.SetMinThreads(Math.Max(16, Environment.ProcessorCount), 1);
 
-    public StoreServer(int maxValueBytes = MaxValueBytes)
+    public StoreServer(int maxValueBytes = MaxValueBytes, int databases = 16)
     {
-        _store = new(RequestLimits.Default with { MaxKeyBytes = MaxKeyBytes, MaxValueBytes = maxValueBytes });
+        _store = new(
+            RequestLimits.Default with { MaxKeyBytes = MaxKeyBytes, MaxValueBytes = maxValueBytes },
+            databases: databases);
         _store.ServerInfo.Data.Target = _store.Replica;
         _listener.Start();
         _ = ServeAsync();

@@ -23,18 +23,24 @@ internal sealed class TestGroups : IDisposable
     /// <param name="isBalanced">False to leave all slots with the first group.</param>
     /// <param name="scripts">Creates the scripts of a node.</param>
     /// <param name="settings">The settings of the replicas.</param>
+    /// <param name="databases">The setting kv.databases of each node, by its name.</param>
     public TestGroups(
         int groups = 2,
         int replicas = 2,
         bool isBalanced = true,
         Func<IScripts>? scripts = null,
-        ReplicaSettings? settings = null)
+        ReplicaSettings? settings = null,
+        Func<string, int>? databases = null)
     {
         Cluster = new(groups, replicas, settings);
         if (isBalanced)
             Cluster.Rebalance();
         foreach (var replica in Net.Replicas)
-            _hosts.Add(replica, new(new TestStore(scripts: scripts?.Invoke(), replica: replica), Net));
+        {
+            var count = databases?.Invoke(replica.Groups.Self.Name) ?? 16;
+            var store = new TestStore(scripts: scripts?.Invoke(), replica: replica, databases: count);
+            _hosts.Add(replica, new(store, Net));
+        }
     }
 
     public GroupCluster Cluster { get; }

@@ -166,6 +166,19 @@ public sealed class UpgradeTests : FixtureSpec
     }
 
     [Fact]
+    public async Task A_folder_with_databases_above_15_opens_whole_without_the_setting()
+    {
+        var data = Path.Combine(await ExtractAsync("protocol18-databases"), "data");
+        await using var node = await NodeUnderTest.StartAsync("n1", seeds: [], dataFolder: data);
+        await node.WaitUntilReadyAsync(1);
+
+        var replies = await node.AskAllAsync(
+            ["GET text", "SELECT 16", "GET text", "LLEN list", "SELECT 500", "DBSIZE", "SELECT 1023", "HGET hash f"]);
+
+        replies.ShouldBe(["zero", "OK", "sixteen", "2", "OK", "0", "OK", "v"]);
+    }
+
+    [Fact]
     public async Task A_folder_with_runs_and_patches_opens_whole()
     {
         var data = Path.Combine(await ExtractAsync("protocol16-runs"), "data");

@@ -139,13 +139,19 @@ public sealed class RedisConfTests : IDisposable
         error.Message.ShouldNotContain("hidden");
     }
 
+    [Theory]
+    [InlineData(1, 16)]
+    [InlineData(64, 64)]
+    public void There_are_as_many_databases_as_the_directive_says_and_at_least_16(int asked, int given) =>
+        _conf.Settings($"databases {asked}").Databases.ShouldBe(given);
+
     [Fact]
     public void Ignored_directives_are_listed_once_and_more_databases_warn()
     {
-        _conf.Settings("bind ::1\nhz 1\nhz 2\nmasterauth hidden\ndatabases 64\nslowlog-max-len 7")
+        _conf.Settings("bind ::1\nhz 1\nhz 2\nmasterauth hidden\ndatabases 2000\nslowlog-max-len 7")
             .InitialValues.ShouldBe([("slowlog-max-len", "7")]);
         _conf.Warnings.Count.ShouldBe(2);
-        _conf.Warnings[0].ShouldContain(":5:1: databases cannot exceed 16");
+        _conf.Warnings[0].ShouldContain(":5:1: databases gives 1024 databases");
         _conf.Warnings[1].ShouldEndWith(": hz, masterauth");
     }
 

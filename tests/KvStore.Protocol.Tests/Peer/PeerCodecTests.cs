@@ -183,7 +183,15 @@ public sealed class PeerCodecTests
     private static readonly PeerMessage[] OfGroups =
     [
         new NodeHeartbeat(new(1), 2, "m", "name", "g2") { Zone = "z", Move = new(3, MoveStage.Refused, Error: "why") },
-        new NodeHeartbeat(new(1), 2, "m", "name", "g2") { Databases = [default, new() { Keys = 3, Expiring = 1 }] },
+        new NodeHeartbeat(new(1), 2, "m", "name", "g2")
+        {
+            Databases = [new() { Database = 1, Keys = 3, Expiring = 1 }],
+        },
+        new NodeHeartbeat(new(1), 2, "m", "name", "g2")
+        {
+            Databases = [new() { Database = 1, Keys = 3 }, new() { Database = 1023, Keys = 4, Expiring = 2 }],
+            Crossings = [new(16, "q:", "rename", "q:a")],
+        },
         new NodeHeartbeat(new(1), 2, "m", "name", "g2")
         {
             Protocol = new(3, 14, 15, 16, 17), ReplicaId = new(4), Gateway = "h:1", Traits = NodeTraits.Voter,

@@ -53,7 +53,7 @@ test("Commands run at the chosen consistency level and in the chosen database", 
   assert.equal(await enter(page, "INCR n"), "(integer) 1");
 
   assert.equal(await enter(page, "SELECT 2"), "OK");
-  assert.equal(await select(page, "Database").inputValue(), "2");
+  assert.equal(await page.getByRole("spinbutton", { name: "Database" }).inputValue(), "2");
   assert.equal(await enter(page, "GET k"), "(nil)");
 });
 

@@ -144,7 +144,8 @@ test("Keys are filtered by pattern, type and database, also after a reload", asy
   await assertListed("a:1string", "a:2set");
   await select(page, "Type").selectOption("set");
   await assertListed("a:2set");
-  await select(page, "Database").selectOption("3");
+  await page.getByRole("spinbutton", { name: "Database" }).fill("3");
+  await page.keyboard.press("Tab");
   await assertListed("a:3set");
   await page.reload();
   await assertListed("a:3set");

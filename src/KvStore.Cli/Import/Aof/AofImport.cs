@@ -116,7 +116,7 @@ internal sealed class AofImport(CommandLine line, Terminal terminal, Progress pr
             {
                 file.Position = await ReadSnapshotAsync(file, target, writes, Show);
                 var database = 0;
-                foreach (var batch in ReadLog(name, file, isLast: file == parts[^1].File))
+                foreach (var batch in ReadLog(name, file, target.Databases, isLast: file == parts[^1].File))
                 {
                     if (writes)
                         await target.ReplayAsync([["SELECT", database], .. batch.Commands, ["SELECT", 0]]);
@@ -145,10 +145,11 @@ internal sealed class AofImport(CommandLine line, Terminal terminal, Progress pr
         return _report.HasLosses ? throw new FailedException(_report.ToText(isDryRun: !writes)) : snapshot.End;
     }
 
-    private IEnumerable<WriteBatch> ReadLog(string name, Stream file, bool isLast)
+    private IEnumerable<WriteBatch> ReadLog(string name, Stream file, int databases, bool isLast)
     {
         var reader = new AofReader(file);
-        var stream = new WriteStream(new(FollowPhase.Following, ReplicationId: "", Offset: 0, Database: 0), Warn);
+        var stream = new WriteStream(
+            new(FollowPhase.Following, ReplicationId: "", Offset: 0, Database: 0), databases, Warn);
         var inexact = InexactTypes.None;
         while (stream.Take(reader.Read) is { } batch)
         {

@@ -143,7 +143,7 @@ internal sealed class FollowCommand(CommandLine line, Terminal terminal, Endpoin
     private async Task FollowAsync(ReplicaLink link, FollowTarget target, Checkpoint applied)
     {
         using var node = await SourceNode.OpenAsync(source, line.Timeout);
-        var (stream, lag) = (new WriteStream(applied, Warn), new LagReport(node, terminal, progress));
+        var (stream, lag) = (new WriteStream(applied, target.Databases, Warn), new LagReport(node, terminal, progress));
         while (true)
         {
             if (await lag.UpdateAsync(applied.Offset))

@@ -12,8 +12,6 @@ namespace KvStore.Cli.Import.Follow;
 /// <summary>The cluster that follows, with its checkpoint. Between operations, database 0 is selected.</summary>
 internal sealed class FollowTarget(NodeConnection connection, ImportTarget limits, TimeSpan timeout)
 {
-    public const int Databases = 16;
-
     public const string HowToEmpty = "empty it with FLUSHALL and FUNCTION FLUSH";
 
     // Lua unpacks at most 8,000 values, and a script's arguments must fit in one request.
@@ -46,6 +44,9 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
 
     public ImportTarget Limits => limits;
 
+    /// <summary>How many databases it has.</summary>
+    public int Databases { get; private set; }
+
     /// <summary>Sets up a new connection.</summary>
     public static async Task<FollowTarget> PrepareAsync(NodeConnection connection, CommandLine line)
     {
@@ -54,6 +55,7 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
         // At a lower level, a failover could lose a batch, and bring it back after it was repeated.
         if (line.Consistency is null && line.Access.Connect is null)
             await target.AskAsync("CONSISTENCY", "linearizable");
+        target.Databases = await connection.CountDatabasesAsync();
         target._isSharded = (await target.AskAsync("KVSHARDS", "STATUS")).Field("groups").Items.Count > 1;
         return target;
     }
@@ -114,7 +116,7 @@ internal sealed class FollowTarget(NodeConnection connection, ImportTarget limit
     public async Task<long[]> CountKeysAsync()
     {
         var replies = await AskAllAsync(Enumerable.Range(1, Databases)
-            .SelectMany(static next => (KvValue[][])[["DBSIZE"], ["SELECT", next % Databases]]));
+            .SelectMany(next => (KvValue[][])[["DBSIZE"], ["SELECT", next % Databases]]));
         return [.. replies.Chunk(2).Select(static pair => pair[0].Integer)];
     }
 

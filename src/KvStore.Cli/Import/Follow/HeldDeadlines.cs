@@ -1,3 +1,4 @@
+using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Client;
 using KvStore.Commands.Families.Hashes;
@@ -29,7 +30,7 @@ internal static class HeldDeadlines
     public static async Task ReleaseAsync(FollowTarget target, Action<long> onProgress)
     {
         var done = 0L;
-        for (var database = 0; database < FollowTarget.Databases; database++)
+        foreach (var database in await target.Connection.ListDatabasesAsync())
         {
             await target.AskAsync("SELECT", database);
             KvValue cursor = "0";

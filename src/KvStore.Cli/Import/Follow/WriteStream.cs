@@ -9,7 +9,7 @@ namespace KvStore.Cli.Import.Follow;
 internal sealed record WriteBatch(IReadOnlyList<KvValue[]> Commands, Checkpoint Next);
 
 /// <summary>Cuts a replication stream into batches, never inside a transaction, and counts its offset.</summary>
-internal sealed class WriteStream(Checkpoint start, Action<string> onWarning)
+internal sealed class WriteStream(Checkpoint start, int databases, Action<string> onWarning)
 {
     // A batch is one turn of the target, in which its other clients wait.
     private const int BatchCommands = 2000;
@@ -74,9 +74,10 @@ internal sealed class WriteStream(Checkpoint start, Action<string> onWarning)
         words[0] = name;
         if (name == "SELECT")
         {
-            _database = ReplicatedCommand.NumberAt(words, 1) is < FollowTarget.Databases and var number
+            _database = ReplicatedCommand.NumberAt(words, 1) is var number && number < databases
                 ? (int)number
-                : throw new FailedException($"the source uses database {words[1]}, which the target does not have");
+                : throw new FailedException(
+                    $"the source uses database {words[1]}, which the target does not have; raise its kv.databases");
         }
         _inexact |= InexactWrites.TypeOf(name);
         if (!_hasWarned && ReplicatedCommand.UsesProducers(words))

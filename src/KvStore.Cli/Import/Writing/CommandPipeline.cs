@@ -6,6 +6,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
+using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Import.Writing;
 
@@ -21,12 +22,9 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
     private const int BatchCommands = 1024;
     private const int BatchBytes = 64 * 1024;
 
-    /// <summary>The databases of a node.</summary>
-    private const int MaxDatabases = 16;
-
     private readonly Queue<CommandBatch> _inFlight = new();
     private readonly Stack<CommandBatch> _free = new();
-    private readonly bool[] _isSelectable = new bool[MaxDatabases];
+    private readonly bool?[] _isSelectable = new bool?[StorageKey.MaxDatabases];
     private CommandBatch _batch = new();
     private int _database;
 
@@ -58,14 +56,21 @@ internal sealed class CommandPipeline(NodeConnection connection, TimeSpan timeou
     {
         if (database == _database)
             return true;
-        if (database is < 0 or >= MaxDatabases)
+        if (database is < 0 or >= StorageKey.MaxDatabases || _isSelectable[database] == false)
             return false;
         var number = Encoding.ASCII.GetBytes($"{database}");
         // The first time must be awaited: if it failed, the following writes would go to the wrong database.
-        if (_isSelectable[database])
+        if (_isSelectable[database] == true)
+        {
             Begin("SELECT"u8, number, 0, Require);
+        }
         else if (Ask("SELECT"u8, number) is { IsError: true } refusal)
-            throw new FailedException($"the node refused database {database}: {refusal}");
+        {
+            _isSelectable[database] = false;
+            return $"{refusal}" == "ERR DB index is out of range"
+                ? false
+                : throw new FailedException($"the node refused database {database}: {refusal}");
+        }
         _isSelectable[database] = true;
         _database = database;
         return true;

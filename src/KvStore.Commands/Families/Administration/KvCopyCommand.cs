@@ -34,7 +34,7 @@ internal static class KvCopyCommand
         {
             context.Reply.Error(refusal!);
         }
-        else if (format < BackupFormat.SketchesVersion
+        else if (format < BackupFormat.NewestVersion
             && page.Changes.Append(page.Entries).Max(FormatOf) is var needed && needed > format)
         {
             context.Replica.Copies.Close(page.Ticket);

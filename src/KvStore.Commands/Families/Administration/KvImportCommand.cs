@@ -61,6 +61,8 @@ public static class KvImportCommand
         else if (context.Count > 3 && StorageKey.Parse(context[2]).Collection == KeyType.Sketch
             && !BloomType.IsAvailable(context.Replica))
             context.Reply.Error(BloomType.Unavailable);
+        else if (DatabaseRules.RefusalByProtocol(context.Replica, StorageKey.DatabaseOf(context[2])) is { } refusal)
+            context.Reply.Error(refusal);
         else if (MemberImport.IsMeant(context.Arguments))
             MemberImport.Import(ref context);
         else if (context.Count == 5)
@@ -80,10 +82,9 @@ public static class KvImportCommand
         arguments.Count == 5 || MemberImport.IsMeant(arguments);
 
     /// <summary>The newest format whose entries and deletions the cluster can store.</summary>
-    internal static uint FormatOf(ref CommandContext context) =>
-        BloomType.IsAvailable(context.Replica) ? BackupFormat.SketchesVersion
-            : TakesDeletions(ref context) ? BackupFormat.ConfigurationVersion
-            : BackupFormat.Version;
+    internal static uint FormatOf(ref CommandContext context) => Math.Max(
+        BackupFormat.VersionOfProtocol(context.Replica.Upgrades.Active),
+        TakesDeletions(ref context) ? BackupFormat.ConfigurationVersion : 0);
 
     private static VersionStamp? VersionAt(ref CommandContext context, int at) =>
         context.Is(at, "NEWER"u8) && TryParse(context[at + 1], out var clock) && TryParse(context[at + 2], out var id)

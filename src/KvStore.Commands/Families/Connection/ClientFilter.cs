@@ -81,9 +81,10 @@ internal static class ClientFilter
     {
         if (!AsciiInteger.TryParse(context[at], out var database))
             return Refuse(in context, "DB is not an integer or out of range");
-        return database >= 0 && database < context.DatabaseCount
+        var count = DatabaseRules.CountFor(in context);
+        return database >= 0 && database < count
             ? client => client.Database == database
-            : Refuse(in context, $"DB number should be between 0 and {context.DatabaseCount - 1}");
+            : Refuse(in context, $"DB number should be between 0 and {count - 1}");
     }
 
     private static Condition? ReadAge(

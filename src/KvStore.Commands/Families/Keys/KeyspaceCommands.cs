@@ -44,8 +44,13 @@ internal static class KeyspaceCommands
 
     public static void Select(ref CommandContext context)
     {
-        if (!TryDatabase(ref context, 1, out var index))
+        if (!TryIndex(ref context, 1, out var index))
             return;
+        if (DatabaseRules.RefusalOfSelect(in context, index) is { } refusal)
+        {
+            context.Reply.Error(refusal);
+            return;
+        }
         context.Select(index);
         context.Reply.Ok();
     }
@@ -70,17 +75,22 @@ internal static class KeyspaceCommands
     /// <summary>Reads an argument as the number of a database, or answers Redis's error and returns false.</summary>
     public static bool TryDatabase(ref CommandContext context, int argument, out int index)
     {
+        if (!TryIndex(ref context, argument, out index))
+            return false;
+        if (DatabaseRules.RefusalOf(in context, index) is not { } refusal)
+            return true;
+        context.Reply.Error(refusal);
+        return false;
+    }
+
+    private static bool TryIndex(ref CommandContext context, int argument, out int index)
+    {
         index = 0;
         if (!context.TryInteger(argument, out var value))
             return false;
         if (value is < int.MinValue or > int.MaxValue)
         {
             context.Reply.Error("ERR value is out of range, value must between -2147483648 and 2147483647"u8);
-            return false;
-        }
-        if (value < 0 || value >= context.DatabaseCount)
-        {
-            context.Reply.Error("ERR DB index is out of range"u8);
             return false;
         }
         index = (int)value;

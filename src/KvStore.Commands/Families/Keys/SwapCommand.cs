@@ -21,7 +21,7 @@ internal static class SwapCommand
     private const int RecordsPerKey = 4;
 
     /// <summary>The most that a storage key adds to a key and a member's name.</summary>
-    private const int NameOverheadBytes = 8;
+    private const int NameOverheadBytes = StorageKey.MaxOverheadBytes;
 
     public static void Swap(ref CommandContext context)
     {
@@ -31,8 +31,8 @@ internal static class SwapCommand
         var settings = context.Replica.Administration.Settings;
         // Earlier writes of this turn may already take a part of the message.
         var maxBytes = settings.LongestMessageBytes - (settings.MessageBytes / 2);
-        if (Math.Min(first, second) < 0 || Math.Max(first, second) >= context.DatabaseCount)
-            context.Reply.Error("ERR DB index is out of range"u8);
+        if ((DatabaseRules.RefusalOf(in context, first) ?? DatabaseRules.RefusalOf(in context, second)) is { } refusal)
+            context.Reply.Error(refusal);
         else if (first == second || TrySwap(in context, first, second, maxBytes))
             context.Reply.Ok();
         else

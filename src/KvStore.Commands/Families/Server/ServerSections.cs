@@ -116,19 +116,13 @@ internal static class ServerSections
 
     public static void Keyspace(ref readonly CommandContext context, InfoText info)
     {
-        // It covers the same groups as DBSIZE. The counts of the others are those that they last reported.
-        var others = context.Replica.Groups.IsRouting && !context.IsClusterClient
-            ? ShardStatus.Of(context.Replica).OtherGroups.ToList()
-            : [];
-        // By number; those without keys are left out.
-        for (var i = 0; i < context.DatabaseCount; i++)
+        // It covers the same groups as DBSIZE.
+        var data = context.Replica.Data;
+        foreach (var counts in context.IsClusterClient ? data.UsedDatabases() : context.Databases.InCluster())
         {
-            var own = context.Database(i);
-            var keys = own.Count + others.Sum(group => group.CountsOf(i).Keys);
-            var expiring = own.ExpiringCount + others.Sum(group => group.CountsOf(i).Expiring);
-            var hashes = context.Replica.Data.Live.HashesWithDeadlines(i);
-            if (keys > 0)
-                info.Field($"db{i}", $"keys={keys},expires={expiring},avg_ttl=0,subexpiry={hashes}");
+            var hashes = data.Live.HashesWithDeadlines(counts.Database);
+            info.Field(
+                $"db{counts.Database}", $"keys={counts.Keys},expires={counts.Expiring},avg_ttl=0,subexpiry={hashes}");
         }
     }
 

@@ -106,6 +106,8 @@ public sealed class RemoteSession : IRemoteSession
 
     ScriptTrace? IRemoteSession.Trace { get; set; }
 
+    int IRemoteSession.Databases { get; set; }
+
     /// <summary>Takes the batch back from the store, once its replies may leave.</summary>
     public void OnExecuted(BatchStatus status)
     {

@@ -61,7 +61,11 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
         var database = from.Byte();
         session.IgnoresUses = database >= RequestFormat.IgnoresUses;
         session.Remote!.Trace = (database & RequestFormat.IsMonitored) == 0 ? null : new(remote.Commands);
-        if ((session.Database = database % RequestFormat.IsMonitored) >= StorageKey.Databases)
+        var hasFurther = database % RequestFormat.IsMonitored == RequestFormat.HasFurtherDatabases;
+        session.Database = hasFurther ? from.UInt16() : database % RequestFormat.IsMonitored;
+        session.Remote.Databases = hasFurther ? from.UInt16() : StorageKey.FirstDatabases;
+        if (session.Database >= (hasFurther ? StorageKey.MaxDatabases : StorageKey.FirstDatabases)
+            || session.Remote.Databases > StorageKey.MaxDatabases)
             throw from.Malformed("an unknown database");
         session.RespVersion = flags.HasFlag(RequestFlags.Resp3) ? 3 : 2;
         session.Chosen = new ChosenLevels(ReadLevel(ref from), ReadLevel(ref from), ReadLevel(ref from));

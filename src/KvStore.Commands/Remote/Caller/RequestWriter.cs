@@ -7,6 +7,7 @@ using KvStore.Core.Binary;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller;
@@ -48,10 +49,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         to.Byte((byte)flags);
         if (handle.Target == Target.Round)
             WriteRound(to, handle);
-        var isMonitored = context.Executor.ShowCall is not null && !handle.IsInOwnRound
-            && context.Replica.Upgrades.Active >= ProtocolVersion.LastingFaults;
-        to.Byte((byte)(session.Database + (session.IgnoresUses ? RequestFormat.IgnoresUses : 0)
-            + (isMonitored ? RequestFormat.IsMonitored : 0)));
+        WriteDatabase(to, handle, in context);
         // A leader that has lost its role since then hands back even the commands that only prefer it.
         var levels = handle is { Target: Target.Leader } or { Target: Target.Replica, Link.Link.IsLocal: true }
             ? fallback.LevelsIn(handle.Link.Group, session)
@@ -195,6 +193,26 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         foreach (var prefix in prefixes)
             to.Block(prefix);
         transport.EndFrame(handle.Link.Link);
+    }
+
+    private static void WriteDatabase(ByteWriter to, SessionHandle handle, ref readonly CommandContext context)
+    {
+        var (session, protocol) = (context.Session, context.Replica.Upgrades.Active);
+        var isMonitored = context.Executor.ShowCall is not null && !handle.IsInOwnRound
+            && protocol >= ProtocolVersion.LastingFaults;
+        var flags = (session.IgnoresUses ? RequestFormat.IgnoresUses : 0)
+            + (isMonitored ? RequestFormat.IsMonitored : 0);
+        var isFurther = session.Database >= StorageKey.FirstDatabases;
+        if (protocol < ProtocolVersion.OneRedis
+            || (!isFurther && context.Databases.Configured == StorageKey.FirstDatabases))
+        {
+            // Until protocol 18, only commands that use no keys are admitted in a further database.
+            to.Byte((byte)(flags + (isFurther ? 0 : session.Database)));
+            return;
+        }
+        to.Byte((byte)(flags + RequestFormat.HasFurtherDatabases));
+        to.UInt16((ushort)session.Database);
+        to.UInt16((ushort)context.Databases.Configured);
     }
 
     private void WriteClient(SessionHandle handle)

@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Binary;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Links;
@@ -43,12 +44,13 @@ internal enum RequestFlags : byte
 /// <summary>
 /// A request to a remote session. Lengths and counts have 4 bytes.
 /// <code>
-/// request  flags 1, [round], database 1, levels 3, number 8, watch 8, [region], [doubt], [writes], commands
+/// request  flags 1, [round], database, levels 3, number 8, watch 8, [region], [doubt], [writes], commands
+/// database number 1, or from protocol 18 on: 63, number 2, the caller's kv.databases 2
 /// round    level 1, may-write 1, is-repeat 1, since 8, client 8
 /// client   address, user block, rules block; a frame of its own
 /// doubt    group, leader 8, number 8
 /// command  count, argument blocks
-/// calls    { place in the request 4, step 4, database 1, command }; a frame of the callee
+/// calls    { place in the request 4, step 4, database as in DatabaseFormat, command }; a frame of the callee
 /// </code>
 /// The watch is the number of the connection's last WATCH on any node, or 0 if it watches nothing. The user's rules
 /// travel along, because a user in a node's configuration may differ between nodes; they are empty for a user who may
@@ -65,6 +67,9 @@ internal static class RequestFormat
 
     /// <summary>Added to the database while the caller has monitors, from protocol 16 on.</summary>
     public const int IsMonitored = 0x40;
+
+    /// <summary>Takes the place of the database unless the caller has the first 16 and no others.</summary>
+    public const int HasFurtherDatabases = 0x3F;
 
     /// <summary>Whether a command in a transaction runs on the callee. The rest concern the client's node.</summary>
     public static bool RunsRemotely(CommandSpec spec) =>
@@ -85,7 +90,7 @@ internal static class RequestFormat
         {
             to.Int32(call.Command);
             to.Int32(call.Step);
-            to.Byte((byte)call.Database);
+            to.Database(call.Database);
             WriteCommand(to, call.Arguments);
         }
     }
@@ -95,7 +100,7 @@ internal static class RequestFormat
     {
         var (calls, arguments) = (new List<TracedCall>(), new ArgumentList());
         while (!from.IsEmpty)
-            calls.Add(new(from.Int32(), from.Int32(), from.Byte(), ReadCommand(ref from, arguments)));
+            calls.Add(new(from.Int32(), from.Int32(), from.Database(), ReadCommand(ref from, arguments)));
         return calls.ToLookup(static call => call.Command);
     }
 

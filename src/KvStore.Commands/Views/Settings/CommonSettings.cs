@@ -14,7 +14,6 @@ internal static class CommonSettings
         Setting.Fixed("activedefrag", "no"),
         Setting.Fixed("cluster-enabled", "no"),
         Setting.Fixed("daemonize", "no"),
-        Setting.Fixed("databases", "16"),
         Setting.Fixed("hz", "10"),
         Setting.Fixed("io-threads", "1"),
         Setting.Fixed("latency-tracking", "no"),

@@ -63,8 +63,8 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
     public bool IsServedByMajority => (!Slots.Owned.IsEmpty || Slots.IsDraining)
         && Leader is not null && Live.Count(static n => n.Is(NodeTraits.Eligible)) > Size / 2;
 
-    /// <summary>The keys of a database, if this is not the group of the node that reports.</summary>
-    public DatabaseCounts CountsOf(int database) => Sample?.Databases.ElementAtOrDefault(database) ?? default;
+    /// <summary>The databases with keys, if this is not the group of the node that reports.</summary>
+    public IReadOnlyList<DatabaseCounts> Databases => Sample?.Databases ?? [];
 }
 
 /// <summary>A node of a <see cref="ShardStatus"/>.</summary>

@@ -66,6 +66,7 @@ internal static class FirstFormat
     private static bool IsOldName(ReadOnlySpan<byte> name, int format) =>
         format == Version || StorageKey.Parse(name).Collection switch
         {
+            _ when StorageKey.DatabaseOf(name) >= StorageKey.FirstDatabases => format < VersionWithChunks,
             KeyType.None or KeyType.Hash => false,
             KeyTypes.Expiry => format < VersionWithExpiryEntries,
             KeyType.Chunks or KeyType.Json => format < VersionWithChunks,

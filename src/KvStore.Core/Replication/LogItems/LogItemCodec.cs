@@ -1,4 +1,5 @@
 using KvStore.Core.Binary;
+using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.LogItems;
 
@@ -59,7 +60,7 @@ public static class LogItemCodec
         new ByteFormat<LogItem, TimeItem>(
             TimeTag, static (to, item) => to.Int64(item.UnixMs), static (ref from) => new(from.Number())),
         new ByteFormat<LogItem, FlushMarkerItem>(
-            34, Write, static (ref from) => new(from.Version(), from.Flag() ? from.Byte() : null)),
+            34, Write, static (ref from) => new(from.Version(), from.Flag() ? from.Database() : null)),
         new ByteFormat<LogItem, AcknowledgedItem>(26, Write, ReadAcknowledged),
         new ByteFormat<LogItem, ProtocolItem>(
             20, Write, static (ref from) => new(from.Byte(), from.UInt64(), from.Byte())));
@@ -132,7 +133,7 @@ public static class LogItemCodec
         to.Version(item.First);
         to.Flag(item.Database is not null);
         if (item.Database is { } database)
-            to.Byte((byte)database);
+            to.Database(database);
     }
 
     private static void Write(ByteWriter to, TailItem item)

@@ -91,15 +91,11 @@ internal sealed class Heartbeats(
             return;
         (_sent, _nextMs) = (state, _context.ElapsedMs + _context.Settings.StatusIntervalMs);
         _sequence++;
-        _context.Outbox.Announce(Current with { Databases = CountDatabases() });
-    }
-
-    private DatabaseCounts[] CountDatabases()
-    {
-        var counts = new DatabaseCounts[StorageKey.Databases];
-        for (var database = 0; database < counts.Length; database++)
-            counts[database] = parts.Contents.Keyspace.CountsOf(database, parts.Contents.Owned);
-        return counts[..(Array.FindLastIndex(counts, static count => count.Keys > 0) + 1)];
+        var heartbeat = Current with { Databases = parts.Contents.Keyspace.UsedDatabases(parts.Contents.Owned) };
+        // A node of an older build must be able to read it, to learn that it has to stop.
+        var isReadable = _context.ActiveProtocol >= heartbeat.SinceProtocol
+            && parts.Directory.Others.All(node => node.Protocol.Newest >= heartbeat.SinceProtocol);
+        _context.Outbox.Announce(isReadable ? heartbeat : heartbeat.WithFirstDatabasesOnly());
     }
 
     private long KeysOfPin(int pin) => parts.Contents.Keyspace.KeysIn(KeyRegion.Of(pin, parts.Store.Owned[pin]));

@@ -15,26 +15,25 @@ internal sealed class RangeWalk(Keyspace keyspace, KeyRegion region, long liveAt
     private const int KeysPerStep = 256;
 
     private readonly Queue<byte[]> _found = new();
-    private int _database;
     private ulong _cursor;
+    private bool _hasScannedAll;
 
-    public bool IsOver => _found.Count == 0 && _database == StorageKey.Databases;
+    public bool IsOver => _found.Count == 0 && _hasScannedAll;
 
     /// <summary>The storage key of the next key; null if a step over thousands of buckets found none.</summary>
     public byte[]? Next()
     {
-        if (_found.Count == 0 && _database < StorageKey.Databases)
+        if (_found.Count == 0 && !_hasScannedAll)
         {
-            var names = new Names(_database, _found);
-            _cursor = keyspace.ScanKeys(_cursor, KeysPerStep, _database, liveAtMs, ref names, region);
-            _database += _cursor == 0 ? 1 : 0;
+            var names = new Names(_found);
+            _cursor = keyspace.ScanKeys(_cursor, KeysPerStep, Keyspace.AllDatabases, liveAtMs, ref names, region);
+            _hasScannedAll = _cursor == 0;
         }
         return _found.TryDequeue(out var name) ? name : null;
     }
 
-    private readonly struct Names(int database, Queue<byte[]> found) : IKeyVisitor
+    private readonly struct Names(Queue<byte[]> found) : IKeyVisitor
     {
-        public void Visit(ReadOnlySpan<byte> key, KeyType type) =>
-            found.Enqueue(new StorageKey(database, key).ToArray());
+        public void Visit(ReadOnlySpan<byte> key, KeyType type) => found.Enqueue(key.ToArray());
     }
 }

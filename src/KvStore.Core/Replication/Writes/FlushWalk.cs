@@ -13,15 +13,14 @@ public sealed class FlushWalk
     private readonly Contents _contents;
     private readonly ClientWrites _writes;
     private readonly int? _only;
-    private int _database;
     private ulong _cursor;
     private bool _isMarked;
 
     internal FlushWalk(ReplicaContext context, Contents contents, ClientWrites writes, int? database) =>
-        (_context, _contents, _writes, _only, _database) = (context, contents, writes, database, database ?? 0);
+        (_context, _contents, _writes, _only) = (context, contents, writes, database);
 
     /// <summary>True after the last key.</summary>
-    public bool IsOver => _database > (_only ?? StorageKey.Databases - 1);
+    public bool IsOver { get; private set; }
 
     /// <summary>Deletes all remaining keys.</summary>
     public void Complete()
@@ -33,15 +32,15 @@ public sealed class FlushWalk
     /// <summary>Deletes about so many keys. Those outside the region stay.</summary>
     public void Step(int budget, KeyRegion region)
     {
-        var (keys, owned) = (new KeyNames(_database), region.Within(_contents.Owned));
-        _cursor = _contents.Keyspace.ScanKeys(_cursor, budget, _database, Keyspace.Everything, ref keys, owned);
+        var (keys, owned) = (new KeyNames(_only), region.Within(_contents.Owned));
+        _cursor = _contents.Keyspace.ScanKeys(
+            _cursor, budget, _only ?? Keyspace.AllDatabases, Keyspace.Everything, ref keys, owned);
         foreach (var key in keys.Names)
         {
             if (_writes.Drop(key) && !_isMarked)
                 Mark();
         }
-        if (_cursor == 0)
-            _database++;
+        IsOver = _cursor == 0;
     }
 
     private void Mark()
@@ -52,11 +51,11 @@ public sealed class FlushWalk
     }
 
     /// <summary>A scan would not survive the deletions, so it only collects the storage keys.</summary>
-    private readonly struct KeyNames(int database) : IKeyVisitor
+    private readonly struct KeyNames(int? database) : IKeyVisitor
     {
         public List<byte[]> Names { get; } = [];
 
         public void Visit(ReadOnlySpan<byte> key, KeyType type) =>
-            Names.Add(new StorageKey(database, key).ToArray());
+            Names.Add(database is { } only ? new StorageKey(only, key).ToArray() : key.ToArray());
     }
 }

@@ -70,8 +70,7 @@ public sealed class ReplicaData
     public long Count => _contents.Keyspace.Live;
 
     /// <summary>The stored keys of all databases. A collection counts once.</summary>
-    public long KeyCount =>
-        Enumerable.Range(0, StorageKey.Databases).Sum(database => _contents.Keyspace.CountsOf(database).Keys);
+    public long KeyCount => _contents.Keyspace.KeysIn(_contents.Keyspace.Pins.Everything);
 
     /// <summary>Entries with a value and an expiry.</summary>
     public long ExpiringCount => _contents.Keyspace.Expiring;
@@ -122,10 +121,13 @@ public sealed class ReplicaData
     /// <inheritdoc cref="Keyspace.CountsOf"/>
     public DatabaseCounts CountsOf(int database) => _contents.Keyspace.CountsOf(database, _contents.Owned);
 
+    /// <summary>The databases in which this group has keys, in ascending order.</summary>
+    public IReadOnlyList<DatabaseCounts> UsedDatabases() => _contents.Keyspace.UsedDatabases(_contents.Owned);
+
     /// <summary>Walks over the live keys of a database, as <see cref="Scan"/> does over entries.</summary>
     /// <param name="cursor">0, or the result of the last call.</param>
     /// <param name="budget">About how many keys to visit.</param>
-    /// <param name="database">From 0 to 15.</param>
+    /// <param name="database">Its number.</param>
     /// <param name="visitor">Must not change the replica.</param>
     /// <param name="stops">The call ends at the start of any of these ranges.</param>
     public ulong ScanKeys<TVisitor>(

@@ -4,7 +4,7 @@ namespace KvStore.Core.Storage.Sweeps;
 
 /// <summary>Shows the keys of one database in a partition that clients see.</summary>
 /// <param name="partition">The partition.</param>
-/// <param name="database">From 0 to 15.</param>
+/// <param name="database">Its number, or <see cref="Keyspace.AllDatabases"/>.</param>
 /// <param name="pins">Only the keys in this set of pins.</param>
 /// <param name="nowMs">At <see cref="Keyspace.Everything"/>, expired keys that are not collected count too.</param>
 internal readonly unsafe struct KeyWalk(Partition partition, int database, ulong pins, long nowMs)
@@ -38,7 +38,9 @@ internal readonly unsafe struct KeyWalk(Partition partition, int database, ulong
     private bool Visit<TVisitor>(Record* record, ref TVisitor visitor)
         where TVisitor : IKeyVisitor, allows ref struct
     {
-        if (StorageKey.DatabaseOf(Record.Key(record)) != database || !partition.Counts.IsIn(record, pins))
+        var name = Record.Key(record);
+        var isAny = database == Keyspace.AllDatabases;
+        if ((!isAny && StorageKey.DatabaseOf(name) != database) || !partition.Counts.IsIn(record, pins))
             return false;
         var key = partition.MembersOf(record);
         var collection = key.TypeAt(nowMs);
@@ -46,7 +48,7 @@ internal readonly unsafe struct KeyWalk(Partition partition, int database, ulong
             && !(nowMs == Keyspace.Everything && (key.HasLapsed || key.HasRemnant)))
             return false;
         var type = collection == KeyType.None ? KeyType.String : collection;
-        visitor.Visit(StorageKey.ClientKey(Record.Key(record)), type);
+        visitor.Visit(isAny ? name : StorageKey.ClientKey(name), type);
         return true;
     }
 }

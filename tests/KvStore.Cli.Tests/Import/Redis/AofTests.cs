@@ -166,7 +166,7 @@ public sealed class AofTests : IDisposable
     private static IEnumerable<string> Replay(string log)
     {
         var reader = new AofReader(new MemoryStream(Encoding.Latin1.GetBytes(log)));
-        var batch = new WriteStream(new(FollowPhase.Following, "", 0, 0), static _ => { }).Take(reader.Read);
+        var batch = new WriteStream(new(FollowPhase.Following, "", 0, 0), 16, static _ => { }).Take(reader.Read);
         return batch?.Commands.Select(static words => string.Join(' ', words)) ?? [];
     }
 

@@ -11,7 +11,7 @@ public sealed class WriteStreamTests
     private readonly WriteStream _stream;
 
     public WriteStreamTests() =>
-        _stream = new(new(FollowPhase.Following, "id", Offset: 100, Database: 2), _warnings.Add);
+        _stream = new(new(FollowPhase.Following, "id", Offset: 100, Database: 2), 16, _warnings.Add);
 
     [Fact]
     public void A_batch_never_ends_inside_a_transaction()

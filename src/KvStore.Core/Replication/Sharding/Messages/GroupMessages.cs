@@ -47,7 +47,7 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
     public long Keys { get; init; }
 
     /// <summary>
-    /// Those keys by database, up to the last one that has any. Only heartbeats that were sent have it.
+    /// Those keys by database, for each that has any, in ascending order. Only heartbeats that were sent have it.
     /// </summary>
     public IReadOnlyList<DatabaseCounts> Databases { get; init; } = [];
 
@@ -89,6 +89,19 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
 
     /// <summary>Whether it has all of these traits.</summary>
     public bool Is(NodeTraits traits) => (Traits & traits) == traits;
+
+    /// <inheritdoc/>
+    public override byte SinceProtocol =>
+        Databases.Any(static d => d.Database >= StorageKey.FirstDatabases)
+        || Crossings.Any(static c => c.Database >= StorageKey.FirstDatabases)
+            ? ProtocolVersion.OneRedis
+            : base.SinceProtocol;
+
+    internal NodeHeartbeat WithFirstDatabasesOnly() => this with
+    {
+        Databases = [.. Databases.Where(static d => d.Database < StorageKey.FirstDatabases)],
+        Crossings = [.. Crossings.Where(static c => c.Database < StorageKey.FirstDatabases)],
+    };
 }
 
 /// <summary>A pin that a command needs, because it uses keys of several slots.</summary>
@@ -181,7 +194,8 @@ public sealed record MapUpdate(IncarnationId Replica, SlotMap Map) : GroupMessag
     public DefinitionSet? Definitions { get; init; }
 
     /// <inheritdoc/>
-    public override byte SinceProtocol => Definitions?.SinceProtocol ?? base.SinceProtocol;
+    public override byte SinceProtocol =>
+        Map.Pins.HasFurtherDatabases ? ProtocolVersion.OneRedis : Definitions?.SinceProtocol ?? base.SinceProtocol;
 }
 
 /// <summary>A round of Paxos for the map of one epoch. It is repeated until it is answered.</summary>

@@ -8,10 +8,10 @@ namespace KvStore.Core.Replication.Messages;
 /// <summary>
 /// The bytes of pins and regions. Prefixes and keys have a length of 1 byte.
 /// <code>
-/// pins      count 1, each: number 1, database 1, prefix, group
+/// pins      count 1, each: number 1, database, prefix, group
 /// region    unpinned ranges 8, pinned
 /// pinned    last pin 1, ranges 8 for each pin
-/// crossing  database 1, prefix, command, key
+/// crossing  database, prefix, command, key
 /// </code>
 /// </summary>
 public static class PinFormat
@@ -23,7 +23,7 @@ public static class PinFormat
         foreach (var pin in pins.All)
         {
             to.Byte((byte)pin.Number);
-            to.Byte((byte)pin.Database);
+            to.Database(pin.Database);
             WriteBytes(to, pin.Prefix);
             to.ShortText(pin.Group);
         }
@@ -34,7 +34,7 @@ public static class PinFormat
     {
         var pins = new Pin[from.Byte()];
         foreach (ref var pin in pins.AsSpan())
-            pin = new(from.Byte(), ReadDatabase(ref from), ReadBytes(ref from), from.ShortText());
+            pin = new(from.Byte(), from.Database(), ReadBytes(ref from), from.ShortText());
         return Array.TrueForAll(pins, static pin => pin.Number is > 0 and <= PinTable.MaxPins)
             && pins.DistinctBy(static pin => pin.Number)
                 .DistinctBy(static pin => (pin.Database, pin.Prefix)).Count() == pins.Length
@@ -55,7 +55,7 @@ public static class PinFormat
     /// <summary>Writes a crossing.</summary>
     public static void Crossing(this ByteWriter to, Crossing crossing)
     {
-        to.Byte((byte)crossing.Database);
+        to.Database(crossing.Database);
         WriteBytes(to, crossing.Prefix);
         to.ShortText(crossing.Command);
         WriteBytes(to, crossing.Key);
@@ -63,7 +63,7 @@ public static class PinFormat
 
     /// <summary>Reads a crossing.</summary>
     public static Crossing Crossing(this ref ByteReader from) =>
-        new(ReadDatabase(ref from), ReadBytes(ref from), from.ShortText(), ReadBytes(ref from));
+        new(from.Database(), ReadBytes(ref from), from.ShortText(), ReadBytes(ref from));
 
     internal static void Pinned(this ByteWriter to, KeyRegion region)
     {
@@ -89,7 +89,4 @@ public static class PinFormat
     }
 
     private static string ReadBytes(ref ByteReader from) => Encoding.Latin1.GetString(from.Take(from.Byte()));
-
-    private static int ReadDatabase(ref ByteReader from) =>
-        from.Byte() is < StorageKey.Databases and var database ? database : throw from.Malformed("an unknown database");
 }

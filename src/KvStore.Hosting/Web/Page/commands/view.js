@@ -1,7 +1,7 @@
 // The command line.
 import { splitWords } from "../lib/bytes.js";
 import { formDialog } from "../lib/dialog.js";
-import { button, databases, field, fill, h, select, submit } from "../lib/dom.js";
+import { button, databaseInput, field, fill, h, select, submit } from "../lib/dom.js";
 import { Prompt } from "./prompt.js";
 import { printReply } from "./replies.js";
 import { levels, Shell } from "./shell.js";
@@ -19,7 +19,8 @@ const transcript = h("div", { class: "transcript", role: "log", "aria-label": "R
 let previous = Promise.resolve();
 
 export function commandsView() {
-  const db = select(databases, shell.db, { onchange: () => (shell.db = db.value) });
+  const db = databaseInput(shell.db);
+  db.onchange = () => (shell.db = db.value);
   const level = select([["", "default"], ...levels], shell.consistency, {
     onchange: () => (shell.consistency = level.value),
   });

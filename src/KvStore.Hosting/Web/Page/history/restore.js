@@ -14,7 +14,7 @@ const modes = [
 export function restorePanel(signal) {
   const until = h("input", { type: "text", required: true, size: 26, placeholder: "10 minutes ago" });
   const match = h("input", { type: "text", placeholder: "*" });
-  const database = h("input", { type: "number", min: 0, max: 15, placeholder: "all" });
+  const database = h("input", { type: "number", min: 0, max: 1023, placeholder: "all" });
   const mode = select(modes, "missing");
   const outcome = h("div", { class: "stack" });
   const clear = () => fill(outcome);

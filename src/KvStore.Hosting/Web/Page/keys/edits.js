@@ -1,7 +1,7 @@
 // The dialogs that change a key. Each resolves to a true value if it changed something. A place is {key, db}.
 import { areEqual, fromName, name } from "../lib/bytes.js";
 import { formDialog } from "../lib/dialog.js";
-import { button, databases, field, fill, h, select } from "../lib/dom.js";
+import { button, databaseInput, field, fill, h, select } from "../lib/dom.js";
 import { valueEditor } from "./editor.js";
 import { types } from "./types.js";
 import { write } from "./write.js";
@@ -19,7 +19,7 @@ const textInput = (value = "") => h("input", { class: "mono", value, autocapital
 export async function createKey(database) {
   const key = Object.assign(textInput(), { required: true });
   const kind = select([...types].map(([value, { title }]) => [value, title]));
-  const db = select(databases, database);
+  const db = databaseInput(database);
   const inputs = h("div");
   let row;
   kind.onchange = () => fill(inputs, (row = rowEditor(types.get(kind.value))).element);

@@ -1,7 +1,7 @@
 // The key browser: a search, a page of keys, and the selected key.
 import { call } from "../lib/api.js";
 import { fromName, name } from "../lib/bytes.js";
-import { button, databases, empty, field, fill, form, h, problem, select, submit } from "../lib/dom.js";
+import { button, databaseInput, empty, field, fill, form, h, problem, select, submit } from "../lib/dom.js";
 import { count, duration } from "../lib/format.js";
 import { createKey } from "./edits.js";
 import { keyPanel } from "./key.js";
@@ -23,7 +23,7 @@ export function keysView(parameters, signal) {
     autocapitalize: "off",
   });
   const type = select([["", "any"], ...[...types].map(([value, { title }]) => [value, title])], parameters.get("type"));
-  const db = select(databases, parameters.get("db"));
+  const db = databaseInput(parameters.get("db"));
   const list = h("section", { class: "panel", "aria-label": "Keys" });
   const detail = h("section", { class: "panel", "aria-label": "Selected key" });
   let pager;

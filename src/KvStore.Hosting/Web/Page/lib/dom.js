@@ -46,7 +46,12 @@ export function select(options, selected, attributes = {}) {
   );
 }
 
-export const databases = Array.from({ length: 16 }, (_, number) => number);
+/** The number of a database. A node may have up to 1,024, which are too many for a list. */
+export function databaseInput(value) {
+  const input = h("input", { type: "number", min: 0, max: 1023, value: value ?? 0 });
+  input.addEventListener("change", () => (input.value ||= "0"));
+  return input;
+}
 
 export const problem = error => h("p", { class: "problem", role: "alert" }, error.message);
 
