@@ -65,6 +65,9 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
 
     /// <summary>The databases with keys, if this is not the group of the node that reports.</summary>
     public IReadOnlyList<DatabaseCounts> Databases => Sample?.Databases ?? [];
+
+    /// <summary>The keys of one of them.</summary>
+    public DatabaseCounts CountsOf(int database) => Databases.FirstOrDefault(counts => counts.Database == database);
 }
 
 /// <summary>A node of a <see cref="ShardStatus"/>.</summary>
