@@ -29,6 +29,9 @@ internal sealed class TrackingState
     /// <summary>NOLOOP: the connection is not notified of its own writes.</summary>
     public bool SkipsOwnWrites { get; set; }
 
+    /// <summary>For a peer's session with NOLOOP: the writes of its request so far; null for none.</summary>
+    public VersionRuns? Written { get; set; }
+
     /// <summary>The id of the connection that receives the invalidations; 0 for this one.</summary>
     public long RedirectId { get; set; }
 

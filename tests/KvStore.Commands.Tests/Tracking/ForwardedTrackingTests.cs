@@ -20,6 +20,8 @@ public sealed class ForwardedTrackingTests : IDisposable
     [InlineData("CLIENT TRACKING ON", "CONSISTENCY linearizable", "EVAL GET_k 0")]
     [InlineData("CLIENT TRACKING ON", "EVAL GET_n 0", "CLIENT TRACKING OFF", "CLIENT TRACKING ON", "GET k")]
     [InlineData("CLIENT TRACKING ON NOLOOP", "GET k", "EVAL PING 2 k n")]
+    [InlineData("CLIENT TRACKING ON NOLOOP", "INCR k", "GET k", "INCR n")]
+    [InlineData("CLIENT TRACKING ON NOLOOP", "GET k", "MULTI", "INCR k", "GET k", "EXEC")]
     [InlineData("CLIENT TRACKING ON NOLOOP OPTIN", "CLIENT CACHING YES", "GET k", "EVAL GET_n 1 k")]
     [InlineData("CLIENT TRACKING ON OPTIN", "EVAL GET_n 0", "CLIENT CACHING YES", "EVAL GET_k 0")]
     [InlineData("CLIENT TRACKING ON", "MULTI", "EVAL_RO GET_k 0", "INCR n", "EXEC")]
@@ -37,7 +39,6 @@ public sealed class ForwardedTrackingTests : IDisposable
 
     [Theory]
     [InlineData("CLIENT TRACKING ON")]
-    [InlineData("CLIENT TRACKING ON NOLOOP")]
     [InlineData("CLIENT TRACKING ON BCAST PREFIX k")]
     public void An_invalidation_that_arrives_before_the_leaders_replies_waits_for_them(string tracking)
     {
@@ -96,7 +97,7 @@ public sealed class ForwardedTrackingTests : IDisposable
         Send("CLIENT TRACKING ON NOLOOP", "SET k 1 PX 100", "GET k");
         _nodes.Cluster.Run(200);
 
-        (Send("EVAL PING 1 k") + Pushes()).ShouldContain(TrackingFixture.Invalidate("k"));
+        (Send("EVAL PING 1 k", "GET k") + Pushes()).ShouldContain(TrackingFixture.Invalidate("k"));
     }
 
     [Fact]

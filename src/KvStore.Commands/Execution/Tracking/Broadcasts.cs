@@ -1,4 +1,5 @@
 using KvStore.Core.Memory;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Execution.Tracking;
 
@@ -71,9 +72,31 @@ internal sealed class Broadcasts
         _pending.Clear();
     }
 
+    /// <summary>Sends keys that were held to one listener, in one message for each prefix.</summary>
+    public static void Send(Tracker listener, List<byte[]> keys)
+    {
+        foreach (var prefix in listener.State.Prefixes)
+        {
+            if (keys.FindAll(key => key.AsSpan().StartsWith(prefix)) is { Count: > 0 } matching)
+                listener.Invalidate(matching);
+        }
+    }
+
+    /// <summary>Passes a change to a listener that holds its changes, and so is left out by the flush.</summary>
+    public static void Hold(Tracker listener, ReadOnlySpan<byte> key, VersionStamp version)
+    {
+        foreach (var prefix in listener.State.Prefixes)
+        {
+            if (key.StartsWith(prefix) && listener.Held!.Covers(key) && !listener.Held.TryAdd(key, version))
+                listener.Invalidate([key.ToArray()]);
+        }
+    }
+
     private void SendMatching(Tracker listener)
     {
-        var keys = listener.State.SkipsOwnWrites ? _matching.FindAll(key => !listener.Skips(_pending[key])) : _matching;
+        var keys = listener is { State.SkipsOwnWrites: false, Held: null }
+            ? _matching
+            : _matching.FindAll(key => !listener.Skips(_pending[key]) && listener.Held?.Covers(key) != true);
         if (keys.Count > 0)
             listener.Invalidate(keys);
     }

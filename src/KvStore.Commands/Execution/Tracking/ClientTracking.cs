@@ -2,6 +2,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Core.Storage;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Execution.Tracking;
 
@@ -17,7 +18,11 @@ public sealed class ClientTracking : IChangeListener
     private readonly CommandViews _views;
     private readonly InvalidationEncoder _encoder = new();
     private readonly Dictionary<TrackingState, Tracker> _trackers = [];
+    private readonly HashSet<Tracker> _holding = [];
     private Tracker? _writer;
+
+    // Set if the writer is a peer's session with NOLOOP: the newest version before its command.
+    private ulong? _clockBeforeWriter;
     private long _version;
 
     internal ClientTracking(CommandViews views) => _views = views;
@@ -63,10 +68,13 @@ public sealed class ClientTracking : IChangeListener
 
     void IChangeListener.OnChange(in Change change)
     {
+        // An older version may also be that of another client's write.
+        if (change.Entry.Version.Clock > _clockBeforeWriter && change.Kind == ChangeKind.Written)
+            (_writer!.State.Written ??= new()).Add(change.Entry.Version);
         if (change.Kind == ChangeKind.Expired)
-            OnKeyChanged(change.Name, writer: null);
+            OnKeyChanged(change.Name, writer: null, VersionStamp.None);
         else if (change is { Kind: ChangeKind.Written, Stage: not WriteStage.Drafted, IsPoll: false })
-            OnKeyChanged(change.Name, _writer);
+            OnKeyChanged(change.Name, _writer, change.Entry.Version);
         else if (change is { AffectsAllKeys: true, Stage: not WriteStage.Drafted })
             InvalidateAll();
     }
@@ -75,9 +83,9 @@ public sealed class ClientTracking : IChangeListener
     internal void InvalidateAll()
     {
         Broadcasts.Flush();
-        Table.Clear();
-        foreach (var tracker in _trackers.Values)
+        foreach (var tracker in _trackers.Values.Where(MayHaveCached))
             tracker.Invalidate(keys: null);
+        Table.Clear();
     }
 
     /// <summary>Switches tracking on, unless it is on already.</summary>
@@ -105,6 +113,7 @@ public sealed class ClientTracking : IChangeListener
         if (session.Tracking is not { } state || !_trackers.Remove(state, out var tracker))
             return;
         session.Tracking = null;
+        _holding.Remove(tracker);
         Table.Remove(tracker);
         Broadcasts.Remove(tracker);
         Stopped?.Invoke(session);
@@ -117,15 +126,39 @@ public sealed class ClientTracking : IChangeListener
     /// <summary>Records that a connection may have cached a key.</summary>
     internal void Remember(TrackingState reader, ReadOnlySpan<byte> key) => Table.Add(key, _trackers[reader]);
 
-    internal bool Remembers(TrackingState reader, ReadOnlySpan<byte> key) => Table.Contains(key, _trackers[reader]);
+    /// <summary>Holds a connection's invalidations until <see cref="EndHold"/>.</summary>
+    internal void BeginHold(TrackingState reader, HeldChanges held)
+    {
+        EndHold(reader);
+        Broadcasts.Flush();
+        _trackers[reader].Held = held;
+        _holding.Add(_trackers[reader]);
+    }
 
-    /// <summary>Stops tracking a key for a connection, without telling it.</summary>
-    internal void Forget(TrackingState reader, byte[] key) => Table.Remove(key, _trackers[reader]);
+    internal void EndHold(TrackingState reader)
+    {
+        if (_trackers[reader] is not { Held: not null } tracker)
+            return;
+        Broadcasts.Flush();
+        Release(tracker);
+        tracker.Held = null;
+        _holding.Remove(tracker);
+    }
+
+    /// <summary>Sends the invalidations that have been held for long enough.</summary>
+    internal void Tick()
+    {
+        foreach (var tracker in _holding)
+        {
+            if (tracker.Held!.Tick())
+                Release(tracker);
+        }
+    }
 
     /// <summary>Before a connection's own FLUSHDB: sends it one invalidation in place of one for each key.</summary>
     internal void OnFlushing(ClientSession session)
     {
-        if (session.Tracking is not { Mode: not TrackingMode.Broadcast } reader)
+        if (session.Tracking is not { Mode: not TrackingMode.Broadcast } reader || !MayHaveCached(_trackers[reader]))
             return;
         Table.Remove(_trackers[reader]);
         Invalidate(reader, keys: null);
@@ -135,16 +168,41 @@ public sealed class ClientTracking : IChangeListener
     internal void Invalidate(TrackingState reader, IReadOnlyList<byte[]>? keys) => _trackers[reader].Invalidate(keys);
 
     /// <summary>Attributes the following changes to a connection, for NOLOOP; null for none.</summary>
-    internal void SetWriter(TrackingState? writer) => _writer = writer is null ? null : _trackers[writer];
+    internal void SetWriter(TrackingState? writer)
+    {
+        _writer = writer is null ? null : _trackers[writer];
+        _clockBeforeWriter = _writer is { State.SkipsOwnWrites: true, Session.Remote.IsPeer: true }
+            ? _views.Replica.Data.NewestClock
+            : null;
+    }
 
-    private void OnKeyChanged(ReadOnlySpan<byte> storageKey, Tracker? writer)
+    // A peer reports flushes itself, so its session here matters only for the keys that scripts have read.
+    private bool MayHaveCached(Tracker tracker) =>
+        tracker.Session.Remote is not { IsPeer: true } || Table.HasKeysOf(tracker);
+
+    private void Release(Tracker tracker)
+    {
+        List<byte[]> changed = [];
+        foreach (var (key, isOwn) in tracker.Held!.Take())
+        {
+            if (!isOwn)
+                changed.Add(key);
+            if (!(isOwn && tracker.Held.HasReads) && Table.Remove(key, tracker) && !isOwn)
+                tracker.Invalidate([key]);
+        }
+        Broadcasts.Send(tracker, changed);
+    }
+
+    private void OnKeyChanged(ReadOnlySpan<byte> storageKey, Tracker? writer, VersionStamp version)
     {
         // The keys of a move are imported or dropped here, but no client has changed them.
         var groups = _views.Replica.Groups;
         if (!groups.Owns(storageKey))
             return;
         var key = StorageKey.Parse(storageKey).Key;
-        Table.Invalidate(key, writer);
+        Table.Invalidate(key, writer, version);
         Broadcasts.NoteChange(key, writer);
+        foreach (var tracker in _holding)
+            Broadcasts.Hold(tracker, key, version);
     }
 }

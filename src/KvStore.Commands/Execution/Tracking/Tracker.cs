@@ -12,6 +12,9 @@ internal sealed class Tracker(ClientSession session, ISubscriptions subscription
 
     public TrackingState State { get; } = new();
 
+    /// <summary>Set while its invalidations wait for the reply to a forwarded write.</summary>
+    public HeldChanges? Held { get; set; }
+
     /// <summary>Sends its invalidations to another connection; null for its own.</summary>
     public void RedirectTo(ClientSession? receiver)
     {

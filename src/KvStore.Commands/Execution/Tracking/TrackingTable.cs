@@ -1,4 +1,5 @@
 using KvStore.Core.Memory;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Execution.Tracking;
 
@@ -63,7 +64,8 @@ internal sealed class TrackingTable
     /// <summary>Notifies the readers of a key, and removes it.</summary>
     /// <param name="key">The key.</param>
     /// <param name="writer">The connection that changed it, if that is a tracking one.</param>
-    public void Invalidate(ReadOnlySpan<byte> key, Tracker? writer)
+    /// <param name="version">The version of a write. A reader that holds the change keeps the key.</param>
+    public void Invalidate(ReadOnlySpan<byte> key, Tracker? writer, VersionStamp? version = null)
     {
         if (!_entries.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var node))
             return;
@@ -74,7 +76,9 @@ internal sealed class TrackingTable
         foreach (var reader in entry.Readers)
         {
             _byReader[reader].Remove(entry);
-            if (!reader.Skips(writer))
+            if (version is { } written && reader.Held?.TryAdd(entry.Key, written) == true)
+                Add(entry.Key, reader);
+            else if (!reader.Skips(writer))
                 reader.Invalidate(keys);
         }
     }
@@ -86,18 +90,18 @@ internal sealed class TrackingTable
             Invalidate(_oldestFirst.First!.Value.Key, writer: null);
     }
 
-    public bool Contains(ReadOnlySpan<byte> key, Tracker reader) =>
-        _entries.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var node)
-        && node.Value.Readers.Contains(reader);
+    public bool HasKeysOf(Tracker reader) => _byReader.GetValueOrDefault(reader) is { Count: > 0 };
 
-    public void Remove(byte[] key, Tracker reader)
+    /// <summary>Stops tracking a key for a reader, without telling it. False if it was not tracked.</summary>
+    public bool Remove(byte[] key, Tracker reader)
     {
         if (_entries.GetValueOrDefault(key)?.Value is not { } entry || !entry.Readers.Remove(reader))
-            return;
+            return false;
         _byReader[reader].Remove(entry);
         Items--;
         if (entry.Readers.Count == 0)
             Remove(entry);
+        return true;
     }
 
     public void Remove(Tracker reader)

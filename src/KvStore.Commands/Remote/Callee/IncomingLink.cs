@@ -178,6 +178,12 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
             transport.EndFrame(link);
         }
 
+        if (session.Session.Tracking is { Written: { } written } tracking)
+        {
+            tracking.Written = null;
+            SendWritten(session, written);
+        }
+
         var to = transport.BeginFrame(FrameKind.Reply, session.Id);
         to.Byte((byte)outcome);
         to.Int64(replica.Groups.Map.Epoch);
@@ -276,6 +282,14 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
             replica.Leadership.Forwards.Run += session.Request.Value.IsForLeader && !session.IsInRounds ? 1 : 0;
             all.Queue(session);
         }
+    }
+
+    private void SendWritten(RemoteSession session, VersionRuns written)
+    {
+        if (replica.Upgrades.Active < ProtocolVersion.OneRedis)
+            return;
+        written.Write(transport.BeginFrame(FrameKind.Written, session.Id));
+        transport.EndFrame(link);
     }
 
     private bool IsOpen(RemoteSession session) => _sessions.ContainsKey(session.Id);

@@ -6,7 +6,6 @@ using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.MutationStreams;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller;
@@ -58,9 +57,7 @@ internal sealed class ClientRoutes(
 
     /// <inheritdoc/>
     public bool HasRead => _stored > 0
-        || (IsInBlockingCommand
-            ? Asked is [{ Replies.Count: > 0 }]
-            : HasReplies && Asked is not [{ IsBarrier: true }]);
+        || (IsInBlockingCommand ? Asked is [{ Replies.Count: > 0 }] : HasReplies);
 
     /// <inheritdoc/>
     public bool HasWritten => _writes is not null;
@@ -138,7 +135,7 @@ internal sealed class ClientRoutes(
         if (handle.Outcome is null || handle.IsClosed)
             throw new CorruptStateException("A request was sent to a remote session that is busy or closed.");
         (handle.Outcome, handle.Unrepeatable, handle.IsBarrier, handle.IsWithdrawn) = (null, 0, isBarrier, false);
-        (handle.Ticks, handle.HasScript, handle.TransferredKeys) = (0, false, null);
+        (handle.Ticks, handle.HasScript) = (0, false);
         handle.Items.Clear();
         handle.MayRepeat.Clear();
         // The next read must not show an earlier state than this request does.
@@ -171,6 +168,9 @@ internal sealed class ClientRoutes(
         (handle.Outcome, handle.Request, handle.Repeats) = (outcome, null, 0);
         if (outcome is RunOutcome.Lost or RunOutcome.Overdue)
             handle.Replies.Clear();
+        if (handle.Held is not null && session.Tracking is { } reader)
+            tracking.EndHold(reader);
+        handle.Held = null;
         if (handle.Target == Target.Leader)
             replica.Leadership.Forwards.Pending--;
 
@@ -187,6 +187,7 @@ internal sealed class ClientRoutes(
         if (handle.Target == Target.Leader)
             replica.Leadership.Forwards.Pending += Math.Sign(handle.BlockedAs) - Math.Sign(order);
         handle.BlockedAs = order;
+        handle.Held?.IsBlocked = order > 0;
     }
 
     /// <inheritdoc cref="BlockedClients.OnBlockedElsewhere"/>
@@ -205,24 +206,9 @@ internal sealed class ClientRoutes(
     /// <summary>Nobody reports changes of the keys that were read through a session that has ended.</summary>
     public void OnSessionLost(SessionHandle handle)
     {
-        if (handle.TrackingVersion != 0)
+        if (handle.TracksKeys)
             Invalidate(keys: null);
-        handle.TrackingVersion = 0;
-    }
-
-    /// <summary>Ends a <see cref="TrackingTransfer"/>. Keys that the leader has not read are invalidated.</summary>
-    public void EndTransfer(SessionHandle handle)
-    {
-        if (handle.TransferredKeys is not { } keys || session.Tracking is not { } reader)
-            return;
-        foreach (var key in keys)
-        {
-            // An expiry is not replicated, so this node must report its own before it stops tracking.
-            replica.Data.Live.TryGet(new StorageKey(session.Database, key).ToArray(), out _);
-            tracking.Forget(reader, key);
-        }
-        if (handle is not { Outcome: RunOutcome.Ran, Replies: [{ Span: [(byte)':', ..] }] })
-            Invalidate(keys);
+        (handle.TrackingVersion, handle.TracksKeys) = (0, false);
     }
 
     public void Invalidate(IReadOnlyList<byte[]>? keys)
@@ -256,7 +242,7 @@ internal sealed class ClientRoutes(
         foreach (var handle in Handles)
         {
             handle.Link.Close(handle);
-            handle.TrackingVersion = 0;
+            (handle.TrackingVersion, handle.TracksKeys) = (0, false);
             if (handle.Outcome is null)
                 OnEnded(handle, RunOutcome.Lost);
         }

@@ -1,6 +1,8 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Users;
+using KvStore.Core.Memory;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Remote.Caller;
@@ -11,15 +13,38 @@ namespace KvStore.Commands.Remote.Caller;
 /// </summary>
 internal sealed class LocalTracking(ClientTracking tracking)
 {
-    /// <summary>Tracks the keys of a command that is about to be forwarded.</summary>
-    public void Track(ClientSession session, CommandSpec spec, RequestArguments arguments)
+    /// <summary>
+    /// Holds the invalidations that a request to the leader may cause, if NOLOOP must drop them or if its command may
+    /// block. Those of other requests wait in the connection's queue.
+    /// </summary>
+    public void Hold(SessionHandle handle, ref readonly CommandContext context)
     {
+        var (spec, reader) = (context.Spec, context.Session.Tracking!);
+        HashSet<byte[]>? only = null;
+        if (spec.Has(CommandFlags.Blocking) ? !spec.Writes : !reader.SkipsOwnWrites)
+            return;
+        if (spec.Has(CommandFlags.Blocking))
+        {
+            only = new(BytesComparer.Instance);
+            foreach (var i in KeyAccess.KeysOf(spec, context.Arguments))
+                only.Add(context[i].ToArray());
+        }
+        tracking.BeginHold(reader, handle.Held = new(only));
+    }
+
+    /// <summary>Tracks the keys of a command that is about to be forwarded.</summary>
+    public void Track(SessionHandle handle, CommandSpec spec, RequestArguments arguments)
+    {
+        var session = handle.Client.Session;
         if (spec.Name == "flushdb")
             tracking.OnFlushing(session);
         if (session.Tracking is not { TracksReads: true } reader)
             return;
         foreach (var key in KeysOf(spec, arguments))
+        {
             tracking.Remember(reader, key);
+            handle.Held?.HasReads = true;
+        }
     }
 
     /// <summary>Invalidates the keys of a command that has already run, for which tracking began too late.</summary>

@@ -59,7 +59,7 @@ internal sealed partial class OutgoingLink(
 
     /// <summary>True if a session watches or tracks keys, which would end with the link.</summary>
     public bool HasState => _handles.Values.Any(static handle =>
-        handle.TrackingVersion != 0 || handle.Client.Session.Watch is { RemoteNumber: > 0 });
+        handle.TracksKeys || handle.Client.Session.Watch is { RemoteNumber: > 0 });
 
     public bool IsIdle => _givenUp.Count == 0 && _handles.Values.All(static handle => handle.Outcome is not null);
 
@@ -123,6 +123,9 @@ internal sealed partial class OutgoingLink(
                 break;
             case FrameKind.ScriptCalls when handle is { Outcome: null }:
                 handle.Calls = RequestFormat.ReadCalls(ref from);
+                break;
+            case FrameKind.Written when handle is { Held: { } held }:
+                held.Own = VersionRuns.Read(ref from);
                 break;
             case FrameKind.Reply when handle is { Outcome: null }:
                 OnReply(handle, ref from);

@@ -27,9 +27,10 @@ internal sealed class RemoteTracking(Groups groups, ClientTracking tracking, Tar
         }
     }
 
-    /// <summary>Replaces the sessions that were lost, and adds those in new groups.</summary>
+    /// <summary>Ends overdue holds, replaces the sessions that were lost, and adds those in new groups.</summary>
     public void Tick()
     {
+        tracking.Tick();
         if (!groups.IsRouting)
             return;
         foreach (var session in tracking.Broadcasting)

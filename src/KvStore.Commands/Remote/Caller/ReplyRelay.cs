@@ -80,8 +80,7 @@ internal sealed class ReplyRelay(
             (batch.Output.Claim as ReplyClaim)?.ReleaseRelayed();
         if (isAnswered)
             return Relay(reply, client, ref context);
-        return first is null or { IsBarrier: true, Outcome: RunOutcome.Ran }
-            || (session.Continuation is BlockedClient waiter && blocked.EndOf(waiter) != WaitEnd.None)
+        return first is null || (session.Continuation is BlockedClient waiter && blocked.EndOf(waiter) != WaitEnd.None)
             ? null
             : retries.AfterBounce(new(first), isOptional: first.MayRepeat is [true, ..], ref context);
     }
@@ -176,16 +175,15 @@ internal sealed class ReplyRelay(
 
     private void NoteLeaderCall(SessionHandle handle, int answered)
     {
-        handle.Client.EndTransfer(handle);
         forwards.Failed += handle is { Outcome: RunOutcome.Lost, Unrepeatable: > 0, IsOptional: false } ? 1 : 0;
-        if (handle.Replies.Count == 0 ? handle is not { IsBarrier: true, Outcome: RunOutcome.Ran } : answered == 0)
+        if (answered == 0)
             return;
 
         // The round trip began after the whole batch had arrived, so it is a barrier for the batch's later reads.
         handle.Client.Session.IsCaughtUp |= handle.Link.IsPeer && !handle.Client.IsInBlockingCommand;
         caughtUp.Confirm(handle.Client.Session);
         if (!handle.Client.IsInBlockingCommand)
-            statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, Math.Max(answered, 1));
+            statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, answered);
     }
 
     private Verdict Relay(RemoteReply answer, ClientRoutes client, ref CommandContext context)

@@ -36,6 +36,8 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     {
         var session = context.Session;
         (_handle, _commands, handle.SentAt) = (handle, 0, time.GetTimestamp());
+        if (session.Tracking is not null && handle.Link.IsPeer && IsForLeader(handle))
+            reads.Hold(handle, in context);
         WriteClient(handle);
         WriteTracking(handle, isLate: true);
 
@@ -154,7 +156,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
 
         // Only now, because a full table invalidates other keys, which may write a frame.
         foreach (var (spec, arguments) in _tracked)
-            reads.Track(_handle.Client.Session, spec, arguments);
+            reads.Track(_handle, spec, arguments);
         _tracked.Clear();
     }
 
@@ -177,8 +179,11 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     public void WriteTracking(SessionHandle handle, bool isLate)
     {
         var tracking = handle.Client.Session.Tracking;
-        if (handle.TrackingVersion == (tracking?.Version ?? 0) || handle.Target == Target.Named
-            || handle is { TrackingVersion: 0, IsTrackedThere: false })
+        handle.TracksKeys =
+            tracking is not null && handle.Target != Target.Named && (handle.TracksKeys || handle.IsTrackedThere);
+        // For NOLOOP, the callee reports the versions that it writes.
+        var isNeeded = handle.TracksKeys || (handle.Held is not null && tracking is { SkipsOwnWrites: true });
+        if (handle.TrackingVersion == (tracking?.Version ?? 0) || (handle.TrackingVersion == 0 && !isNeeded))
             return;
         handle.TrackingVersion = tracking?.Version ?? 0;
         handle.UnconfirmedOptions++;
@@ -263,7 +268,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     private static RequestFlags FlagsOf(SessionHandle handle, ref readonly CommandContext context)
     {
         var (session, format) = (context.Session, context.Reply.Format);
-        var isTransaction = context.Spec.Role == TransactionRole.Executes && !handle.IsBarrier;
+        var isTransaction = context.Spec.Role == TransactionRole.Executes;
 
         // After a HELLO in the transaction the protocol is not known yet, and every client can read RESP2.
         if (isTransaction && format != ReplyFormat.Text)
@@ -272,8 +277,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
                 format = command.Command is CommandSpec { Name: "hello" } ? ReplyFormat.Resp2 : format;
         }
 
-        var tracksReads = handle.TransferredKeys is not null
-            || (session.Tracking is { TracksReads: true } && handle.IsTrackedThere);
+        var tracksReads = session.Tracking is { TracksReads: true } && handle.IsTrackedThere;
         return (ReplyWriter.RelayFormatOf(format) == ReplyFormat.Resp3 ? RequestFlags.Resp3 : RequestFlags.None)
             | (isTransaction ? RequestFlags.Transaction : RequestFlags.None)
             | (IsForLeader(handle) ? RequestFlags.ForLeader : RequestFlags.None)

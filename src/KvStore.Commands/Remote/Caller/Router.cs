@@ -31,8 +31,6 @@ internal sealed class Router(
     NodeCalls nodeCalls,
     LeaderBarriers barriers)
 {
-    private readonly TrackingTransfer _transfer = new(admission, targets, writer);
-
     /// <summary>Ends a remote session's run before its current command. Its caller sends the rest elsewhere.</summary>
     public static Verdict HandBack(ref CommandContext context, bool needsLeader = false)
     {
@@ -93,7 +91,7 @@ internal sealed class Router(
                 || (session.IsCaughtUp && admission.Reads.FindsExpiredKey(spec, context.Arguments, session))
             : transaction.MayWrite || session.Watch is { RemoteNumber: > 0 };
         if (runsThere && context.Server.WriteRefusal is null)
-            return _transfer.TryBegin(ref context) ? Verdict.Wait : Send(batch, own, Target.Leader, ref context);
+            return Send(batch, own, Target.Leader, ref context);
         // A node that cannot log writes refuses them itself.
         return session.IsCaughtUp || (runsThere && session.Levels.Read != ConsistencyLevel.Leader)
             ? Verdict.Run

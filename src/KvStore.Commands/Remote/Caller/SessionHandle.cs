@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Flow;
@@ -61,12 +62,14 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>True if one of those is a script. Set only for a connection with CLIENT TRACKING.</summary>
     public bool HasScript { get; set; }
 
-    /// <summary>The keys that a barrier of <see cref="TrackingTransfer"/> reads; null for other requests.</summary>
-    public List<byte[]>? TransferredKeys { get; set; }
+    /// <summary>True if the callee may track keys for the connection, which would end with the session.</summary>
+    public bool TracksKeys { get; set; }
+
+    /// <summary>The changes whose invalidations wait for the end of its request; null if none do.</summary>
+    public HeldChanges? Held { get; set; }
 
     /// <summary>True if the callee tracks the reads of the request, and this node does not.</summary>
-    public bool IsTrackedThere => !Link.IsPeer || TransferredKeys is not null
-        || (HasScript && client.Session.Tracking is { TracksReads: true });
+    public bool IsTrackedThere => !Link.IsPeer || (HasScript && client.Session.Tracking is { TracksReads: true });
 
     /// <summary>True if it has no command of the client, and fetches the leader's position.</summary>
     public bool IsBarrier { get; set; }

@@ -46,6 +46,12 @@ internal enum FrameKind : byte
 
     /// <summary>To the caller, before the reply to a monitored request: the calls of its scripts.</summary>
     ScriptCalls,
+
+    /// <summary>
+    /// To the caller, from protocol 18 on, before the reply to a peer's session with NOLOOP: the versions that its
+    /// request has written. Without it, the connection gets needless invalidations.
+    /// </summary>
+    Written,
 }
 
 /// <summary>How a request ended. Unless it was <see cref="Lost"/>, the commands without a reply have not run.</summary>
