@@ -97,6 +97,9 @@ public sealed class LuaScripts : IScripts, IFunctionEngine, IDisposable
     }
 
     /// <inheritdoc/>
+    public ScriptFlags FlagsOf(ReadOnlySpan<byte> text) => ScriptHeader.Read(text, out _, out _) ?? ScriptFlags.None;
+
+    /// <inheritdoc/>
     public IScript? Load(ReadOnlySpan<byte> text, out string error)
     {
         error = "";

@@ -37,6 +37,8 @@ internal sealed class TestScripts : IScripts
         return _scripts[script.Digest] = script;
     }
 
+    public ScriptFlags FlagsOf(ReadOnlySpan<byte> text) => new Script(Encoding.Latin1.GetString(text)).Flags;
+
     public void Run(IScript script, in ScriptCall call, ReplyWriter reply)
     {
         var answer = "";

@@ -94,7 +94,11 @@ public sealed partial class CommandDispatcher
 
     private static void OnRefused(Verdict verdict, CommandBatch batch, ref CommandContext context, ref NodeState state)
     {
-        context.Statistics.Commands[context.Spec.Ordinal].Rejected++;
+        // A command that CLIENT UNBLOCK ends has already run.
+        if (verdict.Error is Errors.Unblocked)
+            context.Statistics.Commands[context.Spec.Ordinal].Failed++;
+        else
+            context.Statistics.Commands[context.Spec.Ordinal].Rejected++;
         if (verdict.Error is Errors.Loading or Errors.Stopping)
         {
             // Clients take LOADING to mean that the commands which follow did not run either.

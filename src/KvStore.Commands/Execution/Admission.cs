@@ -74,7 +74,7 @@ internal sealed partial class Admission(
         // The node's check makes room, which may begin an eviction.
         if (state is not { Closed: null, WriteRefusal: null } || (spec.NeedsRoom && !_writes.HasRoom))
             checks |= Checks.Node | Checks.Eviction;
-        if (pause.Holds(spec, session))
+        if (pause.Holds(spec, context.Arguments, session))
             checks |= Checks.Pause;
         if (_writes.IsMakingRoom)
             checks |= Checks.Eviction;
@@ -111,7 +111,8 @@ internal sealed partial class Admission(
     /// <summary>Whether a later command of a pipeline passes the checks that only its client's node makes.</summary>
     public bool MaySendAhead(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         spec.Accepts(arguments.Count) && !IsTooEarlyFor(session)
-        && !pause.Holds(spec, session) && !(_groups.IsActive && placement.Moves.Holds(spec, arguments, session))
+        && !pause.Holds(spec, arguments, session)
+        && !(_groups.IsActive && placement.Moves.Holds(spec, arguments, session))
         && (session.User.MayDoAll || views.Users.FindRefusal(spec, arguments, session.User) is null);
 
     /// <summary>The keys of a command, or a script's KEYS.</summary>
@@ -192,11 +193,12 @@ internal sealed partial class Admission(
         CommandSpec spec, Checks checks, ref readonly CommandContext context, ref readonly NodeState state)
     {
         var session = context.Session;
+        var role = spec.Role == TransactionRole.Executes ? spec.Role : TransactionRole.Queued;
         if (checks.Has(Checks.Arity))
-            return Reject(Errors.WrongArity(spec), spec.Role);
+            return Reject(Errors.WrongArity(spec), role);
         if (checks.Has(Checks.Permission)
             && Denial(spec, context.Arguments, session, CommandOrigin.Connection) is { } denial)
-            return Reject(denial, spec.Role == TransactionRole.Executes ? spec.Role : TransactionRole.Queued);
+            return Reject(denial, role);
         if (checks.Has(Checks.Node) && state.Closed is not null && MustWaitForUsers(spec, context.Count, session))
             return Verdict.Refuse(Errors.Loading);
         if (checks.Has(Checks.Listener) && RefusalForListener(spec, in context) is { } barred)

@@ -29,12 +29,17 @@ internal sealed class CaughtUpReads(Replica replica)
         // XREAD stays here, where it can wait.
         if (!spec.Has(CommandFlags.ReadOnly) || spec.Has(CommandFlags.Blocking))
             return false;
+        // The command itself decides whether it uses its keys.
+        var (data, hasExpired) = (replica.Data, false);
+        (var ignored, data.IgnoresUses) = (data.IgnoresUses, true);
         foreach (var i in spec.KeysIn(arguments))
         {
-            if (replica.Data.Live.HasExpired(new StorageKey(session.Database, arguments[i]).In(ref _name)))
-                return true;
+            hasExpired = data.Live.HasExpired(new StorageKey(session.Database, arguments[i]).In(ref _name));
+            if (hasExpired)
+                break;
         }
 
-        return false;
+        data.IgnoresUses = ignored;
+        return hasExpired;
     }
 }

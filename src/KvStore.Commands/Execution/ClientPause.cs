@@ -1,6 +1,9 @@
 using System.Runtime.CompilerServices;
+using KvStore.Commands.Execution.Functions;
 using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 
@@ -8,23 +11,25 @@ namespace KvStore.Commands.Execution;
 /// CLIENT PAUSE: for a time the commands of this node's clients wait, all or those that may write. Used on the store's
 /// turn.
 /// </summary>
-internal sealed class ClientPause(TimeProvider time)
+internal sealed class ClientPause(CommandViews views, FunctionLibraries libraries)
 {
+    private readonly TimeProvider _time = views.Time;
+
     // A timestamp; 0 for no pause, so that a command asks no clock.
     private long _until;
     private bool _isForWrites;
 
-    public bool IsOver => _until == 0 || time.GetTimestamp() >= _until;
+    public bool IsOver => _until == 0 || _time.GetTimestamp() >= _until;
 
-    private long MsLeft => (long)time.GetElapsedTime(time.GetTimestamp(), _until).TotalMilliseconds;
+    private long MsLeft => (long)_time.GetElapsedTime(_time.GetTimestamp(), _until).TotalMilliseconds;
 
     /// <summary>Begins a pause. One that is under way is neither shortened nor lessened.</summary>
     public void Begin(long milliseconds, bool isForWrites)
     {
-        var isRunning = _until > time.GetTimestamp();
-        var frequency = time.TimestampFrequency;
+        var isRunning = _until > _time.GetTimestamp();
+        var frequency = _time.TimestampFrequency;
         var ticks = (Int128)milliseconds * frequency / 1000;
-        var until = (long)Int128.Min(time.GetTimestamp() + ticks, long.MaxValue);
+        var until = (long)Int128.Min(_time.GetTimestamp() + ticks, long.MaxValue);
         _isForWrites = isForWrites && (!isRunning || _isForWrites);
         _until = isRunning ? Math.Max(_until, until) : until;
     }
@@ -34,7 +39,8 @@ internal sealed class ClientPause(TimeProvider time)
 
     /// <summary>True when the command has to wait. One that has begun does not.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public bool Holds(CommandSpec spec, ClientSession session) => _until != 0 && HoldsNow(spec, session);
+    public bool Holds(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
+        _until != 0 && HoldsNow(spec, arguments, session);
 
     /// <summary>
     /// Has a command that this holds wait until the pause is over. Where its client has gone, and would keep its
@@ -49,20 +55,40 @@ internal sealed class ClientPause(TimeProvider time)
         return Verdict.Wait;
     }
 
-    private bool HoldsNow(CommandSpec spec, ClientSession session)
+    private bool HoldsNow(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
-        if (time.GetTimestamp() >= _until)
+        if (_time.GetTimestamp() >= _until)
         {
             _until = 0;
             return false;
         }
         // Redis keeps CLIENT UNPAUSE waiting too, so that a pause can't be ended that is too long.
-        return (!_isForWrites || MayWrite(spec, session))
-            && session.Continuation is null
-            && session.Remote is null
-            && spec.Name != "client|unpause";
+        return session is { Continuation: null, Remote: null } && spec.Name != "client|unpause"
+            // A client that has not logged in must not have libraries compiled.
+            && (!_isForWrites || (session.User != User.Anonymous && Replicates(spec, arguments, session)));
     }
 
-    public static bool MayWrite(CommandSpec spec, ClientSession session) =>
-        spec.Role == TransactionRole.Executes ? session.Transaction is { MayWrite: true } : spec.MayWrite;
+    // Whether Redis could send the command to its replicas.
+    private bool Replicates(CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        if (spec.Role != TransactionRole.Executes)
+        {
+            return spec.Name is "publish" or "spublish" or "pfcount"
+                || (spec.MayWrite && !FlagsOf(spec, arguments).HasFlag(ScriptFlags.NoWrites));
+        }
+        foreach (ref readonly var command in session.Transaction is { } queued ? queued.Commands : [])
+        {
+            if (Replicates((CommandSpec)command.Command, session.Transaction!.ArgumentsOf(command), session))
+                return true;
+        }
+        return false;
+    }
+
+    private ScriptFlags FlagsOf(CommandSpec spec, RequestArguments arguments) => spec.Name switch
+    {
+        "eval" => views.Scripts.FlagsOf(arguments[1]),
+        "evalsha" => views.Scripts.Find(arguments[1])?.Flags,
+        "fcall" => libraries.Find(arguments[1], views.Replica.ElapsedMs)?.Flags,
+        _ => null,
+    } ?? ScriptFlags.None;
 }

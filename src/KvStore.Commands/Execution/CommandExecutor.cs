@@ -128,9 +128,16 @@ public sealed partial class CommandExecutor
             reply.Error(Errors.ReplyTooLong(_maxReplyBytes));
         }
         _statistics.Counters.Rejected++;
-        _statistics.Commands[spec.Ordinal].Rejected++;
-        _statistics.CountError(reply);
+        CountRefusal(spec, reply);
         reply.EndNested(outer);
+    }
+
+    /// <summary>Counts the refusal that has just been written, for a command that may be unknown.</summary>
+    internal void CountRefusal(CommandSpec? spec, ReplyWriter reply)
+    {
+        if (spec is not null)
+            _statistics.Commands[spec.Ordinal].Rejected++;
+        _statistics.CountError(reply);
     }
 
     /// <summary>Replaces the partial reply of a command that has thrown by an error.</summary>

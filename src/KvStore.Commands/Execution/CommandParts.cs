@@ -41,7 +41,8 @@ public sealed class CommandParts
         Blocked = new(views.Replica, views.Server, Waiters, Ready);
         Tracking = new(views);
         Connections = new(views, Watched, Tracking);
-        Pause = new(views.Time);
+        Libraries = new(views.Replica.Definitions, views.Scripts);
+        Pause = new(views, Libraries);
         Placement = new(table, views.Replica, views.Server);
         Budget = new(views.Replica);
         Removals = new(views.Replica.Groups);
@@ -64,7 +65,6 @@ public sealed class CommandParts
             Setting.Number(
                 "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
         ]);
-        Libraries = new(views.Replica.Definitions, views.Scripts);
         Executor = new(this);
         ScriptCaller = new(Executor, Admission, Running, table, views.Users, limits, LongScripts);
         Slices = new(Executor, Removals, views.Replica, views.Server, limits);

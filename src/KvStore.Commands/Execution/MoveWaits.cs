@@ -29,7 +29,7 @@ internal sealed class MoveWaits
     {
         // A blocking pop must keep its timeout, and runs out of elements once the pushes wait.
         if (Current is null || session is not { Remote: null, Continuation: null } || spec.Has(CommandFlags.Blocking)
-            || !ClientPause.MayWrite(spec, session))
+            || !(spec.Role == TransactionRole.Executes ? session.Transaction is { MayWrite: true } : spec.MayWrite))
             return false;
         _hasHeldKey = false;
         _keys.Of(spec, arguments, session);

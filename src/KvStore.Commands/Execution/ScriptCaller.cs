@@ -16,6 +16,7 @@ internal sealed class ScriptCaller : IScriptCaller
     private readonly ReplyBuffer _output;
     private readonly ReplyWriter _reply;
     private readonly ScriptScope _scope = new();
+    private bool _hasCalled;
 
     public ScriptCaller(
         CommandExecutor executor, Admission admission, RunningTransaction running, CommandTable table, IUsers users,
@@ -43,17 +44,23 @@ internal sealed class ScriptCaller : IScriptCaller
     public ScriptScope Begin(ClientSession client, bool isReadOnly, bool allowsOom)
     {
         _scope.Begin(client, isReadOnly, allowsOom);
-        RespVersion = 2;
+        (RespVersion, _hasCalled) = (2, false);
         return _scope;
     }
+
+    /// <summary>Whether the script's last call has failed with this code, and so has counted that error.</summary>
+    public bool HasCounted(ReadOnlySpan<byte> code) =>
+        _hasCalled && _output.Written is [(byte)'-', .. var error] && error.StartsWith(code);
 
     /// <inheritdoc/>
     public ReadOnlySpan<byte> Execute(ArgumentList arguments)
     {
         var (spec, taken) = Begin(arguments);
+        _hasCalled = true;
         if (_admission.RefusalInScript(spec, taken, _scope) is { } refusal)
         {
             _reply.Error(refusal);
+            _executor.CountRefusal(spec, _reply);
             return _output.Written;
         }
         _scope.HasWritten |= spec!.MayWrite;
@@ -70,6 +77,7 @@ internal sealed class ScriptCaller : IScriptCaller
     public ReadOnlySpan<byte> Ask(ArgumentList arguments)
     {
         var (spec, taken) = Begin(arguments);
+        _hasCalled = false;
         if (spec is null || !spec.Accepts(taken.Count))
             _reply.Error("ERR Invalid command passed to redis.acl_check_cmd()");
         else

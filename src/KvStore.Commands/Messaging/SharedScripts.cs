@@ -69,6 +69,9 @@ public sealed class SharedScripts : IScripts, ISharedState
     }
 
     /// <inheritdoc/>
+    public ScriptFlags FlagsOf(ReadOnlySpan<byte> text) => _cache.FlagsOf(text);
+
+    /// <inheritdoc/>
     public void Keep(IScript script) => _cache.Keep(script);
 
     /// <inheritdoc/>

@@ -116,6 +116,9 @@ public interface IScripts
     /// </summary>
     IScript? Load(ReadOnlySpan<byte> text, out string error);
 
+    /// <summary>The flags of a text, without compiling it; none if its first line is malformed.</summary>
+    ScriptFlags FlagsOf(ReadOnlySpan<byte> text);
+
     /// <summary>Marks a script as one of SCRIPT LOAD, which those of EVAL do not push out.</summary>
     void Keep(IScript script);
 

@@ -138,6 +138,19 @@ public sealed class LargeKeyTests : IDisposable
     }
 
     [Fact]
+    public async Task A_large_stream_keeps_a_last_ID_below_its_deleted_one()
+    {
+        var entries = Enumerable.Range(1, 100).Select(static ms => (new EntryId((ulong)ms, 0), (byte[][])[[1], [2]]));
+        var payload = StreamPayload.Of([.. entries], new(new(100, 0), 101, new(200, 0)), []).ToArray();
+        byte[] file =
+            [.. "REDIS0010"u8, payload[0], 1, (byte)'x', .. payload[1..^DumpFooterBytes], 0xFF, .. new byte[8]];
+
+        (await _server.ImportAsync(file)).ShouldBe(0, _server.Kv.Error);
+
+        _server.Call("XADD", "x", "101-0", "f", "v").ToString().ShouldContain("101-0");
+    }
+
+    [Fact]
     public async Task A_replacement_in_place_is_warned_of()
     {
         _server.Call("SET", "large", "old");

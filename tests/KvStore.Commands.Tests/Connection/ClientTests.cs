@@ -114,6 +114,18 @@ public sealed class ClientTests
         _store.Resume().ShouldBe("(nil)\n1\n\n");
     }
 
+    [Theory]
+    [InlineData("PUBLISH c m")]
+    [InlineData("SPUBLISH c m")]
+    [InlineData("PFCOUNT h")]
+    [InlineData("MULTI\nPUBLISH c m\nEXEC")]
+    public void PAUSE_for_writes_holds_what_Redis_would_replicate(string commands)
+    {
+        _store.Send($"CLIENT PAUSE 1000 WRITE\n{commands}\n").ShouldNotContain("0");
+        _store.Time.Advance(TimeSpan.FromSeconds(1));
+        _store.Resume().ShouldStartWith("0\n");
+    }
+
     [Fact]
     public void A_batch_that_returns_after_the_pause_has_ended_is_not_parked()
     {

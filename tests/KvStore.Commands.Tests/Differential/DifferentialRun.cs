@@ -103,7 +103,6 @@ internal sealed class DifferentialRun(
     private bool IsNewRefusal(string[] arguments, string error) => arguments switch
     {
         _ when error == "ERR timeout is out of range" => true,
-        ["XSETID", ..] => error.EndsWith("current max_deleted_entry_id", StringComparison.Ordinal),
         ["LPOS", ..] => arguments.Contains("-9223372036854775808", StringComparer.Ordinal),
         ["BITCOUNT", _, ['-', ..], ['-', ..], _] when error == "ERR syntax error" => true,
         ["BITCOUNT" or "BITPOS", var key, ..] =>

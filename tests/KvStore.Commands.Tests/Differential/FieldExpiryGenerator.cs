@@ -8,8 +8,12 @@ internal sealed class FieldExpiryGenerator(Random random) : Redis8Generator(rand
     public override Step Next() => Random.Next(16) switch
     {
         < 3 => new(["HSET", Key(), .. SeveralGroups(4, () => [Word(), Number(0, 9)])]),
-        3 => new(["HEXPIREAT", Key(), Second(), .. Condition(), .. Fields()]),
-        4 => new(["HPEXPIREAT", Key(), Second() + Number(100, 101), .. Fields(), .. Condition()]),
+        // These have the arguments of Redis 8, and the errors of 7.4.
+        3 => new(["HEXPIREAT", Key(), Second(), .. Condition(), .. Fields()]) { IgnoresErrorText = true },
+        4 => new(["HPEXPIREAT", Key(), Second() + Number(100, 101), .. Fields(), .. Condition()])
+        {
+            IgnoresErrorText = true,
+        },
         5 => new([OneOf("HEXPIRE", "HPEXPIRE"), Key(), "0", .. Condition(), .. Fields()]) { KeepsArguments = true },
         6 or 7 => new([OneOf("HEXPIRETIME", "HPEXPIRETIME"), Key(), .. Fields()]),
         8 => new([OneOf("HPERSIST", "HGETDEL"), Key(), .. Fields()]),

@@ -56,7 +56,7 @@ public sealed class AdmissionShortcutTests
             admission.Decide(spec, ~Findings, batch, ref context, in state).ShouldBe(Verdict.Run, spec.Name);
             spec.Accepts(context.Count).ShouldBeTrue(spec.Name);
             session.Transaction.ShouldBeNull(spec.Name);
-            store.Parts.Pause.Holds(spec, session).ShouldBeFalse(spec.Name);
+            store.Parts.Pause.Holds(spec, context.Arguments, session).ShouldBeFalse(spec.Name);
         }
         return admitted;
     }

@@ -58,12 +58,11 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void After_a_MULTI_that_was_refused_nothing_up_to_EXEC_is_executed()
+    public void MULTI_with_arguments_opens_no_transaction()
     {
         using var store = new TestStore();
         store.Send("MULTI now\nSET a 1\nEXEC\nEXISTS a\n").ShouldBe(
-            "ERR wrong number of arguments for 'multi' command\nQUEUED\n"
-                + "ERR EXECABORT Transaction discarded because of previous errors.\n0\n");
+            "ERR wrong number of arguments for 'multi' command\nOK\nERR EXEC without MULTI\n1\n");
     }
 
     [Fact]

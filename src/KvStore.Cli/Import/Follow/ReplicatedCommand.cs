@@ -28,6 +28,8 @@ internal static class ReplicatedCommand
         "MSETEX" => HoldOptions(words, 2 + (2 * CountAt(words, 1))),
         "RESTORE" or "RESTORE-ASKING" when words.Length > 3 => HoldRestored(words),
         "XADD" or "XTRIM" => WithoutForeignOptions(words),
+        // Up to 7.0, a source accepts an ID below a deleted one. With this option, so does the target.
+        "XSETID" when words.Length > 2 => [.. words[..3], "MAXDELETEDID", "0-0", .. words[3..]],
         // Since 7.0, a source sends the effects of these instead.
         "EXPIRE" or "PEXPIRE" or "EXPIREAT" or "SETEX" or "PSETEX" or "HEXPIRE" or "HPEXPIRE" or "HEXPIREAT"
             or "HGETEX" or "SPOP" or "EVAL" or "EVALSHA" or "FCALL" => throw Inexact(words),

@@ -96,10 +96,10 @@ internal sealed class StreamBuffer(ImportTarget target) : IDisposable
             key.Write(isEntry ? "XADD"u8 : "XCLAIM"u8, words, members: isEntry ? 1 : 0);
         }
         var (lastId, added, maxDeletedId) = Counters;
-        // In two steps, because XSETID refuses a last ID below the deleted one only if it is given both.
+        // In two steps, because only MAXDELETEDID 0-0 lets XSETID set a last ID below the deleted one.
         var highest = new EntryId(ulong.MaxValue, ulong.MaxValue);
         key.Write("XSETID"u8, Words($"{highest} ENTRIESADDED {added} MAXDELETEDID {maxDeletedId}"), members: 0);
-        key.Write("XSETID"u8, Words($"{lastId}"), members: 0);
+        key.Write("XSETID"u8, Words($"{lastId} MAXDELETEDID 0-0"), members: 0);
     }
 
     /// <inheritdoc/>

@@ -49,45 +49,46 @@ internal struct FieldArguments
     /// <summary>Whether PERSIST or KEEPTTL is given in place of a time.</summary>
     public bool HasKeyword { get; private set; }
 
+    private static ReadOnlySpan<byte> NoKeyword =>
+        "ERR Mandatory argument FIELDS is missing or not at the right position"u8;
+
+    private static ReadOnlySpan<byte> WrongCount =>
+        "ERR The `numfields` parameter must match the number of arguments"u8;
+
     /// <summary>Reads a command without options.</summary>
     public bool TryReadFields(ref CommandContext context)
     {
         (First, End) = (4, context.Count);
         if (!context.Is(2, "FIELDS"u8))
-            return context.Refuse("ERR Mandatory argument FIELDS is missing or not at the right position"u8);
+            return context.Refuse(NoKeyword);
         if (!AsciiInteger.TryParse(context[3], out var count) || count < 1)
             return context.Refuse("ERR Number of fields must be a positive integer"u8);
-        return count == Count || context.Refuse("ERR The `numfields` parameter must match the number of arguments"u8);
+        return count == Count || context.Refuse(WrongCount);
     }
 
-    /// <summary>Reads HEXPIRE or one of its three variants.</summary>
+    /// <summary>
+    /// Reads HEXPIRE or one of its three variants. It accepts the arguments of Redis 8, whose condition may be repeated
+    /// or follow the fields, and has the errors of Redis 7.4.
+    /// </summary>
     public bool TryReadExpire(ref CommandContext context, FieldTime time)
     {
         if (!TryReadTime(ref context, 2, time))
             return false;
-        var hasSeveral = false;
         for (var i = 3; i < context.Count; i++)
         {
-            var condition = context.Is(i, "NX"u8) ? FieldCondition.Absent
-                : context.Is(i, "XX"u8) ? FieldCondition.Present
-                : context.Is(i, "GT"u8) ? FieldCondition.Later
-                : context.Is(i, "LT"u8) ? FieldCondition.Earlier
-                : FieldCondition.None;
-            if (condition != FieldCondition.None)
+            if (ConditionAt(ref context, i) is not FieldCondition.None and var condition
+                && (Condition == FieldCondition.None || Condition == condition))
             {
-                hasSeveral |= Condition != FieldCondition.None && Condition != condition;
                 Condition = condition;
+                continue;
             }
-            else if (First == 0 && i + 2 >= context.Count && context.Is(i, "FIELDS"u8))
-            {
-                return context.Refuse("ERR FIELDS requires at least numfields and one field argument"u8);
-            }
-            else if (!TryReadList(ref context, ref i, 1, "ERR Parameter `numFields` should be greater than 0"u8))
-            {
-                return false;
-            }
+            if (First != 0 || !context.Is(i, "FIELDS"u8) || CountAt(ref context, i + 1) is not (> 0 and var count)
+                || count > context.Count - i - 2)
+                return RefuseExpire(ref context);
+            (First, End) = (i + 2, i + 2 + (int)count);
+            i = End - 1;
         }
-        return HasList(ref context) && (!hasSeveral || context.Refuse("ERR Multiple condition flags specified"u8));
+        return First != 0 || RefuseExpire(ref context);
     }
 
     /// <summary>Reads HSETEX or HGETEX.</summary>
@@ -115,12 +116,12 @@ internal struct FieldArguments
                     return context.Refuse("ERR Only one of FXX or FNX arguments can be specified"u8);
                 Condition = context.Is(i, "FNX"u8) ? FieldCondition.Absent : FieldCondition.Present;
             }
-            else if (!TryReadList(ref context, ref i, sets ? 2 : 1, "ERR invalid number of fields"u8))
+            else if (!TryReadList(ref context, ref i, sets ? 2 : 1))
             {
                 return false;
             }
         }
-        return HasList(ref context);
+        return First != 0 || context.Refuse("ERR missing FIELDS argument"u8);
     }
 
     /// <summary>Whether the condition lets the new deadline replace this one; 0 for none.</summary>
@@ -133,10 +134,26 @@ internal struct FieldArguments
         _ => true,
     };
 
-    private readonly bool HasList(ref CommandContext context) =>
-        First != 0 || context.Refuse("ERR missing FIELDS argument"u8);
+    private static FieldCondition ConditionAt(ref CommandContext context, int index) =>
+        context.Is(index, "NX"u8) ? FieldCondition.Absent
+        : context.Is(index, "XX"u8) ? FieldCondition.Present
+        : context.Is(index, "GT"u8) ? FieldCondition.Later
+        : context.Is(index, "LT"u8) ? FieldCondition.Earlier
+        : FieldCondition.None;
 
-    private bool TryReadList(ref CommandContext context, ref int index, int width, ReadOnlySpan<byte> badCount)
+    private static long CountAt(ref CommandContext context, int index) =>
+        index < context.Count && AsciiInteger.TryParse(context[index], out var count) ? count : 0;
+
+    private static bool RefuseExpire(ref CommandContext context)
+    {
+        var keyword = ConditionAt(ref context, 3) == FieldCondition.None ? 3 : 4;
+        return context.Refuse(
+            !context.Is(keyword, "FIELDS"u8) ? NoKeyword
+            : CountAt(ref context, keyword + 1) < 1 ? "ERR Parameter `numFields` should be greater than 0"u8
+            : WrongCount);
+    }
+
+    private bool TryReadList(ref CommandContext context, ref int index, int width)
     {
         if (!context.Is(index, "FIELDS"u8))
             return context.Refuse($"ERR unknown argument: {context.Text(index)}");
@@ -146,7 +163,7 @@ internal struct FieldArguments
         if (First >= context.Count)
             return context.Refuse(Errors.WrongArity(context.Spec));
         if (!AsciiInteger.TryParse(context[index + 1], out var count) || count is < 1 or > int.MaxValue)
-            return context.Refuse(badCount);
+            return context.Refuse("ERR invalid number of fields"u8);
         if (count * width > context.Count - First)
             return context.Refuse("ERR wrong number of arguments"u8);
         End = First + ((int)count * width);

@@ -84,9 +84,15 @@ internal static class ObjectCommands
             context.Reply.Null();
     }
 
-    private static ReadOnlySpan<byte> EncodingOf(ref readonly CommandContext context, KeyType type) =>
-        context.Table.Types[type].EncodingOf(
-            context.Keyspace.Collections(type).Members(context[2]), context.Encodings);
+    private static ReadOnlySpan<byte> EncodingOf(ref readonly CommandContext context, KeyType type)
+    {
+        var collections = context.Keyspace.Collections(type);
+        var encoding = context.Table.Types[type].EncodingOf(collections.Members(context[2]), context.Encodings);
+        return type == KeyType.Hash && encoding.SequenceEqual("listpack"u8)
+            && collections.Deadlines(context[2]).Count > 0
+                ? "listpackex"u8
+                : encoding;
+    }
 
     private static ReadOnlySpan<byte> EncodingOf(ReadOnlySpan<byte> value) =>
         AsciiInteger.TryParse(value, out _) ? "int"u8

@@ -126,6 +126,11 @@ internal static class EvalCommands
                 End(in context);
             context.LongScripts.End();
         }
+        if (context.Reply.HasError && caller.HasCounted(context.Reply.ErrorCode))
+        {
+            context.Statistics.Commands[context.Spec.Ordinal].Failed++;
+            context.Reply.ForgetError();
+        }
     }
 
     private static void End(ref readonly CommandContext context)

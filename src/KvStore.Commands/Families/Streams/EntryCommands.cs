@@ -67,13 +67,17 @@ internal static class EntryCommands
 
     public static void SetId(ref CommandContext context)
     {
-        if (!TryReadState(ref context, out var wanted))
+        if (!TryReadState(ref context, out var wanted, out var ignoresDeleted))
             return;
         var stream = new StoredStream(ref context, 1);
         var entries = stream.Entries;
         if (!stream.Exists)
         {
             context.Reply.Error("ERR no such key"u8);
+        }
+        else if (wanted.LastId < stream.State.MaxDeletedId && !ignoresDeleted)
+        {
+            context.Reply.Error("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id"u8);
         }
         else if (wanted.LastId < entries.LastId)
         {
@@ -106,10 +110,11 @@ internal static class EntryCommands
         }
     }
 
-    // An option that is absent leaves -1 or the zero id.
-    private static bool TryReadState(ref CommandContext context, out StreamState state)
+    // An option that is absent leaves -1 or the zero id. With MAXDELETEDID 0-0, an import repeats what an older Redis
+    // has accepted. Every release takes that option, and stores nothing for it.
+    private static bool TryReadState(ref CommandContext context, out StreamState state, out bool ignoresDeleted)
     {
-        state = default;
+        (state, ignoresDeleted) = (default, false);
         var (maxDeleted, added) = (StreamId.Zero, -1L);
         if (!context.TryId(2, out var last))
             return false;
@@ -134,6 +139,10 @@ internal static class EntryCommands
             {
                 return context.Refuse(
                     "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id"u8);
+            }
+            else
+            {
+                ignoresDeleted |= maxDeleted == StreamId.Zero;
             }
         }
         state = new(last, maxDeleted, added);

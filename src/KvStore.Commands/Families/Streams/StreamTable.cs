@@ -73,6 +73,7 @@ internal static class StreamTable
         {
             Syntax = "key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
             Summary = "Set the last id and the counters of a stream",
+            Difference = "With `MAXDELETEDID 0-0`, it accepts an id below a deleted one, for imports from Redis 7.0.",
             Since = Since5,
         },
     ];

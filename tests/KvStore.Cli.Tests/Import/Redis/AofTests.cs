@@ -47,6 +47,16 @@ public sealed class AofTests : IDisposable
         _server.Contents().ShouldBe(["0 n string -1 42"]);
     }
 
+    [Fact]
+    public async Task A_deleted_stream_id_that_an_older_Redis_has_used_again_is_imported()
+    {
+        var log = Log("XADD s 1-0 f a", "XADD s 5-0 f b", "XDEL s 5-0", "XSETID s 2-0", "XADD s 5-0 f c");
+
+        (await _server.ImportAsync(Encoding.Latin1.GetBytes(log))).ShouldBe(0, _server.Kv.Error);
+
+        _server.Call("XLEN", "s").Integer.ShouldBe(2);
+    }
+
     [Theory]
     [InlineData("utf-8", "\n")]
     [InlineData("utf-16", "\r\n")]
