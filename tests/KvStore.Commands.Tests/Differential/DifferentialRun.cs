@@ -72,6 +72,9 @@ internal sealed class DifferentialRun(
         if (step.Arguments is ["LSET", _, var index, _]
             && long.TryParse(index, CultureInfo.InvariantCulture, out var at) && at is < int.MinValue or > int.MaxValue)
             return;
+        // This is how an import repeats what Redis 7.0 has accepted.
+        if (step.Arguments is ["XSETID", .., "MAXDELETEDID", "0" or "0-0"])
+            return;
         _sent.Add(step.Arguments);
         var theirs = step.Replay is null ? Send(step, redis.Call) : null;
         if (theirs is { IsError: true } && IsNewRefusal(step.Arguments, theirs.Text!))
