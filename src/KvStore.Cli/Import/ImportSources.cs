@@ -9,10 +9,8 @@ namespace KvStore.Cli.Import;
 /// <summary>Chooses the reader for the argument of <c>kv import</c>.</summary>
 internal static class ImportSources
 {
-    private const int SniffedBytes = 9;
-
-    /// <summary>Covers the properties at the start of a snapshot.</summary>
-    private const int PropertiesBytes = 256;
+    /// <summary>Covers the properties at the start of a snapshot, and the start of a log's first command.</summary>
+    private const int SniffedBytes = 256;
 
     private static readonly string[] CsvOnly =
         ["--header", "--no-header", "--trim", "--no-trim", "--quotes", "--no-quotes", "--delimiter", "--skip-lines"];
@@ -35,7 +33,7 @@ internal static class ImportSources
         if (Path.GetExtension(path).ToLowerInvariant() is ".csv" or ".tsv"
             || Path.GetExtension(Path.GetFileNameWithoutExtension(path)) is ".base" or ".incr")
             return false;
-        Span<byte> start = stackalloc byte[PropertiesBytes];
+        Span<byte> start = stackalloc byte[SniffedBytes];
         start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
         file.Position = 0;
         ReadOnlySpan<byte> preamble = [0xFA, 12, .. "aof-preamble"u8, 0xC0, 1];

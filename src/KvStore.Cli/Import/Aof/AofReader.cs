@@ -6,7 +6,7 @@ namespace KvStore.Cli.Import.Aof;
 /// <summary>
 /// Reads the commands of an append-only file, from the stream's position. A crash may have cut it at any byte.
 /// <code>
-/// log     = { "#" annotation LF | command }
+/// log     = { "#" annotation LF | blank | command }
 /// command = "*" count CRLF, { "$" length CRLF, bytes, CRLF }
 /// </code>
 /// </summary>
@@ -47,6 +47,9 @@ internal sealed class AofReader(Stream file)
         for (var isInside = false; file.Position < _length;)
         {
             var next = Next();
+            // An editor may have added an empty line.
+            if (!isInside && next is ' ' or '\t' or '\r' or '\n')
+                continue;
             if (!isInside && next != '#')
             {
                 Start = --file.Position;
@@ -86,7 +89,7 @@ internal sealed class AofReader(Stream file)
     private void ReadLineEnd(char first)
     {
         if (first != '\r' || Next() != '\n')
-            throw Damaged("CRLF");
+            throw Damaged("CRLF, which an editor or a copy in text mode may have changed");
     }
 
     private char Next() => file.ReadByte() is >= 0 and var next ? (char)next : throw new EndOfStreamException();

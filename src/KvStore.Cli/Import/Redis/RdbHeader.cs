@@ -40,8 +40,20 @@ internal static class RdbHeader
     }
 
     /// <summary>Whether a file starts with a command or a timestamp, as an AOF without an RDB preamble does.</summary>
-    public static bool IsAppendOnlyFile(ReadOnlySpan<byte> start) =>
-        (start is [(byte)'*', _, .. var rest] && rest.StartsWith("\r\n$"u8)) || start.StartsWith("#TS:"u8);
+    public static bool IsAppendOnlyFile(ReadOnlySpan<byte> start)
+    {
+        if (start.StartsWith("#TS:"u8))
+            return true;
+        // Redis skips any annotation.
+        while (start is [(byte)'#', ..] && start.IndexOf((byte)'\n') is > 0 and var end)
+            start = start[(end + 1)..];
+        if (start is not [(byte)'*', .. var count])
+            return false;
+        // Other line ends are damage, which the reader names.
+        var rest = count.TrimStart("0123456789"u8);
+        return rest.Length < count.Length && rest.TrimStart(" \t"u8) is [(byte)'\r' or (byte)'\n', .. var next]
+            && next.TrimStart("\r\n"u8) is [(byte)'$', ..];
+    }
 
     private static string Describe(ReadOnlySpan<byte> start) => start switch
     {

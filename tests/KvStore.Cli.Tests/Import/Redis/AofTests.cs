@@ -58,6 +58,30 @@ public sealed class AofTests : IDisposable
     }
 
     [Theory]
+    [InlineData("", 8)]
+    [InlineData("", 1000)]
+    [InlineData("#TS:1700000000\r\n", 8)]
+    [InlineData("# converted\r\n", 1)]
+    public async Task A_file_of_commands_is_recognised_whatever_comes_first(string annotation, int elements)
+    {
+        var log = annotation + Log($"RPUSH list {string.Join(' ', Enumerable.Range(0, elements))}") + "\r\n";
+
+        (await _server.ImportAsync(Encoding.ASCII.GetBytes(log))).ShouldBe(0, _server.Kv.Error);
+        _server.Contents().ShouldHaveSingleItem().ShouldStartWith("0 list list");
+    }
+
+    [Theory]
+    [InlineData("\n")]
+    [InlineData("\r")]
+    [InlineData("\r\r\n")]
+    public async Task A_file_of_commands_with_other_line_ends_is_refused_for_them(string end)
+    {
+        (await _server.ImportAsync(Encoding.ASCII.GetBytes(Log("SET k v").ReplaceLineEndings(end)))).ShouldBe(1);
+
+        _server.Kv.Error.ShouldContain("expected CRLF");
+    }
+
+    [Theory]
     [InlineData("utf-8", "\n")]
     [InlineData("utf-16", "\r\n")]
     public async Task A_folder_is_replayed_from_its_base_and_each_part_starts_in_database_0(string encoding, string end)
