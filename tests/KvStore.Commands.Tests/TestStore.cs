@@ -59,7 +59,7 @@ internal sealed class TestStore : IDisposable
             ],
             Server = ServerInfo,
             Users = new UserAccounts(
-                table, users ?? ConfiguredUsers.None, Replica.Definitions, ServerInfo),
+                table.Whole, users ?? ConfiguredUsers.None, Replica.Definitions, ServerInfo),
             Cluster = ServerInfo.Cluster,
             Data = ServerInfo.Data,
             Snapshots = ServerInfo.Snapshots,

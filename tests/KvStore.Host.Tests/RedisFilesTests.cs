@@ -37,6 +37,20 @@ public sealed class RedisFilesTests : IDisposable
     }
 
     [Theory]
+    [InlineData("leader")]
+    [InlineData("linearizable")]
+    public async Task The_first_import_may_use_disabled_commands(string level)
+    {
+        const string disabled = "[DEL, RESTORE, RPUSH, SET, INFO, SELECT, KVDATA, FUNCTION, DBSIZE]";
+        File.WriteAllText(
+            $"{_folder}/rdb", "REDIS0009\u0001\u0001l\u0001\u0001x\u00FF\0\0\0\0\0\0\0\0", Encoding.Latin1);
+
+        var plan = Plan("a", $"kv.gateway.renamed-commands = {disabled}, kv.consistency.level = {level}");
+
+        (await RunAsync(plan, "LLEN l", "DEL l")).ShouldContain(":1\r\n-ERR unknown command");
+    }
+
+    [Theory]
     [InlineData("earlier")]
     [InlineData("data/earlier")]
     public async Task A_new_name_or_data_folder_does_not_import_the_old_files_again(string earlier)
@@ -117,10 +131,12 @@ public sealed class RedisFilesTests : IDisposable
         return plan with { Import = RedisFiles.ImportAsync, Export = RedisFiles.ExportAsync, Log = static _ => { } };
     }
 
+    private Task<string> RunAsync(string name, params string[] commands) => RunAsync(Plan(name), commands);
+
     // Starts a node for one connection, and returns all that it has sent.
-    private async Task<string> RunAsync(string name, params string[] commands)
+    private static async Task<string> RunAsync(NodePlan plan, params string[] commands)
     {
-        var node = await NodeLife.StartAsync(Plan(name));
+        var node = await NodeLife.StartAsync(plan);
         try
         {
             await Eventually.Holds(() => node.Store.Endpoints.Status is { IsLoading: false, IsRaisingProtocol: false });

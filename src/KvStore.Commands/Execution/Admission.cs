@@ -113,7 +113,7 @@ internal sealed partial class Admission(
         spec.Accepts(arguments.Count) && !IsTooEarlyFor(session)
         && !pause.Holds(spec, arguments, session)
         && !(_groups.IsActive && placement.Moves.Holds(spec, arguments, session))
-        && (session.User.MayDoAll || views.Users.FindRefusal(spec, arguments, session.User) is null);
+        && (session.User.MayDoAll || views.Users.FindRefusal(spec, arguments, session.User, session.Database) is null);
 
     /// <summary>The keys of a command, or a script's KEYS.</summary>
     public static CommandKeys DeclaredKeys(CommandSpec spec, RequestArguments arguments) => spec.IsScript
@@ -231,6 +231,9 @@ internal sealed partial class Admission(
             : (isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } closed ? closed
             : bytes > limits().MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits()).Message
             : null;
+        // Permissions are checked when a command is queued, and again when it runs.
+        if (spec.Name == "select" && AsciiInteger.TryParse(arguments[1], out var index) && index == (int)index)
+            transaction.Database = (int)index;
         return refusal is null ? new Verdict(VerdictKind.Queue) : Verdict.Refuse(refusal);
     }
 

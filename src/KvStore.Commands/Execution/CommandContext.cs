@@ -83,6 +83,9 @@ public ref struct CommandContext
     /// <summary>All commands.</summary>
     public readonly CommandTable Table => _parts.Table;
 
+    /// <summary>The commands that this connection can name: none that is disabled, and some under new names.</summary>
+    internal readonly CommandTable Names => _parts.Names.For(Session.User);
+
     /// <summary>What requests may cost.</summary>
     public readonly RequestLimits Limits => _parts.Limits;
 

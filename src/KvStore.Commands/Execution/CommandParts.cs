@@ -24,7 +24,9 @@ public sealed class CommandParts
     private bool _hasBuiltIndexes;
 
     /// <summary>Creates the parts.</summary>
-    /// <param name="table">The commands. Batches come from parsers that look names up in the same table.</param>
+    /// <param name="table">
+    /// The commands, which may be a view with some renamed. Batches come from parsers that look names up in it.
+    /// </param>
     /// <param name="views">The process as commands see it.</param>
     /// <param name="limits">The bounds on requests and replies.</param>
     public CommandParts(CommandTable table, CommandViews views, RequestLimits limits)
@@ -32,6 +34,7 @@ public sealed class CommandParts
         ArgumentNullException.ThrowIfNull(table);
         ArgumentNullException.ThrowIfNull(views);
         ArgumentNullException.ThrowIfNull(limits);
+        (Names, table) = (table, table.Whole);
         (Table, Views, Limits, InitialLimits) = (table, views, limits, limits);
         Statistics = new(table, views.Time);
         CheckedStreams = new(views.Replica.Changes);
@@ -66,7 +69,7 @@ public sealed class CommandParts
                 "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
         ]);
         Executor = new(this);
-        ScriptCaller = new(Executor, Admission, Running, table, views.Users, limits, LongScripts);
+        ScriptCaller = new(Executor, Admission, Running, Names, views.Users, limits, LongScripts);
         Slices = new(Executor, Removals, views.Replica, views.Server, limits);
     }
 
@@ -126,6 +129,9 @@ public sealed class CommandParts
     internal long SearchTimeoutMs { get; private set; } = 10_000;
 
     internal CommandTable Table { get; }
+
+    /// <summary>The commands as clients know them.</summary>
+    internal CommandTable Names { get; }
 
     internal CommandViews Views { get; }
 

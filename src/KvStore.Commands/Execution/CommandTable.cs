@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Views.Types;
 using KvStore.Protocol.Resp;
 
@@ -22,19 +23,21 @@ public sealed class CommandTable : ICommandLookup
     /// <param name="commands">Its commands, in the order in which they are listed.</param>
     /// <param name="aliases">Other names, in lower case, each with the name of its command.</param>
     public CommandTable(ImmutableArray<CommandSpec> commands, IReadOnlyList<(string Alias, string Name)> aliases)
+        : this(commands, NamesOf(commands, aliases))
     {
-        ArgumentNullException.ThrowIfNull(aliases);
-        All = commands;
-        WithSubcommands = [.. commands.SelectMany(static c => c.Subcommands.Prepend(c))];
         for (var i = 0; i < WithSubcommands.Length; i++)
             WithSubcommands[i].Enter(i);
-        var size = 8 * (int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)(commands.Length + aliases.Count));
+    }
+
+    private CommandTable(ImmutableArray<CommandSpec> commands, Dictionary<string, CommandSpec> names)
+    {
+        (All, Names, Whole) = (commands, names, this);
+        WithSubcommands = [.. commands.SelectMany(static c => c.Subcommands.Prepend(c))];
+        var size = 8 * (int)System.Numerics.BitOperations.RoundUpToPowerOf2((uint)Math.Max(1, names.Count));
         _buckets = new Bucket[size];
         _mask = size - 1;
-        foreach (var command in commands)
-            Add(command.LookupName, command);
-        foreach (var (alias, name) in aliases)
-            Add(Encoding.ASCII.GetBytes(alias), commands.Single(c => c.Name == name));
+        foreach (var (name, command) in names)
+            Add(Encoding.ASCII.GetBytes(name), command);
     }
 
     /// <summary>The commands, in the order of the table.</summary>
@@ -45,6 +48,15 @@ public sealed class CommandTable : ICommandLookup
 
     /// <summary>The types of collections that its commands create.</summary>
     internal CollectionTypes Types { get; init; } = new();
+
+    /// <summary>The commands by each of their names, in lower case.</summary>
+    internal IReadOnlyDictionary<string, CommandSpec> Names { get; }
+
+    /// <summary>The table before any command was renamed or disabled.</summary>
+    public CommandTable Whole { get; private init; }
+
+    /// <summary>True if it knows a command under a name that <see cref="Whole"/> does not.</summary>
+    private bool HasNewNames { get; init; }
 
     /// <summary>The command of this name or alias, in any case; null when there is none.</summary>
     public CommandSpec? Find(ReadOnlySpan<byte> name)
@@ -71,6 +83,56 @@ public sealed class CommandTable : ICommandLookup
     }
 
     CommandShape? ICommandLookup.Find(ReadOnlySpan<byte> name) => Find(name);
+
+    /// <summary>Gives parsed requests their commands' own names, by which the commands and other nodes go.</summary>
+    public void RestoreNames(CommandBatch batch)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        for (var i = 0; HasNewNames && i < batch.Count; i++)
+        {
+            if (batch[i].Command is CommandSpec spec && Whole.Find(batch.Argument(i, 0)) != spec)
+                batch.Rewrite(i, WithOwnName(spec, batch.ArgumentsOf(in batch[i])));
+        }
+    }
+
+    /// <summary>Finds the command of a call that no parser has seen, and gives the call its own name.</summary>
+    internal CommandSpec? Find(ref RequestArguments arguments)
+    {
+        var spec = Find(arguments[0]);
+        if (HasNewNames && spec is not null && Whole.Find(arguments[0]) != spec)
+            arguments = WithOwnName(spec, arguments);
+        return spec;
+    }
+
+    /// <summary>The same commands under these names only. They keep their ordinals.</summary>
+    internal CommandTable ViewWith(Dictionary<string, CommandSpec> names) =>
+        new([.. All.Intersect(names.Values)], names)
+        {
+            Types = Types,
+            Whole = this,
+            HasNewNames = names.Any(name => Names.GetValueOrDefault(name.Key) != name.Value),
+        };
+
+    /// <summary>This view for a client, and the whole table for the node's own jobs.</summary>
+    internal CommandTable For(User user) => user.IsJob ? Whole : this;
+
+    private static RequestArguments WithOwnName(CommandSpec spec, RequestArguments arguments)
+    {
+        var words = new ArgumentList();
+        words.Add(spec.LookupName);
+        words.Add(arguments.From(1));
+        return words.Take(0, words.Count);
+    }
+
+    private static Dictionary<string, CommandSpec> NamesOf(
+        ImmutableArray<CommandSpec> commands, IReadOnlyList<(string Alias, string Name)> aliases)
+    {
+        ArgumentNullException.ThrowIfNull(aliases);
+        var names = commands.ToDictionary(static command => command.Name, StringComparer.Ordinal);
+        foreach (var (alias, name) in aliases)
+            names.Add(alias, names[name]);
+        return names;
+    }
 
     // The first eight bytes, letters folded to upper case. A byte folds to a letter only if it is one, so that for
     // names of up to eight letters an equal prefix and length mean an equal name.

@@ -78,10 +78,11 @@ internal sealed class ScriptCaller : IScriptCaller
     {
         var (spec, taken) = Begin(arguments);
         _hasCalled = false;
+        var session = _scope.Session;
         if (spec is null || !spec.Accepts(taken.Count))
             _reply.Error("ERR Invalid command passed to redis.acl_check_cmd()");
         else
-            _reply.Integer(_users.FindRefusal(spec, taken, _scope.Session.User) is null ? 1 : 0);
+            _reply.Integer(_users.FindRefusal(spec, taken, session.User, session.Database) is null ? 1 : 0);
         return _output.Written;
     }
 
@@ -91,7 +92,7 @@ internal sealed class ScriptCaller : IScriptCaller
         _output.Clear();
         _reply.Begin(RespVersion == 3 ? ReplyFormat.Resp3 : ReplyFormat.Resp2);
         var taken = arguments.Take(0, arguments.Count);
-        var spec = _table.Find(taken[0]);
+        var spec = _table.For(_scope.Session.User).Find(ref taken);
         return (spec is { Subcommands.Count: > 0 } && taken.Count > 1 ? spec.FindSubcommand(taken[1]) : spec, taken);
     }
 }

@@ -14,11 +14,14 @@ public enum RefusalKind
 
     /// <summary>Log in.</summary>
     Login,
+
+    /// <summary>Use a database.</summary>
+    Database,
 }
 
 /// <summary>Something that a user may not do.</summary>
 /// <param name="Kind">What.</param>
-/// <param name="Name">The command, the key or the channel.</param>
+/// <param name="Name">The command, the key, the channel or the database.</param>
 public readonly record struct Refusal(RefusalKind Kind, byte[] Name);
 
 /// <summary>One line of ACL LOG.</summary>

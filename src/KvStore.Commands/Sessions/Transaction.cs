@@ -33,6 +33,9 @@ internal sealed class Transaction
     /// <summary>True when one of them is a read that sees the leader's writes by default.</summary>
     public bool HasOrderedRead { get; private set; }
 
+    /// <summary>The database of the last queued SELECT, in which the next command will run; null if none.</summary>
+    public int? Database { get; set; }
+
     /// <summary>The commands, in order.</summary>
     public ReadOnlySpan<QueuedCommand> Commands => CollectionsMarshal.AsSpan(_commands);
 

@@ -11,6 +11,9 @@ public sealed class User
     /// <summary>The name of the user that a connection is which has not said otherwise.</summary>
     public const string Default = "default";
 
+    /// <summary>Ends the forwarded name of a job. No user's name can contain it.</summary>
+    internal const char JobMark = ' ';
+
     private (byte[] Name, byte[] Permissions)? _forwarded;
 
     /// <summary>Creates a user.</summary>
@@ -33,9 +36,13 @@ public sealed class User
     /// <summary>Whether there is nothing to ask before a command of it is executed.</summary>
     public bool MayDoAll { get; private set; }
 
+    /// <summary>True for a <see cref="NodeJob"/>, which may use the commands that are disabled or renamed.</summary>
+    internal bool IsJob { get; init; }
+
     /// <summary>Its name and its rules without passwords, as they are sent to the leader.</summary>
-    internal (byte[] Name, byte[] Permissions) Forwarded => _forwarded ??=
-        (Encoding.Latin1.GetBytes(Name), Encoding.Latin1.GetBytes((Rules with { Credentials = [] }).ToString()));
+    internal (byte[] Name, byte[] Permissions) Forwarded => _forwarded ??= (
+        Encoding.Latin1.GetBytes(IsJob ? Name + JobMark : Name),
+        Encoding.Latin1.GetBytes((Rules with { Credentials = [] }).ToString()));
 
     /// <summary>
     /// A configured name, as the store knows it: clients send UTF-8, of which the store sees the bytes.
@@ -50,10 +57,26 @@ public sealed class User
         _forwarded = null;
     }
 
-    /// <summary>The read patterns of the selectors that allow a command, for one that lists keys.</summary>
-    internal IEnumerable<byte[]> ReadPatternsFor(int command) =>
-        from rules in Rules.Selectors.Prepend(Rules)
-        where rules.Allows(command)
+    /// <summary>Its own rules and its selectors, as far as they allow a command in a database.</summary>
+    /// <param name="command">The command's ordinal.</param>
+    /// <param name="first">Its first argument; empty for none.</param>
+    /// <param name="database">The database of the keys that it uses without naming them.</param>
+    internal List<UserRules> RulesFor(int command, ReadOnlySpan<byte> first, int database)
+    {
+        List<UserRules> found = [];
+        if (Rules.Selectable?.Contains(database) == false)
+            return found;
+        foreach (var rules in Rules.Selectors.Prepend(Rules))
+        {
+            if (rules.Databases?.Contains(database) != false && rules.Allows(command, first))
+                found.Add(rules);
+        }
+        return found;
+    }
+
+    /// <summary>The read patterns of <see cref="RulesFor"/>, for a command that lists keys.</summary>
+    internal IEnumerable<byte[]> ReadPatternsFor(int command, ReadOnlySpan<byte> first, int database) =>
+        from rules in RulesFor(command, first, database)
         from keys in rules.Keys
         where keys.Reads
         select keys.Pattern;

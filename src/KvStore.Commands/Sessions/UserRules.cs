@@ -44,6 +44,18 @@ public sealed record UserRules
     /// <summary>The patterns of channels that it may use.</summary>
     public IReadOnlyList<byte[]> Channels { get; init; } = [];
 
+    /// <summary>The databases that it may use, by Valkey's rule <c>db=</c>; null for all.</summary>
+    internal IReadOnlySet<int>? Databases { get; init; }
+
+    /// <summary>
+    /// The databases that rules such as <c>+select|3</c> let a connection reach, which include the one that it starts
+    /// in. Null if SELECT is not limited in that way. It follows from the selectors too.
+    /// </summary>
+    internal IReadOnlySet<int>? Selectable { get; init; }
+
+    /// <summary>The first arguments, in lower case, with which it may run other commands, by their ordinals.</summary>
+    internal ILookup<int, string>? FirstArguments { get; init; }
+
     /// <summary>
     /// What was said of commands, of which the later counts: <c>-@all</c> or <c>+@all</c> first, then commands and
     /// categories.
@@ -52,7 +64,7 @@ public sealed record UserRules
 
     /// <summary>
     /// What it may do besides: a command is allowed where these rules or one selector allow all of it. Of a selector
-    /// only keys, channels and commands count.
+    /// only keys, channels, databases and commands count.
     /// </summary>
     public IReadOnlyList<UserRules> Selectors { get; init; } = [];
 
@@ -75,7 +87,7 @@ public sealed record UserRules
     public IEnumerable<byte[]> AllChannels => Channels.Concat(Selectors.SelectMany(static s => s.Channels));
 
     /// <summary>Whether there is nothing that it may not do.</summary>
-    public bool IsUnlimited => HasAllCommands && HasAllKeys && HasAllChannels;
+    public bool IsUnlimited => HasAllCommands && HasAllKeys && HasAllChannels && Databases is null;
 
     /// <summary>Whether anybody who connects is this user.</summary>
     public bool IsOpen => IsOn && TakesAnyPassword;
@@ -89,9 +101,29 @@ public sealed record UserRules
     /// <summary>What it may execute, as ACL writes it.</summary>
     public string CommandText => string.Join(' ', Commands);
 
+    /// <summary>The limit on databases as ACL writes it; empty if it may use all or none.</summary>
+    internal string DatabaseText => Databases is { Count: > 0 } ? "db=" + string.Join(',', Databases.Order()) : "";
+
     /// <summary>True for a command that it may execute.</summary>
     /// <param name="ordinal">The command's place in the table.</param>
     public bool Allows(int ordinal) => (Allowed[ordinal >> 6] & (1UL << (ordinal & 63))) != 0;
+
+    /// <summary>True for a command that it may execute with this first argument, which is empty for none.</summary>
+    internal bool Allows(int ordinal, ReadOnlySpan<byte> first)
+    {
+        if (Allows(ordinal))
+            return true;
+        foreach (var allowed in FirstArguments?[ordinal] ?? [])
+        {
+            if (allowed.Length == first.Length && allowed == Fold(Encoding.Latin1.GetString(first)))
+                return true;
+        }
+        return false;
+    }
+
+    /// <summary>Puts only ASCII letters in lower case, since each character of the text stands for a byte.</summary>
+    internal static string Fold(string text) =>
+        string.Concat(text.Select(static c => char.IsAsciiLetterUpper(c) ? char.ToLowerInvariant(c) : c));
 
     /// <summary>The rules.</summary>
     public override string ToString()
@@ -122,6 +154,8 @@ public sealed record UserRules
             text.Append("resetchannels ");
         if (Channels.Count > 0)
             text.Append(ChannelText).Append(' ');
+        if (Databases is not null)
+            text.Append(Databases.Count == 0 ? "resetdbs" : DatabaseText).Append(' ');
         text.Append(CommandText);
     }
 }

@@ -13,35 +13,54 @@ internal sealed class AccessCheck(CommandTable table)
     private readonly KeyUse[][] _uses =
         [.. table.WithSubcommands.Select(static c => KeyAccess.Of(c).Select(KeyUse.Parse).ToArray())];
 
-    /// <summary>The first thing that the user may not do; null where there is none.</summary>
-    public Refusal? Find(CommandSpec spec, RequestArguments arguments, UserRules rules)
+    private readonly bool[] _usesSelected = [.. table.WithSubcommands.Select(DatabaseAccess.UsesSelected)];
+
+    /// <summary>The first thing that the user may not do in the selected database; null where there is none.</summary>
+    public Refusal? Find(CommandSpec spec, RequestArguments arguments, UserRules rules, int database)
     {
-        var refusal = FindIn(spec, arguments, rules);
+        var refusal = FindIn(spec, arguments, rules, database);
         // Of several the one that allowed most tells best what is missing.
         for (var i = 0; i < rules.Selectors.Count && refusal is not null; i++)
         {
-            var other = FindIn(spec, arguments, rules.Selectors[i]);
-            refusal = other is null || other.Value.Kind > refusal.Value.Kind ? other : refusal;
+            var other = FindIn(spec, arguments, rules.Selectors[i], database);
+            refusal = other is null || RankOf(other.Value) > RankOf(refusal.Value) ? other : refusal;
         }
-        return refusal;
+        // Redis lets MOVE and its like reach a database that the user cannot select.
+        return refusal is null && rules.Selectable is { } selectable
+            ? FindOtherDatabase(spec, arguments, selectable)
+            : refusal;
     }
 
     /// <summary>Whether the user's own rules, or one selector, allow both the call and reading every key.</summary>
-    public bool MayReadAnyKey(CommandSpec spec, RequestArguments arguments, UserRules rules)
+    public bool MayReadAnyKey(CommandSpec spec, RequestArguments arguments, UserRules rules, int database)
     {
         foreach (var selector in rules.Selectors.Prepend(rules))
         {
             if (selector.Keys.Any(static keys => keys is { Reads: true, Pattern: [(byte)'*'] })
-                && FindIn(spec, arguments, selector) is null)
+                && FindIn(spec, arguments, selector, database) is null)
                 return true;
         }
         return false;
     }
 
-    private Refusal? FindIn(CommandSpec spec, RequestArguments arguments, UserRules rules)
+    private static int RankOf(Refusal refusal) => refusal.Kind == RefusalKind.Database ? -1 : (int)refusal.Kind;
+
+    private static Refusal? FindOtherDatabase(
+        CommandSpec spec, RequestArguments arguments, IReadOnlySet<int> allowed) =>
+        DatabaseAccess.FindOther(spec, arguments, allowed) is { } name ? new(RefusalKind.Database, name) : null;
+
+    private Refusal? FindIn(CommandSpec spec, RequestArguments arguments, UserRules rules, int database)
     {
+        if (rules.Databases is { } allowed)
+        {
+            if (FindOtherDatabase(spec, arguments, allowed) is { } refusal)
+                return refusal;
+            if (_usesSelected[spec.Ordinal] && !allowed.Contains(database))
+                return new(RefusalKind.Database, Encoding.ASCII.GetBytes(spec.Name));
+        }
         // AUTH, HELLO and their like are everybody's.
-        if (!spec.Has(CommandFlags.NoAuth) && !rules.Allows(spec.Ordinal))
+        if (!spec.Has(CommandFlags.NoAuth) && !rules.Allows(spec.Ordinal)
+            && !(arguments.Count > 1 && rules.Allows(spec.Ordinal, arguments[1])))
             return new(RefusalKind.Command, Encoding.ASCII.GetBytes(spec.Name));
         if (FlagNames.IsPubSub(spec))
             return rules.HasAllChannels ? null : FindChannel(spec, arguments, rules);
@@ -51,7 +70,7 @@ internal sealed class AccessCheck(CommandTable table)
     private Refusal? FindKey(CommandSpec spec, RequestArguments arguments, UserRules rules)
     {
         var uses = _uses[spec.Ordinal];
-        if (!spec.HasKeys && IsAboutAllKeys(spec))
+        if (DatabaseAccess.IsAboutAllKeys(spec))
             return new(RefusalKind.Key, Encoding.ASCII.GetBytes("*"));
         var keys = KeyAccess.KeysOf(spec, arguments);
         for (var number = 0; keys.MoveNext(); number++)
@@ -64,10 +83,6 @@ internal sealed class AccessCheck(CommandTable table)
         }
         return null;
     }
-
-    /// <summary>Whether a command of operators reads or writes entries without naming their keys.</summary>
-    private static bool IsAboutAllKeys(CommandSpec spec) =>
-        spec.Has(CommandFlags.Admin) && spec.Has(CommandFlags.ReadOnly | CommandFlags.Write);
 
     private static bool MayUse(UserRules rules, ReadOnlySpan<byte> key, KeyUse use)
     {

@@ -38,7 +38,7 @@ internal static class AclCategories
         "transaction" => IsOf(spec, "transactions"),
         "set" or "list" => IsOf(spec, category) || FlagNames.IsSort(spec),
         "sortedset" => IsOf(spec, "sorted-set") || FlagNames.IsSort(spec),
-        "blocking" => spec.Has(CommandFlags.Blocking),
+        "blocking" => FlagNames.IsBlocking(spec),
         "pubsub" => FlagNames.IsPubSub(spec),
         _ => IsOf(spec, category),
     };

@@ -93,6 +93,7 @@ public static class ConfiguredUsers
             || "+-~&%><#!(".Contains(text[0], StringComparison.Ordinal)
             || text.StartsWith("all", StringComparison.Ordinal)
             || text.StartsWith("reset", StringComparison.Ordinal)
+            || text.StartsWith("db=", StringComparison.Ordinal)
             || text.StartsWith("consistency=", StringComparison.Ordinal);
 
     private static UserRules Read(CommandTable table, string name, string[] modifiers, IReadOnlyList<Credential> known)

@@ -16,7 +16,7 @@ internal static class FlagNames
         ("admin", static c => c.Has(CommandFlags.Admin)),
         ("pubsub", IsPubSub),
         ("noscript", static c => c.Has(CommandFlags.NoScript)),
-        ("blocking", static c => c.Has(CommandFlags.Blocking)),
+        ("blocking", IsBlocking),
         ("loading", static c => c.Has(CommandFlags.Loading)),
         ("stale", static c => c.Has(CommandFlags.Stale)),
         ("skip_monitor", IsScript),
@@ -37,6 +37,10 @@ internal static class FlagNames
     /// <summary>True for a command that publishes or subscribes, or asks about it.</summary>
     public static bool IsPubSub(CommandSpec spec) =>
         spec.Group == "pubsub" && spec.Subcommands.Count == 0 && spec.Name != "pubsub|help";
+
+    /// <summary>True for a command that waits for keys, or for replicas.</summary>
+    public static bool IsBlocking(CommandSpec spec) =>
+        spec.Has(CommandFlags.Blocking) || spec.Name is "wait" or "waitaof";
 
     /// <summary>True for SORT and SORT_RO, which also read keys that their arguments do not name.</summary>
     public static bool IsSort(CommandSpec spec) => spec.Name is "sort" or "sort_ro";

@@ -4,7 +4,7 @@ using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Users;
 
-/// <summary>What a client reads that may not do something, in the words of Redis 7.4.</summary>
+/// <summary>What a client reads that may not do something, in the words of Redis 7.4 and Valkey 9.1.</summary>
 internal static class RefusalText
 {
     private const string Changed =
@@ -20,6 +20,7 @@ internal static class RefusalText
             {
                 RefusalKind.Command => "no permission to execute the command or subcommand",
                 RefusalKind.Key => "no permission to touch the specified keys",
+                RefusalKind.Database => "no permission",
                 _ => "no permission to access one of the channels used as arguments",
             };
         }
@@ -27,6 +28,7 @@ internal static class RefusalText
         {
             RefusalKind.Command => Naming(kind, spec.Name, user),
             RefusalKind.Key => "No permissions to access a key",
+            RefusalKind.Database => "No permissions to access database",
             _ => "No permissions to access a channel",
         };
     }
@@ -36,6 +38,7 @@ internal static class RefusalText
     {
         RefusalKind.Command => $"User {user} has no permissions to run the '{name}' command",
         RefusalKind.Key => $"User {user} has no permissions to access the '{name}' key",
+        RefusalKind.Database => $"User {user} has no permissions to access database {name}",
         _ => $"User {user} has no permissions to access the '{name}' channel",
     };
 }

@@ -1,5 +1,5 @@
 using System.Buffers;
-using System.Numerics;
+using System.Globalization;
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
@@ -14,10 +14,12 @@ namespace KvStore.Commands.Users;
 /// </summary>
 internal sealed class RuleBuilder(CommandTable table, UserRules rules)
 {
+    public const string Syntax = "Syntax error";
+
     private const string All = "+@all";
     private const string Nothing = "-@all";
-    private const string Unknown = "Unknown command or category name in ACL";
-    private const string Syntax = "Syntax error";
+
+    private readonly CommandRules _commands = new(table);
 
     /// <summary>What stands between rules, and between the lines of a file, can't be in a name or a pattern.</summary>
     public static SearchValues<char> Blanks { get; } = SearchValues.Create(" \t\n\v\f\r\0");
@@ -70,27 +72,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
     }
 
     /// <summary>The rules, with the commands that follow from them.</summary>
-    public UserRules Build()
-    {
-        var allowed = new ulong[(table.WithSubcommands.Length + 63) / 64];
-        foreach (var rule in Rules.Commands)
-        {
-            foreach (var command in CommandsOf(rule[1..]))
-            {
-                var bit = 1UL << (command.Ordinal & 63);
-                ref var word = ref allowed[command.Ordinal >> 6];
-                word = rule[0] == '+' ? word | bit : word & ~bit;
-            }
-        }
-        var count = allowed.Sum(static word => BitOperations.PopCount(word));
-        // The rules of a user who may do everything are not forwarded, and the callee may have that command.
-        var deniesUnknown = Rules.Commands.Any(rule => rule[0] == '-' && !IsKnown(rule[1..]));
-        return Rules with
-        {
-            Allowed = allowed,
-            HasAllCommands = count == table.WithSubcommands.Length && !deniesUnknown,
-        };
-    }
+    public UserRules Build() => _commands.Resolve(Rules);
 
     /// <summary>Applies a modifier; answers why it can't be, or null.</summary>
     public string? Apply(string modifier, Passwords passwords)
@@ -109,7 +91,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
             case '&':
                 return ApplyChannels(modifier[1..]);
             case '+' or '-':
-                return ApplyCommand(modifier.ToLowerInvariant());
+                return ApplyCommand(UserRules.Fold(modifier));
             default:
                 return ApplyWord(modifier.ToLowerInvariant());
         }
@@ -148,11 +130,11 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
             // Every payload of RESTORE is looked at here.
             case "sanitize-payload" or "skip-sanitize-payload":
                 return null;
-            // Valkey writes this for every user that is not limited to some databases.
-            case "alldbs":
+            case "alldbs" or "resetdbs":
+                Rules = Rules with { Databases = word == "alldbs" ? null : new HashSet<int>() };
                 return null;
-            case "resetdbs" or ['d', 'b', '=', ..]:
-                return "Users can't be limited to some databases";
+            case ['d', 'b', '=', .. var list]:
+                return ApplyDatabases(list);
             case "resetconsistency":
                 Rules = Rules with { Level = null };
                 return null;
@@ -161,6 +143,22 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
                     ? ApplyLevel(word[UserRules.LevelRule.Length..])
                     : Syntax;
         }
+    }
+
+    // As in Valkey, the list replaces the earlier one, and may name databases that do not exist.
+    private string? ApplyDatabases(string list)
+    {
+        var databases = new HashSet<int>();
+        foreach (var text in list.Split(','))
+        {
+            if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
+                return Syntax;
+            if (number is < 0 or > int.MaxValue)
+                return "The provided database ID is out of range";
+            databases.Add((int)number);
+        }
+        Rules = Rules with { Databases = databases };
+        return null;
     }
 
     private string? ApplyLevel(string name)
@@ -179,7 +177,7 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
         {
             var isPermission = modifier[0] is '~' or '%' or '&' or '+' or '-'
                 || modifier.ToLowerInvariant() is "allkeys" or "resetkeys" or "allchannels" or "resetchannels"
-                    or "allcommands" or "nocommands" or "alldbs";
+                    or "allcommands" or "nocommands" or "alldbs" or "resetdbs" or ['d', 'b', '=', ..];
             // Its end would be taken for the selector's when the rules are read again.
             isPermission &= modifier[^1] != ')';
             if ((isPermission ? selector.Apply(modifier, none) : Syntax) is { } why)
@@ -258,8 +256,9 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
             Rules = Rules with { Commands = [rule] };
             return null;
         }
-        if (!IsKnown(name) && !(KeepsUnknownCommands && (rule[0] == '+' || !MayCoverKnownCommands(name))))
-            return Unknown;
+        if (_commands.Check(rule) is { } why
+            && !(KeepsUnknownCommands && (rule[0] == '+' || !_commands.MayCoverKnownCommands(name))))
+            return why;
         // What is said of a command replaces what was said of it and of its subcommands before.
         var others = Rules.Commands.Where(
             r => r[1..] != name && !r[1..].StartsWith(name + "|", StringComparison.Ordinal));
@@ -269,28 +268,4 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
 
     // A password, a pattern or a selector.
     private static bool OnlyGrants(string modifier) => modifier[0] is '#' or '~' or '%' or '&' or '(';
-
-    // Redis has categories of which no command is here.
-    private bool IsKnown(string name) =>
-        (name is ['@', ..] && AclCategories.All.Contains(name[1..], StringComparer.Ordinal))
-        || CommandsOf(name).Any()
-        || AbsentCommands.Contains(name);
-
-    // An unknown category, or an argument of a known command, as in select|1.
-    private bool MayCoverKnownCommands(string name) => name is ['@', ..]
-        || (name.LastIndexOf('|') is > 0 and var bar && CommandsOf(name[..bar]).ToList() is [_]);
-
-    private IEnumerable<CommandSpec> CommandsOf(string name)
-    {
-        if (name == "@all")
-            return table.WithSubcommands;
-        if (name.StartsWith('@'))
-        {
-            return AclCategories.All.Contains(name[1..], StringComparer.Ordinal)
-                ? table.WithSubcommands.Where(c => AclCategories.Contains(name[1..], c))
-                : [];
-        }
-        var command = table.FindFull(Encoding.Latin1.GetBytes(name));
-        return command is null ? [] : command.Subcommands.Prepend(command);
-    }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Users;
 
@@ -15,16 +16,25 @@ internal static class RuleCompatibility
     {
         if (rules.Unreadable is not null)
             return "ERR the user has a rule that this build does not know; use a newer node, or begin with 'reset'";
-        foreach (var rule in rules.Selectors.Prepend(rules).SelectMany(static part => part.Commands))
+        foreach (var part in rules.Selectors.Prepend(rules))
         {
-            if (table.FindFull(Encoding.Latin1.GetBytes(rule[1..])) is { } command
-                && command.SinceProtocol > protocol
-                && !AbsentCommands.Contains(command.Name))
+            // A node of 0.5.0 locks such a user out, drops such a selector, and ignores a first argument.
+            if (part.Databases is not null && protocol < ProtocolVersion.OneRedis)
+                return Needs("a rule on databases", ProtocolVersion.OneRedis, protocol);
+            if (part.FirstArguments is not null && protocol < ProtocolVersion.OneRedis)
+                return Needs("a rule on a first argument", ProtocolVersion.OneRedis, protocol);
+            foreach (var rule in part.Commands)
             {
-                return $"ERR the rule '{rule}' needs protocol {command.SinceProtocol}, but the cluster uses "
-                    + $"{protocol}; upgrade all nodes, and lift protocol-limit";
+                if (table.FindFull(Encoding.Latin1.GetBytes(rule[1..])) is { } command
+                    && command.SinceProtocol > protocol
+                    && !AbsentCommands.Contains(command.Name))
+                    return Needs($"the rule '{rule}'", command.SinceProtocol, protocol);
             }
         }
         return null;
     }
+
+    private static string Needs(string what, byte needed, byte active) =>
+        $"ERR {what} needs protocol {needed}, but the cluster uses {active}; "
+        + "upgrade all nodes, and lift protocol-limit";
 }

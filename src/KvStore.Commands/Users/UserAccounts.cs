@@ -24,7 +24,7 @@ public sealed class UserAccounts : IUsers
     private readonly IServerInfo _server;
     private readonly AccessCheck _check;
     private readonly AccessLog _log = new();
-    private readonly long[] _refusals = new long[4];
+    private readonly long[] _refusals = new long[(int)RefusalKind.Database + 1];
     private readonly SortedDictionary<string, User> _users = new(StringComparer.Ordinal);
 
     private volatile bool _needsLogin;
@@ -109,7 +109,7 @@ public sealed class UserAccounts : IUsers
         if (session.Job != NodeJob.None)
         {
             var (job, rules) = session.Job == NodeJob.Backup ? ("(backup)", BackupRules) : ("(transfer)", OpenRules);
-            session.User = new User(job, RuleBuilder.Read(_table, rules, []));
+            session.User = new User(job, RuleBuilder.Read(_table, rules, [])) { IsJob = true };
             return;
         }
         // Whom a certificate names is that user or has to log in: to be switched off must not give it more.
@@ -177,17 +177,17 @@ public sealed class UserAccounts : IUsers
     }
 
     /// <inheritdoc/>
-    public Refusal? FindRefusal(CommandShape command, RequestArguments arguments, User user)
+    public Refusal? FindRefusal(CommandShape command, RequestArguments arguments, User user, int database)
     {
         ArgumentNullException.ThrowIfNull(user);
-        return _check.Find((CommandSpec)command, arguments, user.Rules);
+        return _check.Find((CommandSpec)command, arguments, user.Rules, database);
     }
 
     /// <inheritdoc/>
-    public bool MayReadAnyKey(CommandShape command, RequestArguments arguments, User user)
+    public bool MayReadAnyKey(CommandShape command, RequestArguments arguments, User user, int database = 0)
     {
         ArgumentNullException.ThrowIfNull(user);
-        return _check.MayReadAnyKey((CommandSpec)command, arguments, user.Rules);
+        return _check.MayReadAnyKey((CommandSpec)command, arguments, user.Rules, database);
     }
 
     /// <inheritdoc/>
@@ -198,7 +198,8 @@ public sealed class UserAccounts : IUsers
         var spec = (CommandSpec)command;
         if (session.User == User.Anonymous)
             return spec.Has(CommandFlags.NoAuth) ? null : "NOAUTH Authentication required.";
-        if (FindRefusal(spec, arguments, session.User) is not { } refusal)
+        var database = session.Transaction?.Database ?? session.Database;
+        if (FindRefusal(spec, arguments, session.User, database) is not { } refusal)
             return null;
         var context = origin switch
         {

@@ -69,11 +69,11 @@ public interface IUsers
     /// <param name="name">The user that was named.</param>
     void OnLoginFailed(ClientSession session, string name);
 
-    /// <summary>What a user may not do of what a command does; null where it may do all.</summary>
-    Refusal? FindRefusal(CommandShape command, RequestArguments arguments, User user);
+    /// <summary>What a user may not do of a command while a database is selected; null if it may do all.</summary>
+    Refusal? FindRefusal(CommandShape command, RequestArguments arguments, User user, int database);
 
     /// <summary>Whether a user may run a command that also reads keys it does not name, as SORT BY does.</summary>
-    bool MayReadAnyKey(CommandShape command, RequestArguments arguments, User user);
+    bool MayReadAnyKey(CommandShape command, RequestArguments arguments, User user, int database = 0);
 
     /// <summary>
     /// Why the user of a connection may not execute a command, as a whole error line with its code; null where it may.

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using KvStore.Commands;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Node.Clients;
@@ -55,7 +56,8 @@ internal sealed partial class ConnectionActor : ActorBase
             PortShift = client.PortShift,
             IsSocketClosed = _transport.IsClosedByClient,
         };
-        _input = new ConnectionInput(Self, _transport, gateway);
+        var renamed = client.Job == NodeJob.None ? gateway.Settings.Commands : null;
+        _input = new ConnectionInput(Self, _transport, gateway, renamed ?? StoreCommands.Table);
         _batch = new ConnectionBatch(session, Self, gateway);
     }
 

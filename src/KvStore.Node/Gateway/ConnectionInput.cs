@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using KvStore.Commands;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 
@@ -10,7 +10,7 @@ namespace KvStore.Node.Gateway;
 /// these are kept until the batch is reset. The transport bounds them.
 /// </summary>
 internal sealed partial class ConnectionInput(
-    IActorRef connection, IClientTransport transport, GatewayEnvironment gateway)
+    IActorRef connection, IClientTransport transport, GatewayEnvironment gateway, CommandTable commands)
 {
     // What Redis takes of a client that has yet to log in: ten arguments of 16 KiB. Few of them could else hold all
     // that kv.limits.input allows.
@@ -32,7 +32,7 @@ internal sealed partial class ConnectionInput(
     private static readonly TimeSpan LeastStall = TimeSpan.FromMilliseconds(50);
 
     private readonly RequestParser _parser =
-        new(gateway.Limits, StoreCommands.Table) { IsRespOnly = gateway.Settings.IsRespOnly };
+        new(gateway.Limits, commands) { IsRespOnly = gateway.Settings.IsRespOnly };
 
     private readonly List<Received> _chunks = [];
 
@@ -81,6 +81,7 @@ internal sealed partial class ConnectionInput(
             if (HasEnded && !IsWaiting)
                 _parser.Finish(batch);
         }
+        commands.RestoreNames(batch);
         return batch.Count > 0 && !IsHttp;
     }
 

@@ -55,7 +55,7 @@ internal sealed class NodeServices : IDisposable
         shard.AttachEvents = keyEvents.Attach;
         _scripts = new LuaScripts(settings.Scripts, node.Time, node.Identity.ScriptSeed, log.Script);
         var views = CreateViews(shard, log);
-        Commands = new CommandParts(StoreCommands.Table, views, settings.FramedLimits())
+        Commands = new CommandParts(settings.Gateway?.Commands ?? StoreCommands.Table, views, settings.FramedLimits())
         {
             Memory = node.Clients.Memory,
             Messages = Links.Window,

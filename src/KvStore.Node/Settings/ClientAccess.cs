@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 
@@ -12,6 +13,7 @@ public static class ClientAccess
     private const string Password = "kv.clients.password";
     private const string PasswordFile = "kv.clients.password-file";
     private const string Users = "kv.clients.users";
+    private const string Renamed = "kv.gateway.renamed-commands";
 
     /// <summary>The default user's password, from its setting or its file; empty for none.</summary>
     /// <exception cref="NodeSettingsException">Both are set, or the file is unusable.</exception>
@@ -57,6 +59,21 @@ public static class ClientAccess
         catch (FormatException error)
         {
             throw new NodeSettingsException($"{Users}: {error.Message}", error);
+        }
+    }
+
+    /// <summary>The commands as clients know them; null if none is renamed or disabled.</summary>
+    internal static CommandTable? ReadCommands(Config config)
+    {
+        try
+        {
+            return config.GetStringList(Renamed) is { Count: > 0 } lines
+                ? RenamedCommands.Apply(StoreCommands.Table, lines)
+                : null;
+        }
+        catch (FormatException error)
+        {
+            throw new NodeSettingsException($"{Renamed}: an item {error.Message}.", error);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 
@@ -39,6 +40,9 @@ public sealed record GatewaySettings
 
     /// <summary>True to reply in RESP even to lines that end in LF; <c>kv.gateway.resp-only</c>.</summary>
     public bool IsRespOnly { get; init; }
+
+    /// <summary>The commands after <c>kv.gateway.renamed-commands</c>; null if that is empty.</summary>
+    internal CommandTable? Commands { get; init; }
 
     /// <summary>The TCP port; 0 lets the system choose.</summary>
     public int Port { get; init; } = 6100;

@@ -136,6 +136,7 @@ internal static class NodeSettingsReader
         Listens = config.ReadSwitch("kv.gateway.tcp"),
         UnixSocket = UnixSocketSettings.Read(config),
         IsRespOnly = config.ReadSwitch("kv.gateway.resp-only"),
+        Commands = ClientAccess.ReadCommands(config),
         AdvertisedHost = config.GetString("kv.gateway.advertised-host") is var host
             && (host.Length == 0 || Uri.CheckHostName(host) != UriHostNameType.Unknown)
                 ? host.Trim('[', ']')

@@ -16,10 +16,10 @@ internal static class IndexAccess
     public static void Require(ref readonly CommandContext context, IndexSchema? schema, bool writes = false)
     {
         var (user, ordinal) = (context.Session.User, context.Spec.Ordinal);
-        if (!user.MayDoAll && !user.Rules.Selectors.Prepend(user.Rules).Any(Allows))
+        if (!user.MayDoAll && !user.RulesFor(ordinal, context[1], database: 0).Exists(Allows))
             throw new SearchException("NOPERM User does not have the required permissions for the index's prefixes");
 
-        bool Allows(UserRules rules) => rules.Allows(ordinal) && (schema?.Prefixes ?? [""]).All(prefix =>
+        bool Allows(UserRules rules) => (schema?.Prefixes ?? [""]).All(prefix =>
             rules.Keys.Any(keys => keys.Reads && (keys.Writes || !writes) && Covers(keys.Pattern, prefix)));
     }
 

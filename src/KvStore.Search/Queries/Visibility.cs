@@ -38,11 +38,9 @@ internal static class Visibility
         var (user, command) = (context.Session.User, spec.Ordinal);
         if (user.MayDoAll)
             return null;
-        byte[][] patterns =
-        [
-            .. user.Rules.Selectors.Prepend(user.Rules).Where(rules => rules.Allows(command))
-                .SelectMany(static rules => rules.Keys).Where(static k => k.Reads).Select(static k => k.Pattern),
-        ];
+        // The index is the first argument of the query, and of a subcommand of FT.CURSOR.
+        var at = context.Spec.Name.Contains('|', StringComparison.Ordinal) ? 2 : 1;
+        byte[][] patterns = [.. user.ReadPatternsFor(command, context[at], database: 0)];
         return Array.Exists(patterns, static pattern => pattern is [(byte)'*']) ? null : patterns;
     }
 }

@@ -68,6 +68,18 @@ public sealed class ConflictTests
         _store.Resp("CONFLICTS").ShouldMatch(@"(?s)^\*1\r\n.*key-a");
     }
 
+    [Theory]
+    [InlineData("db=0", "*1")]
+    [InlineData("db=1", "*0")]
+    public void A_user_sees_only_the_conflicts_in_its_databases(string rule, string count)
+    {
+        Lose("k", 1);
+        _store.Upgrade();
+        _store.Send($"ACL SETUSER default {rule}\n").ShouldBe("OK\n");
+
+        _store.Resp("CONFLICTS").ShouldStartWith(count);
+    }
+
     [Fact]
     public void A_count_that_is_none_is_refused_in_a_line()
     {

@@ -26,7 +26,7 @@ public sealed class NewerRuleTests : IDisposable
     [Theory]
     [InlineData("-@future")]
     [InlineData("-select|1")]
-    [InlineData("db=0")]
+    [InlineData("future=0")]
     public void A_user_with_an_unknown_restriction_may_do_nothing_until_it_is_reset(string rule)
     {
         _store.Replica.Definitions.PutUsers(("u", $"on nopass ~* &* +@all {rule}"));
@@ -43,6 +43,10 @@ public sealed class NewerRuleTests : IDisposable
     [InlineData(ProtocolVersion.AutomaticForgetting, "(+@all -sentinel|myid)", "needs protocol 16")]
     [InlineData(ProtocolVersion.AutomaticForgetting, "-sentinel", "OK")]
     [InlineData(ProtocolVersion.LastingFaults, "-sentinel|myid", "OK")]
+    [InlineData(ProtocolVersion.PeerHealth, "db=1", "needs protocol 18")]
+    [InlineData(ProtocolVersion.PeerHealth, "(resetdbs)", "needs protocol 18")]
+    [InlineData(ProtocolVersion.PeerHealth, "-select +select|1", "needs protocol 18")]
+    [InlineData(ProtocolVersion.PeerHealth, "alldbs", "OK")]
     public void A_rule_waits_for_the_protocol_of_its_command(byte protocol, string rule, string reply)
     {
         using var nodes = TestGroups.OfDefaultGroup(new ReplicaSettings { ProtocolLimit = protocol }, "n1");

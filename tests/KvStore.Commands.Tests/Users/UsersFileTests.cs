@@ -75,11 +75,12 @@ public sealed class UsersFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("user carol db=0,1", "ERR ACL file: user 'carol', rule 1: Users can't be limited to some")]
+    [InlineData("user carol db=0;1", "ERR ACL file: user 'carol', rule 1: Syntax error")]
     [InlineData("user carol +nothing", "ERR ACL file: user 'carol', rule 1: Unknown command")]
     [InlineData("user carol (+get", "ERR ACL file: user 'carol': unterminated selector")]
     [InlineData("user\u00A0carol on", "ERR ACL file: user 'carol': the line contains a no-break space (U+00A0)")]
     [InlineData("user carol ~a:*\u00A0+get", "ERR ACL file: user 'carol': the line contains a no-break space")]
+    [InlineData("user carol ~a:*\u00A0db=1", "ERR ACL file: user 'carol': the line contains a no-break space")]
     [InlineData("user carol on >pw\u00A0~* &* +@all", "ERR ACL file: user 'carol': the line contains a no-break")]
     public void Nothing_is_changed_by_a_file_with_a_mistake(string line, string says)
     {

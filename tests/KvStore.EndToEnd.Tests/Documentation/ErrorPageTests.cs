@@ -42,7 +42,7 @@ public sealed partial class ErrorPageTests
         ("NOHISTORY", "KVWATCH: the log lacks some changes after the cursor.", "Yes, with cursor 0"),
         ("NOLEADER", "At level `leader`, no leader was ready for the command in time. The command did not run.",
             NotApplied + ", later or on another node"),
-        ("NOPERM", "The user may not use this command, key or channel.", Permanent),
+        ("NOPERM", "The user may not use this command, key, channel or database.", Permanent),
         ("NOPROTO", "HELLO asked for a protocol version other than 2 or 3.", Permanent),
         ("NOQUORUM", "Above level `leader`, no leader had enough voters within `kv.consistency.timeout`. "
             + "The command did not run.", NotApplied + ", later or on another node"),

@@ -110,7 +110,8 @@ public sealed class WatchTests
         var kv = cluster.Client;
         var start = await BeginAsync(kv);
         await RunAsync(kv, "MSET a:1 x a:2 x");
-        await kv.ExecuteAsync(["ACL", "SETUSER", "default", "resetkeys", "(~a:1 +kvwatch)", "(~a:2 +set)"]);
+        await kv.ExecuteAsync(
+            ["ACL", "SETUSER", "default", "resetkeys", "(~a:1 +kvwatch)", "(~a:2 +set)", "(~a:2 +kvwatch db=1)"]);
 
         foreach (var cursor in (string[])[start, "0"])
             KeysOf(await RunAsync(kv, $"KVWATCH a: {cursor} BLOCK 9000")).ShouldBe(["a:1"]);

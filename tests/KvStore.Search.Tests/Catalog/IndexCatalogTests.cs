@@ -104,6 +104,7 @@ public sealed class IndexCatalogTests : IDisposable
     [InlineData("%R~?*", "+OK")]
     [InlineData("(~a* +@search)", "+OK")]
     [InlineData("(~a* +get)", "-NOPERM")]
+    [InlineData("(~a* +@search db=1)", "-NOPERM")]
     [InlineData("%W~*", "-NOPERM")]
     [InlineData("~a:", "-NOPERM")]
     [InlineData("~a:b*", "-NOPERM")]

@@ -107,6 +107,18 @@ public sealed class LiveIndexTests : SingleNodeSpec
         Ask("HSET d1 u x", CountAll, "FT.ALTER i SCHEMA ADD u TAG", "FT.SEARCH i @u:{x} NOCONTENT")
             .ShouldBe("1 1 OK 1 d1");
 
+    [Theory]
+    [InlineData("+ft.search|i ~da")]
+    [InlineData("+ft.search ~da \"(+ft.search ~* db=1)\"")]
+    [InlineData("+ft.search ~da \"(+ft.search|j ~*)\"")]
+    public void Only_the_rules_for_this_index_and_its_database_show_keys(string rules)
+    {
+        Ask("HSET da t open", "HSET db t secret");
+        Ask($"ACL SETUSER u on nopass {rules}", "AUTH u any").ShouldBe("OK OK");
+
+        Ask("FT.SEARCH i * NOCONTENT").ShouldBe("1 da");
+    }
+
     [Fact]
     public void A_user_neither_gets_nor_counts_keys_that_it_may_not_read()
     {

@@ -11,10 +11,12 @@ namespace KvStore.Commands.Families.Administration;
 internal static class ConflictAccess
 {
     /// <summary>Whether the user has a read pattern for the key. Only <c>*</c> surely matches a cut key.</summary>
-    public static bool MaySeeKey(User user, int command, Conflict conflict) =>
-        user.MayDoAll || user.ReadPatternsFor(command).Any(pattern => conflict.IsCut
-            ? pattern is [(byte)'*']
-            : GlobPattern.IsMatch(pattern, StorageKey.Parse(conflict.Key.Span).Key));
+    public static bool MaySeeKey(User user, int command, byte[] first, Conflict conflict) =>
+        user.MayDoAll
+        || user.ReadPatternsFor(command, first, StorageKey.Parse(conflict.Key.Span).Database).Any(pattern =>
+            conflict.IsCut
+                ? pattern is [(byte)'*']
+                : GlobPattern.IsMatch(pattern, StorageKey.Parse(conflict.Key.Span).Key));
 
     /// <summary>Whether the user could read the member's name and the value with an ordinary command.</summary>
     public static bool MaySeeContents(ref readonly CommandContext context, StorageKey entry)
@@ -35,6 +37,7 @@ internal static class ConflictAccess
         var arguments = new ArgumentList();
         arguments.Add(name);
         arguments.Add(entry.Key);
-        return context.Users.FindRefusal(context.Table.Find(name)!, arguments.Take(0, 2), context.Session.User) is null;
+        var read = context.Table.Find(name)!;
+        return context.Users.FindRefusal(read, arguments.Take(0, 2), context.Session.User, entry.Database) is null;
     }
 }

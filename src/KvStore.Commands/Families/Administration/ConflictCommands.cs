@@ -43,8 +43,9 @@ internal static class ConflictCommands
             return;
         }
         var (user, command) = (context.Session.User, context.Spec.Ordinal);
+        var first = context.Count > 1 ? context[1].ToArray() : [];
         var conflicts = context.Replica.Status.Conflicts.Last(int.MaxValue)
-            .Where(conflict => ConflictAccess.MaySeeKey(user, command, conflict))
+            .Where(conflict => ConflictAccess.MaySeeKey(user, command, first, conflict))
             .Take((int)Math.Min(count, int.MaxValue)).ToList();
         context.Reply.Array(conflicts.Count);
         foreach (var conflict in conflicts)

@@ -134,7 +134,7 @@ internal static class KvPublishCommand
     }
 
     private static CommandSpec? SpecOf(ref readonly CommandContext context, RequestArguments arguments) =>
-        context.Table.Find(arguments[0]) is var spec && spec is { HasSubcommands: true } && arguments.Count > 1
+        context.Names.Find(arguments[0]) is var spec && spec is { HasSubcommands: true } && arguments.Count > 1
             ? spec.FindSubcommand(arguments[1])
             : spec;
 

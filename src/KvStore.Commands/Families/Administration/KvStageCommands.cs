@@ -27,7 +27,7 @@ internal static class KvStageCommands
         foreach (var step in (ReadOnlySpan<string>)["kvdata|stage", "kvdata|publish"])
         {
             var spec = context.Table.FindFull(Encoding.ASCII.GetBytes(step))!;
-            if (context.Users.FindRefusal(spec, context.Arguments, context.Session.User) is null)
+            if (context.Users.FindRefusal(spec, context.Arguments, context.Session.User, database: 0) is null)
                 continue;
             context.Reply.Error($"NOPERM this user has no permissions to run the '{step}' command");
             return;

@@ -23,7 +23,7 @@ internal static class OnNodeCommand
     public static void On(ref CommandContext context)
     {
         var arguments = context.Arguments.From(3);
-        var spec = context.Table.Find(arguments[0]);
+        var spec = context.Names.Find(ref arguments);
         if (spec is { Subcommands.Count: > 0 } && arguments.Count > 1)
             spec = spec.FindSubcommand(arguments[1]);
         if (spec is null || !Allowed.Contains(spec.Name))

@@ -16,7 +16,7 @@ internal static class HelpCommand
             context.Reply.Error(Errors.WrongArity(context.Spec));
             return;
         }
-        var lines = context.Count == 1 ? Overview(context.Table) : Topic(in context);
+        var lines = context.Count == 1 ? Overview(context.Names) : Topic(in context);
         if (lines.Count == 0)
         {
             context.Reply.Error("ERR unknown command or group; HELP lists the groups"u8);
@@ -31,7 +31,7 @@ internal static class HelpCommand
     [
         "Common commands. Quote an argument that has spaces.",
         "  SET key value [EX seconds]",
-        .. Common.Select(name => "  " + Usage(table.All.Single(command => command.Name == name))),
+        .. Common.Where(table.Names.ContainsKey).Select(name => "  " + Usage(table.Names[name])),
         "HELP command shows its syntax, and HELP group lists the commands of a group:",
         "  " + string.Join(' ', table.All.Select(static command => command.Group).Distinct(StringComparer.Ordinal)),
     ];
@@ -39,7 +39,7 @@ internal static class HelpCommand
     // CLUSTER and PUBSUB are both a command and a group.
     private static List<string> Topic(ref readonly CommandContext context)
     {
-        var command = context.Table.Find(context[1]);
+        var command = context.Names.Find(context[1]);
         if (context.Count == 3)
             command = command?.FindSubcommand(context[2]);
         List<string> lines = [];
@@ -51,7 +51,7 @@ internal static class HelpCommand
             lines.AddRange(command.Subcommands.Where(static s => s.Summary.Length > 0).Select(Usage));
         }
         var group = context.Count == 2 ? context.Text(1) : null;
-        lines.AddRange(context.Table.All
+        lines.AddRange(context.Names.All
             .Where(other => other != command && other.Group.Equals(group, StringComparison.OrdinalIgnoreCase))
             .Select(Usage));
         return lines;

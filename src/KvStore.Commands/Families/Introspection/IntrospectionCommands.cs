@@ -11,15 +11,15 @@ namespace KvStore.Commands.Families.Introspection;
 internal static class IntrospectionCommands
 {
     // To describe all commands takes over a millisecond, and a pool of clients asks for it with each connection. A
-    // process has one table, and there are three formats. Read and written by the stores of all its nodes.
+    // process has few tables, and there are three formats. Read and written by the stores of all its nodes.
     private static readonly ConcurrentDictionary<(CommandTable, ReplyFormat), byte[]> Described = [];
 
     public static void All(ref CommandContext context)
     {
-        var all = context.Table.All;
+        var all = context.Names.All;
         var reply = context.Reply;
         var mark = reply.BeginDeferred();
-        if (Described.TryGetValue((context.Table, reply.Format), out var described))
+        if (Described.TryGetValue((context.Names, reply.Format), out var described))
         {
             reply.Replace(mark, [described]);
         }
@@ -27,12 +27,12 @@ internal static class IntrospectionCommands
         {
             foreach (var spec in all)
                 CommandDescription.Write(reply, spec);
-            Described[(context.Table, reply.Format)] = reply.Since(mark).ToArray();
+            Described[(context.Names, reply.Format)] = reply.Since(mark).ToArray();
         }
         reply.EndDeferredArray(mark, all.Length);
     }
 
-    public static void CountAll(ref CommandContext context) => context.Reply.Integer(context.Table.All.Length);
+    public static void CountAll(ref CommandContext context) => context.Reply.Integer(context.Names.All.Length);
 
     public static void Info(ref CommandContext context)
     {
@@ -44,7 +44,7 @@ internal static class IntrospectionCommands
         context.Reply.Array(context.Count - 2);
         for (var i = 2; i < context.Count; i++)
         {
-            if (context.Table.FindFull(context[i]) is { } spec)
+            if (context.Names.FindFull(context[i]) is { } spec)
                 CommandDescription.Write(context.Reply, spec);
             else
                 context.Reply.Null();
@@ -56,10 +56,10 @@ internal static class IntrospectionCommands
         var found = new List<CommandSpec>();
         for (var i = 2; i < context.Count; i++)
         {
-            if (context.Table.FindFull(context[i]) is { } spec)
+            if (context.Names.FindFull(context[i]) is { } spec)
                 found.Add(spec);
         }
-        CommandDocumentation.Write(context.Reply, context.Count == 2 ? context.Table.All : found);
+        CommandDocumentation.Write(context.Reply, context.Count == 2 ? context.Names.All : found);
     }
 
     /// <summary><c>COMMAND LIST [FILTERBY &lt;MODULE name | ACLCAT category | PATTERN glob&gt;]</c>.</summary>
@@ -80,7 +80,7 @@ internal static class IntrospectionCommands
         var isKnown = AclCategories.All.Contains(category, StringComparer.Ordinal);
         var mark = context.Reply.BeginDeferred();
         var count = 0;
-        foreach (var spec in context.Table.WithSubcommands)
+        foreach (var spec in context.Names.WithSubcommands)
         {
             var isShown = !isFiltered
                 || (isPattern && GlobPattern.IsMatch(context[4], Encoding.ASCII.GetBytes(spec.Name), ignoreCase: true))
@@ -102,7 +102,7 @@ internal static class IntrospectionCommands
     private static void WriteKeys(ref CommandContext context, bool withFlags)
     {
         var count = context.Count - 2;
-        var spec = context.Table.Find(context[2]);
+        var spec = context.Names.Find(context[2]);
         if (spec is { Subcommands.Count: > 0 })
             spec = count > 1 ? spec.FindSubcommand(context[3]) : spec;
         if (spec is null)

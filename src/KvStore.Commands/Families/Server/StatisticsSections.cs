@@ -38,6 +38,7 @@ internal static class StatisticsSections
         info.Field("acl_access_denied_cmd", context.Users.CountRefusals(RefusalKind.Command));
         info.Field("acl_access_denied_key", context.Users.CountRefusals(RefusalKind.Key));
         info.Field("acl_access_denied_channel", context.Users.CountRefusals(RefusalKind.Channel));
+        info.Field("acl_access_denied_db", context.Users.CountRefusals(RefusalKind.Database));
     }
 
     public static void Commands(ref readonly CommandContext context, InfoText info)

@@ -78,7 +78,7 @@ internal sealed class SortOptions
     }
 
     private static bool MayReadAnyKey(ref CommandContext context) =>
-        context.Users.MayReadAnyKey(context.Spec, context.Arguments, context.Session.User);
+        context.Users.MayReadAnyKey(context.Spec, context.Arguments, context.Session.User, context.Session.Database);
 
     private static int OperandsOf(ReadOnlySpan<byte> option) =>
         Ascii.EqualsIgnoreCase(option, "LIMIT"u8) ? 2

@@ -91,7 +91,7 @@ internal static class AclChangeCommands
             context.Reply.Error($"ERR User '{context.Text(2)}' not found");
             return;
         }
-        var spec = context.Table.Find(context[3]);
+        var spec = context.Names.Find(context[3]);
         if (spec is { Subcommands.Count: > 0 } && context.Count > 4)
             spec = spec.FindSubcommand(context[4]);
         var arguments = context.Arguments.From(3);
@@ -99,7 +99,7 @@ internal static class AclChangeCommands
             context.Reply.Error($"ERR Command '{context.Text(3)}' not found");
         else if (!spec.Accepts(arguments.Count))
             context.Reply.Error(Errors.WrongArity(spec));
-        else if (context.Users.FindRefusal(spec, arguments, user) is { } refusal)
+        else if (context.Users.FindRefusal(spec, arguments, user, context.Session.Database) is { } refusal)
             context.Reply.Bulk(RefusalText.Naming(refusal.Kind, Encoding.Latin1.GetString(refusal.Name), user.Name));
         else
             context.Reply.Ok();

@@ -38,7 +38,7 @@ internal static class AclCommands
             reply.Null();
             return;
         }
-        reply.Map(6);
+        reply.Map(rules.Databases is null ? 6 : 7);
         reply.Bulk("flags"u8);
         reply.Set(rules.TakesAnyPassword ? 2 : 1);
         reply.Bulk(rules.IsOn ? "on"u8 : "off"u8);
@@ -53,7 +53,7 @@ internal static class AclCommands
         reply.Array(rules.Selectors.Count);
         foreach (var selector in rules.Selectors)
         {
-            reply.Map(3);
+            reply.Map(selector.Databases is null ? 3 : 4);
             WritePermissions(reply, selector);
         }
     }
@@ -113,6 +113,9 @@ internal static class AclCommands
         reply.Bulk(Encoding.Latin1.GetBytes(rules.KeyText));
         reply.Bulk("channels"u8);
         reply.Bulk(Encoding.Latin1.GetBytes(rules.ChannelText));
+        // Redis has no such field.
+        if (rules.Databases is not null)
+            reply.Field("databases", rules.DatabaseText);
     }
 
     private static void Write(ReplyWriter reply, AccessLogEntry entry, long nowMs, bool showsNewerFields)
@@ -124,6 +127,7 @@ internal static class AclCommands
             RefusalKind.Login => "auth",
             RefusalKind.Command => "command",
             RefusalKind.Key => "key",
+            RefusalKind.Database => "database",
             _ => "channel",
         });
         reply.Field("context", entry.Context);

@@ -17,7 +17,7 @@ internal static class UserTable
             Summary = "A container for Access List Control commands",
             Since = "6.0.0",
             Complexity = "Depends on subcommand.",
-            Difference = "Users are replicated and persisted. First-argument rules are not supported.",
+            Difference = "Users are replicated and persisted. Valkey's rules on databases work too.",
             Subcommands = [.. OfUsers(), .. OfAccess(), ContainerCommands.HelpOf(Group, "acl", "6.0.0")],
         },
     ];

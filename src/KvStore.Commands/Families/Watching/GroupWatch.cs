@@ -72,8 +72,10 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
         return _cursor is not null && keys.Count > 0 ? Report(ref context, keys, isAtEnd: false) : Read(ref context);
     }
 
-    private static bool MayRead(User user, int command, byte[] key) =>
-        user.MayDoAll || user.ReadPatternsFor(command).Any(pattern => GlobPattern.IsMatch(pattern, key));
+    private static bool MayRead(ref readonly CommandContext context, byte[] key) =>
+        context.Session.User.MayDoAll
+        || context.Session.User.ReadPatternsFor(context.Spec.Ordinal, context[1], context.Session.Database)
+            .Any(pattern => GlobPattern.IsMatch(pattern, key));
 
     private WatchPage? Fail(ref CommandContext context, string error)
     {
@@ -132,7 +134,7 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
         (var ignored, replica.Data.IgnoresUses) = (replica.Data.IgnoresUses, true);
         foreach (var key in keys)
         {
-            if (MayRead(context.Session.User, context.Spec.Ordinal, key))
+            if (MayRead(in context, key))
                 events.Add(EventOf(key, context.Keyspace));
         }
         replica.Data.IgnoresUses = ignored;

@@ -1,0 +1,69 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Users;
+
+/// <summary>Which databases a command uses, for users that are confined to some.</summary>
+internal static class DatabaseAccess
+{
+    /// <summary>Whether it uses the connection's database. As in Valkey, every script and every write does.</summary>
+    public static bool UsesSelected(CommandSpec spec) =>
+        spec.Name is not ("swapdb" or "kvdata|mark" or "kvdata|stage" or "kvdata|publish")
+        && !FlagNames.IsPubSub(spec)
+        && (spec.HasKeys || spec.IsScript || spec.Has(CommandFlags.ReadOnly | CommandFlags.Write)
+            || AclCategories.Contains("keyspace", spec));
+
+    /// <summary>Whether a command of operators reads or writes entries without naming their keys.</summary>
+    public static bool IsAboutAllKeys(CommandSpec spec) =>
+        !spec.HasKeys && spec.Has(CommandFlags.Admin) && spec.Has(CommandFlags.ReadOnly | CommandFlags.Write);
+
+    /// <summary>
+    /// Finds a database that the call uses besides the selected one, and that is not allowed. Returns its number, or
+    /// the command's name if the call gives none; null if there is none.
+    /// </summary>
+    public static byte[]? FindOther(CommandSpec spec, RequestArguments arguments, IReadOnlySet<int> allowed) =>
+        spec.Name switch
+        {
+            "select" => Named(arguments[1], allowed),
+            "move" or "kvshards|pin" or "kvshards|unpin" => Named(arguments[2], allowed),
+            "swapdb" => Named(arguments[1], allowed) ?? Named(arguments[2], allowed),
+            "copy" => Named(TargetOfCopy(arguments), allowed),
+            // KVDATA MARK asks about these two without arguments.
+            "kvdata|stage" or "kvdata|publish" when arguments.Count > 2 =>
+                Numbered(StorageKey.Parse(arguments[2]).Database, allowed),
+            // Indexes cover database 0, whichever is selected.
+            _ when spec.Group == "search" => Numbered(0, allowed),
+            _ => UsesAll(spec, arguments.Count) ? Encoding.ASCII.GetBytes(spec.Name) : null,
+        };
+
+    private static bool UsesAll(CommandSpec spec, int argumentCount) => spec.Name switch
+    {
+        "flushall" or "sync" or "kvshards|crossings" => true,
+        "kvhistory|files" or "kvhistory|read" or "kvhistory|purge" => true,
+        "kvdata|digest" => argumentCount > 2,
+        _ => IsAboutAllKeys(spec),
+    };
+
+    // The last DB counts.
+    private static ReadOnlySpan<byte> TargetOfCopy(RequestArguments arguments)
+    {
+        ReadOnlySpan<byte> target = [];
+        for (var i = 4; i < arguments.Count; i++)
+        {
+            if (Ascii.EqualsIgnoreCase(arguments[i - 1], "DB"u8))
+                target = arguments[i];
+        }
+        return target;
+    }
+
+    // The command itself refuses what is no database's number.
+    private static byte[]? Named(ReadOnlySpan<byte> argument, IReadOnlySet<int> allowed) =>
+        AsciiInteger.TryParse(argument, out var number) && number is >= 0 and <= int.MaxValue
+            ? Numbered((int)number, allowed)
+            : null;
+
+    private static byte[]? Numbered(int database, IReadOnlySet<int> allowed) =>
+        allowed.Contains(database) ? null : Encoding.ASCII.GetBytes($"{database}");
+}
