@@ -20,4 +20,5 @@ EXPOSE 6100 4053 8080
 ENV KV__GATEWAY__HOST=0.0.0.0
 ENV KV__WEB__HOST=0.0.0.0
 ENV AKKA__REMOTE__DOT_NETTY__TCP__HOSTNAME=0.0.0.0
+# A command for Redis's image, such as "redis-server --appendonly yes", works too: docs/reference/redis-conf.md.
 ENTRYPOINT ["/app/KvStore.Host", "node", "--set", "kv.data-folder=/data"]

@@ -38,9 +38,10 @@ internal static class Commands
             HelpName = "FOLDER",
         };
         var child = new Option<bool>(StopSignal.ChildOption) { Hidden = true };
+        var asRedis = new Option<bool>(RedisConf.RedisFlags.ServerOption) { Hidden = true, Arity = ArgumentArity.Zero };
         var command = new Command("node", "Runs one node in this process." + RedisHelp)
         {
-            config, name, group, gateway, remoting, web, seeds, set, service, child,
+            config, name, group, gateway, remoting, web, seeds, set, service, child, asRedis,
         };
         command.SetAction((parsed, cancellation) =>
         {
@@ -54,6 +55,7 @@ internal static class Commands
             {
                 WebPort = parsed.GetValue(web),
                 Group = parsed.GetValue(group),
+                IsRedisServer = parsed.GetValue(asRedis),
                 RedisFlags = redisFlags,
             };
             if (parsed.GetValue(service) is not { } folder)

@@ -62,13 +62,13 @@ internal static class SettingsReport
         }
     }
 
-    // The rules of users have passwords in them, and the address of a collector may have its token.
+    // Users' rules have passwords, a command's new name works like one, and a collector's address may have its token.
     private static bool IsSecret(string path, HoconNode value) =>
         Text(value) is not ("\"\"" or "[]")
         && ((path == "kv.metrics.otlp" && Text(value).AsSpan().ContainsAny('@', '?'))
             || path.EndsWith("password", StringComparison.Ordinal)
             || path.EndsWith("secret", StringComparison.Ordinal)
-            || path is "kv.clients.users");
+            || path is "kv.clients.users" or "kv.gateway.renamed-commands");
 
     private static string Text(HoconNode value) => value switch
     {

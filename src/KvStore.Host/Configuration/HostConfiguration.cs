@@ -55,8 +55,11 @@ internal static partial class HostConfiguration
     // What the file, the environment and the command line say.
     private static UserSettings Choose(NodeArguments arguments, IDictionary environment)
     {
-        var directives = new DirectiveReader();
-        var hocon = arguments.ConfigFile is { } path ? ReadFile(path, arguments, directives) : null;
+        var volume = arguments.IsRedisServer ? FindVolume(arguments, environment) : null;
+        var directives = new DirectiveReader(volume);
+        var hocon = arguments.ConfigFile is { } path
+            ? ReadFile(Path.Combine(volume ?? "", path), arguments, directives)
+            : null;
         foreach (var flag in arguments.RedisFlags)
             directives.Add(flag);
         var outside = HoconOverrides.FromEnvironment(Variables(environment), Reference)
@@ -65,7 +68,8 @@ internal static partial class HostConfiguration
             .WithFallback(outside)
             .GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false);
         var line = FromArguments(arguments.Overrides(isTls ? "akka.ssl.tcp" : "akka.tcp"));
-        var isRedis = hocon is null && (arguments.ConfigFile is not null || arguments.RedisFlags.Count > 0);
+        var isRedis = hocon is null
+            && (arguments.ConfigFile is not null || arguments.RedisFlags.Count > 0 || arguments.IsRedisServer);
         if (isRedis)
         {
             var isLone = PeerAdmission.IsLone(line.WithFallback(outside).WithNumberedLists());
@@ -76,6 +80,13 @@ internal static partial class HostConfiguration
         var all = line.WithFallback(redis.OfFlags).WithFallback(outside).WithFallback(redis.OfFile);
         return new UserSettings(all.WithNumberedLists(), redis.Warnings, isRedis);
     }
+
+    // The data folder that the image's entry point names; null outside the image.
+    private static string? FindVolume(NodeArguments arguments, IDictionary environment) =>
+        environment["KV__GATEWAY__HOST"] is "0.0.0.0" or "::"
+        && FromArguments(arguments.Set).GetString("kv.data-folder", "") is { Length: > 0 } folder
+            ? Path.GetFullPath(folder)
+            : null;
 
     // The image sets these variables for every container, so they are not the user's choice.
     private static bool IsUnwantedWildcard(KeyValuePair<string, string> variable, DirectiveReader redis, bool isLone) =>
@@ -90,7 +101,7 @@ internal static partial class HostConfiguration
     private static HoconObject? ReadFile(string path, NodeArguments arguments, DirectiveReader directives)
     {
         var text = DirectiveReader.ReadFile(path, new SourcePosition(path, 1, 1));
-        if (arguments.RedisFlags.Count > 0 && !DirectiveReader.Statements(text).Any())
+        if ((arguments.RedisFlags.Count > 0 || arguments.IsRedisServer) && !DirectiveReader.Statements(text).Any())
             return null;
         var hocon = ConfigSyntax.ParseHocon(path, text);
         if (hocon is null)

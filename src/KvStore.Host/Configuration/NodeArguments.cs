@@ -26,6 +26,9 @@ internal sealed record NodeArguments(
     /// <summary>Flags such as <c>--requirepass</c>.</summary>
     public IReadOnlyList<RedisConf.Directive> RedisFlags { get; init; } = [];
 
+    /// <summary>True for the command line of Redis's server: its name, or the bare path of a file.</summary>
+    public bool IsRedisServer { get; init; }
+
     /// <summary>All of it as <c>path=value</c>; what was set by its full path comes last and wins.</summary>
     /// <param name="protocol">That of the nodes' addresses: <c>akka.tcp</c>, or <c>akka.ssl.tcp</c> between nodes that
     /// use TLS.</param>

@@ -26,9 +26,10 @@ internal static class DirectiveNames
 
     private static readonly string[] Prefixes = Words("""
         active- aof- aof_ array- auto-aof- bf- bf. bgsave- bgsave_ bio- bio_ cf- client- cluster- commandlog- crash-
-        enable- hash- hll- io-threads- json. key- latency- lazyfree- lfu- list- loading- log- lua- max-new- prefetch-
-        rdb- rdma- repl- replica- search- search. server- server_ set-max- shutdown- slave- slot-migration- slowlog-
-        stream- syslog- tls-auto-reload- tls-client- tls-session- ts- vset- zset-
+        enable- hash- hll- io-threads- json. key- latency- lazyexpire- lazyfree- lfu- list- loading- log- lua- max-new-
+        min-io-threads- min-string-size- prefetch- rdb- rdma- repl- replica- search- search. server- server_ set-max-
+        shutdown- slave- slot-migration- slowlog- stream- syslog- tls-auto-reload- tls-client- tls-session- ts- vset-
+        zset-
         """);
 
     public static bool IsKnown(string name)

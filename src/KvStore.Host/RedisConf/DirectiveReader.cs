@@ -10,7 +10,8 @@ namespace KvStore.Host.RedisConf;
 /// line = { blank } [ "#" comment | name { blank value } ]
 /// </code>
 /// </summary>
-internal sealed class DirectiveReader
+/// <param name="imageFolder">The volume, which is the working directory of Redis's image; null outside it.</param>
+internal sealed class DirectiveReader(string? imageFolder = null)
 {
     // Ends a cycle of includes, and bounds the recursion.
     private const int MaxIncludes = 256;
@@ -21,7 +22,10 @@ internal sealed class DirectiveReader
     public IReadOnlyList<Directive> Directives => _directives;
 
     /// <summary>Redis's working directory, against which it resolves every relative path.</summary>
-    public string Folder { get; private set; } = Environment.CurrentDirectory;
+    public string Folder { get; private set; } = imageFolder ?? Environment.CurrentDirectory;
+
+    /// <summary>True if the node stands in for Redis's container image, which has its own defaults.</summary>
+    public bool IsImage => imageFolder is not null;
 
     /// <summary>The lines that are neither blank nor comments, with their numbers.</summary>
     public static IEnumerable<(string Text, int Number)> Statements(string text) => text

@@ -42,6 +42,14 @@ internal static class NetworkDirectives
         var isProtected = protection?.IsYes
             ?? (conf.Native.GetBoolean("kv.protected-mode", true) && conf.Native.GetBoolean(Protection, true));
         conf.Map("protected-mode", Protection, static d => d.IsYes);
+        if (conf is { IsImage: true, HasRedisDefaults: true } && login == LoginSource.None && protection is null
+            && !conf.Native.Has("kv.protected-mode") && !conf.Native.Has(Protection))
+        {
+            isProtected = false;
+            conf.Set(Protection, false, cause: null);
+            conf.Warnings.Add("protected mode is off, as in Redis's image: whoever reaches the client port may read "
+                + "and delete all data. Set requirepass or kv.clients.password-file");
+        }
         if (bind is not { IsFlag: true } && (conf.Native.Has(Host) || !conf.HasRedisDefaults))
         {
             if (bind is not null)

@@ -13,6 +13,7 @@ internal static class RedisConfiguration
         if (source.Directives.Count == 0 && !hasRedisDefaults)
             return conf;
         UnsupportedDirectives.Check(conf);
+        RenameDirectives.Translate(conf);
         NetworkDirectives.Translate(conf, UserDirectives.Translate(conf));
         StorageDirectives.Translate(conf);
         TuningDirectives.Translate(conf);

@@ -12,6 +12,9 @@ namespace KvStore.Host.RedisConf;
 /// </summary>
 internal static class RedisFlags
 {
+    /// <summary>The hidden option of <c>node</c> that marks a command line of Redis's.</summary>
+    public const string ServerOption = "--as-redis-server";
+
     /// <summary>Separates them from the other arguments of <c>node</c> and <c>check</c>.</summary>
     /// <exception cref="HoconException">A flag has unbalanced quotes.</exception>
     public static (string[] Others, IReadOnlyList<Directive> Flags) Extract(string[] arguments)
@@ -26,11 +29,28 @@ internal static class RedisFlags
             var isOwnValue = others is [.., "--config" or "--name" or "--group" or "--service"];
             if (DirectiveNames.IsKnown(name) && !isOwnValue)
                 flags.Add(Read(name, argument[(2 + name.Length)..], rest));
+            else if (others is ["node", ..] && !TakesValue(others[^1]) && Translate(argument) is { } words)
+                others.AddRange(others.Contains(ServerOption) ? words : [.. words, ServerOption]);
             else
                 others.Add(argument);
         }
         return ([.. others, .. rest], flags);
     }
+
+    // The image's entry point gets a container's whole command: [ "redis-server" | "valkey-server" ] [ path ] { flag }.
+    private static string[]? Translate(string word)
+    {
+        if (word is ['-' or '@', ..] or "/?" or "/h")
+            return null;
+        if (Path.GetFileName(word) is "redis-server" or "valkey-server")
+            return [];
+        var isPath = word.EndsWith(".conf", StringComparison.OrdinalIgnoreCase) || Path.GetFileName(word) != word
+            || File.Exists(word);
+        return isPath ? ["--config", word] : null;
+    }
+
+    private static bool TakesValue(string previous) =>
+        IsFlag(previous) && previous != ServerOption && !previous.AsSpan().ContainsAny('=', ':');
 
     private static Directive Read(string name, string attached, Queue<string> rest)
     {

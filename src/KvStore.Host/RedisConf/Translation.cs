@@ -17,6 +17,9 @@ internal sealed class Translation(DirectiveReader source, HoconObject native, bo
 
     public bool HasRedisDefaults => hasRedisDefaults;
 
+    /// <inheritdoc cref="DirectiveReader.IsImage"/>
+    public bool IsImage => source.IsImage;
+
     /// <summary>The settings from flags, which override the environment.</summary>
     public HoconObject OfFlags { get; private set; } = HoconObject.Empty;
 

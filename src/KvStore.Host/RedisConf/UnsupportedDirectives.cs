@@ -7,8 +7,6 @@ internal static class UnsupportedDirectives
 
     public static void Check(Translation conf)
     {
-        Refuse(conf.Take("rename-command"), static _ => true,
-            "deny the command to its users instead, as in \"user default on >PASSWORD ~* &* +@all -flushall\"");
         Refuse(conf.Take("replicaof", "slaveof"), static d => d.Words is not ["no", "one"],
             "every node accepts writes. Join a KvStore node with --seed, or copy a Redis with \"kv import --follow\"");
         Refuse(conf.Take("min-replicas-to-write", "min-slaves-to-write"), static d => d.Number() > 0,

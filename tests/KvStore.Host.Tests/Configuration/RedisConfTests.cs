@@ -114,7 +114,8 @@ public sealed class RedisConfTests : IDisposable
     }
 
     [Theory]
-    [InlineData("rename-command CONFIG hidden", "-flushall")]
+    [InlineData("rename-command CONFIGG hidden", "names no command")]
+    [InlineData("rename-command CONFIG", "new name")]
     [InlineData("slaveof hidden 6379", "--seed")]
     [InlineData("min-replicas-to-write 1", "quorum")]
     [InlineData("cluster-enabled yes", "cluster-mode")]
@@ -153,6 +154,29 @@ public sealed class RedisConfTests : IDisposable
         _conf.Warnings.Count.ShouldBe(2);
         _conf.Warnings[0].ShouldContain(":5:1: databases gives 1024 databases");
         _conf.Warnings[1].ShouldEndWith(": hz, masterauth");
+    }
+
+    [Fact]
+    public void Renamed_commands_of_the_file_and_the_flags_add_up_and_are_not_shown()
+    {
+        const string text = "rename-command FLUSHALL \"\"\nrename-command CONFIG hidden";
+
+        _conf.Load(text, "--rename-command", "KEYS", "").GetStringList("kv.gateway.renamed-commands")
+            .ShouldBe(["FLUSHALL", "CONFIG hidden", "KEYS"]);
+        string.Concat(SettingsReport.Lines(_conf.Arguments(text), _conf.Variables)).ShouldNotContain("hidden");
+    }
+
+    // CONFIG GET * omits these.
+    [Theory]
+    [InlineData("lazyexpire-nested-arbitrary-keys yes")]
+    [InlineData("min-io-threads-avoid-copy-reply 7")]
+    [InlineData("min-string-size-avoid-copy-reply 16384")]
+    [InlineData("min-string-size-avoid-copy-reply-threaded 65536")]
+    public void A_hidden_directive_of_Redis_or_Valkey_is_listed_as_ignored(string line)
+    {
+        _conf.Load(line);
+
+        _conf.Warnings.ShouldContain(warning => warning.EndsWith(line.Split(' ')[0], StringComparison.Ordinal));
     }
 
     [Fact]
