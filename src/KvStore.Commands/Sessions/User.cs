@@ -14,6 +14,9 @@ public sealed class User
     /// <summary>Ends the forwarded name of a job. No user's name can contain it.</summary>
     internal const char JobMark = ' ';
 
+    // Changes nothing here, but a node of 0.5.0 then allows nothing. It would let a script MOVE a key to any database.
+    private const string NotForOlder = "resetdbs alldbs ";
+
     private (byte[] Name, byte[] Permissions)? _forwarded;
 
     /// <summary>Creates a user.</summary>
@@ -42,7 +45,7 @@ public sealed class User
     /// <summary>Its name and its rules without passwords, as they are sent to the leader.</summary>
     internal (byte[] Name, byte[] Permissions) Forwarded => _forwarded ??= (
         Encoding.Latin1.GetBytes(IsJob ? Name + JobMark : Name),
-        Encoding.Latin1.GetBytes((Rules with { Credentials = [] }).ToString()));
+        Encoding.Latin1.GetBytes((Rules.Selectable is null ? "" : NotForOlder) + (Rules with { Credentials = [] })));
 
     /// <summary>
     /// A configured name, as the store knows it: clients send UTF-8, of which the store sees the bytes.

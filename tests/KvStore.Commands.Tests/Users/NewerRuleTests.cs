@@ -1,4 +1,7 @@
+using System.Text;
+using KvStore.Commands.Sessions;
 using KvStore.Commands.Tests.Routing;
+using KvStore.Commands.Users;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 
@@ -52,6 +55,20 @@ public sealed class NewerRuleTests : IDisposable
         using var nodes = TestGroups.OfDefaultGroup(new ReplicaSettings { ProtocolLimit = protocol }, "n1");
 
         nodes.Connect("n1").Lines($"ACL SETUSER u +@all {rule}").ShouldContain(reply);
+    }
+
+    // That release allows nothing to a user with the rule resetdbs or db=.
+    [Theory]
+    [InlineData("-select +select|1", true)]
+    [InlineData("-select", false)]
+    public void A_confined_user_is_forwarded_in_a_form_that_release_0_5_refuses(string rules, bool isRefused)
+    {
+        var user = new User("u", RuleBuilder.Read(StoreCommands.Table, $"on ~* +@all {rules}", []));
+
+        var forwarded = Encoding.Latin1.GetString(user.Forwarded.Permissions);
+
+        forwarded.Contains("resetdbs", StringComparison.Ordinal).ShouldBe(isRefused);
+        $"{RuleBuilder.Read(StoreCommands.Table, forwarded, [])}".ShouldBe($"{user.Rules}");
     }
 
     public void Dispose() => _store.Dispose();
