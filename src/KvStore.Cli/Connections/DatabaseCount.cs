@@ -6,6 +6,8 @@ namespace KvStore.Cli.Connections;
 /// <summary>Finds how many databases a node has. It uses SELECT, because CONFIG is often denied or disabled.</summary>
 internal static class DatabaseCount
 {
+    private static readonly string[] Absences = ["out of range", "needs protocol", "not allowed in cluster mode"];
+
     /// <summary>Returns the number, and leaves database 0 selected, as it must be before.</summary>
     public static async Task<int> CountDatabasesAsync(this NodeConnection connection)
     {
@@ -36,7 +38,7 @@ internal static class DatabaseCount
             throw new RefusedException(refusal);
     }
 
-    // A database that the user may not select is taken to exist, so that nobody skips it without a word.
+    // After any other error it is taken to exist, so that nobody skips it without a word.
     private static async Task<bool> HasAsync(NodeConnection connection, int database)
     {
         var reply = await connection.SendAsync("SELECT", $"{database}");
@@ -46,6 +48,6 @@ internal static class DatabaseCount
             reply = await connection.SendAsync("DBSIZE");
             await SelectFirstAsync(connection);
         }
-        return !reply.IsError || !reply.ToString().StartsWith("ERR ", StringComparison.Ordinal);
+        return !reply.IsError || !Array.Exists(Absences, text => $"{reply}".Contains(text, StringComparison.Ordinal));
     }
 }

@@ -22,7 +22,8 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
         if (await connection.SendAsync("KVCLUSTER", "FORWARD") is { IsError: true } refusal
             && (await connection.SendAsync("HELLO")).Find("mode")?.ToString() == "cluster")
             throw new RefusedException(refusal);
-        if (only >= StorageKey.FirstDatabases && only >= await connection.CountDatabasesAsync())
+        if (only >= StorageKey.FirstDatabases && $"{await connection.SendAsync("SELECT", $"{only}")}" is
+            "ERR DB index is out of range")
             throw new UsageException($"the node has no database {only}");
         using var file = path is null ? null : new ExportFile(path);
         using var cleanUp = file is null ? null : terminal.OnInterrupt(file.Discard);

@@ -280,7 +280,7 @@ internal sealed partial class Admission(
     private string? RefusalByDatabase(CommandSpec spec, ClientSession session, CommandOrigin origin) =>
         spec is { Group: "connection" or "pubsub" } or { Name: "info" } ? null
         : origin == CommandOrigin.Connection && IsComing(ProtocolVersion.OneRedis) ? Errors.Loading
-        : DatabaseRules.RefusalByProtocol(views.Replica, session.Database);
+        : views.Databases.RefusalByProtocol(session.Database);
 
     private bool IsComing(byte protocol) => views.Server.Loading || protocol <= views.Replica.Upgrades.Target;
 

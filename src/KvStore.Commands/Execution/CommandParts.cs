@@ -46,7 +46,7 @@ public sealed class CommandParts
         Connections = new(views, Watched, Tracking);
         Libraries = new(views.Replica.Definitions, views.Scripts);
         Pause = new(views, Libraries);
-        Placement = new(table, views.Replica, views.Server);
+        Placement = new(table, views.Replica, views.Databases, views.Server);
         Budget = new(views.Replica);
         Removals = new(views.Replica.Groups);
         Fallback = new(views);
@@ -62,7 +62,7 @@ public sealed class CommandParts
                 Statistics.SlowLog, Statistics.LargeRequests, Statistics.LargeReplies, Statistics.Latency),
             .. Encodings.Settings, Tracking.Setting, .. views.Settings,
             .. LongScripts.Settings,
-            new("databases", () => $"{views.Databases.CountUnder(views.Databases.Configured)}"),
+            new("databases", () => $"{views.Databases.Recount()}"),
             Setting.Number("search-timeout", 1, MaxSearchTimeoutMs, () => SearchTimeoutMs, v => SearchTimeoutMs = v)
                 .Shared(),
             Setting.Number(

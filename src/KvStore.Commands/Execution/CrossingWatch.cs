@@ -19,9 +19,7 @@ internal sealed class CrossingWatch
     public CrossingWatch(Replica replica, Reach[] reaches, ScopeFinder scopes)
     {
         (_replica, _scopes, _reaches) = (replica, scopes, reaches);
-        _noting = new(
-            replica.Groups,
-            reaches,
+        _noting = scopes.Reporting(
             (database, key) => replica.Groups.Crossings.Note(_command, database, key, replica.ElapsedMs));
     }
 

@@ -16,10 +16,10 @@ internal sealed class MoveWaits
     private (MoveHold? Cause, Condition? Wait) _last;
     private bool _hasHeldKey;
 
-    public MoveWaits(Groups groups, Reach[] reaches, IServerInfo server)
+    public MoveWaits(Groups groups, ScopeFinder scopes, IServerInfo server)
     {
         (_held, _server) = (groups.HeldWriters, server);
-        _keys = new(groups, reaches, (database, key) => _hasHeldKey |= _held.Holds(database, key));
+        _keys = scopes.Reporting((database, key) => _hasHeldKey |= _held.Holds(database, key));
     }
 
     private MoveHold? Current => _held.Current is { } hold && !_server.Stopping ? hold : null;

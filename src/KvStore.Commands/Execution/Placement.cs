@@ -68,13 +68,13 @@ internal sealed class Placement
     private readonly Groups _groups;
     private readonly Reach[] _reaches;
 
-    public Placement(CommandTable table, Replica replica, IServerInfo server)
+    public Placement(CommandTable table, Replica replica, DatabaseViews databases, IServerInfo server)
     {
         (_replica, _server, _groups) = (replica, server, replica.Groups);
         _reaches = [.. table.WithSubcommands.Select(Classify)];
-        Scopes = new(_groups, _reaches);
+        Scopes = new(_groups, databases, _reaches);
         Crossings = new(replica, _reaches, Scopes);
-        Moves = new(_groups, _reaches, server);
+        Moves = new(_groups, Scopes, server);
     }
 
     public ScopeFinder Scopes { get; }

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
@@ -10,10 +11,15 @@ namespace KvStore.Commands.Execution;
 
 /// <summary>Finds where the keys of a command are in the current slot map.</summary>
 /// <param name="groups">The map.</param>
+/// <param name="databases">Says which databases a transaction can select.</param>
 /// <param name="reaches">The reach of each command, by its ordinal.</param>
 /// <param name="onKey">Gets each key with its database, or an empty one for a whole database.</param>
-internal sealed class ScopeFinder(Groups groups, Reach[] reaches, Action<int, ReadOnlySpan<byte>>? onKey = null)
+internal sealed class ScopeFinder(
+    Groups groups, DatabaseViews databases, Reach[] reaches, Action<int, ReadOnlySpan<byte>>? onKey = null)
 {
+    /// <summary>A finder that also reports each key.</summary>
+    public ScopeFinder Reporting(Action<int, ReadOnlySpan<byte>> report) => new(groups, databases, reaches, report);
+
     /// <summary>The scope of a command that satisfies its arity.</summary>
     public SlotScope Of(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         reaches[spec.Ordinal] switch
@@ -96,8 +102,9 @@ internal sealed class ScopeFinder(Groups groups, Reach[] reaches, Action<int, Re
         foreach (ref readonly var command in transaction.Commands)
         {
             var (spec, arguments) = ((CommandSpec)command.Command, transaction.ArgumentsOf(command));
+            // After a SELECT that fails, the others run in the same database as before.
             if (spec.Name == "select")
-                database = DatabaseIn(arguments[1], database);
+                database = IsSelectable(arguments[1], session, out var number) ? (int)number : database;
             // Unsplit, a script's calls are checked as they run.
             else if (reaches[spec.Ordinal] == Reach.Script && !groups.IsRouting)
                 scope = scope.With(OfScript(arguments, database));
@@ -106,6 +113,9 @@ internal sealed class ScopeFinder(Groups groups, Reach[] reaches, Action<int, Re
         }
         return scope;
     }
+
+    private bool IsSelectable(ReadOnlySpan<byte> text, ClientSession session, out long database) =>
+        AsciiInteger.TryParse(text, out database) && databases.RefusalOf(session, database) is null;
 
     private SlotScope OfTransfer(RequestArguments arguments, bool isCopy, int database)
     {

@@ -42,7 +42,7 @@ internal interface IRemoteSession
     /// <summary>True if the caller is in this group.</summary>
     bool IsPeer { get; }
 
-    /// <summary>The caller's <c>kv.databases</c>.</summary>
+    /// <summary>How many databases the caller's node has.</summary>
     int Databases { get; set; }
 
     /// <summary>True if its commands run in rounds of consensus.</summary>

@@ -27,7 +27,7 @@ internal sealed class AccessCheck(CommandTable table)
         }
         // Redis lets MOVE and its like reach a database that the user cannot select.
         return refusal is null && rules.Selectable is { } selectable
-            ? FindOtherDatabase(spec, arguments, selectable)
+            ? FindDatabase(spec, arguments, selectable, database)
             : refusal;
     }
 
@@ -45,19 +45,19 @@ internal sealed class AccessCheck(CommandTable table)
 
     private static int RankOf(Refusal refusal) => refusal.Kind == RefusalKind.Database ? -1 : (int)refusal.Kind;
 
-    private static Refusal? FindOtherDatabase(
-        CommandSpec spec, RequestArguments arguments, IReadOnlySet<int> allowed) =>
-        DatabaseAccess.FindOther(spec, arguments, allowed) is { } name ? new(RefusalKind.Database, name) : null;
+    private Refusal? FindDatabase(CommandSpec spec, RequestArguments arguments, IReadOnlySet<int> allowed, int selected)
+    {
+        if (DatabaseAccess.FindOther(spec, arguments, allowed) is { } name)
+            return new(RefusalKind.Database, name);
+        return _usesSelected[spec.Ordinal] && !allowed.Contains(selected)
+            ? new(RefusalKind.Database, Encoding.ASCII.GetBytes(spec.Name))
+            : null;
+    }
 
     private Refusal? FindIn(CommandSpec spec, RequestArguments arguments, UserRules rules, int database)
     {
-        if (rules.Databases is { } allowed)
-        {
-            if (FindOtherDatabase(spec, arguments, allowed) is { } refusal)
-                return refusal;
-            if (_usesSelected[spec.Ordinal] && !allowed.Contains(database))
-                return new(RefusalKind.Database, Encoding.ASCII.GetBytes(spec.Name));
-        }
+        if (rules.Databases is { } allowed && FindDatabase(spec, arguments, allowed, database) is { } refusal)
+            return refusal;
         // AUTH, HELLO and their like are everybody's.
         if (!spec.Has(CommandFlags.NoAuth) && !rules.Allows(spec.Ordinal)
             && !(arguments.Count > 1 && rules.Allows(spec.Ordinal, arguments[1])))

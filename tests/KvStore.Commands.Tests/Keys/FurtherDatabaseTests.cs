@@ -67,6 +67,22 @@ public sealed class FurtherDatabaseTests
         client.Lines("SELECT 63").ShouldEndWith(select);
     }
 
+    [Theory]
+    [InlineData("20")]
+    [InlineData("03")]
+    public void After_a_SELECT_that_fails_a_transaction_goes_to_the_group_of_its_pin(string database)
+    {
+        using var groups = new TestGroups();
+        var (client, key) = (groups.Connect("g1-2"), groups.KeyOf("g1"));
+        client.Lines("KVSHARDS PIN 0 k g2").ShouldBe("OK");
+        groups.RunUntil(() => groups.Cluster.IsAtRest);
+        groups.Run(600);
+
+        client.Lines("MULTI", $"SELECT {database}", $"SET {key} v", "EXEC").ShouldContain("ERR");
+
+        client.Lines($"GET {key}").ShouldBe("v");
+    }
+
     [Fact]
     public void A_smaller_setting_hides_no_keys()
     {

@@ -14,6 +14,26 @@ public sealed class DatabaseRuleTests : IDisposable
 
     public void Dispose() => _nodes.Dispose();
 
+    [Fact]
+    public void A_database_that_was_selected_before_the_login_is_denied()
+    {
+        _admin.Lines("ACL SETUSER blog on nopass ~* +@all -select +select|5", "SELECT 7", "AUTH blog x");
+
+        _admin.Lines("SET k v").ShouldContain(Denied);
+    }
+
+    [Fact]
+    public void A_command_on_several_groups_is_refused_whole_if_a_rule_denies_a_part()
+    {
+        using var groups = new TestGroups();
+        var (client, near, far) = (groups.Connect("g1-2"), groups.KeyOf("g1"), groups.KeyOf("g2"));
+        client.Lines($"MSET {near} v {far} v", $"ACL SETUSER app on nopass ~* +exists +del|{near}", "AUTH app x");
+
+        client.Lines($"DEL {near} {far}").ShouldContain("NOPERM");
+
+        groups.Connect("g1-2").Lines($"EXISTS {near} {far}").ShouldBe("2");
+    }
+
     [Theory]
     [InlineData("+select|0", "SELECT 0", true)]
     [InlineData("+select|0", "SELECT 1", false)]

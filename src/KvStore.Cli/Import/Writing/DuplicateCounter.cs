@@ -20,7 +20,7 @@ internal sealed class DuplicateCounter(int hashesAtOnce = DuplicateCounter.Usual
 
     public void Add(RecordKey key)
     {
-        var hash = ByteHash.Of(key.Name, ByteHash.Of([(byte)key.Database], 1));
+        var hash = ByteHash.Of(key.Name, ByteHash.Of([(byte)key.Database, (byte)(key.Database >> 8)], 1));
         _file.Write(MemoryMarshal.AsBytes(new ReadOnlySpan<ulong>(in hash)));
         _count++;
     }

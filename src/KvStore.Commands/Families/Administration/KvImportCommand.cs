@@ -61,7 +61,7 @@ public static class KvImportCommand
         else if (context.Count > 3 && StorageKey.Parse(context[2]).Collection == KeyType.Sketch
             && !BloomType.IsAvailable(context.Replica))
             context.Reply.Error(BloomType.Unavailable);
-        else if (DatabaseRules.RefusalByProtocol(context.Replica, StorageKey.DatabaseOf(context[2])) is { } refusal)
+        else if (context.Databases.RefusalByProtocol(StorageKey.DatabaseOf(context[2])) is { } refusal)
             context.Reply.Error(refusal);
         else if (MemberImport.IsMeant(context.Arguments))
             MemberImport.Import(ref context);

@@ -81,7 +81,7 @@ internal static class ClientFilter
     {
         if (!AsciiInteger.TryParse(context[at], out var database))
             return Refuse(in context, "DB is not an integer or out of range");
-        var count = DatabaseRules.CountFor(in context);
+        var count = context.Session.Remote?.Databases ?? context.Databases.Recount();
         return database >= 0 && database < count
             ? client => client.Database == database
             : Refuse(in context, $"DB number should be between 0 and {count - 1}");

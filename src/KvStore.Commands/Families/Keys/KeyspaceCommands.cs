@@ -46,7 +46,10 @@ internal static class KeyspaceCommands
     {
         if (!TryIndex(ref context, 1, out var index))
             return;
-        if (DatabaseRules.RefusalOfSelect(in context, index) is { } refusal)
+        var refusal = context.IsNested
+            ? context.Databases.RefusalOf(context.Session, index)
+            : context.Databases.RefusalOfSelect(index);
+        if (refusal is not null)
         {
             context.Reply.Error(refusal);
             return;
@@ -77,7 +80,7 @@ internal static class KeyspaceCommands
     {
         if (!TryIndex(ref context, argument, out index))
             return false;
-        if (DatabaseRules.RefusalOf(in context, index) is not { } refusal)
+        if (context.Databases.RefusalOf(context.Session, index) is not { } refusal)
             return true;
         context.Reply.Error(refusal);
         return false;

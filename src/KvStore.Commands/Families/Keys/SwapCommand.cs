@@ -31,7 +31,8 @@ internal static class SwapCommand
         var settings = context.Replica.Administration.Settings;
         // Earlier writes of this turn may already take a part of the message.
         var maxBytes = settings.LongestMessageBytes - (settings.MessageBytes / 2);
-        if ((DatabaseRules.RefusalOf(in context, first) ?? DatabaseRules.RefusalOf(in context, second)) is { } refusal)
+        var (databases, session) = (context.Databases, context.Session);
+        if ((databases.RefusalOf(session, first) ?? databases.RefusalOf(session, second)) is { } refusal)
             context.Reply.Error(refusal);
         else if (first == second || TrySwap(in context, first, second, maxBytes))
             context.Reply.Ok();

@@ -256,8 +256,8 @@ internal sealed class ReplyRelay(
             if (hasTrackingChanged)
                 reads.Invalidate(session, spec, arguments);
 
-            // SELECT runs on both nodes.
-            if (remote.IsEmpty || spec.Name == "select")
+            // SELECT runs on both nodes, unless it has failed there.
+            if (remote.IsEmpty || (spec.Name == "select" && !RespValues.IsError(remote)))
             {
                 executor.CallInTransaction(spec, arguments, reply, session);
                 continue;

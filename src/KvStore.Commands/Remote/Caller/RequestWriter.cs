@@ -207,17 +207,15 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
             && protocol >= ProtocolVersion.LastingFaults;
         var flags = (session.IgnoresUses ? RequestFormat.IgnoresUses : 0)
             + (isMonitored ? RequestFormat.IsMonitored : 0);
-        var isFurther = session.Database >= StorageKey.FirstDatabases;
-        if (protocol < ProtocolVersion.OneRedis
-            || (!isFurther && context.Databases.Configured == StorageKey.FirstDatabases))
+        if (context.Databases.Usable == StorageKey.FirstDatabases)
         {
             // Until protocol 18, only commands that use no keys are admitted in a further database.
-            to.Byte((byte)(flags + (isFurther ? 0 : session.Database)));
+            to.Byte((byte)(flags + (session.Database < StorageKey.FirstDatabases ? session.Database : 0)));
             return;
         }
         to.Byte((byte)(flags + RequestFormat.HasFurtherDatabases));
         to.UInt16((ushort)session.Database);
-        to.UInt16((ushort)context.Databases.Configured);
+        to.UInt16((ushort)context.Databases.Usable);
     }
 
     private void WriteClient(SessionHandle handle)

@@ -45,7 +45,7 @@ internal enum RequestFlags : byte
 /// A request to a remote session. Lengths and counts have 4 bytes.
 /// <code>
 /// request  flags 1, [round], database, levels 3, number 8, watch 8, [region], [doubt], [writes], commands
-/// database number 1, or from protocol 18 on: 63, number 2, the caller's kv.databases 2
+/// database number 1, or from protocol 18 on: 63, number 2, the caller's count of databases 2
 /// round    level 1, may-write 1, is-repeat 1, since 8, client 8
 /// client   address, user block, rules block; a frame of its own
 /// doubt    group, leader 8, number 8

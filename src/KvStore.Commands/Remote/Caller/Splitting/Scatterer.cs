@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Remote.Links;
+using KvStore.Commands.Views;
 using KvStore.Core.Replication.Sharding;
 using KvStore.Protocol.Resp;
 
@@ -86,6 +87,18 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         return Verdict.Answered;
     }
 
+    // A rule on the first argument may allow the whole command, and not a part.
+    private static string? DenialOf(List<Part> parts, ref readonly CommandContext context)
+    {
+        foreach (var part in parts)
+        {
+            if (context.Users.RefusalOf(context.Spec, part.Arguments, context.Session, CommandOrigin.Connection)
+                is { } denial)
+                return denial;
+        }
+        return null;
+    }
+
     private Verdict Send(ClientRoutes client, Gather gather, ref CommandContext context)
     {
         var parts = gather.Split(groups.Map, in context);
@@ -101,6 +114,8 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         // Nothing is sent unless all parts can be.
         if (context.Server.Stopping && parts.Exists(part => part.Group == groups.Name))
             return Verdict.Refuse(Errors.Stopping);
+        if (gather is KeyGather && !context.Session.User.MayDoAll && DenialOf(parts, in context) is { } denial)
+            return Verdict.Refuse(denial);
         if (parts.Exists(part => !part.Region.Within(groups.Map.Fenced).IsEmpty))
             return retries.AwaitFence(ref context);
         var (handles, spec) = (new List<SessionHandle>(parts.Count), gather.PartSpec ?? context.Spec);
