@@ -8,6 +8,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Doctor;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Export;
+using KvStore.Cli.Export.Follow;
 using KvStore.Cli.Import;
 using KvStore.Cli.Import.Follow;
 using KvStore.Cli.Printing;
@@ -99,6 +100,7 @@ internal static class KvCommand
         "restore" => new RestoreCommand(line, terminal).RunAsync(),
         "import" when FollowVerbs.AreMeant(line.Data) => FollowVerbs.RunAsync(line, terminal),
         "import" => new ImportCommand(line, terminal).RunAsync(),
+        "export" when ExportVerbs.AreMeant(line.Data) => ExportVerbs.RunAsync(line, terminal),
         "export" => new ExportCommand(line, terminal).RunAsync(),
         "forget" => new DiscardCommands(line, terminal).ForgetAsync(),
         "keep" => new DiscardCommands(line, terminal).KeepAsync(),

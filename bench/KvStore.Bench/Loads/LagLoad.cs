@@ -14,11 +14,14 @@ internal sealed record LagLoad(ILoad Background) : ILoad
     // A replica that is this far behind has lost the write.
     private static readonly TimeSpan MaxLag = TimeSpan.FromSeconds(30);
 
+    /// <summary>The time between two looks at a replica, whose lag is long enough for that.</summary>
+    public TimeSpan Pause { get; init; }
+
     public string Name => Background.Name;
 
     public int Requests => Background.Requests;
 
-    public ILoad WithRequests(int requests) => new LagLoad(Background.WithRequests(requests));
+    public ILoad WithRequests(int requests) => this with { Background = Background.WithRequests(requests) };
 
     public async Task<LoadResult> RunAsync(Server server)
     {
@@ -35,7 +38,7 @@ internal sealed record LagLoad(ILoad Background) : ILoad
         return LoadResult.Of(lags, TimeSpan.Zero) with { Requests = load.Requests, PerSecond = load.PerSecond };
     }
 
-    private static async Task<double> ProbeAsync(KvClient writer, KvClient reader)
+    private async Task<double> ProbeAsync(KvClient writer, KvClient reader)
     {
         var value = Stopwatch.GetTimestamp().ToString(CultureInfo.InvariantCulture);
         await writer.SetAsync("lag", value);
@@ -44,6 +47,7 @@ internal sealed record LagLoad(ILoad Background) : ILoad
         {
             if (clock.Elapsed > MaxLag)
                 throw new TimeoutException($"A write did not reach the replica in {MaxLag.TotalSeconds} s.");
+            await Task.Delay(Pause);
         }
         return clock.Elapsed.TotalMilliseconds;
     }

@@ -14,7 +14,7 @@ internal sealed record Difference(byte[] Name, InexactTypes Types, bool MayBeEvi
 /// Compares a quiet source with a target that has reached its offset, a page of keys at a time. Keys and fields go on
 /// expiring, so those that are due by the source's clock count as absent on both sides.
 /// </summary>
-internal sealed class Comparison(QuietSource source, SourceNode target, int maxValueBytes, Action<long> onProgress)
+internal sealed class Comparison(IQuietSource source, SourceNode target, int maxValueBytes, Action<long> onProgress)
 {
     public const string Forbidden = "--finish cannot compare contents, because the source's user may not read them; "
         + "give it +@read +@connection ~*";
@@ -22,6 +22,9 @@ internal sealed class Comparison(QuietSource source, SourceNode target, int maxV
     private static readonly byte[] CheckpointKey = Encoding.ASCII.GetBytes(Checkpoint.Key);
 
     private long _compared;
+
+    /// <summary>Tells the follower's own keys in database 0, which are not compared.</summary>
+    public Predicate<byte[]> IsBookkeeping { get; init; } = static key => key.AsSpan().SequenceEqual(CheckpointKey);
 
     public static async Task<bool> MayReadAsync(SourceNode node) => !Array.Exists(
         await node.SendAllAsync(
@@ -62,15 +65,14 @@ internal sealed class Comparison(QuietSource source, SourceNode target, int maxV
 
     private async Task<List<Difference>> CompareAsync(int database, byte[][] page)
     {
-        var keys = Array.FindAll(page, key => database != 0 || !key.AsSpan().SequenceEqual(CheckpointKey));
+        var keys = Array.FindAll(page, key => database != 0 || !IsBookkeeping(key));
         var (expected, found) = (new DigestSink(maxValueBytes), new DigestSink(maxValueBytes));
         await Task.WhenAll(
             new KeyBatchReader(source.Node, database, expected, HeldDeadlines.Hold).ReadAsync(keys),
             new KeyBatchReader(target, database, found).ReadAsync(keys));
         // After both reads, so that this time covers whatever expired between them.
         await source.RequireAsync();
-        var nowMs = HeldDeadlines.Hold(source.Latest.NowMs);
-        var evicts = source.Latest.EvictedKeys != source.First.EvictedKeys;
+        var nowMs = HeldDeadlines.Hold(source.NowMs);
         onProgress(_compared += keys.Length);
         List<Difference> differences = [];
         foreach (var key in keys)
@@ -78,7 +80,7 @@ internal sealed class Comparison(QuietSource source, SourceNode target, int maxV
             var (original, copy) = (expected.Digests.GetValueOrDefault(key), found.Digests.GetValueOrDefault(key));
             var types = (original?.Type ?? InexactTypes.None) | (copy?.Type ?? InexactTypes.None);
             if (original?.At(nowMs) != copy?.At(nowMs))
-                differences.Add(new(key, types, evicts && (original is null || copy is null)));
+                differences.Add(new(key, types, source.HasEvicted && (original is null || copy is null)));
         }
         return differences;
     }

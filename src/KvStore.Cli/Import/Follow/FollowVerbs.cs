@@ -6,15 +6,25 @@ using KvStore.Client;
 
 namespace KvStore.Cli.Import.Follow;
 
-/// <summary>Checks the command line of <c>kv import --follow</c> and <c>--finish</c>.</summary>
+/// <summary>Checks the command line of <c>--follow</c> and <c>--finish</c>, for imports and exports.</summary>
 internal static class FollowVerbs
 {
     private static readonly string[] Flags = ["--follow", "--finish", "--force"];
 
     public static bool AreMeant(DataArguments data) => data.Flags.Overlaps(Flags);
 
-    /// <summary>Runs one of them and returns the exit code.</summary>
+    /// <summary>Runs one of the import's and returns the exit code.</summary>
     public static async Task<int> RunAsync(CommandLine line, Terminal terminal)
+    {
+        var source = ServerOf(line, SourceUrl.PasswordVariable);
+        using var progress = new Progress(terminal);
+        return line.Data!.Flags.Contains("--finish")
+            ? await new FinishCommand(line, terminal, source, progress).RunAsync()
+            : await new FollowCommand(line, terminal, source, progress).RunAsync();
+    }
+
+    /// <summary>Checks the options, and returns the server that the URL names.</summary>
+    public static Endpoint ServerOf(CommandLine line, string passwordVariable)
     {
         var data = line.Data!;
         var finishes = data.Flags.Contains("--finish");
@@ -28,12 +38,11 @@ internal static class FollowVerbs
             ?? (line.Json ? "--json" : line.Consistency == KvConsistency.One ? "--consistency one" : null);
         if (other is not null)
             throw new UsageException($"{verb}{(finishes && !compares ? " --force" : "")} does not take {other}");
-        var url = SourceUrl.Parse(data.Words[0], Environment.GetEnvironmentVariable(SourceUrl.PasswordVariable));
-        if (url.Database is not null)
-            throw new UsageException($"{verb} covers all databases; remove /{url.Database} from the URL");
-        using var progress = new Progress(terminal);
-        return finishes
-            ? await new FinishCommand(line, terminal, url.Endpoint, progress).RunAsync()
-            : await new FollowCommand(line, terminal, url.Endpoint, progress).RunAsync();
+        if (data.Words is not [var word])
+            throw new UsageException($"{verb} takes a URL, such as redis://HOST");
+        var url = SourceUrl.Parse(word, Environment.GetEnvironmentVariable(passwordVariable));
+        return url.Database is null
+            ? url.Endpoint
+            : throw new UsageException($"{verb} covers all databases; remove /{url.Database} from the URL");
     }
 }

@@ -24,7 +24,10 @@ internal static class HeldDeadlines
         unixMs < ShiftMs ? Math.Min(Math.Max(unixMs, 1) + ShiftMs, FieldArguments.MaxDeadlineMs - 1)
         : !IsHeld(unixMs) ? unixMs
         : throw new FailedException(
-            $"the source has the expiry time {unixMs}; the import reserves the years 3084 to 4199, so change it there");
+            $"the source has the expiry time {unixMs}; kv reserves the years 3084 to 4199, so change it there");
+
+    /// <summary>The source's deadline for a stored one.</summary>
+    public static long Real(long storedMs) => IsHeld(storedMs) ? storedMs - ShiftMs : storedMs;
 
     /// <summary>Gives all keys and fields their real deadlines. It can be repeated after a failure.</summary>
     public static async Task ReleaseAsync(FollowTarget target, Action<long> onProgress)
@@ -38,7 +41,8 @@ internal static class HeldDeadlines
             {
                 var page = (await target.AskAsync("SCAN", cursor, "COUNT", KeysPerPage)).Items;
                 cursor = page[0].Value;
-                await ReleaseKeysAsync(target, [.. page[1].Items.Select(static key => key.Value)]);
+                KvValue[] keys = [.. page[1].Items.Select(static key => key.Value)];
+                await ReleaseKeysAsync(commands => target.AskAllAsync(commands), keys, hasFieldDeadlines: true);
                 onProgress(done += page[1].Items.Count);
             }
             while (cursor.ToString() != "0");
@@ -49,28 +53,31 @@ internal static class HeldDeadlines
     // A field's later deadline is reduced to the maximum, which therefore stands for itself.
     private static bool IsHeld(long unixMs) => unixMs is >= ShiftMs and < FieldArguments.MaxDeadlineMs;
 
-    private static async Task ReleaseKeysAsync(FollowTarget target, KvValue[] keys)
+    /// <summary>Gives keys of the selected database, and their fields, their real deadlines.</summary>
+    public static async Task ReleaseKeysAsync(
+        Func<IEnumerable<KvValue[]>, Task<Reply[]>> askAll, KvValue[] keys, bool hasFieldDeadlines)
     {
-        var types = await target.AskAllAsync(keys.Select(static key => (KvValue[])["TYPE", key]));
-        await ReleaseFieldsAsync(target, keys.Where((_, i) => types[i].ToString() == "hash"));
-        var times = await target.AskAllAsync(keys.Select(static key => (KvValue[])["PEXPIRETIME", key]));
-        await target.AskAllAsync(keys.Zip(times)
+        var types = await askAll(keys.Select(static key => (KvValue[])["TYPE", key]));
+        await ReleaseFieldsAsync(askAll, keys.Where((_, i) => hasFieldDeadlines && types[i].ToString() == "hash"));
+        var times = await askAll(keys.Select(static key => (KvValue[])["PEXPIRETIME", key]));
+        await askAll(keys.Zip(times)
             .Where(static pair => IsHeld(pair.Second.Integer))
             .Select(static pair => (KvValue[])["PEXPIREAT", pair.First, pair.Second.Integer - ShiftMs]));
     }
 
-    private static async Task ReleaseFieldsAsync(FollowTarget target, IEnumerable<KvValue> hashes)
+    private static async Task ReleaseFieldsAsync(
+        Func<IEnumerable<KvValue[]>, Task<Reply[]>> askAll, IEnumerable<KvValue> hashes)
     {
         var scans = hashes.Select(static key => (Key: key, Cursor: "0")).ToList();
         while (scans.Count > 0)
         {
-            var pages = await target.AskAllAsync(
+            var pages = await askAll(
                 scans.Select(static s => (KvValue[])["HSCAN", s.Key, s.Cursor, "COUNT", FieldsPerPage, "NOVALUES"]));
             var found = scans.Zip(pages, static (scan, page) => (scan.Key, Fields: page.Items[1].Items))
                 .Where(static hash => hash.Fields.Count > 0).ToList();
-            var times = await target.AskAllAsync(found.Select(static hash => (KvValue[])
+            var times = await askAll(found.Select(static hash => (KvValue[])
                 ["HPEXPIRETIME", hash.Key, "FIELDS", hash.Fields.Count, .. hash.Fields.Select(static f => f.Value)]));
-            await target.AskAllAsync(found.SelectMany((hash, i) => hash.Fields.Zip(times[i].Items)
+            await askAll(found.SelectMany((hash, i) => hash.Fields.Zip(times[i].Items)
                 .Where(static pair => IsHeld(pair.Second.Integer))
                 .Select(pair => (KvValue[])
                     ["HPEXPIREAT", hash.Key, pair.Second.Integer - ShiftMs, "FIELDS", 1, pair.First.Value])));

@@ -4,13 +4,17 @@ using KvStore.Cli.Import.Redis;
 namespace KvStore.Cli.Import.Follow;
 
 /// <summary>Watches a source that must take no writes. The more often it is asked, the less a save can hide.</summary>
-internal sealed class QuietSource(SourceNode node, SourceInfo first)
+internal sealed class QuietSource(SourceNode node, SourceInfo first) : IQuietSource
 {
     public SourceNode Node => node;
 
     public SourceInfo First { get; } = first;
 
     public SourceInfo Latest { get; private set; } = first;
+
+    public long NowMs => Latest.NowMs;
+
+    public bool HasEvicted => Latest.EvictedKeys != First.EvictedKeys;
 
     /// <summary>False once a save may have hidden a write.</summary>
     public bool IsCertain { get; private set; } = true;

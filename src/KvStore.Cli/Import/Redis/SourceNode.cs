@@ -32,17 +32,20 @@ internal sealed class SourceNode : IDisposable
     /// <summary>Whether it is a node of Redis Cluster, and so has only some of the keys.</summary>
     public bool IsPartial { get; private set; }
 
-    public static async Task<SourceNode> OpenAsync(Endpoint endpoint, TimeSpan timeout)
+    public NodeConnection Connection => _connection;
+
+    public int Selected => _selected;
+
+    public static async Task<SourceNode> OpenAsync(Endpoint endpoint, TimeSpan timeout, ServerRole? role = null)
     {
-        var node = new SourceNode(await NodeConnection.OpenAsync(endpoint, timeout), endpoint, timeout);
+        role ??= ServerRole.Source;
+        var connection = await NodeConnection.OpenAsync(endpoint, timeout);
+        var node = new SourceNode(connection, endpoint, timeout) { _role = role.Name };
         try
         {
             var hello = await node.SendAsync("HELLO", "3");
             if (CodeOf(hello) == "NOAUTH")
-            {
-                throw new NoConnectionException(
-                    $"the source {endpoint} needs a password: set {SourceUrl.PasswordVariable}, or put it in the URL");
-            }
+                throw new NoConnectionException($"{role.Name} {endpoint} needs a password: {role.HowToLogIn}");
             // A KvStore node in cluster mode can be asked to answer for all groups.
             node.IsPartial = node.Check(hello, "HELLO").Find("mode")?.ToString() == "cluster"
                 && (await node.SendAsync("KVCLUSTER", "FORWARD")).IsError;
@@ -75,6 +78,32 @@ internal sealed class SourceNode : IDisposable
     /// <exception cref="FailedException">The server refused it.</exception>
     public async Task<Reply> AskAsync(params KvValue[] words) => Check(await SendAsync(words), words[0].ToString());
 
+    /// <summary>Pipelines commands that must all succeed.</summary>
+    public async Task<Reply[]> AskAllAsync(IEnumerable<KvValue[]> commands)
+    {
+        KvValue[][] all = [.. commands];
+        var replies = await SendAllAsync(all);
+        if (Array.FindIndex(replies, static reply => reply.IsError) is >= 0 and var at)
+            Check(replies[at], $"{all[at][0]}");
+        return replies;
+    }
+
+    /// <summary>Pipelines commands, each in its database. Errors are returned like any reply.</summary>
+    public async Task<List<Reply>> SendAllAsync(IEnumerable<(int Database, KvValue[] Words)> commands)
+    {
+        var (all, selects) = (new List<KvValue[]>(), new HashSet<int>());
+        foreach (var (database, words) in commands)
+        {
+            if (database != _selected && selects.Add(all.Count))
+                all.Add(["SELECT", _selected = database]);
+            all.Add(words);
+        }
+        var replies = await SendAllAsync(all);
+        foreach (var at in selects)
+            Check(replies[at], $"SELECT {all[at][1]}");
+        return [.. replies.Where((_, i) => !selects.Contains(i))];
+    }
+
     /// <summary>Sends a command that the server may lack or forbid. Returns null for an error.</summary>
     public async Task<Reply?> TryAsync(params KvValue[] words) =>
         await SendAsync(words) is { IsError: false } reply ? reply : null;
@@ -104,7 +133,7 @@ internal sealed class SourceNode : IDisposable
         null => reply,
         "MOVED" or "ASK" => throw new FailedException(
             $"the source {Endpoint} is moving slots or has failed over; import again when its cluster is stable"),
-        _ => throw new FailedException($"{_role} {Endpoint} refused {command}: {reply}"),
+        _ => throw new FailedException($"{_role} {Endpoint} refused {command}: {reply}", reply),
     };
 
     public async Task SelectAsync(int database)

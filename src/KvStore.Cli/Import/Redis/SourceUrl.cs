@@ -22,7 +22,7 @@ internal sealed partial record SourceUrl(Endpoint Endpoint, int? Database)
     private const int DefaultPort = 6379;
 
     // Errors do not quote the URL: in one that is malformed, any part may be the password.
-    private const string Malformed = "the source's URL is not redis://[user[:password]@]host[:port][/db], "
+    private const string Malformed = "the server's URL is not redis://[user[:password]@]host[:port][/db], "
         + "or rediss:// with the same and ?cacert=FILE&cert=FILE&key=FILE&insecure";
 
     // The login extends to the last "@" that a host follows, so a password need not escape anything but "%".

@@ -31,6 +31,9 @@ internal sealed class StreamBuffer(ImportTarget target) : IDisposable
         set;
     }
 
+    /// <summary>Whether its payloads omit the consumers' active times, which Redis 7.0 cannot read.</summary>
+    public bool IsForRedis70 { get; init; }
+
     /// <summary>Whether it has to be written with <see cref="WriteTo"/>, not as one payload.</summary>
     public bool IsLarge => _spool is not null;
 
@@ -76,10 +79,11 @@ internal sealed class StreamBuffer(ImportTarget target) : IDisposable
         Spool(isEntry: false, [_groups[^1].Name, consumer, .. options]);
     }
 
-    public ReadOnlySpan<byte> ToPayload() => StreamPayload.Of(_entries, Counters, _groups);
+    public ReadOnlySpan<byte> ToPayload() => StreamPayload.Of(_entries, Counters, _groups, IsForRedis70);
 
     /// <summary>The start of a large stream, to which <see cref="WriteTo"/> adds the rest.</summary>
-    public ReadOnlySpan<byte> GroupsToPayload() => StreamPayload.Of([], new(default, 0, default), _groups);
+    public ReadOnlySpan<byte> GroupsToPayload() =>
+        StreamPayload.Of([], new(default, 0, default), _groups, IsForRedis70);
 
     public void WriteTo(ILargeKey key)
     {

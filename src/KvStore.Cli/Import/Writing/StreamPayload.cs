@@ -27,9 +27,12 @@ internal static class StreamPayload
     private const int NodeEntries = 100;
 
     public static ReadOnlySpan<byte> Of(
-        IReadOnlyList<(EntryId Id, byte[][] Fields)> entries, StreamCounters counters, List<StreamGroup> groups)
+        IReadOnlyList<(EntryId Id, byte[][] Fields)> entries,
+        StreamCounters counters,
+        List<StreamGroup> groups,
+        bool isForRedis70 = false)
     {
-        var output = DumpPayload.Begin(StreamDumpReader.WithActiveTime);
+        var output = DumpPayload.Begin(isForRedis70 ? StreamDumpReader.WithCounters : StreamDumpReader.WithActiveTime);
         RdbText.WriteLength(output, (entries.Count + NodeEntries - 1) / NodeEntries);
         foreach (var node in entries.Chunk(NodeEntries))
             WriteNode(output, node);
@@ -38,7 +41,7 @@ internal static class StreamPayload
         foreach (var id in (EntryId[])[counters.LastId, firstId, counters.MaxDeletedId])
             WriteNumbers(output, id.Ms, id.Sequence);
         WriteNumbers(output, (ulong)counters.EntriesAdded, (ulong)groups.Count);
-        groups.ForEach(group => WriteGroup(output, group));
+        groups.ForEach(group => WriteGroup(output, group, isForRedis70));
         return DumpPayload.Seal(output);
     }
 
@@ -65,7 +68,7 @@ internal static class StreamPayload
         listpack.MoveTo(output);
     }
 
-    private static void WriteGroup(ArrayBufferWriter<byte> output, StreamGroup group)
+    private static void WriteGroup(ArrayBufferWriter<byte> output, StreamGroup group, bool isForRedis70)
     {
         RdbText.Write(output, group.Name);
         var (ms, sequence) = group.LastDeliveredId;
@@ -82,7 +85,8 @@ internal static class StreamPayload
         {
             RdbText.Write(output, name);
             WriteTime(output, seenAtMs);
-            WriteTime(output, activeAtMs);
+            if (!isForRedis70)
+                WriteTime(output, activeAtMs);
             RdbText.WriteLength(output, owned[name].Count());
             foreach (var id in owned[name])
                 WriteRaw(output, id);

@@ -1,0 +1,27 @@
+using KvStore.Cli.Errors;
+using KvStore.Core.Replication.Watching;
+
+namespace KvStore.Cli.Export.Follow;
+
+/// <summary>
+/// A cursor of the watch, as a place in each group's log. A reply does not say whether more events follow, so this is
+/// how the export knows that it has caught up.
+/// </summary>
+internal sealed class SourcePosition
+{
+    private readonly Dictionary<string, WatchCursor> _groups;
+
+    public SourcePosition(string cursor) => _groups = cursor.Split('.').Chunk(2).ToDictionary(
+        static part => part[0],
+        static part => WatchCursor.Parse(part[^1])
+            ?? throw new FailedException("the source's cursor is of another release; use the kv of that release"),
+        StringComparer.Ordinal);
+
+    /// <summary>Each group's identity, which no other cluster has.</summary>
+    public IEnumerable<string> Generations => _groups.Values.Select(static part => $"{part.Seen.Generation:x}");
+
+    /// <summary>Whether every key that existed or changed up to <paramref name="end"/> has been reported.</summary>
+    public bool HasReached(SourcePosition end) => end._groups.All(goal =>
+        _groups.GetValueOrDefault(goal.Key) is { Listing: null, Sought.Count: 0 } own
+        && own.Node == goal.Value.Node && own.Next >= goal.Value.Next);
+}

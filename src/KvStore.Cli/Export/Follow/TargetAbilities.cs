@@ -1,0 +1,52 @@
+using System.Globalization;
+using KvStore.Cli.Errors;
+using KvStore.Cli.Import.Redis;
+using KvStore.Client;
+using KvStore.Commands.Families.Bloom;
+using KvStore.Commands.Families.Json;
+using KvStore.Commands.Families.Streams;
+
+namespace KvStore.Cli.Export.Follow;
+
+/// <summary>The data that only some versions of Redis and Valkey can store.</summary>
+internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines, bool HasReleasedEntries)
+{
+    public const string NoFieldDeadlines = "hashes with deadlines of fields, which need Redis 7.4 or Valkey 9";
+
+    private const int OldestVersion = 7;
+
+    /// <summary>Asks the target, and refuses one that cannot follow.</summary>
+    public static async Task<TargetAbilities> AskAsync(SourceNode target)
+    {
+        var info = await target.InfoAsync("default");
+        string Text(string name) => info[name].FirstOrDefault("");
+        var refusal = target.IsPartial ? "is a node of Redis Cluster; export into a single server"
+            : !int.TryParse(Text("redis_version").Split('.')[0], CultureInfo.InvariantCulture, out var version)
+                || version < OldestVersion ? "is older than Redis 7.0"
+            : Text("role") != "master" ? $"is a replica; name its primary, {Text("master_host")}:{Text("master_port")}"
+            : null;
+        if (refusal is not null)
+            throw new FailedException($"the target {target.Endpoint} {refusal}");
+        var known = (await target.AskAsync("COMMAND", "INFO", "JSON.SET", "HPEXPIREAT", "XNACK")).Items;
+        return new(Has(0), Has(1), Has(2));
+
+        bool Has(int command) => known[command].Kind != ReplyKind.Null;
+    }
+
+    /// <summary>The error for a key that the target cannot store.</summary>
+    public static FailedException Unstorable(KeyAddress key, string obstacle) =>
+        new($"the target cannot store {obstacle}, such as {key}");
+
+    /// <summary>The kind of keys that this one belongs to, if the target cannot store them; otherwise null.</summary>
+    public string? ObstacleTo(KeyAddress key, string type) =>
+        ExportCheckpoint.IsReserved(key.Name.AsMemory().Span) ? "keys whose names the export uses itself"
+        : type == BloomType.TypeName ? "Bloom filters, which no other server can read"
+        : type == JsonType.TypeName && !HasDocuments ? "JSON documents, which need a module"
+        : null;
+
+    /// <summary>Where the target knows them, the entries that XNACK has released get no nameless consumer.</summary>
+    public ReadOnlyMemory<byte> Adapt(ReadOnlyMemory<byte> payload) =>
+        HasReleasedEntries && payload.Span[0] == StreamDumpReader.WithCounters
+            ? ReleasedEntries.Convert(payload.Span).ToArray()
+            : payload;
+}
