@@ -91,6 +91,9 @@ step_swap() {
   install_packages openssl python3-django-redis python3-rq redis-server redis-tools && tests/clients/swap
 }
 
+step wayback 20m "RQ goes back from three nodes to Redis while a node and the export are killed"
+step_wayback() { install_packages python3-rq redis-server redis-tools && tests/clients/way-back; }
+
 step sharded 20m "clients of Redis Cluster on two groups, also while slots move"
 step_sharded() {
   local packages=(python3-redis redis-tools)

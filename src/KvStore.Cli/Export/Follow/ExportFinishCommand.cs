@@ -65,7 +65,7 @@ internal sealed class ExportFinishCommand(CommandLine line, Endpoint endpoint, F
         output.Say("finished without checks: writes after "
             + $"{DateTimeOffset.FromUnixTimeMilliseconds(stored.CurrentAtMs):u} may be missing");
         if (stale is [var first])
-            output.Warn($"large keys may be older, missing or inconsistent: {count}, such as {KeyAddress.Parse(first)}");
+            output.Warn($"large keys may be stale, missing or mixed: {count}, such as {KeyAddress.Parse(first)}");
         return ExitCode.Ok;
     }
 
