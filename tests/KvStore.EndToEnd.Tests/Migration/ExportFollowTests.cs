@@ -57,10 +57,11 @@ public sealed class ExportFollowTests(ITestOutputHelper output)
     public async Task Only_the_cluster_expires_keys_and_a_stalled_follower_cannot_write_after_its_successor()
     {
         await using var way = await WayBack.StartAsync(program: 2, groupSize: 1);
-        await SayAllAsync(way.Source, "SET renewed 1 EX 3600", "SET brief 1 PX 500", "SET n 1");
+        await SayAllAsync(way.Source, "SET renewed 1 EX 3600", "SET n 1");
         way.Follow();
         await way.CatchUpAsync();
         (await way.Target.SayAsync("PEXPIRETIME renewed")).Integer.ShouldBeGreaterThan(Year3000Ms);
+        await way.Source.SayAsync("SET brief 1 PX 1500");
         await Eventually.AreTrueAsync(
             async () => (await way.Source.SayAsync("EXISTS brief")).Integer == 0, () => way.Output);
         await way.CatchUpAsync();
@@ -103,7 +104,8 @@ public sealed class ExportFollowTests(ITestOutputHelper output)
         await Task.WhenAll(Enumerable.Range(1, 2500).Select(i => SayAllAsync(
             way.Source,
             $"RPUSH list {i}{padding}", $"SADD set {i}{padding}", $"ZADD zset {i} {i}{padding}",
-            $"HSET hash {i} {padding}", $"XADD stream * f {padding}", $"APPEND string {padding}")));
+            $"HSET hash {i} {padding}", $"XADD stream * f {padding}", $"APPEND string {padding}",
+            $"APPEND text {padding}")));
         await SayAllAsync(way.Source, "XREADGROUP GROUP g c COUNT 9 STREAMS stream >", "XTRIM stream MAXLEN 2495");
         if (way.HasFieldDeadlines)
             await way.Source.SayAsync("HEXPIRE hash 3600 FIELDS 1 7");
@@ -114,6 +116,8 @@ public sealed class ExportFollowTests(ITestOutputHelper output)
         await way.Follower.KillAsync();
         way.Follow();
         await way.CatchUpAsync();
+        await WriteDuringCopyAsync(way, "APPEND string more", last: "SET string small");
+        await WriteDuringCopyAsync(way, "RPUSH list more", last: "LPOP list");
         await way.Source.SayAsync("HSET hash last 1");
 
         (await way.RunAsync(0, "--finish")).ShouldContain("safe to switch");
@@ -192,6 +196,21 @@ public sealed class ExportFollowTests(ITestOutputHelper output)
 
     private static Task SayAllAsync(KvConnection server, params string[] commands) =>
         Task.WhenAll(commands.Select(server.SayAsync));
+
+    // The last write comes after the key has been read, and before that copy is in place.
+    private static async Task WriteDuringCopyAsync(WayBack way, string change, string last)
+    {
+        await Eventually.AreTrueAsync(
+            async () =>
+            {
+                await way.Source.SayAsync(change);
+                return (await way.Target.SayAsync("EXISTS kv-export:partial")).Integer == 1;
+            },
+            () => way.Output,
+            interval: TimeSpan.FromMilliseconds(1));
+        await way.Source.SayAsync(last);
+        await way.CatchUpAsync();
+    }
 
     private static Task<Reply> LoadLibraryAsync(KvConnection source, string name) => source.ExecuteAsync(
         ["FUNCTION", "LOAD", $"#!lua name={name}\nredis.register_function('{name}', function() return 1 end)"]);

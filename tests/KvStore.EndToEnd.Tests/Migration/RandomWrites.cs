@@ -25,7 +25,7 @@ internal sealed class RandomWrites(Random random, bool hasFieldDeadlines)
     {
         for (var i = 0; i < count; i++)
         {
-            var tag = random.Next(20);
+            var tag = random.Next(50);
             var words = _templates[random.Next(_templates.Length)].Split(' ').Select(word => word switch
             {
                 "K" or "L" => $"{{{tag}}}{random.Next(2)}",

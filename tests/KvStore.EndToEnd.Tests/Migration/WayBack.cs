@@ -59,7 +59,7 @@ internal sealed class WayBack(ShardedCluster cluster, RealServer server) : IAsyn
     public void Follow() => _followers.Add(cluster.StartKv("export", "--follow", Url));
 
     /// <summary>Waits until the target has all that the source has now.</summary>
-    public async Task CatchUpAsync(bool withLargeKeys = true)
+    public async Task CatchUpAsync()
     {
         var time = (await Target.SayAsync("TIME")).Items;
         var nowMs = (1000 * (long)time[0].Value) + ((long)time[1].Value / 1000);
@@ -68,7 +68,7 @@ internal sealed class WayBack(ShardedCluster cluster, RealServer server) : IAsyn
             async () => Follower.HasExited
                 || ((await Target.SayAsync("HGET kv-export:checkpoint current-at")).Value.TryGetInteger(out var atMs)
                     && atMs > nowMs
-                    && (!withLargeKeys || (await Target.SayAsync("EXISTS kv-export:large")).Integer == 0)),
+                    && (await Target.SayAsync("EXISTS kv-export:large")).Integer == 0),
             () => Output);
         Follower.HasExited.ShouldBeFalse(Output);
     }
