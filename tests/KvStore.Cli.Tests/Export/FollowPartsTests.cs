@@ -45,6 +45,18 @@ public sealed class FollowPartsTests
         ]);
     }
 
+    [Theory]
+    [InlineData("g1:1 g2:2", true)]
+    [InlineData("g1:1 g3:9", true)]
+    [InlineData("g1:1 g2:9", false)]
+    [InlineData("g3:1", false)]
+    public void An_export_goes_on_only_while_no_group_has_lost_its_data(string earlier, bool continues)
+    {
+        static WatchCursor Of(ulong generation) => new(VersionVector.Empty, new(generation, 0, []), FlushClock: 0);
+
+        new SourcePosition($"g1.{Of(1)}.g2.{Of(2)}").Continues(earlier.Split(' ')).ShouldBe(continues);
+    }
+
     [Fact]
     public void A_position_has_reached_the_end_only_after_its_list_in_the_same_log_of_every_group()
     {

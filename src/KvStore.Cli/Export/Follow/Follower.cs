@@ -41,10 +41,10 @@ internal sealed class Follower
             _cursors[database] = cursor;
     }
 
-    /// <summary>If the cluster has started again empty, the target has the only copy.</summary>
+    /// <summary>If a group has started again empty, the target has the only copy.</summary>
     public static void RequireSameCluster(string[] generations, SourcePosition position)
     {
-        if (!position.Generations.Intersect(generations, StringComparer.Ordinal).Any())
+        if (!position.Continues(generations))
         {
             throw new FailedException("the target has the data of another cluster, or this one has lost its own; "
                 + $"keep the target's with --finish --force, or {FollowTarget.HowToEmpty}");

@@ -65,6 +65,12 @@ internal sealed class QuietCluster : IQuietSource
 
     private async Task FindDatabasesAsync()
     {
+        // INFO is current only for the node's own group.
+        if (Position.Generations.Count() == 1)
+        {
+            _databases.UnionWith(await Node.UsedDatabasesAsync());
+            return;
+        }
         var selected = Node.Selected;
         _databases.UnionWith((await Node.DatabasesAsync(only: null)).Select(static found => found.Database));
         await Node.SelectAsync(selected);

@@ -17,8 +17,16 @@ internal sealed class SourcePosition
             ?? throw new FailedException("the source's cursor is of another release; use the kv of that release"),
         StringComparer.Ordinal);
 
-    /// <summary>Each group's identity, which no other cluster has.</summary>
-    public IEnumerable<string> Generations => _groups.Values.Select(static part => $"{part.Seen.Generation:x}");
+    /// <summary>Each group's name, and the identity of its data, which no other cluster has.</summary>
+    public IEnumerable<string> Generations =>
+        _groups.Select(static part => $"{part.Key}:{part.Value.Seen.Generation:x}");
+
+    /// <summary>Whether it has groups of these earlier generations, and none has started again.</summary>
+    public bool Continues(string[] earlier)
+    {
+        var kept = Array.FindAll(earlier, generation => _groups.ContainsKey(generation.Split(':')[0]));
+        return kept.Length > 0 && !kept.Except(Generations, StringComparer.Ordinal).Any();
+    }
 
     /// <summary>Whether every key that existed or changed up to <paramref name="end"/> has been reported.</summary>
     public bool HasReached(SourcePosition end) => end._groups.All(goal =>
