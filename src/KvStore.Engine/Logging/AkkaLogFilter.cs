@@ -48,7 +48,9 @@ internal sealed class AkkaLogFilter(TimeProvider time)
             return false;
         var isAkkas = logEvent.LogClass?.Namespace?.StartsWith("Akka.", StringComparison.Ordinal) == true
             && logEvent.LogClass != typeof(DummyClassForStringSources);
-        if (!isAkkas || logEvent.LogLevel() < LogLevel.WarningLevel)
+        // A node's own sentences go through its system's log, all with one template.
+        var isOwn = template == "{0}" && typeof(ActorSystem).IsAssignableFrom(logEvent.LogClass);
+        if (!isAkkas || isOwn || logEvent.LogLevel() < LogLevel.WarningLevel)
             return true;
         var key = logEvent.Message is LogMessage && _gates.Count < MaxGates ? template : logEvent.LogClass!.Name;
         return _gates.GetOrAdd(key, static (_, time) => new LogGate(time), time).TryPass(out more);
