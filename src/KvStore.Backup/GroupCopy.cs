@@ -16,6 +16,8 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
 
     public uint FormatNeeded => Math.Max(_entries.FormatNeeded, _changes.FormatNeeded);
 
+    public bool HasFieldDeadlines => _entries.HasFieldDeadlines || _changes.HasFieldDeadlines;
+
     public CopyState State { get; private set; }
 
     /// <summary>The cut of the last page, if it had one.</summary>
@@ -60,6 +62,13 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
     public IEnumerable<int> Replay(CopyReplay replay, int range) => _entries.Has(range) || _changes.Has(range)
         ? replay.Steps(Cut!, range, _entries.Read(range).Concat(_changes.Read(range)))
         : [];
+
+    /// <inheritdoc cref="CopyReplay.Keys"/>
+    public IEnumerable<(int Database, byte[] Key)> Keys(CopyReplay replay, int range) =>
+        _entries.Has(range) || _changes.Has(range)
+            ? replay.Keys(
+                Cut!, _entries.Databases.Union(_changes.Databases), _entries.Read(range).Concat(_changes.Read(range)))
+            : [];
 
     public void Dispose()
     {

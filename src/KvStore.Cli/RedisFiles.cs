@@ -1,10 +1,8 @@
 using System.Text;
+using KvStore.Backup.Redis;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Export;
-using KvStore.Cli.Import.Records;
-using KvStore.Cli.Import.Writing;
 using KvStore.Cli.Printing;
 
 namespace KvStore.Cli;
@@ -27,26 +25,14 @@ public static class RedisFiles
         return code == ExitCode.Ok ? report : throw new InvalidDataException(report);
     }
 
-    /// <summary>Writes all data as Redis 7.4 would, or throws. Its memory does not grow with the keys.</summary>
-    /// <param name="connect">Opens a connection that needs no login.</param>
-    /// <param name="output">Takes the RDB file. A write may block.</param>
-    public static async Task ExportAsync(Func<Stream> connect, Stream output)
+    /// <summary>Writes a snapshot as an RDB file. Returns why Redis would not get all data from it, if so.</summary>
+    /// <param name="snapshot">The data, already read.</param>
+    /// <param name="output">Takes the file. A write may block.</param>
+    /// <param name="isForValkey">Whose encoding the deadlines of hash fields get, if there are any.</param>
+    /// <param name="cancellation">Stops the work.</param>
+    public static string? Write(ExactSnapshot snapshot, Stream output, bool isForValkey, CancellationToken cancellation)
     {
-        using var connection = await NodeConnection.OpenAsync(CommandLine.InProcess(connect, "export"));
-        // A backup must not change which keys are evicted.
-        await connection.AskAsync("CLIENT", "NO-TOUCH", "ON");
-        using var repeats = new DuplicateCounter();
-        var options = new RdbOptions(RdbDialect.Redis74, HasDocuments: true, HasFunctions: true, HasFilters: true);
-        var export = new RdbExport(connection, output, options, static _ => { })
-        {
-            OnWritten = key => repeats.Add(new RecordKey(key.Database, key.Name)),
-        };
-        foreach (var database in await connection.ListDatabasesAsync())
-            await export.WriteAsync(database, "*");
-        if (repeats.Count() > 0)
-            throw new InvalidDataException("a move of slots or a failover repeated keys; try again, or use kv export");
-        if (export.Omissions.FirstOrDefault() is { } omission)
-            throw new InvalidDataException(omission);
-        await export.CompleteAsync();
+        ArgumentNullException.ThrowIfNull(snapshot);
+        return new RdbSnapshot(snapshot, output, isForValkey).Write(cancellation);
     }
 }

@@ -60,7 +60,7 @@ internal static class NodeProcess
             LogsJson = LogFormat.IsJson(config),
             AllowsShutdown = true,
             Import = RedisFiles.ImportAsync,
-            Export = RedisFiles.ExportAsync,
+            Export = RedisFiles.Write,
             OnWebFailure = static error => Console.Out.WriteLine(
                 $"no web page, metrics or health checks: {error.Message} Set kv.web.port to another port."),
             Adjust = settings => DescriptorLimit.Fit(settings, Console.Out) with

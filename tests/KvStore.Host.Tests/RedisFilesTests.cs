@@ -128,7 +128,7 @@ public sealed class RedisFilesTests : IDisposable
             {{settings}}
             """;
         var plan = EmbeddedPlan.Of(new() { Name = name, DataFolder = _folder, Password = "secret", Hocon = hocon });
-        return plan with { Import = RedisFiles.ImportAsync, Export = RedisFiles.ExportAsync, Log = static _ => { } };
+        return plan with { Import = RedisFiles.ImportAsync, Export = RedisFiles.Write, Log = static _ => { } };
     }
 
     private Task<string> RunAsync(string name, params string[] commands) => RunAsync(Plan(name), commands);

@@ -10,7 +10,7 @@ using KvStore.Commands.Families.Json;
 namespace KvStore.Cli.Export;
 
 /// <summary>The options of <c>kv export --format rdb</c>.</summary>
-internal sealed record RdbOptions(RdbDialect Dialect, bool HasDocuments, bool HasFunctions, bool HasFilters = false)
+internal sealed record RdbOptions(RdbDialect Dialect, bool HasDocuments, bool HasFunctions)
 {
     /// <summary>Reads them; null for JSON Lines.</summary>
     public static RdbOptions? Of(DataArguments data)
@@ -44,9 +44,6 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
     private long _documents;
     private long _filters;
 
-    /// <summary>Takes each key, for a caller that finds repeats itself. The export then remembers none.</summary>
-    public Action<ExportedKey>? OnWritten { get; init; }
-
     public long Keys { get; private set; }
 
     public IEnumerable<string> Omissions
@@ -68,8 +65,7 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         var seen = new HashSet<UInt128>();
         await foreach (var keys in new KeyScan(connection).ReadAsync(database, pattern))
         {
-            var fresh = keys.Where(
-                key => OnWritten is not null || seen.Add(BitConverter.ToUInt128(SHA256.HashData(key.Name))));
+            var fresh = keys.Where(key => seen.Add(BitConverter.ToUInt128(SHA256.HashData(key.Name))));
             foreach (var (key, dump) in await Task.WhenAll(fresh.Select(ReadAsync)))
                 Write(key, dump);
             onProgress(Keys);
@@ -99,19 +95,17 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         // PEXPIRETIME answers -2 for a key that has gone since the scan.
         if (dump.Kind == ReplyKind.Null || key.ExpiresAtMs == -2)
             return;
-        var isFilter = BloomDump.IsFilter(dump.Bytes.Span);
-        if (isFilter && !options.HasFilters)
+        if (BloomDump.IsFilter(dump.Bytes.Span))
         {
             _filters++;
             return;
         }
-        if (!isFilter && dump.Bytes.Span[0] == JsonDump.ModuleType && !options.HasDocuments)
+        if (dump.Bytes.Span[0] == JsonDump.ModuleType && !options.HasDocuments)
         {
             _documents++;
             return;
         }
         _writer.WriteKey(key, dump.Bytes.Span);
         Keys++;
-        OnWritten?.Invoke(key);
     }
 }

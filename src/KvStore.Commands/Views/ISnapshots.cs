@@ -103,6 +103,9 @@ public interface ISnapshots
     /// <summary>The kept and current files; null without a data folder, and until that is read.</summary>
     IHistoryFiles? History => null;
 
+    /// <summary>Set if the node is in a Redis's place. SAVE and BGSAVE then also write its RDB file.</summary>
+    IRdbSaves? Rdb => null;
+
     /// <summary>
     /// Begins a snapshot, and answers null; otherwise the reason why not. Not called while one is being written.
     /// </summary>

@@ -1,4 +1,5 @@
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -8,20 +9,60 @@ namespace KvStore.Core.Backup;
 /// Turns the pages of a copy into the entries that clients saw at its cut. It merges them in a scratch replica, as
 /// recovery does, one range at a time. So it needs the memory of the largest range.
 /// </summary>
-/// <param name="output">Receives the entries.</param>
+/// <param name="output">Receives the entries of <see cref="Steps"/>; null if that is not used.</param>
 /// <param name="hashSeed">Secret from clients.</param>
-public sealed class CopyReplay(IEntryVisitor output, ulong hashSeed) : IDisposable
+public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposable
 {
     /// <summary>As the replaced version, marks a logged write whose tombstone may have been collected.</summary>
     internal static readonly VersionStamp OnlyIfPresent = new(ulong.MaxValue, IncarnationId.None);
 
     private readonly Replica _scratch = new(new ReplicaSettings(), new(1), hashSeed, "backup");
 
+    /// <summary>The range that was loaded last.</summary>
+    public ReplicaData Data => _scratch.Data;
+
     /// <summary>Replays a range. It yields the cost of each step, in entries, so that the caller can pause.</summary>
     /// <param name="cut">The cut of the last page.</param>
     /// <param name="range">From 0 to 63.</param>
     /// <param name="blocks">The range's records: those of the walk first, which keeps the order of fields.</param>
     public IEnumerable<int> Steps(CopyCut cut, int range, IEnumerable<ReadOnlyMemory<byte>> blocks)
+    {
+        foreach (var cost in Load(cut, blocks))
+            yield return cost;
+        var walk = new BackupWalk(Data, output!, BackupFormat.Version, range) { PartBytes = cut.LongestBytes };
+        while (!walk.IsOver)
+        {
+            // This frees the buffers of the last step.
+            _scratch.Data.Keyspace.Advance(cut.NowMs);
+            yield return walk.Step();
+        }
+    }
+
+    /// <summary>Replays a range as <see cref="Steps"/> does, and yields its keys in <see cref="Data"/>.</summary>
+    /// <param name="cut">The cut of the last page.</param>
+    /// <param name="databases">Those that the blocks may have keys in.</param>
+    /// <param name="blocks">The range's records.</param>
+    public IEnumerable<(int Database, byte[] Key)> Keys(
+        CopyCut cut, IEnumerable<int> databases, IEnumerable<ReadOnlyMemory<byte>> blocks)
+    {
+        _ = Load(cut, blocks).Count();
+        foreach (var database in databases)
+        {
+            // Not a scan, which could repeat keys: a read may change the tables.
+            var keys = new KeyList();
+            Data.Keyspace.VisitKeys(database, cut.NowMs, ref keys, PinTable.None.Everything);
+            foreach (var key in keys.Names)
+            {
+                Data.Keyspace.Advance(cut.NowMs);
+                yield return (database, key);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _scratch.Dispose();
+
+    private IEnumerable<int> Load(CopyCut cut, IEnumerable<ReadOnlyMemory<byte>> blocks)
     {
         _scratch.Data.Keyspace.Clear();
         _scratch.Data.Keyspace.IsRecovering = true;
@@ -31,17 +72,7 @@ public sealed class CopyReplay(IEntryVisitor output, ulong hashSeed) : IDisposab
             _scratch.Advance(cut.NowMs);
             yield return Merge(block.Span, cut);
         }
-        var walk = new BackupWalk(_scratch.Data, output, BackupFormat.Version, range) { PartBytes = cut.LongestBytes };
-        while (!walk.IsOver)
-        {
-            // This frees the buffers of the last step.
-            _scratch.Data.Keyspace.Advance(cut.NowMs);
-            yield return walk.Step();
-        }
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _scratch.Dispose();
 
     private int Merge(ReadOnlySpan<byte> records, CopyCut cut)
     {
@@ -68,5 +99,12 @@ public sealed class CopyReplay(IEntryVisitor output, ulong hashSeed) : IDisposab
             keyspace.Apply(record.Key, record.Entry, out _, out _);
         else if (keyspace.Documents.VersionOf(record.Key) < record.Version && PatchChain.PatchOf(record) is { } patch)
             keyspace.Documents.TryPatch(record.Key, record.Version, record.ExpiresAtMs, patch);
+    }
+
+    private sealed class KeyList : IKeyVisitor
+    {
+        public List<byte[]> Names { get; } = [];
+
+        public void Visit(ReadOnlySpan<byte> key, KeyType type) => Names.Add(key.ToArray());
     }
 }

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using KvStore.Node;
+using KvStore.Backup;
 
 namespace KvStore.Hosting.Backups;
 
@@ -8,7 +8,10 @@ namespace KvStore.Hosting.Backups;
 /// Answers SYNC as Redis's diskless transfer does, for one client at a time. A failed transfer lacks the second mark.
 /// <code>reply = "$EOF:" mark CRLF, RDB file, mark</code>
 /// </summary>
-internal sealed class RdbSender(Func<Func<Stream>, Stream, Task> export, NodeEndpoints node, ILoggingAdapter log)
+/// <param name="source">Makes the file.</param>
+/// <param name="folder">The folder for temporary files.</param>
+/// <param name="log">The node's log.</param>
+internal sealed class RdbSender(RdbSource source, string folder, ILoggingAdapter log)
 {
     private const int MarkDigits = 40;
 
@@ -21,23 +24,31 @@ internal sealed class RdbSender(Func<Func<Stream>, Stream, Task> export, NodeEnd
             await WriteAsync("-ERR this node is already sending an RDB file; try again later\r\n");
             return;
         }
-        var mark = RandomNumberGenerator.GetHexString(MarkDigits, lowercase: true);
+        var (end, hasBegun) = (RandomNumberGenerator.GetHexString(MarkDigits, lowercase: true), false);
         try
         {
-            await WriteAsync($"$EOF:{mark}\r\n");
-            await export(node.Local!.OpenForTransfer, client);
+            using var snapshot = await source.ReadAsync(folder, CancellationToken.None);
+            if (snapshot.Staleness is { } doubt)
+                throw new BackupException($"{doubt}, so the data may be stale; kv backup and kv export still copy it");
+            hasBegun = true;
+            await WriteAsync($"$EOF:{end}\r\n");
+            var gap = await RdbSource.OffThePoolAsync(() => source.Write(snapshot, client, CancellationToken.None));
+            if (gap is not null)
+                log.Warning("the RDB file for a client's SYNC {0}", gap);
         }
         catch (Exception error)
         {
             log.Warning("the RDB file for a client's SYNC is incomplete: {0}", error.Message);
-            return;
+            if (hasBegun)
+                return;
+            end = $"-ERR {error.Message.ReplaceLineEndings(" ")}\r\n";
         }
         finally
         {
             Volatile.Write(ref _isSending, false);
         }
-        await WriteAsync(mark);
+        await WriteAsync(end);
 
-        ValueTask WriteAsync(string text) => client.WriteAsync(Encoding.ASCII.GetBytes(text));
+        ValueTask WriteAsync(string text) => client.WriteAsync(Encoding.UTF8.GetBytes(text));
     }
 }

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
+using KvStore.Backup.Redis;
 using KvStore.Client;
 using KvStore.Node;
 using KvStore.Node.Disk;
+using KvStore.Node.Observation;
 
 namespace KvStore.Hosting.Startup;
 
@@ -12,7 +14,6 @@ namespace KvStore.Hosting.Startup;
 internal static class FirstImport
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly string[] UsualNames = ["appendonlydir", "appendonly.aof", "dump.rdb"];
 
     /// <summary>Runs for a node without stored data. Returns a warning if it finds files but leaves them.</summary>
     /// <param name="plan">The node's plan.</param>
@@ -21,8 +22,15 @@ internal static class FirstImport
     /// <exception cref="DataFolderException">The import failed, and the folder is still new.</exception>
     public static async Task<string?> RunAsync(NodePlan plan, NodeSettings settings, FileDisk? disk)
     {
+        var saved = settings.Rdb.File.Length > 0 ? new RdbFile(settings.Rdb.File) : null;
+        var originals = saved is null ? "" : Path.Combine(saved.Folder, RedisFolder.Originals);
         if (Array.Find([settings.Import.Aof, settings.Import.RdbFile], MayExist) is not { } path)
-            return disk is null ? null : Hint(disk.Folder);
+        {
+            if (disk is null || !Directory.Exists(originals))
+                return disk is null ? null : Hint(disk.Folder);
+            ThrowIfImportedBefore(disk.Folder, originals);
+            return $"this node starts empty; kv import can load the files from before the switch, in {originals}";
+        }
         if (settings.Durability is null)
         {
             return $"{path} is not loaded, although Redis would load it, because this node stores nothing on disk "
@@ -33,13 +41,11 @@ internal static class FirstImport
             return $"{path} is not imported: only a server that starts a new database alone, in a data folder, "
                 + $"does that. If the data is missing, run: kv import {path}";
         }
-        if (FindEarlierNode(disk.Folder, path) is { } earlier)
-        {
-            throw new DataFolderException(
-                $"{path} is not imported into {disk.Folder}, because {earlier} already has a database, which may have "
-                    + "later writes. Start with that node's --name and kv.data-folder. For a second database, copy "
-                    + "Redis's files to another folder, and use another data folder.");
-        }
+        // Nodes that never had a Redis's files may share a folder.
+        if (path == saved?.FullName && !Directory.Exists(originals) && saved.IsOwn
+            && FindEarlierNode(disk.Folder, path) is { } other)
+            return $"{path} is not imported, because the node in {other} has saved it; give each node its own dir";
+        ThrowIfImportedBefore(disk.Folder, path);
         try
         {
             await StageAsync(plan, StagedFolder.PathIn(disk), path, isAof: path == settings.Import.Aof);
@@ -56,6 +62,17 @@ internal static class FirstImport
         finally
         {
             StagedFolder.Settle(disk);
+        }
+    }
+
+    private static void ThrowIfImportedBefore(string folder, string path)
+    {
+        if (FindEarlierNode(folder, path) is { } earlier)
+        {
+            throw new DataFolderException(
+                $"{path} is not imported into {folder}, because {earlier} already has a database, which may have "
+                    + "later writes. Start with that node's --name and kv.data-folder. For a second database, copy "
+                    + "Redis's files to another folder, and use another data folder.");
         }
     }
 
@@ -85,7 +102,7 @@ internal static class FirstImport
     }
 
     private static string? Hint(string folder) => new[] { folder, Path.Combine(folder, ".."), "." }
-        .SelectMany(static place => UsualNames.Select(name => Path.Combine(place, name)))
+        .SelectMany(static place => UnloadedFiles.UsualNames.Select(name => Path.Combine(place, name)))
         .Where(Path.Exists).Select(Path.GetFullPath)
         .Select(static path => $"this node starts empty; to load the Redis data that it found, run: kv import {path}")
         .FirstOrDefault();

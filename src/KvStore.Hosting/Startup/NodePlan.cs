@@ -1,5 +1,6 @@
 using KvStore.Core.Log;
 using KvStore.Engine.Seam;
+using KvStore.Hosting.Backups;
 using KvStore.Hosting.Configuration;
 using KvStore.Node;
 
@@ -33,8 +34,8 @@ internal sealed record NodePlan(Config Config)
     /// <summary>Imports a file, an AOF if true, and returns a report. Only the server has that code.</summary>
     public Func<Func<Stream>, string, bool, Task<string>>? Import { get; init; }
 
-    /// <summary>Writes all data to a stream as an RDB file. Only the server has that code.</summary>
-    public Func<Func<Stream>, Stream, Task>? Export { get; init; }
+    /// <summary>Writes an RDB file. Only the server has that code.</summary>
+    public RdbEncoder? Export { get; init; }
 
     /// <summary>True for the private node of a <see cref="FirstImport"/>.</summary>
     public bool IsStaging { get; init; }

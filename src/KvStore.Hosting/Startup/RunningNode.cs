@@ -23,6 +23,8 @@ internal sealed class RunningNode : IAsyncDisposable
     private StoreNode? _store;
     private BackupSchedule? _backups;
     private ArchiveSchedule? _archive;
+    private Takeover? _takeover;
+    private RdbSaves? _saves;
 
     private RunningNode(NodePlan plan) => _plan = plan;
 
@@ -67,6 +69,8 @@ internal sealed class RunningNode : IAsyncDisposable
     {
         try
         {
+            if (_saves is not null)
+                await _saves.StopAsync(isHealthy: !Store.HasFailed && !Store.Ended.IsCompleted, _outOfTime.Task);
             if (_runtime is not null)
             {
                 await (_store?.StopAsync() ?? _runtime.System.Terminate());
@@ -78,6 +82,7 @@ internal sealed class RunningNode : IAsyncDisposable
             await (Web?.DisposeAsync() ?? default);
             await (_backups?.DisposeAsync() ?? default);
             await (_archive?.DisposeAsync() ?? default);
+            _saves?.Dispose();
             _recovery?.Dispose();
             _disk?.Dispose();
         }
@@ -94,7 +99,7 @@ internal sealed class RunningNode : IAsyncDisposable
         var store = _store = await CreateStoreAsync(settings, group);
         store.ShutdownRequested = _plan.AllowsShutdown ? requestStop : null;
         if (_plan.Export is { } export)
-            store.Endpoints.SendRdb = new RdbSender(export, store.Endpoints, store.System.Log).SendAsync;
+            OfferRdb(export, settings.Rdb);
         CoordinatedShutdown.Get(store.System).AddTask(CoordinatedShutdown.PhaseClusterLeave, "limit", LimitLeaveAsync);
         if (settings.Backup.Folder.Length > 0 && group != SlotMap.SpareGroup)
             _backups = new BackupSchedule(settings.Backup, store.Endpoints, store.System.Log, _plan.Time);
@@ -105,12 +110,23 @@ internal sealed class RunningNode : IAsyncDisposable
         await store.StartAsync().WaitAsync(abandoned);
         if (store.HasFailed)
             return;
+        _saves?.Start();
         if (web is not null)
             await StartWebAsync(web, instruments);
         if (StartsAlone && !store.HasFailed)
             Found(store.Cluster);
 
         static void Found(Cluster cluster) => cluster.Join(cluster.SelfAddress);
+    }
+
+    private void OfferRdb(RdbEncoder export, RdbSettings settings)
+    {
+        var (endpoints, log, folder) = (Store.Endpoints, Store.System.Log, _takeover!.Folder);
+        var source = new RdbSource(export, endpoints, _plan.Time, _takeover.IsForValkey);
+        endpoints.SendRdb = new RdbSender(source, endpoints.DataFolder ?? Path.GetTempPath(), log).SendAsync;
+        if (folder is not null)
+            _saves = new(folder, source, endpoints, log, _plan.Time) { SavePoints = settings.SavePoints };
+        endpoints.Rdb = _saves;
     }
 
     // A leave needs the peers' answers. Without it they treat the node as crashed, but its log is closed in order.
@@ -137,9 +153,12 @@ internal sealed class RunningNode : IAsyncDisposable
         var identity = _plan.Identity ?? NodeIdentity.Create();
         // A spare only locks its folder, which stays new until the node has a group.
         var disk = group == SlotMap.SpareGroup ? null : _disk;
-        var unimported = _plan.IsStaging || (_disk is FileDisk used && FolderIdentity.Find(used.Folder) is not null)
-            ? null
-            : await FirstImport.RunAsync(_plan, settings, StartsAlone ? disk as FileDisk : null);
+        var isNew = !_plan.IsStaging && (_disk is not FileDisk used || FolderIdentity.Find(used.Folder) is null);
+        var unimported =
+            isNew ? await FirstImport.RunAsync(_plan, settings, StartsAlone ? disk as FileDisk : null) : null;
+        var saves = _plan is { IsStaging: false, Export: not null } && group != SlotMap.SpareGroup;
+        _takeover = Takeover.Run(
+            saves ? settings : settings with { Rdb = new() }, (_disk as FileDisk)?.Folder, isNew, unimported);
         if (disk is FileDisk files)
         {
             identity = identity with { ReplicaId = files.Identify(identity.ReplicaId, group).Replica };
@@ -150,8 +169,8 @@ internal sealed class RunningNode : IAsyncDisposable
             : ActorEngine.StartAsync(NodeConfiguration.SystemName, config, _plan.LogsJson));
         foreach (var warning in _plan.IsStaging ? [] : _plan.Warnings.Concat(NodeConfiguration.Warnings(Config)))
             _runtime.System.Log.Warning("{0}", warning);
-        if (unimported is not null)
-            _runtime.System.Log.Warning("{0}", unimported);
+        foreach (var warning in _takeover.Warnings)
+            _runtime.System.Log.Warning("{0}", warning);
         return _recovery is null
             ? new StoreNode(_runtime, settings, identity, _plan.Time, disk)
             : new StoreNode(_recovery, _runtime, settings, identity, _plan.Time);

@@ -39,6 +39,10 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
     /// <summary>Whether a folder has an identity; false if this user cannot look into it.</summary>
     public static bool Exists(string folder) => File.Exists(Path.Combine(folder, Name));
 
+    /// <summary>When a folder got its identity, in UTC; null if it has none.</summary>
+    public static DateTime? CreatedAt(string folder) =>
+        Exists(folder) ? File.GetLastWriteTimeUtc(Path.Combine(folder, Name)) : null;
+
     /// <summary>Reads a folder's identity, and changes nothing; null if the folder has never been used.</summary>
     /// <exception cref="DataFolderException">It is unreadable, missing, damaged or of a later version.</exception>
     public static FolderIdentity? Find(string folder)

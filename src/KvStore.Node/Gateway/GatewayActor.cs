@@ -173,13 +173,17 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
         var (shutdown, self) = (CoordinatedShutdown.Get(Context.System), Self);
         var (_, _, store, clients, time) = _environment;
         var outOfTime = _endpoints.OutOfTime.Task;
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "drain-workers", async () =>
+        _endpoints.DrainWorkers = async () =>
         {
-            if (shutdown.ShutdownReason is NodeFailed || _endpoints.IsStopping
+            if (shutdown.ShutdownReason is NodeFailed || _endpoints.IsStopping || _endpoints.IsDraining
                 || !clients.Sessions.Any(static session => session.IsWorker))
-                return Done.Instance;
+                return;
             _endpoints.IsDraining = true;
             await Task.WhenAny(Task.Delay(NodeEndpoints.WorkersPatience, time), outOfTime);
+        };
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "drain-workers", async () =>
+        {
+            await _endpoints.DrainWorkers();
             return Done.Instance;
         });
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "stop-gateway", async () =>

@@ -1,4 +1,5 @@
 using System.Net;
+using KvStore.Commands.Views;
 using KvStore.Node.Disk;
 using KvStore.Node.Observation;
 
@@ -116,6 +117,16 @@ public sealed class NodeEndpoints
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
     }
+
+    /// <summary>Saves the RDB file of <c>kv.rdb</c>. Set by an owner that can export.</summary>
+    public IRdbSaves? Rdb
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
+    /// <summary>Lets the workers of job queues finish, as the first step of a stop does. Set by the gateway.</summary>
+    public Func<Task> DrainWorkers { get; internal set; } = static () => Task.CompletedTask;
 
     /// <summary>The node's data folder; null if it is not durable.</summary>
     public string? DataFolder { get; internal init; }

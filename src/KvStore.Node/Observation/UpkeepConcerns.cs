@@ -60,6 +60,8 @@ internal static class UpkeepConcerns
             yield return history;
         foreach (var archive in status.Archive.Concerns())
             yield return archive;
+        foreach (var rdb in upkeep.OfRdb)
+            yield return rdb;
     }
 
     private static string? BackupProblem(BackupAge backup)

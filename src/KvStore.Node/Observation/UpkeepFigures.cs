@@ -1,3 +1,5 @@
+using KvStore.Commands.Views.Health;
+
 namespace KvStore.Node.Observation;
 
 /// <summary>The part of a node's status that is read to find problems. Null means unknown or unused.</summary>
@@ -41,6 +43,9 @@ public sealed record UpkeepFigures
 
     /// <summary>Whether <see cref="OpenPeerPort"/> applies.</summary>
     internal bool HasOpenPeerPort { get; init; }
+
+    /// <summary>The problems of the RDB file and its folder.</summary>
+    internal IReadOnlyList<Concern> OfRdb { get; init; } = [];
 
     /// <summary>The scheduled backups.</summary>
     public BackupAge? Backup { get; init; }

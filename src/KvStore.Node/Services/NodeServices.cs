@@ -142,6 +142,7 @@ internal sealed class NodeServices : IDisposable
         Commands.Statistics.SampleRate(_cluster.ElapsedMs);
         _info.Sample(_cluster.ElapsedMs);
         var endpoints = _node.Endpoints;
+        endpoints.Rdb?.Changes = _replica.Status.Changes;
         (var last, endpoints.IsStatusWanted) = (endpoints.IsStatusWanted ? null : endpoints.Status, false);
         endpoints.Status = _reporter.Report(last);
     }
@@ -191,7 +192,7 @@ internal sealed class NodeServices : IDisposable
             Diagnostics = new NodeDiagnostics(_node.Runtime, _cluster.Administration),
             Cluster = _cluster.Administration,
             Data = new DataAdministration(settings, endpoints, _replica, shard.Peers),
-            Snapshots = new StoreSnapshots(_info, shard.Log),
+            Snapshots = new StoreSnapshots(_info, shard.Log, endpoints),
             Scripts = new SharedScripts(_scripts, Links, () => _replica.NowMs)
             {
                 SharesKept = () => _replica.Upgrades.Active >= ProtocolVersion.LastingFaults,

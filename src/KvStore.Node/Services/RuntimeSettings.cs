@@ -23,6 +23,7 @@ internal static class RuntimeSettings
     [
         .. OfGateway(settings, endpoints, clients),
         .. OfLog(settings.Durability, isDurable: settings.Replica.Durable),
+        .. settings.Rdb.File.Length > 0 ? OfRdb(settings.Rdb, endpoints) : [],
         NotificationSetting.Of(() => notifier().Events, events => notifier().Events = events)
             .In("kv.notify-keyspace-events", Quoted).Shared(),
         Setting.Memory(
@@ -108,5 +109,19 @@ internal static class RuntimeSettings
         }),
         Setting.Fixed("dir", isDurable && log is not null ? Path.GetFullPath(log.Folder) : ""),
         Setting.Fixed("dbfilename", ""),
+    ];
+
+    // These replace the earlier settings of the same names.
+    private static IEnumerable<Setting> OfRdb(RdbSettings rdb, NodeEndpoints endpoints) =>
+    [
+        Setting.Fixed("dir", Path.GetDirectoryName(rdb.File) ?? ""),
+        Setting.Fixed("dbfilename", Path.GetFileName(rdb.File)),
+        new("save", () => endpoints.Rdb?.SavePoints ?? "", points =>
+        {
+            if (RdbSettings.ParsePoints(points) is null)
+                return "Invalid save parameters";
+            endpoints.Rdb?.SavePoints = points;
+            return null;
+        }),
     ];
 }

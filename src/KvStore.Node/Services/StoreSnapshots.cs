@@ -4,7 +4,7 @@ using KvStore.Node.Log;
 namespace KvStore.Node.Services;
 
 /// <summary>Answers SAVE and its like from the log. Used on the store's turn.</summary>
-internal sealed class StoreSnapshots(NodeInfo nodeInfo, IStoreLog log) : ISnapshots
+internal sealed class StoreSnapshots(NodeInfo nodeInfo, IStoreLog log, NodeEndpoints endpoints) : ISnapshots
 {
     public bool IsRunning => log.IsSnapshotting;
 
@@ -17,6 +17,8 @@ internal sealed class StoreSnapshots(NodeInfo nodeInfo, IStoreLog log) : ISnapsh
     public PersistenceInfo Persistence => log.Info;
 
     public IHistoryFiles? History => log.History;
+
+    public IRdbSaves? Rdb => endpoints.Rdb;
 
     public string? Start() => log.StartSnapshot();
 }

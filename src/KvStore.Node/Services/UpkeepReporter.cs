@@ -27,6 +27,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
             DamageQuestion = replica.Persistence.Salvage.Question,
             Gateway = replica.Administration.Gateway,
             HasOpenPeerPort = OpenPeerPort.Applies(node.Settings, node.Endpoints.Local),
+            OfRdb = [.. _files.OfRdb, .. node.Endpoints.Rdb?.Concerns ?? []],
             MachineMemoryBytes = MachineMemory.Bytes,
             CeilingBytes = replica.Status.MemoryCeiling.Bytes,
             CeilingNode = replica.Status.MemoryCeiling.Node,
@@ -75,6 +76,7 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
     {
         FreeDiskBytes = node.Disk?.FreeBytes,
         Backup = Backup(),
+        OfRdb = UnloadedFiles.Near(node.Endpoints.DataFolder, node.Settings, replica.Administration.Gateway),
         DamagedFolders = node.Disk is FileDisk disk ? DamagedFiles.List(disk.Folder) : [],
         Certificates =
         [

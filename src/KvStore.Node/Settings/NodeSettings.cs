@@ -59,6 +59,9 @@ public sealed record NodeSettings
     /// <summary>True if <c>kv.group</c> or a role names the group. Otherwise the data folder may.</summary>
     public bool NamesGroup { get; init; }
 
+    /// <summary><c>kv.rdb</c>: the RDB file that the server saves.</summary>
+    public RdbSettings Rdb { get; init; } = new();
+
     /// <summary><c>kv.notify-keyspace-events</c>: which events of keys subscribers of this node get.</summary>
     public KeyspaceEvents KeyspaceEvents { get; init; }
 

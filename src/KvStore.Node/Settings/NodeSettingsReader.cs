@@ -52,6 +52,7 @@ internal static class NodeSettingsReader
             Backup = BackupSettings.From(config),
             Archive = ArchiveSettings.From(config),
             Import = ImportSettings.From(config),
+            Rdb = RdbSettings.From(config),
             KeyspaceEvents = KeyspaceEvents.TryParse(config.GetString("kv.notify-keyspace-events"), out var events)
                 ? events
                 : throw new NodeSettingsException("kv.notify-keyspace-events: " + KeyspaceEvents.Refusal),

@@ -74,13 +74,7 @@ internal static class ServerSections
         var status = snapshots.Failure is null ? "ok" : "err";
         info.Field("loading", context.Server.Loading ? 1 : 0);
         info.Field("async_loading", 0);
-        info.Field("rdb_changes_since_last_save", persistence.ChangesSinceSnapshot);
-        info.Field("rdb_bgsave_in_progress", snapshots.IsRunning ? 1 : 0);
-        info.Field("rdb_last_save_time", snapshots.LastSavedAtMs / 1000);
-        info.Field("rdb_last_bgsave_status", status);
-        info.Field("rdb_last_bgsave_time_sec", Seconds(persistence.LastSnapshotMs));
-        info.Field("rdb_current_bgsave_time_sec", Seconds(persistence.RunningSnapshotMs));
-        info.Field("rdb_saves", snapshots.Completed);
+        Saves(in context, info);
         info.Field("aof_enabled", persistence.HasLog ? 1 : 0);
         info.Field("aof_rewrite_in_progress", snapshots.IsRunning ? 1 : 0);
         info.Field("aof_rewrite_scheduled", 0);
@@ -124,6 +118,24 @@ internal static class ServerSections
             info.Field(
                 $"db{counts.Database}", $"keys={counts.Keys},expires={counts.Expiring},avg_ttl=0,subexpiry={hashes}");
         }
+    }
+
+    // These fields tell of the RDB file if the node writes one.
+    private static void Saves(ref readonly CommandContext context, InfoText info)
+    {
+        var (snapshots, own, rdb) = (context.Snapshots, context.Snapshots.Persistence, context.Snapshots.Rdb?.State);
+        var (isRunning, changes, lastMs, runningMs) = rdb is null
+            ? (snapshots.IsRunning, own.ChangesSinceSnapshot, own.LastSnapshotMs, own.RunningSnapshotMs)
+            : (rdb.IsRequested || rdb.RunningSinceMs is not null,
+                Math.Max(context.Replica.Status.Changes - rdb.SavedChanges, 0), rdb.LastMs,
+                (context.Server.NowMicroseconds / 1000) - rdb.RunningSinceMs);
+        info.Field("rdb_changes_since_last_save", changes);
+        info.Field("rdb_bgsave_in_progress", isRunning ? 1 : 0);
+        info.Field("rdb_last_save_time", (rdb?.SavedAtMs ?? snapshots.LastSavedAtMs) / 1000);
+        info.Field("rdb_last_bgsave_status", (rdb?.Failure ?? snapshots.Failure) is null ? "ok" : "err");
+        info.Field("rdb_last_bgsave_time_sec", Seconds(lastMs));
+        info.Field("rdb_current_bgsave_time_sec", Seconds(runningMs));
+        info.Field("rdb_saves", rdb?.Completed ?? snapshots.Completed);
     }
 
     private static void ScriptMemory(ref readonly CommandContext context, InfoText info)

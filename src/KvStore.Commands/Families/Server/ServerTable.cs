@@ -9,6 +9,7 @@ namespace KvStore.Commands.Families.Server;
 internal static class ServerTable
 {
     private const string Group = "server";
+    private const string WritesRdb = "Only a node in a Redis's place also writes [an RDB file](rdb-file.md).";
     private const string Peers = "NO ONE returns OK; anything else is an error, because nodes are peers.";
 
     public static CommandSpec[] Commands { get; } =
@@ -44,8 +45,8 @@ internal static class ServerTable
         {
             Syntax = "[NOSAVE | SAVE] [NOW] [FORCE] [ABORT]",
             Summary = "Stop this node",
-            Difference = "Stops this node as SIGTERM does, and cannot be aborted. It syncs the log and writes no "
-                + "snapshot. SAVE without FORCE is refused if there is no working log.",
+            Difference = "Stops this node as SIGTERM does, and cannot be aborted. It syncs the log, and writes no "
+                + "snapshot but [the RDB file](rdb-file.md). SAVE without FORCE is refused if there is no working log.",
         },
         new(Group, "module", -2, None, NoKey, ContainerCommands.Container)
         {
@@ -68,17 +69,19 @@ internal static class ServerTable
         new(Group, "save", 1, Admin | NoScript | NoAsyncLoading | NoMulti, NoKey, SnapshotCommands.Save)
         {
             Summary = "Write a snapshot and reply when it is on disk",
+            Difference = WritesRdb,
             Complexity = "O(N) where N is the total number of keys",
         },
         new(Group, "bgsave", -1, Admin | NoScript | NoAsyncLoading, NoKey, SnapshotCommands.BackgroundSave)
         {
             Syntax = "[SCHEDULE]",
             Summary = "Write a snapshot in the background",
+            Difference = WritesRdb,
         },
         new(Group, "bgrewriteaof", 1, Admin | NoScript | NoAsyncLoading, NoKey, SnapshotCommands.RewriteLog)
         {
             Summary = "Compact the log by writing a snapshot in the background",
-            Difference = "Same as BGSAVE: older log segments are deleted after a snapshot.",
+            Difference = "Writes no AOF. Older log segments are deleted after a snapshot.",
         },
         new(Group, "lastsave", 1, Always | Fast | Dangerous, NoKey, SnapshotCommands.LastSave)
         {
@@ -114,7 +117,7 @@ internal static class ServerTable
         {
             Summary = "Export all keys as an RDB file, and close the connection",
             Complexity = "O(N) where N is the total number of keys",
-            Difference = "Only for `redis-cli --rdb`. The file is an export, not a snapshot of one moment.",
+            Difference = "Only for `redis-cli --rdb`.",
             SinceProtocol = ProtocolVersion.PeerHealth,
             IsNeverForwarded = true,
         },

@@ -1,4 +1,6 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Server;
@@ -20,6 +22,11 @@ internal static class ShutdownCommand
 
     public static void Shutdown(ref CommandContext context)
     {
+        if (context.Session.Continuation is StopWait wait)
+        {
+            CloseAfter(wait, ref context);
+            return;
+        }
         var options = Options.None;
         for (var i = 1; i < context.Count; i++)
             options |= OptionAt(in context, i);
@@ -28,7 +35,21 @@ internal static class ShutdownCommand
             context.Reply.Error(refusal);
             return;
         }
+        if ((options & (Options.Save | Options.NoSave)) != Options.None)
+            context.Snapshots.Rdb?.SavesAtStop = options.HasFlag(Options.Save);
         context.Server.RequestShutdown!();
+        // A script may copy the RDB file as soon as the connection closes.
+        var maySave = context.Snapshots.Rdb is not null && !options.HasFlag(Options.NoSave);
+        CloseAfter(maySave ? new(context.Server) : null, ref context);
+    }
+
+    private static void CloseAfter(StopWait? wait, ref CommandContext context)
+    {
+        if (wait is { IsOver: false })
+        {
+            context.Suspend(wait);
+            return;
+        }
         // Redis's clients take any reply for a failure, and a closed connection for success.
         if (context.Reply.Format == ReplyFormat.Text)
             context.Reply.Ok();
@@ -58,4 +79,10 @@ internal static class ShutdownCommand
             : context.Is(index, "FORCE"u8) ? Options.Force
             : context.Is(index, "ABORT"u8) ? Options.Abort
             : Options.Unknown;
+
+    /// <summary>The last save is over when the gateway stops.</summary>
+    private sealed record StopWait(IServerInfo Server) : IContinuation
+    {
+        public bool IsOver => Server.Stopping;
+    }
 }

@@ -6,7 +6,7 @@ namespace KvStore.Commands.Families.Server;
 
 /// <summary>
 /// SAVE, BGSAVE and LASTSAVE. A snapshot is written slice by slice between batches: SAVE makes only its own client
-/// wait.
+/// wait. A node in a Redis's place also writes an RDB file, and LASTSAVE then tells of that.
 /// </summary>
 internal static class SnapshotCommands
 {
@@ -20,13 +20,13 @@ internal static class SnapshotCommands
         var snapshots = context.Snapshots;
         if (context.Session.Continuation is not SnapshotWait wait)
         {
-            wait = new SnapshotWait(snapshots, snapshots.Completed + 1);
-            if (!TryStart(ref context))
+            if (StartSave(ref context) is not { } started)
                 return;
+            wait = started;
         }
         if (!wait.IsOver && !context.IsNested)
             context.Suspend(wait);
-        else if (wait.IsOver && snapshots.Failure is { } failure)
+        else if (wait.IsOver && (snapshots.Rdb?.State.Failure ?? snapshots.Failure) is { } failure)
             context.Reply.Error("ERR " + failure);
         else
             context.Reply.Ok();
@@ -37,7 +37,7 @@ internal static class SnapshotCommands
     {
         if (context.Count > 2 || (context.Count == 2 && !context.Is(1, "SCHEDULE"u8)))
             context.Reply.Error(Errors.Syntax);
-        else if (TryStart(ref context))
+        else if (StartSave(ref context) is not null)
             context.Reply.Simple("Background saving started"u8);
     }
 
@@ -51,7 +51,25 @@ internal static class SnapshotCommands
     }
 
     public static void LastSave(ref CommandContext context) =>
-        context.Reply.Integer(context.Snapshots.LastSavedAtMs / 1000);
+        context.Reply.Integer((context.Snapshots.Rdb?.State.SavedAtMs ?? context.Snapshots.LastSavedAtMs) / 1000);
+
+    // Null if it has answered with an error.
+    private static SnapshotWait? StartSave(ref CommandContext context)
+    {
+        var snapshots = context.Snapshots;
+        var next = snapshots.Completed + 1;
+        if (snapshots.Rdb is not { } rdb)
+            return TryStart(ref context) ? new(snapshots, next) : null;
+        if (rdb.State.IsRequested)
+        {
+            context.Reply.Error(InProgress);
+            return null;
+        }
+        rdb.Changes = context.Replica.Status.Changes;
+        rdb.Request();
+        // The RDB file needs no snapshot, so a node without a log saves too.
+        return new(snapshots, snapshots.IsRunning || snapshots.Start() is null ? next : 0, rdb.State);
+    }
 
     private static bool TryStart(ref CommandContext context)
     {
@@ -67,9 +85,10 @@ internal static class SnapshotCommands
         return false;
     }
 
-    /// <summary>SAVE waits until this many snapshots have ended.</summary>
-    private sealed record SnapshotWait(ISnapshots Snapshots, long Completed) : IContinuation
+    /// <summary>SAVE waits until this many snapshots have ended, and so has the save of the RDB file.</summary>
+    private sealed record SnapshotWait(ISnapshots Snapshots, long Completed, RdbState? Rdb = null) : IContinuation
     {
-        public bool IsOver => Snapshots.Completed >= Completed;
+        public bool IsOver => Snapshots.Completed >= Completed
+            && (Rdb is not { IsRequested: true } || Snapshots.Rdb!.State.Completed > Rdb.Completed);
     }
 }

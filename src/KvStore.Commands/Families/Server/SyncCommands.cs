@@ -12,6 +12,8 @@ internal static class SyncCommands
     {
         var isRdbOnly = context.Count == 3 && context.Is(1, "RDB-ONLY"u8) && context.Arguments[2] is [(byte)'1'];
         context.Session.WantsRdbOnly |= isRdbOnly;
+        if (context.Count == 3 && context.Is(1, "LISTENING-PORT"u8))
+            context.Snapshots.Rdb?.NoteReplica(context.Session.Address);
         if (isRdbOnly || (context.Count == 3 && context.Is(1, "CAPA"u8)))
             context.Reply.Ok();
         else
