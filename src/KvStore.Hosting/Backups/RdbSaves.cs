@@ -95,6 +95,9 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
         await _stop.CancelAsync();
         await _loop.WaitAsync(StopPatience, _time, CancellationToken.None)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // The status lags, so a node that it shows as loading may already have taken writes.
+        if (isHealthy && _node.Status is { IsLoading: true })
+            await Task.WhenAny(Task.Delay(PollInterval, _time, CancellationToken.None), outOfTime);
         if (!isHealthy || _node.Status is not { IsLoading: false } status)
             return;
         // Where peers go on serving, no file is the last, and a pause or a long stop would only hurt.
