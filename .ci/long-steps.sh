@@ -91,8 +91,8 @@ step_swap() {
   install_packages openssl python3-django-redis python3-rq redis-server redis-tools && tests/clients/swap
 }
 
-step wayback 20m "RQ goes back from three nodes to Redis while a node and the export are killed"
-step_wayback() { install_packages python3-rq redis-server redis-tools && tests/clients/way-back; }
+step wayback 20m "a Redis is replaced by three nodes, and RQ goes back to it while a node and the export are killed"
+step_wayback() { install_packages openssl python3-rq redis-server redis-tools && tests/clients/way-back; }
 
 step sharded 20m "clients of Redis Cluster on two groups, also while slots move"
 step_sharded() {

@@ -1,7 +1,9 @@
 """RQ with its default worker, which forks for each job.
 
 python3 rq_jobs.py work PORT NAME | produce PORT PREFIX COUNT | features PORT
+RQ_USER, RQ_PASSWORD and RQ_DB are optional.
 """
+import os
 import sys
 import time
 from datetime import timedelta
@@ -12,7 +14,8 @@ from rq import Queue, Retry, Worker
 from records import produce, record
 
 role, port, *arguments = sys.argv[1:]
-queue = Queue(connection=Redis("127.0.0.1", int(port)))
+login = {"username": os.environ.get("RQ_USER"), "password": os.environ.get("RQ_PASSWORD")}
+queue = Queue(connection=Redis("127.0.0.1", int(port), int(os.environ.get("RQ_DB", 0)), **login))
 
 
 def await_status(job, status):
