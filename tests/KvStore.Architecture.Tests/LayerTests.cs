@@ -8,7 +8,7 @@ public sealed class LayerTests
     private static readonly string[] BelowTheNode =
     [
         "KvStore.Commands", "KvStore.Core", "KvStore.Hocon", "KvStore.Loop", "KvStore.Protocol", "KvStore.Scripting",
-        "KvStore.Search", "KvStore.History",
+        "KvStore.Search", "KvStore.History", "KvStore.Modules",
     ];
 
     private static readonly Dictionary<string, string[]> AllowedReferences = new(StringComparer.Ordinal)
@@ -22,6 +22,10 @@ public sealed class LayerTests
         ["KvStore.Commands"] = ["KvStore.Core", "KvStore.Protocol"],
         ["KvStore.Scripting"] = ["KvStore.Commands", "KvStore.Protocol"],
         ["KvStore.Search"] = ["KvStore.Commands", "KvStore.Protocol"],
+        ["KvStore.Bloom"] = ["KvStore.Commands"],
+        ["KvStore.Sketches"] = ["KvStore.Commands"],
+        ["KvStore.TimeSeries"] = ["KvStore.Commands"],
+        ["KvStore.Modules"] = ["KvStore.Bloom", "KvStore.Commands", "KvStore.Sketches", "KvStore.TimeSeries"],
         ["KvStore.Actors"] = ["KvStore.Hocon", "KvStore.Loop"],
         ["KvStore.Actors.Remoting"] = ["KvStore.Actors"],
         ["KvStore.Actors.Cluster"] = ["KvStore.Actors.Remoting"],
@@ -46,7 +50,10 @@ public sealed class LayerTests
         ["KvStore.History"] = ["KvStore.Core"],
         ["KvStore.Backup"] = ["KvStore.Client", "KvStore.Commands", "KvStore.History"],
         ["KvStore.S3"] = ["KvStore.Backup"],
-        ["KvStore.Cli"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Commands", "KvStore.Protocol", "KvStore.S3"],
+        ["KvStore.Cli"] =
+        [
+            "KvStore.Backup", "KvStore.Client", "KvStore.Commands", "KvStore.Modules", "KvStore.Protocol", "KvStore.S3",
+        ],
     };
 
     public static TheoryData<string> Projects() => [.. Project.All.Select(static project => project.Name)];

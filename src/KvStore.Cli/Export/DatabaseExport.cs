@@ -1,7 +1,8 @@
 using KvStore.Cli.Connections;
 using KvStore.Client;
-using KvStore.Commands.Families.Bloom;
+using KvStore.Bloom;
 using KvStore.Commands.Families.Json;
+using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Export;
 
@@ -69,7 +70,7 @@ internal sealed class DatabaseExport : IExport
     {
         var text = key is { Type: "string", Bytes: <= LongestWholeBytes } ? _reader.AskAsync("GET", key.Name)
             : key.Type == JsonType.TypeName ? _reader.AskAsync("JSON.GET", key.Name)
-            : key.Type == BloomType.TypeName ? _reader.AskAsync("DUMP", key.Name)
+            : key.Type == BloomModule.Name9 ? _reader.AskAsync("DUMP", key.Name)
             : null;
         var page = key.Type is "hash" or "list" or "set" or "zset" ? _members.ReadAsync(key.Name, key.Type, "0") : null;
         var expiry = await _reader.AskAsync("PEXPIRETIME", key.Name);
@@ -114,7 +115,7 @@ internal sealed class DatabaseExport : IExport
         switch (key.Type)
         {
             case "string" when text is not null:
-            case BloomType.TypeName when text is not null && BloomDump.IsFilter(text.Bytes.Span):
+            case BloomModule.Name9 when text is not null && ModuleDump.IsOwn(text.Bytes.Span):
                 _writer.Begin(key);
                 _writer.WriteBytes(text);
                 _writer.End(hasMore: false);
@@ -134,8 +135,8 @@ internal sealed class DatabaseExport : IExport
                 _writer.Json.WriteRawValue(text.Bytes.Span, skipInputValidation: true);
                 _writer.End(hasMore: false);
                 break;
-            case BloomType.TypeName when text is not null:
-            case not ("string" or JsonType.TypeName or BloomType.TypeName or "none"):
+            case BloomModule.Name9 when text is not null:
+            case not ("string" or JsonType.TypeName or BloomModule.Name9 or "none"):
                 _unsupported++;
                 break;
         }

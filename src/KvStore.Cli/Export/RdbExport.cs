@@ -4,8 +4,9 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Client;
-using KvStore.Commands.Families.Bloom;
+using KvStore.Bloom;
 using KvStore.Commands.Families.Json;
+using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Export;
 
@@ -95,7 +96,7 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         // PEXPIRETIME answers -2 for a key that has gone since the scan.
         if (dump.Kind == ReplyKind.Null || key.ExpiresAtMs == -2)
             return;
-        if (BloomDump.IsFilter(dump.Bytes.Span))
+        if (ModuleDump.IsOwn(dump.Bytes.Span))
         {
             _filters++;
             return;

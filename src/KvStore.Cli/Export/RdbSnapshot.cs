@@ -42,11 +42,11 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
     {
         if (view.TryGet(key, out var text, out var type))
             return DumpPayload.OfString(text.Value);
-        _hasFilters |= type == KeyType.Sketch;
+        _hasFilters |= type == KeyType.Module;
         _dump.Clear();
         var reply = new ReplyWriter(_dump);
         reply.Begin(ReplyFormat.Resp2);
-        StoreCommands.Table.Types[type].Dump(view.Collections(type), key, reply);
+        StoreCommands.Table.Types.OfKey(view, key, type).Dump(view.Collections(type), key, reply);
         return _dump.Written[(_dump.Written.IndexOf((byte)'\n') + 1)..^"\r\n".Length];
     }
 }

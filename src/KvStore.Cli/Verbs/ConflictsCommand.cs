@@ -4,7 +4,7 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
-using KvStore.Commands.Families.Bloom;
+using KvStore.Bloom;
 using KvStore.Commands.Families.Json;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Text;
@@ -58,7 +58,7 @@ internal sealed class ConflictsCommand(CommandLine line, Terminal terminal)
         "list" => KeyType.List,
         "stream" => KeyType.Stream,
         "string" => KeyType.Chunks,
-        BloomType.TypeName => KeyType.Sketch,
+        BloomModule.Name9 => KeyType.Module,
         JsonType.TypeName => KeyType.Json,
         _ => KeyType.Hash,
     };

@@ -102,7 +102,7 @@ public sealed class CommandParts
     public BlockedClients Blocked { get; }
 
     /// <summary>The version that INFO and HELLO report. Clients choose their commands by it.</summary>
-    public string RedisVersion { get; set; } = StoreCommands.RedisVersion;
+    public string RedisVersion { get; set; } = BuiltInCommands.RedisVersion;
 
     /// <summary>The group as Sentinel clients see it.</summary>
     public SentinelView Sentinel { get; }

@@ -47,7 +47,7 @@ public sealed class CommandTable : ICommandLookup
     public ImmutableArray<CommandSpec> WithSubcommands { get; }
 
     /// <summary>The types of collections that its commands create.</summary>
-    internal CollectionTypes Types { get; init; } = new();
+    internal CollectionTypes Types { get; init; } = new([], []);
 
     /// <summary>The commands by each of their names, in lower case.</summary>
     internal IReadOnlyDictionary<string, CommandSpec> Names { get; }

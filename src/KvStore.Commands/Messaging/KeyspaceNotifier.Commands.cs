@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
@@ -78,7 +79,7 @@ public sealed partial class KeyspaceNotifier
         var change = Find(name);
         if (change is null || (isWritten && change.IsWritten && !name.IsMember && change.Collection == KeyType.None))
         {
-            change = new KeyChange(name.Database, name.Key.ToArray(), name.Collection);
+            change = new KeyChange(name.Database, name.Key.ToArray(), name.Collection) { Type = TypeOf(name) };
             _changes.Add(change);
         }
         change.IsWritten = isWritten || (name.IsMember && change.IsWritten);
@@ -130,7 +131,7 @@ public sealed partial class KeyspaceNotifier
         {
             if (change.IsWritten && _absent.Remove(change.Key))
                 Publish(KeyEvent.New, change);
-            var said = events is null ? EventOf(change.IsWritten, change.Collection)
+            var said = events is null ? EventOf(change.IsWritten, change.Collection, change.Type)
                 : !change.IsWritten ? events.Removed
                 : !change.HasExpiry && events.WrittenWithoutExpiry is { } without ? without
                 : events.Written;
@@ -181,6 +182,8 @@ public sealed partial class KeyspaceNotifier
         public byte[] Key => key;
 
         public KeyType Collection => collection;
+
+        public CollectionType? Type { get; init; }
 
         public bool IsWritten { get; set; }
 

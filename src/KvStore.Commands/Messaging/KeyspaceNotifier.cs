@@ -100,7 +100,7 @@ public sealed partial class KeyspaceNotifier(
         {
             var derived = isEvicted ? KeyEvent.Evicted
                 : name.IsExpiry && entry.ExpiresAtMs == 0 ? KeyEvent.Persist
-                : EventOf(entry.Kind == EntryKind.Value, name.Collection);
+                : EventOf(entry.Kind == EntryKind.Value, name.Collection, TypeOf(name));
             _local.PublishDerived(derived, name.Database, name.Key, isNamed: stage == WriteStage.Decided);
             if (entry.Version.Incarnation == replica.Incarnation)
                 peers.Add(NextNumber, derived, name.Database, name.Key);
@@ -143,14 +143,16 @@ public sealed partial class KeyspaceNotifier(
         _local.PublishNamed(named);
     }
 
-    private KeyEvent EventOf(bool isWritten, KeyType collection) => (isWritten, collection) switch
+    private CollectionType? TypeOf(StorageKey name) => _types.OfMember(name.Collection, name.Member);
+
+    private static KeyEvent EventOf(bool isWritten, KeyType stored, CollectionType? type) => (isWritten, stored) switch
     {
         (true, KeyType.None or KeyType.Chunks) => KeyEvent.Set,
         (false, KeyType.None or KeyType.Chunks) => KeyEvent.Delete,
         (_, KeyTypes.Expiry) => KeyEvent.Expire,
         (_, KeyTypes.FieldDeadline) => isWritten ? KeyEvent.FieldExpire : KeyEvent.FieldPersist,
-        (true, _) => _types[collection].MemberWritten,
-        (false, _) => _types[collection].MemberRemoved,
+        (true, _) => type?.MemberWritten ?? KeyEvent.Set,
+        (false, _) => type?.MemberRemoved ?? KeyEvent.Delete,
     };
 
     // A move writes and deletes keys in ranges that the group does not own.

@@ -13,7 +13,7 @@ internal static class AclCategories
     [
         "keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap", "hyperloglog", "geo",
         "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous", "connection", "transaction", "scripting",
-        "json", "search", "bloom",
+        "json", "search", "bloom", "cuckoo", "cms", "topk", "tdigest", "timeseries",
     ];
 
     /// <summary>The categories of a command, without their sign <c>@</c>.</summary>

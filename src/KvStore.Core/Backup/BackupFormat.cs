@@ -42,10 +42,10 @@ public static class BackupFormat
     /// <summary>The format of a file with search indexes.</summary>
     public const uint IndexesVersion = 7;
 
-    /// <summary>The format of a file that may have Bloom filters or active times.</summary>
+    /// <summary>The format of a file that may have active times, or the first kind of module.</summary>
     public const uint SketchesVersion = 8;
 
-    /// <summary>The format of a file that may have keys or pins of databases after the first 16.</summary>
+    /// <summary>The format of a file that may have databases after the first 16, and modules of any kind.</summary>
     public const uint DatabasesVersion = 9;
 
     /// <summary>The newest format that is read.</summary>
@@ -90,6 +90,8 @@ public static class BackupFormat
     /// <summary>The count of a block that is a search index or an alias.</summary>
     internal const int IndexCount = -6;
 
+    private const byte FirstKind = 1;
+
     /// <summary>How every file begins.</summary>
     public static ReadOnlySpan<byte> Magic => "KVBACKUP"u8;
 
@@ -133,7 +135,7 @@ public static class BackupFormat
         _ when name.Database >= StorageKey.FirstDatabases => DatabasesVersion,
         KeyType.None or KeyType.Hash => HashesOnlyVersion,
         KeyType.Chunks or KeyType.Json or KeyTypes.FieldDeadline => Version,
-        KeyType.Sketch => SketchesVersion,
+        KeyType.Module => name.Member is [FirstKind, ..] ? SketchesVersion : DatabasesVersion,
         _ => CollectionsVersion,
     };
 }

@@ -254,10 +254,10 @@ public enum KeyType : byte
     Json = 8,
 
     /// <summary>
-    /// A probabilistic structure, ordered by name. The first byte of each name is its kind, so that all such structures
-    /// share this number. Kind 1 is a Bloom filter.
+    /// The value of a module, ordered by name. The first byte of each name is the module's kind, so that all modules
+    /// share this number.
     /// </summary>
-    Sketch = 9,
+    Module = 9,
 }
 
 /// <summary>Questions about a <see cref="KeyType"/>.</summary>

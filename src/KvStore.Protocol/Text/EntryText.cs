@@ -33,7 +33,7 @@ public static class EntryText
             $"entry {ReadUInt64BigEndian(name[1..])}-{ReadUInt64BigEndian(name[(1 + sizeof(ulong))..])}",
         KeyType.Stream => $"metadata {Quoted(name)}",
         KeyType.Chunks when Chunks.IsValid(name, valueLength: 0) => $"at byte {Chunks.NumberOf(name) * Chunks.Bytes}",
-        KeyType.Sketch => name.Length > 1 ? $"block {Convert.ToHexStringLower(name[1..])}" : "header",
+        KeyType.Module => name.Length > 1 ? $"block {Convert.ToHexStringLower(name[1..])}" : "header",
         KeyType.Json => $"path {Quoted(name)}",
         _ => $"field {Quoted(name)}",
     };

@@ -1,4 +1,4 @@
-using KvStore.Commands.Families.Bloom;
+using KvStore.Bloom;
 
 namespace KvStore.Commands.Tests.Bloom;
 

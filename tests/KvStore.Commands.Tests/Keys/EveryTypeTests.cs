@@ -31,7 +31,7 @@ public sealed class EveryTypeTests : IDisposable
     [Fact]
     public void Every_type_of_collection_has_a_sample() =>
         Samples.Count.ShouldBe(Enum.GetValues<KeyType>().Count(static type =>
-            type is not (KeyType.Json or KeyType.Sketch) && type.ForClients().IsCollection()));
+            type is not (KeyType.Json or KeyType.Module) && type.ForClients().IsCollection()));
 
     [Theory]
     [MemberData(nameof(Types))]

@@ -20,7 +20,7 @@ public sealed class DatabaseNameTests
     {
         HashSet<string> seen = [];
         byte[][] keys = [[], [0x6B], [0xFF], [0xFF, 0xD0, 0x01, 0x00], [0xD0, 0x01]];
-        KeyType[] types = [KeyType.None, KeyType.Hash, KeyType.Sketch, KeyTypes.FieldDeadline, KeyTypes.Expiry];
+        KeyType[] types = [KeyType.None, KeyType.Hash, KeyType.Module, KeyTypes.FieldDeadline, KeyTypes.Expiry];
         for (var database = 0; database < StorageKey.MaxDatabases; database++)
         {
             foreach (var (key, type) in keys.SelectMany(key => types.Select(type => (key, type))))

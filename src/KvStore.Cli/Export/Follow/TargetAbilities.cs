@@ -2,7 +2,7 @@ using System.Globalization;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Redis;
 using KvStore.Client;
-using KvStore.Commands.Families.Bloom;
+using KvStore.Bloom;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Streams;
 
@@ -40,7 +40,7 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
     /// <summary>The kind of keys that this one belongs to, if the target cannot store them; otherwise null.</summary>
     public string? ObstacleTo(KeyAddress key, string type) =>
         ExportCheckpoint.IsReserved(key.Name.AsMemory().Span) ? "keys whose names the export uses itself"
-        : type == BloomType.TypeName ? "Bloom filters, which no other server can read"
+        : type == BloomModule.Name9 ? "Bloom filters, which no other server can read"
         : type == JsonType.TypeName && !HasDocuments ? "JSON documents, which need a module"
         : null;
 

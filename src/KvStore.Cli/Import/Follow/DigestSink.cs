@@ -3,11 +3,12 @@ using System.Runtime.InteropServices;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Cli.Import.Writing;
-using KvStore.Commands.Families.Bloom;
+using KvStore.Bloom;
 using KvStore.Commands.Families.HyperLogLogs;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values.Json;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 using KvStore.Core.Memory;
 
 namespace KvStore.Cli.Import.Follow;
@@ -66,7 +67,7 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
     // The readers of a server pass only documents and filters as payloads.
     public void Dump(RecordKey key, ReadOnlySpan<byte> payload)
     {
-        if (BloomDump.IsFilter(payload))
+        if (ModuleDump.IsOwn(payload))
         {
             Open(key, InexactTypes.None).Sum = HashOf(Part.Filter, 0, payload);
             return;

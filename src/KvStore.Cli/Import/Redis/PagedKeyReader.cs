@@ -2,10 +2,11 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
-using KvStore.Commands.Families.Bloom;
+using KvStore.Bloom;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values;
+using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Import.Redis;
 
@@ -46,8 +47,8 @@ internal sealed partial class PagedKeyReader(
                 await ReadDocumentAsync();
                 return;
             }
-            if (type == BloomType.TypeName && (await AskAsync("DUMP", name)).Bytes is var dump
-                && BloomDump.IsFilter(dump.Span))
+            if (type == BloomModule.Name9 && (await AskAsync("DUMP", name)).Bytes is var dump
+                && ModuleDump.IsOwn(dump.Span))
             {
                 sink.Dump(Key, dump.Span);
                 return;

@@ -1,5 +1,5 @@
 using KvStore.Cli.Import.Records;
-using KvStore.Commands.Families.Bloom;
+using KvStore.Bloom;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Lists;
@@ -8,6 +8,7 @@ using KvStore.Commands.Families.SortedSets;
 using KvStore.Commands.Families.Streams;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Import.Redis;
 
@@ -65,7 +66,7 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
     {
         if (payload.Length <= DumpPayload.FooterBytes || !DumpPayload.IsSound(payload))
             return false;
-        if (BloomDump.IsFilter(payload))
+        if (ModuleDump.IsOwn(payload))
         {
             sink.Dump(key, payload);
             return true;
@@ -117,13 +118,13 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
     private void ReadModule(scoped RecordKey key, ref ByteCursor input, DumpBudget budget)
     {
         var id = RdbText.ReadLength(ref input);
-        if (id != BloomDump.ModuleId && !JsonDump.CanRead(id))
+        if (id != ModuleDump.ModuleId && !JsonDump.CanRead(id))
         {
             sink.Skip(key, $"{SkipReason.UnsupportedType} {ForeignValues.SkipModule(id, ref input)}");
             return;
         }
-        var payload = id == BloomDump.ModuleId
-            ? BloomDump.ReadPayload(ref input, budget)
+        var payload = id == ModuleDump.ModuleId
+            ? ModuleDump.ReadPayload(ref input, budget)
             : JsonDump.PayloadOf(JsonDump.Read(id, ref input, budget));
         if (budget.IsTooLong)
             sink.Skip(key, SkipReason.ValueTooLong);

@@ -1,10 +1,11 @@
 using System.Buffers;
 using System.Text.Json;
 using KvStore.Cli.Import.Records;
-using KvStore.Commands.Families.Bloom;
+using KvStore.Bloom;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values.Json;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Import.Text;
 
@@ -157,7 +158,7 @@ internal sealed class JsonLine
                 break;
             case Property.Type:
                 IsDocument = reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(JsonType.TypeName);
-                IsFilter = reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(BloomType.TypeName);
+                IsFilter = reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(BloomModule.Name9);
                 Kind = IsDocument || IsFilter ? null : KindOf(ref reader);
                 break;
             case Property.ExpiresAt when reader.TokenType != JsonTokenType.Null:
@@ -198,7 +199,7 @@ internal sealed class JsonLine
             return;
         if (!IsDeleted && !_isDecoded && !JsonBytes.TryRead(Value.Span, _text))
             throw new FormatException($"\"value\" must be {JsonBytes.Forms}; a collection needs a \"type\"");
-        if (IsFilter && (HasMore || IsDeleted || !BloomDump.IsFilter(Text) || !DumpPayload.IsSound(Text)))
+        if (IsFilter && (HasMore || IsDeleted || !ModuleDump.IsOwn(Text) || !DumpPayload.IsSound(Text)))
             throw new FormatException("a Bloom filter must be on one line, with the value that kv export wrote");
     }
 }

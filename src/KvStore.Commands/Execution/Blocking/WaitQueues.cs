@@ -149,16 +149,9 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
         return _queues.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(owner, out var queue) ? queue : null;
     }
 
-    // Not by the indexer, which throws: a peer may write a type that this node does not know.
-    private bool CanEndWait(StorageKey name)
-    {
-        foreach (var type in types.All)
-        {
-            if (type.Type == name.Collection)
-                return type.CanEndWait(name.Member);
-        }
-        return true;
-    }
+    // A peer may write a type that this node does not know.
+    private bool CanEndWait(StorageKey name) =>
+        types.OfMember(name.Collection, name.Member)?.CanEndWait(name.Member) ?? true;
 
     private void MarkReady(KeyQueue queue, WriteStage stage)
     {

@@ -30,7 +30,7 @@ internal static class ConflictAccess
             KeyType.SortedSet => "zrange"u8,
             KeyType.List => "lrange"u8,
             KeyType.Stream => "xrange"u8,
-            KeyType.Sketch => "dump"u8,
+            KeyType.Module => "dump"u8,
             KeyType.Json => "json.get"u8,
             _ => "get"u8,
         };

@@ -78,7 +78,7 @@ internal static class ConflictCommands
         reply.Field("at-ms", conflict.AtMs);
         reply.Field("possible", conflict.IsPossible);
         if (hasType)
-            reply.Field("type", Encoding.ASCII.GetString(context.Table.Types.NameOf(entry.Collection)));
+            reply.Field("type", Encoding.ASCII.GetString(context.Table.Types.NameOf(entry.Collection, entry.Member)));
         WriteValue(reply, "winner", isShown ? conflict.Values.Winner : null, entry.Collection);
         WriteValue(reply, "loser", isShown ? conflict.Values.Loser : null, entry.Collection);
     }

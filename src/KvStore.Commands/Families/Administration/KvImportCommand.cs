@@ -1,6 +1,5 @@
 using System.Globalization;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Core.Backup;
@@ -58,9 +57,9 @@ public static class KvImportCommand
     {
         if (context.Count == 3 && context.Is(2, "CHECK"u8))
             Check(ref context);
-        else if (context.Count > 3 && StorageKey.Parse(context[2]).Collection == KeyType.Sketch
-            && !BloomType.IsAvailable(context.Replica))
-            context.Reply.Error(BloomType.Unavailable);
+        else if (context.Count > 3 && StorageKey.Parse(context[2]) is { Collection: KeyType.Module } name
+            && context.Table.Types.RefusalOfKind(name.Member, context.Replica) is { } unavailable)
+            context.Reply.Error(unavailable);
         else if (context.Databases.RefusalByProtocol(StorageKey.DatabaseOf(context[2])) is { } refusal)
             context.Reply.Error(refusal);
         else if (MemberImport.IsMeant(context.Arguments))
@@ -143,10 +142,10 @@ public static class KvImportCommand
         {
             context.Reply.Error("ERR the JSON document is malformed"u8);
         }
-        else if (StorageKey.Parse(context[2]) is { Collection: KeyType.Sketch } sketch
-            && !BloomMembers.IsValid(sketch.Member, context[3]))
+        else if (StorageKey.Parse(context[2]) is { Collection: KeyType.Module } part
+            && context.Table.Types.ModuleOf(part.Member[0]) is { } module && !module.IsValid(part.Member, context[3]))
         {
-            context.Reply.Error("ERR the part of a Bloom filter is malformed"u8);
+            context.Reply.Error($"ERR the part of a {module.View.Title} is malformed");
         }
         else if (inBackup is { } version && IsOutdated(context.Replica.Data, context[2], version, expiresAtMs))
         {

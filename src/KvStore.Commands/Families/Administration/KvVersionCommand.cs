@@ -37,7 +37,7 @@ internal static class KvVersionCommand
         reply.Map(8);
         reply.Field("type", type == KeyType.None && isKnown
             ? "deleted"
-            : Encoding.ASCII.GetString(context.Table.Types.NameOf(type)));
+            : Encoding.ASCII.GetString(context.Table.Types.NameOf(context.Keyspace, context[2])));
         WriteVersion(in context, isKnown ? version : null);
         reply.Field("expires", expiresAtMs == 0 ? -1 : expiresAtMs);
         reply.Field("members", isString ? 0 : type == KeyType.Stream ? new EntryList(members).Count : members.Count);

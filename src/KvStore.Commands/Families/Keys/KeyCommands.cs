@@ -32,7 +32,7 @@ internal static class KeyCommands
     }
 
     public static void Type(ref CommandContext context) =>
-        context.Reply.Simple(context.Table.Types.NameOf(context.Keyspace.TypeOf(context[1])));
+        context.Reply.Simple(context.Table.Types.NameOf(context.Keyspace, context[1]));
 
     public static void Touch(ref CommandContext context)
     {

@@ -87,7 +87,8 @@ internal static class ObjectCommands
     private static ReadOnlySpan<byte> EncodingOf(ref readonly CommandContext context, KeyType type)
     {
         var collections = context.Keyspace.Collections(type);
-        var encoding = context.Table.Types[type].EncodingOf(collections.Members(context[2]), context.Encodings);
+        var encoding = context.Table.Types.OfKey(context.Keyspace, context[2], type)
+            .EncodingOf(collections.Members(context[2]), context.Encodings);
         return type == KeyType.Hash && encoding.SequenceEqual("listpack"u8)
             && collections.Deadlines(context[2]).Count > 0
                 ? "listpackex"u8

@@ -18,6 +18,9 @@ internal ref struct ScanOptions
     /// <summary>The only type that is taken; null for all.</summary>
     public KeyType? Type { get; private set; }
 
+    /// <summary>The name of that type, which tells modules apart.</summary>
+    public ReadOnlySpan<byte> TypeName { get; private set; }
+
     /// <summary>True after NOVALUES in HSCAN, or NOSCORES in ZSCAN.</summary>
     public bool OmitsValues { get; private set; }
 
@@ -52,6 +55,7 @@ internal ref struct ScanOptions
             else if (hasValue && hasType && context.Is(i, "TYPE"u8))
             {
                 options.Type = context.Table.Types.Find(context[i + 1]);
+                options.TypeName = context[i + 1];
             }
             else if (context.Is(i, "NOVALUES"u8) || context.Is(i, "NOSCORES"u8))
             {

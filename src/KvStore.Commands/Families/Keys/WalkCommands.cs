@@ -1,7 +1,10 @@
+using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Values;
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Types;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -45,7 +48,8 @@ internal static class WalkCommands
         cursor = CursorTag.Remove(order.Decode(cursor), self, start: (ulong)range);
         var covered = context.IsClusterClient ? groups.Owned : order.Region;
         var stops = isShared ? RangeSet.All.Without(RangeSet.Of(range)) : covered.Without(groups.Served).Ranges;
-        var walked = Walk(ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops);
+        var walked = Walk(
+            ref context, mark, options.Pattern, options.Type, cursor, options.Count, stops, options.TypeName);
         if (walked is not var (next, count))
             return;
         next = next >= RangeSet.Ranges ? CursorTag.Add(next, self)
@@ -92,7 +96,8 @@ internal static class WalkCommands
         KeyType? type,
         ulong cursor,
         long budget,
-        RangeSet stops = default)
+        RangeSet stops = default,
+        scoped ReadOnlySpan<byte> typeName = default)
     {
         var start = (cursor, budget);
         var earlier = context.Session.Continuation as SlicedReply;
@@ -105,6 +110,7 @@ internal static class WalkCommands
             var before = keys.Visited;
             if (!stops.Contains(CursorTag.RangeOf(cursor)))
                 cursor = context.Keyspace.Scan(cursor, (int)Math.Min(budget, KeysPerStep), ref keys, stops);
+            keys.WriteThoseOfModule(context.Table.Types, context.Keyspace, typeName);
             // Where nothing is found, a step costs as if there were.
             budget -= Math.Max(keys.Visited - before, KeysPerStep);
             if (cursor == 0 || budget <= 0 || stops.Contains(CursorTag.RangeOf(cursor)))
@@ -138,6 +144,7 @@ internal static class WalkCommands
         private readonly ReadOnlySpan<byte> _pattern = pattern;
         private readonly bool _takesAll = pattern is [(byte)'*'];
         private ReplyMeter _meter = meter;
+        private List<byte[]>? _ofModules;
 
         public readonly ReplyMeter Meter => _meter;
 
@@ -160,6 +167,25 @@ internal static class WalkCommands
                 return;
             if (!_takesAll && !GlobPattern.IsMatch(_pattern, key))
                 return;
+            // Finding the module may expire members, which a visitor must not do.
+            if (only == KeyType.Module)
+                (_ofModules ??= []).Add(key.ToArray());
+            else
+                Write(key);
+        }
+
+        public void WriteThoseOfModule(CollectionTypes types, IKeyspace keyspace, scoped ReadOnlySpan<byte> name)
+        {
+            for (var i = 0; i < _ofModules?.Count; i++)
+            {
+                if (Ascii.EqualsIgnoreCase(types.NameOf(keyspace, _ofModules[i]), name))
+                    Write(_ofModules[i]);
+            }
+            _ofModules?.Clear();
+        }
+
+        private void Write(scoped ReadOnlySpan<byte> key)
+        {
             _meter.Bulk(reply, key);
             Count++;
         }

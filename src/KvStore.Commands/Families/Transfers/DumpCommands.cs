@@ -1,5 +1,4 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Types;
@@ -21,9 +20,12 @@ internal static class DumpCommands
             return;
         }
         if (type == KeyType.None)
+        {
             context.Reply.Null();
-        else
-            context.Table.Types[type].Dump(context.Keyspace.Collections(type), context[1], context.Reply);
+            return;
+        }
+        context.Table.Types.OfKey(context.Keyspace, context[1], type)
+            .Dump(context.Keyspace.Collections(type), context[1], context.Reply);
     }
 
     /// <summary>
@@ -80,8 +82,9 @@ internal static class DumpCommands
             context.ExceedLimit(Errors.StringTooLong);
         else if (!value.IsValid)
             context.Reply.Error("ERR Bad data format"u8);
-        else if (value.Type == KeyType.Sketch && !BloomType.IsAvailable(context.Replica))
-            context.ExceedLimit(BloomType.Unavailable);
+        else if (value.Type == KeyType.Module
+            && context.Table.Types.RefusalOfKind(value.Members[0].Name, context.Replica) is { } refusal)
+            context.ExceedLimit(refusal);
         else
             return true;
         return false;

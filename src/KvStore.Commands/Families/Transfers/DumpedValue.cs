@@ -21,10 +21,9 @@ internal readonly ref struct DumpedValue
             Type = KeyType.String;
             Text = RdbText.Read(ref input, budget);
         }
-        for (var i = 0; i < types.All.Length && Type == KeyType.None; i++)
+        else if (types.ReadDump(format, ref input, budget) is var (type, members))
         {
-            if (types.All[i].ReadDump(format, ref input, budget) is { } members)
-                (Type, (Members, Unsupported), Deadlines) = (types.All[i].Type, members, members.Deadlines);
+            (Type, (Members, Unsupported), Deadlines) = (type, members, members.Deadlines);
         }
         if (Type == KeyType.None)
             Unsupported = Describe(format.Type);

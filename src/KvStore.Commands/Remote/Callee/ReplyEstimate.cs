@@ -25,7 +25,7 @@ internal static class ReplyEstimate
                 var key = new StorageKey(database, arguments[i]).In(ref name);
                 bytes += data.Live.TryGetOwn(key, out var own) ? own.Value.Length : 0;
                 var (type, members) = data.CountMembers(key);
-                if (type == KeyType.Chunks || !(spec.Has(CommandFlags.Fast) || spec.Group == "bloom"))
+                if (type == KeyType.Chunks || !(spec.Has(CommandFlags.Fast) || (type == KeyType.Module && spec.Writes)))
                     bytes += (long)members * (type == KeyType.Chunks ? Chunks.Bytes : BytesPerMember);
             }
         }

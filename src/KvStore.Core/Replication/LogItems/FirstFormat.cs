@@ -70,7 +70,7 @@ internal static class FirstFormat
             KeyType.None or KeyType.Hash => false,
             KeyTypes.Expiry => format < VersionWithExpiryEntries,
             KeyType.Chunks or KeyType.Json => format < VersionWithChunks,
-            KeyType.Sketch or KeyTypes.FieldDeadline => format < VersionWithChunks,
+            KeyType.Module or KeyTypes.FieldDeadline => format < VersionWithChunks,
             _ => format < VersionWithAllCollections,
         };
 

@@ -135,7 +135,7 @@ internal sealed class KeyEncoder(Contents contents, ChangedKeys changes, Deferre
     private static MemberList.Enumerator PageOf(
         MemberList members, KeyTransfer transfer, ulong cursor, byte[] from, int size)
     {
-        if (members.Type is not (KeyType.List or KeyType.Stream or KeyType.Chunks or KeyType.Sketch))
+        if (members.Type is not (KeyType.List or KeyType.Stream or KeyType.Chunks or KeyType.Module))
         {
             var page = members.Page(cursor, size, out var next);
             transfer.NextPage = next == 0 ? null : (members.Type, next, []);

@@ -163,7 +163,7 @@ internal sealed unsafe class PageStore(Arena arena)
     // A sketch fills in at random, so its pages would keep the room.
     private static int CapacityFor(Page* page, int length)
     {
-        if (page->Order == PageOrder.Name && page->Type != KeyType.Sketch && length < PageView.MaxBytes)
+        if (page->Order == PageOrder.Name && page->Type != KeyType.Module && length < PageView.MaxBytes)
             length = Math.Min(length + (length / 4), PageView.MaxBytes);
         return (length + GrowthBytes - 1) & ~(GrowthBytes - 1);
     }

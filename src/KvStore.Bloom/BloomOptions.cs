@@ -3,7 +3,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Values;
 using KvStore.Protocol.Resp;
 
-namespace KvStore.Commands.Families.Bloom;
+namespace KvStore.Bloom;
 
 /// <summary>The parameters of a new filter. The defaults, limits and errors are RedisBloom's.</summary>
 [StructLayout(LayoutKind.Auto)]

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 
-namespace KvStore.Commands.Families.Bloom;
+namespace KvStore.Bloom;
 
 /// <summary>
-/// The names of a filter's members. The first byte is the kind of sketch, and numbers are big-endian.
+/// The names of a filter's members. The first byte is the kind of module, and numbers are big-endian.
 /// <code>
 /// 01                    the <see cref="BloomHeader"/>
 /// 01 layer:2 block:4    the bits of a block; a missing block has none set
@@ -13,7 +13,7 @@ internal static class BloomMembers
 {
     public const int BlockNameBytes = 7;
 
-    private const byte Kind = 1;
+    public const byte Kind = 1;
 
     public static ReadOnlySpan<byte> Header => [Kind];
 

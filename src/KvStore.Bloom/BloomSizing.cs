@@ -1,4 +1,4 @@
-namespace KvStore.Commands.Families.Bloom;
+namespace KvStore.Bloom;
 
 /// <summary>
 /// Sizes layers by the error rate of a blocked filter. The textbook formula is too optimistic, because blocks fill

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace KvStore.Commands.Families.Bloom;
+namespace KvStore.Bloom;
 
 /// <summary>
 /// One blocked Bloom filter (Putze, Sanders and Singler, 2007). An item has one block, and one bit in each of that

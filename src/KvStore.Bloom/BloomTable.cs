@@ -2,7 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Messages;
 using static KvStore.Commands.Execution.CommandFlags;
 
-namespace KvStore.Commands.Families.Bloom;
+namespace KvStore.Bloom;
 
 /// <summary>The commands on Bloom filters.</summary>
 internal static class BloomTable

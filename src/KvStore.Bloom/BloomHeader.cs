@@ -1,6 +1,6 @@
 using static System.Buffers.Binary.BinaryPrimitives;
 
-namespace KvStore.Commands.Families.Bloom;
+namespace KvStore.Bloom;
 
 /// <summary>
 /// The member that describes a filter. The format is stored, so it never changes. Numbers are little-endian.

@@ -1,8 +1,9 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views.Modules;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
-namespace KvStore.Commands.Families.Bloom;
+namespace KvStore.Bloom;
 
 /// <summary>The commands on Bloom filters, with RedisBloom's replies.</summary>
 internal static class BloomCommands
@@ -53,7 +54,9 @@ internal static class BloomCommands
     public static void Exists(ref CommandContext context)
     {
         // A key of another type has no items, and is no error.
-        var filter = context.Keyspace.TypeOf(context[1]) == KeyType.Sketch ? Open(in context) : default;
+        var filter = ModuleMembers.KindOf(context.Keyspace, context[1]) == BloomMembers.Kind
+            ? Open(in context)
+            : default;
         for (var i = 2; i < context.Count; i++)
             context.Reply.Boolean(filter.Contains(context[i]));
     }
@@ -83,7 +86,7 @@ internal static class BloomCommands
     }
 
     private static BloomFilter Open(ref readonly CommandContext context, Span<byte> scratch = default) =>
-        new(context.Keyspace.Collections(KeyType.Sketch), context[1], scratch);
+        new(context.Keyspace, context[1], scratch);
 
     private static void AddFrom(ref readonly CommandContext context, int first, BloomOptions options, bool isArray)
     {

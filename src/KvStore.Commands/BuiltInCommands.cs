@@ -1,7 +1,7 @@
+using System.Collections.Immutable;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Administration;
 using KvStore.Commands.Families.Bits;
-using KvStore.Commands.Families.Bloom;
 using KvStore.Commands.Families.Cluster;
 using KvStore.Commands.Families.Connection;
 using KvStore.Commands.Families.Diagnostics;
@@ -29,20 +29,21 @@ using KvStore.Commands.Families.Transactions;
 using KvStore.Commands.Families.Transfers;
 using KvStore.Commands.Families.Users;
 using KvStore.Commands.Families.Watching;
+using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Commands;
 
 /// <summary>
-/// The commands of the store. Each folder has a family: the methods, and a table with one entry for each command. A new
+/// The commands beside those of modules. Each folder has a family: the methods, and a table of its commands. A new
 /// command is a method in its family's folder and an entry in that table; a new family is a folder and its table here.
 /// </summary>
-public static class StoreCommands
+internal static class BuiltInCommands
 {
     /// <summary>The newest version of Redis whose data commands are all in the table.</summary>
     public const string RedisVersion = "7.4.0";
 
-    /// <summary>The one table that drives lookup, arity, gates, key positions, help and introspection.</summary>
-    public static CommandTable Table { get; } = new(
+    /// <summary>Makes the one table. It can be called only once, because a command knows its place in it.</summary>
+    public static CommandTable TableWith(params ImmutableArray<TypeModule> modules) => new(
         [
             .. StringTable.Commands,
             .. BitTable.Commands,
@@ -53,7 +54,7 @@ public static class StoreCommands
             .. GeoTable.Commands,
             .. StreamTable.Commands,
             .. JsonTable.Commands,
-            .. BloomTable.Commands,
+            .. modules.SelectMany(static module => module.Commands),
             .. SearchTable.Commands,
             .. HyperLogLogTable.Commands,
             .. KeyTable.Commands,
@@ -79,7 +80,7 @@ public static class StoreCommands
         [("delete", "del"), ("exit", "quit")])
     {
         Types = new(
-            new HashType(), new ListType(), new SetType(), new SortedSetType(), new StreamType(), new JsonType(),
-            new BloomType()),
+            [new HashType(), new ListType(), new SetType(), new SortedSetType(), new StreamType(), new JsonType()],
+            modules),
     };
 }

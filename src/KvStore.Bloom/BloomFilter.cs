@@ -1,6 +1,7 @@
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Modules;
 
-namespace KvStore.Commands.Families.Bloom;
+namespace KvStore.Bloom;
 
 /// <summary>The result of adding an item.</summary>
 internal enum Addition
@@ -37,11 +38,11 @@ internal ref struct BloomFilter
 
     /// <summary>Opens a filter, which may not exist. Only additions need <paramref name="scratch"/>.</summary>
     /// <exception cref="WrongTypeException">The key has another type.</exception>
-    public BloomFilter(ICollections sketches, ReadOnlySpan<byte> key, Span<byte> scratch = default)
+    public BloomFilter(IKeyspace keyspace, ReadOnlySpan<byte> key, Span<byte> scratch = default)
     {
         _scratch = scratch;
         _keyBytes = key.Length;
-        _members = sketches.Open(key);
+        _members = ModuleMembers.Open(keyspace, key, BloomMembers.Kind);
         if (_members.TryGet(BloomMembers.Header, out var entry))
             Header = new(entry.Value);
     }

@@ -3,15 +3,15 @@ using System.Buffers.Binary;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Storage;
 
-namespace KvStore.Commands.Families.Bloom;
+namespace KvStore.Commands.Views.Modules;
 
 /// <summary>
-/// A filter in a dump. RedisBloom sets other bits, so it has a module ID of its own. Numbers are RDB lengths.
+/// The value of any module in a dump, under an ID that only KvStore reads. Numbers are RDB lengths.
 /// <code>
 /// value = module ID, { 5, name, 5, value }, 0      the members in the order of their names
 /// </code>
 /// </summary>
-internal static class BloomDump
+internal static class ModuleDump
 {
     public const byte ModuleType = 7;
 
@@ -22,11 +22,21 @@ internal static class BloomDump
     private const byte StringTag = 5;
     private const byte EndTag = 0;
 
-    /// <summary>Whether a payload begins like that of a filter.</summary>
-    public static bool IsFilter(ReadOnlySpan<byte> payload) => payload is [ModuleType, LongLength, .. var rest]
+    /// <summary>The ID of one of Redis's types: its name of nine characters, and the version of its encoding.</summary>
+    public static ulong IdOf(string name, int version)
+    {
+        const string characters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+        var id = 0UL;
+        foreach (var character in name)
+            id = (id << 6) | (uint)characters.IndexOf(character, StringComparison.Ordinal);
+        return (id << 10) | (uint)version;
+    }
+
+    /// <summary>Whether a payload begins like one of these.</summary>
+    public static bool IsOwn(ReadOnlySpan<byte> payload) => payload is [ModuleType, LongLength, .. var rest]
         && BinaryPrimitives.TryReadUInt64BigEndian(rest, out var id) && id == ModuleId;
 
-    public static ReadOnlySpan<byte> PayloadOf(MemberList members)
+    public static ReadOnlySpan<byte> PayloadOf(MemberList.Enumerator members)
     {
         var output = Begin();
         foreach (var member in members)
@@ -40,8 +50,9 @@ internal static class BloomDump
         return DumpPayload.Seal(output);
     }
 
-    /// <summary>Reads the rest of a value after its ID.</summary>
-    public static List<(byte[] Name, byte[] Value)> Read(ref ByteCursor input, DumpBudget budget)
+    /// <summary>Reads the rest of a value after its ID. Its first member is the header, which gives the module.</summary>
+    public static List<(byte[] Name, byte[] Value)> Read(
+        ref ByteCursor input, DumpBudget budget, Func<byte, TypeModule?> moduleOf)
     {
         List<(byte[] Name, byte[] Value)> members = [];
         while (RdbText.ReadLength(ref input) is not EndTag and var nameTag && !input.HasFailed)
@@ -49,12 +60,14 @@ internal static class BloomDump
             var name = RdbText.Read(ref input, budget).ToArray();
             var hasTags = nameTag == StringTag && RdbText.ReadLength(ref input) == StringTag;
             var value = RdbText.Read(ref input, budget);
-            if (hasTags && BloomMembers.IsValid(name, value) && budget.TrySpendElements(2))
+            var header = members.Count > 0 ? members[0].Name : name;
+            if (hasTags && header is [var kind] && name.AsSpan().StartsWith(kind)
+                && moduleOf(kind)?.IsValid(name, value) == true && budget.TrySpendElements(2))
                 members.Add((name, value.ToArray()));
             else
                 input.Fail();
         }
-        if (members.Count == 0 || !BloomMembers.Header.SequenceEqual(members[0].Name))
+        if (members.Count == 0)
             input.Fail();
         return members;
     }

@@ -1,0 +1,30 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Modules;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Bloom;
+
+/// <summary>A Bloom filter is a collection of <see cref="BloomMembers"/>.</summary>
+internal sealed class BloomModule() : TypeModule(BloomMembers.Kind, Name9)
+{
+    public const string Name9 = "MBbloom--";
+
+    public override byte SinceProtocol => ProtocolVersion.PeerHealth;
+
+    public override IReadOnlyList<CommandSpec> Commands => BloomTable.Commands;
+
+    public override ModuleView View { get; } =
+        new("Bloom filter", "BF.INFO") { Add = ["BF.ADD", "Item"], AddCreates = true };
+
+    public override KeyEvent MemberWritten => new(KeyspaceEventClasses.Modules, "bf.add");
+
+    public override IEnumerable<(string Command, CommandEvents Events)> Events =>
+        from spec in BloomTable.Commands
+        where spec.Writes
+        let written = spec.Name == "bf.reserve" ? new(KeyspaceEventClasses.Modules, spec.Name) : MemberWritten
+        select (spec.Name, new CommandEvents(written, Removed: null));
+
+    public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
+        BloomMembers.IsValid(name, value);
+}

@@ -1,0 +1,75 @@
+using System.Text;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Settings;
+using KvStore.Commands.Views.Types;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Views.Modules;
+
+/// <summary>
+/// A type of value that only its own project knows. A value is a collection of <see cref="ModuleMembers"/>, so expiry,
+/// copies, replication, moves, backups and undo need nothing from it.
+/// </summary>
+/// <param name="kind">The first byte of the name of each member. It is stored, so it never changes.</param>
+/// <param name="typeName">What TYPE replies.</param>
+internal abstract class TypeModule(byte kind, string typeName) : CollectionType
+{
+    private readonly byte[] _name = Encoding.ASCII.GetBytes(typeName);
+
+    public byte Kind => kind;
+
+    public string TypeName => typeName;
+
+    /// <summary>The protocol from which all nodes know it. Its commands must have the same one.</summary>
+    public virtual byte SinceProtocol => ProtocolVersion.OneRedis;
+
+    /// <summary>Its commands. Their group is also their ACL category.</summary>
+    public abstract IReadOnlyList<CommandSpec> Commands { get; }
+
+    /// <summary>How the console shows a value.</summary>
+    public abstract ModuleView View { get; }
+
+    public sealed override KeyType Type => KeyType.Module;
+
+    public sealed override ReadOnlySpan<byte> Name => _name;
+
+    public override KeyEvent MemberRemoved => KeyEvent.Delete;
+
+    /// <summary>Whether a member from a dump or a backup may be stored. Commands must bear any set of such.</summary>
+    public abstract bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value);
+
+    /// <summary>Why the cluster cannot store the type yet; null if it can.</summary>
+    public string? RefusalIn(Replica replica) => replica.Upgrades.Active >= SinceProtocol
+        ? null
+        : $"ERR {View.Title}s need protocol {SinceProtocol}; upgrade all nodes, and lift protocol-limit";
+
+    public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "raw"u8;
+
+    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
+    {
+        var (members, bytes) = (collections.Members(key), 0L);
+        foreach (var member in ModuleMembers.Of(members, Kind))
+            reply.ThrowIfTooLong(bytes += member.Name.Length + member.Value.Length);
+        reply.Bulk(ModuleDump.PayloadOf(ModuleMembers.Of(members, Kind)));
+    }
+
+    public sealed override DumpedMembers? ReadDump(DumpFormat format, ref ByteCursor input, DumpBudget budget)
+    {
+        var ahead = input;
+        if (format.Type != ModuleDump.ModuleType || ReadRedisDump(RdbText.ReadLength(ref ahead), ref ahead, budget)
+            is not { } members)
+            return null;
+        input = ahead;
+        return members;
+    }
+
+    /// <summary>Reads a value of one of Redis's modules, up to its end mark. Returns null if it is another's.</summary>
+    /// <param name="moduleId">The module's name and version, as <see cref="ModuleDump.IdOf"/> gives them.</param>
+    /// <param name="input">The rest of the value. Fail it if it is malformed.</param>
+    /// <param name="budget">Charge it for all memory that the value takes.</param>
+    protected virtual DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) => null;
+}

@@ -1,0 +1,24 @@
+using KvStore.Bloom;
+using KvStore.Commands.Execution;
+
+namespace KvStore.Commands;
+
+/// <summary>The built-in commands, and those of each module. Nothing else lists the modules.</summary>
+public static class StoreCommands
+{
+    /// <summary>The newest version of Redis whose data commands are all in the table.</summary>
+    public const string RedisVersion = BuiltInCommands.RedisVersion;
+
+    /// <summary>The one table that drives lookup, arity, gates, key positions, help and introspection.</summary>
+    public static CommandTable Table { get; } = BuiltInCommands.TableWith(
+    [
+        // Kinds 1 and 2
+        new BloomModule(),
+
+        // Kind 3
+
+        // Kinds 4 to 6
+
+        // Kind 7
+    ]);
+}
