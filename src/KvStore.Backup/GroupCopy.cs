@@ -66,8 +66,7 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
     /// <inheritdoc cref="CopyReplay.Keys"/>
     public IEnumerable<(int Database, byte[] Key)> Keys(CopyReplay replay, int range) =>
         _entries.Has(range) || _changes.Has(range)
-            ? replay.Keys(
-                Cut!, _entries.Databases.Union(_changes.Databases), _entries.Read(range).Concat(_changes.Read(range)))
+            ? replay.Keys(Cut!, _entries.Read(range).Concat(_changes.Read(range)))
             : [];
 
     public void Dispose()

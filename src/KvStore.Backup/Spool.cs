@@ -33,9 +33,6 @@ internal sealed class Spool(string folder) : IDisposable
     /// <summary>Whether the deadline of a hash's field was added.</summary>
     public bool HasFieldDeadlines { get; private set; }
 
-    /// <summary>The databases of the records.</summary>
-    public HashSet<int> Databases { get; } = [];
-
     /// <summary>Adds blocks of records without origin. Those of one range keep their order.</summary>
     /// <exception cref="FormatException">They are malformed.</exception>
     public void Add(params IEnumerable<ReadOnlyMemory<byte>> blocks)
@@ -92,7 +89,6 @@ internal sealed class Spool(string folder) : IDisposable
             FormatNeeded = Math.Max(FormatNeeded, BackupFormat.VersionNeededBy(record));
             var name = StorageKey.Parse(record.Key);
             HasFieldDeadlines |= name.Collection == KeyTypes.FieldDeadline && record.Kind != RecordKind.Deleted;
-            Databases.Add(name.Database);
             (_sorted[Slot.Of(record.Key) / RangeSet.SlotsPerRange] ??= new()).Write(before[..^rest.Length]);
         }
     }

@@ -3,6 +3,7 @@ namespace KvStore.Backup.Redis;
 /// <summary>
 /// The folder that a node has taken over from Redis. Under Redis's names it has only what the node saves, so that no
 /// backup job copies old data. Other files move into subfolders, each with one rename, and are never deleted.
+/// A node without a data folder imports nothing, so it leaves them for a corrected start until it saves.
 /// </summary>
 /// <param name="rdb">Redis's <c>dbfilename</c>.</param>
 /// <param name="aofFolder">Its <c>appenddirname</c> as a full path; empty for none.</param>
@@ -15,8 +16,14 @@ public sealed class RedisFolder(RdbFile rdb, string aofFolder, string aofFile)
     /// <summary>The subfolder of files whose data the node may lack.</summary>
     public const string NotImported = "not-imported";
 
+    /// <summary>The subfolder in which a node without a data folder keeps the last save of its previous run.</summary>
+    private const string PreviousRun = "previous-run";
+
     /// <summary>A subfolder that has a file of the same name is followed by NAME.2, and so on.</summary>
     private const int MaxSubfolders = 1000;
+
+    private Action? _beforeFirstSave;
+    private string? _inUse;
 
     /// <summary>The file that the node saves.</summary>
     public RdbFile Rdb => rdb;
@@ -57,38 +64,43 @@ public sealed class RedisFolder(RdbFile rdb, string aofFolder, string aofFile)
     public void TakeOver(bool hasImported, bool hadAof, Action<string, string> moved)
     {
         ThrowIfInUse();
-        if (Directory.Exists(aofFolder))
-            AofPlaceholder.RemoveAdopted(aofFolder, Path.GetFileName(aofFile));
-        var files = FindForeign();
-        var wasSingle = files.Contains(aofFile) && !files.Contains(aofFolder) && IsOriginal(aofFile);
-        // A node that begins without the data of its last save must not overwrite that.
-        if (CreatedAt is null && rdb.IsOwn)
-            files.Add(rdb.FullName);
-        // Redis reads the placeholder only once its folder is gone, so at no time does it find neither.
-        if (hadAof)
-            AofPlaceholder.Create(aofFile, wasSingle);
-        foreach (var kind in files.GroupBy(path => hasImported || IsOriginal(path)).ToList())
-            Move([.. kind], kind.Key ? Originals : NotImported, moved);
-        if (hadAof)
-            AofPlaceholder.Create(aofFile, wasSingle);
-        if (DataFolder is not null)
-            rdb.Claim();
+        if (DataFolder is null)
+        {
+            _beforeFirstSave = () =>
+            {
+                MoveAll(hasImported, hadAof, moved: null);
+                KeepPreviousRun();
+            };
+            return;
+        }
+        MoveAll(hasImported, hadAof, moved);
+        rdb.Claim();
     }
 
     /// <summary>Replaces the RDB file. One that the node has not written is moved away first.</summary>
-    /// <exception cref="IOException">The file cannot be written, or a Redis is using the folder.</exception>
+    /// <exception cref="IOException">The file cannot be written, or a Redis has used the folder.</exception>
     public void Save(Action<Stream> write) => rdb.Replace(write, () =>
     {
+        ThrowIfInUse();
+        _beforeFirstSave?.Invoke();
+        _beforeFirstSave = null;
         if (File.Exists(rdb.FullName) && !rdb.IsOwn)
             Move([rdb.FullName], IsOriginal(rdb.FullName) ? Originals : NotImported, moved: null);
     });
 
-    /// <summary>Refuses a folder in which a Redis still runs, as in a rehearsal at another port.</summary>
+    /// <summary>
+    /// Refuses a folder in which a Redis runs, as in a rehearsal at another port. The refusal outlasts that Redis,
+    /// whose last file is newer than the node's data.
+    /// </summary>
     /// <exception cref="IOException">It is such a folder.</exception>
     public void ThrowIfInUse()
     {
-        if (RunningRedis.In(rdb.Folder) is { } process)
-            throw new IOException($"a Redis or Valkey (process {process}) is using {rdb.Folder}");
+        if ((_inUse ??= RunningRedis.In(rdb.Folder)) is { } process)
+        {
+            throw new IOException(
+                $"a Redis or Valkey (process {process}) has used {rdb.Folder} since this node started, so the node "
+                    + "saves nothing there until it restarts");
+        }
     }
 
     private static DateTime ModifiedAt(string path) => Directory.Exists(path)
@@ -107,6 +119,34 @@ public sealed class RedisFolder(RdbFile rdb, string aofFolder, string aofFile)
         && !way.StartsWith("..", StringComparison.Ordinal);
 
     private string[] Subfolders(string name) => Directory.GetDirectories(rdb.Folder, $"{name}.*");
+
+    private void MoveAll(bool hasImported, bool hadAof, Action<string, string>? moved)
+    {
+        if (Directory.Exists(aofFolder))
+            AofPlaceholder.RemoveAdopted(aofFolder, Path.GetFileName(aofFile));
+        var files = FindForeign();
+        var wasSingle = files.Contains(aofFile) && !files.Contains(aofFolder) && IsOriginal(aofFile);
+        // A node that begins without the data of its last save must not overwrite that.
+        if (DataFolder is not null && CreatedAt is null && rdb.IsOwn)
+            files.Add(rdb.FullName);
+        // Redis reads the placeholder only once its folder is gone, so at no time does it find neither.
+        if (hadAof)
+            AofPlaceholder.Create(aofFile, wasSingle);
+        foreach (var kind in files.GroupBy(path => hasImported || IsOriginal(path)).ToList())
+            Move([.. kind], kind.Key ? Originals : NotImported, moved);
+        if (hadAof)
+            AofPlaceholder.Create(aofFile, wasSingle);
+    }
+
+    private void KeepPreviousRun()
+    {
+        if (!rdb.IsOwn)
+            return;
+        var target = Path.Combine(rdb.Folder, PreviousRun, Path.GetFileName(rdb.FullName));
+        FileSync.CreateFolder(Path.Combine(rdb.Folder, PreviousRun));
+        File.Move(rdb.FullName, target, overwrite: true);
+        FileSync.SyncFolderOf(target);
+    }
 
     private void Move(string[] paths, string name, Action<string, string>? moved)
     {

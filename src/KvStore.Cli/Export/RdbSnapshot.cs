@@ -22,11 +22,11 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
     {
         foreach (var library in snapshot.Libraries)
             _writer.WriteLibrary(library.Span);
-        DatabaseView? view = null;
+        var views = new DatabaseView?[StorageKey.MaxDatabases];
         foreach (var (data, database, key) in snapshot.Keys())
         {
             cancellation.ThrowIfCancellationRequested();
-            view = view?.Database == database ? view : new(data, database);
+            var view = views[database] ??= new(data, database);
             if (view.TryGetExpiry(key, out var expiresAtMs))
                 _writer.WriteKey(new(database, key, Type: "", expiresAtMs > 0 ? expiresAtMs : -1), Dump(view, key));
         }

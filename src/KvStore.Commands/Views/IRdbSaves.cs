@@ -40,11 +40,17 @@ public interface IRdbSaves
     /// <summary>The replica's count of changes, which the store keeps current.</summary>
     long Changes { get; set; }
 
+    /// <summary>How many saves of a <c>SHUTDOWN SAVE</c> have failed.</summary>
+    long FailedShutdowns { get; }
+
     /// <summary>The problems of the file and its folder.</summary>
     IReadOnlyList<Concern> Concerns { get; }
 
     /// <summary>Asks for a save. <see cref="RdbState.Completed"/> next grows when that has ended.</summary>
     void Request();
+
+    /// <summary>Asks for a save, and calls <paramref name="stopNode"/> only if that succeeds.</summary>
+    void RequestShutdown(Action stopNode);
 
     /// <summary>Notes that a Redis at this address has tried to replicate the node.</summary>
     void NoteReplica(string address);

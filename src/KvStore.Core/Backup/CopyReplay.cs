@@ -13,6 +13,8 @@ namespace KvStore.Core.Backup;
 /// <param name="hashSeed">Secret from clients.</param>
 public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposable
 {
+    private const int KeysPerScan = 1024;
+
     /// <summary>As the replaced version, marks a logged write whose tombstone may have been collected.</summary>
     internal static readonly VersionStamp OnlyIfPresent = new(ulong.MaxValue, IncarnationId.None);
 
@@ -40,22 +42,19 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
 
     /// <summary>Replays a range as <see cref="Steps"/> does, and yields its keys in <see cref="Data"/>.</summary>
     /// <param name="cut">The cut of the last page.</param>
-    /// <param name="databases">Those that the blocks may have keys in.</param>
     /// <param name="blocks">The range's records.</param>
-    public IEnumerable<(int Database, byte[] Key)> Keys(
-        CopyCut cut, IEnumerable<int> databases, IEnumerable<ReadOnlyMemory<byte>> blocks)
+    public IEnumerable<(int Database, byte[] Key)> Keys(CopyCut cut, IEnumerable<ReadOnlyMemory<byte>> blocks)
     {
         _ = Load(cut, blocks).Count();
-        foreach (var database in databases)
+        // The scan ends before the first read, which may change the tables and so make it repeat keys.
+        var (keys, cursor) = (new KeyList(), 0UL);
+        do
+            cursor = Data.Keyspace.ScanKeys(cursor, KeysPerScan, Keyspace.AllDatabases, cut.NowMs, ref keys);
+        while (cursor != 0);
+        foreach (var key in keys.Names.OrderBy(static key => key.Database))
         {
-            // Not a scan, which could repeat keys: a read may change the tables.
-            var keys = new KeyList();
-            Data.Keyspace.VisitKeys(database, cut.NowMs, ref keys, PinTable.None.Everything);
-            foreach (var key in keys.Names)
-            {
-                Data.Keyspace.Advance(cut.NowMs);
-                yield return (database, key);
-            }
+            Data.Keyspace.Advance(cut.NowMs);
+            yield return key;
         }
     }
 
@@ -103,8 +102,9 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
 
     private sealed class KeyList : IKeyVisitor
     {
-        public List<byte[]> Names { get; } = [];
+        public List<(int Database, byte[] Key)> Names { get; } = [];
 
-        public void Visit(ReadOnlySpan<byte> key, KeyType type) => Names.Add(key.ToArray());
+        public void Visit(ReadOnlySpan<byte> key, KeyType type) =>
+            Names.Add((StorageKey.DatabaseOf(key), StorageKey.ClientKey(key).ToArray()));
     }
 }

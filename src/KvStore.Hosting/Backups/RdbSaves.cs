@@ -1,6 +1,5 @@
 using KvStore.Backup;
 using KvStore.Backup.Redis;
-using KvStore.Client;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Health;
 using KvStore.Node;
@@ -16,13 +15,16 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
     /// <summary>While a cluster starts, a save would only fail for lack of peers.</summary>
     private const long PeersPatienceMs = 60_000;
 
-    /// <summary>Room for the copy and the file. A disk that they fill also stops the log.</summary>
+    /// <summary>Room for the copy and the file.</summary>
     private const int CopiesOfRoom = 2;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A folder that hangs must not keep the node from stopping.</summary>
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
+
+    /// <summary>For a save that nobody has asked for. Docker kills a container 10 s after SIGTERM.</summary>
+    private static readonly TimeSpan LastSavePatience = TimeSpan.FromSeconds(5);
 
     private readonly RedisFolder _folder;
     private readonly RdbSource _source;
@@ -36,6 +38,8 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
 
     // Changed under the gate, by the store and by the loop.
     private volatile RdbState _state;
+    private Action? _stopNode;
+    private long _failedShutdowns;
 
     // Written by the store, and read by the loop.
     private volatile Tuple<string, long>? _replica;
@@ -44,6 +48,7 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
     private volatile IReadOnlyList<Concern> _concerns = [];
     private long _triedAtMs;
     private string? _gap;
+    private string? _savedUncounted;
 
     public RdbSaves(RedisFolder folder, RdbSource source, NodeEndpoints node, ILoggingAdapter log, TimeProvider time)
     {
@@ -63,6 +68,8 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
         set => Volatile.Write(ref field, value);
     }
 
+    public long FailedShutdowns => Volatile.Read(ref _failedShutdowns);
+
     public IReadOnlyList<Concern> Concerns => _concerns;
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -78,12 +85,9 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
         _loop = RunAsync(_stop.Token);
     }
 
-    public void Request()
-    {
-        lock (_gate)
-            _state = _state with { IsRequested = true };
-        _requested.Release();
-    }
+    public void Request() => Request(stopNode: null);
+
+    public void RequestShutdown(Action stopNode) => Request(stopNode);
 
     public void NoteReplica(string address) => _replica = new(address[..Math.Max(address.LastIndexOf(':'), 0)], NowMs);
 
@@ -100,21 +104,41 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
             await Task.WhenAny(Task.Delay(PollInterval, _time, CancellationToken.None), outOfTime);
         if (!isHealthy || _node.Status is not { IsLoading: false } status)
             return;
+        // A signal has overtaken a SHUTDOWN SAVE.
+        if (_stopNode is not null)
+            SavesAtStop ??= true;
         // Where peers go on serving, no file is the last, and a pause or a long stop would only hurt.
         var isAlone = status.Members.All(static member => member.IsSelf);
         if (!(SavesAtStop ?? (isAlone && SavePoints.Trim().Length > 0)))
             return;
+        if (isAlone)
+            await _node.DrainWorkers();
         using var abandon = new CancellationTokenSource();
-        var saving = SaveAsync(isAutomatic: SavesAtStop is null, pausesWrites: isAlone, abandon.Token);
-        await Task.WhenAny(saving, outOfTime);
+        var abandoned = abandon.Token;
+        // On another thread, because a call that blocks on the folder cannot be cancelled.
+        var saving = Task.Run(() => SaveLastAsync(isAlone, abandoned), CancellationToken.None);
+        var limit = Task.Delay(SavesAtStop is null ? LastSavePatience : Timeout.InfiniteTimeSpan, _time, abandoned);
+        var failure = await Task.WhenAny(saving, limit, outOfTime) == saving
+            ? await saving
+            : "the save did not end in time; SHUTDOWN SAVE waits for it";
         await abandon.CancelAsync();
-        Inspect();
+        if (failure is null)
+            return;
+        _log.Error("stopping without a current {0}: {1}", _folder.Rdb.FullName, failure);
+        Interlocked.Increment(ref _failedShutdowns);
     }
 
     public void Dispose()
     {
         _stop.Dispose();
         _requested.Dispose();
+    }
+
+    private void Request(Action? stopNode)
+    {
+        lock (_gate)
+            (_state, _stopNode) = (_state with { IsRequested = true }, stopNode ?? _stopNode);
+        _requested.Release();
     }
 
     private async Task RunAsync(CancellationToken cancellation)
@@ -127,7 +151,13 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
                 // Jobs wait for LASTSAVE to change, which counts seconds.
                 if (NowMs / 1000 == _state.SavedAtMs / 1000)
                     await Task.Delay(TimeSpan.FromMilliseconds(1001 - (NowMs % 1000)), _time, cancellation);
-                await SaveAsync(isAutomatic: !_state.IsRequested, pausesWrites: false, cancellation);
+                if (await SaveAsync(cancellation) is { } stopNode)
+                {
+                    // The stop adds the writes that have come meanwhile.
+                    SavesAtStop = true;
+                    stopNode();
+                    return;
+                }
             }
             cancellation.ThrowIfCancellationRequested();
             Inspect();
@@ -144,7 +174,8 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
         return SaveSchedule.IsDue(SavePoints, _state, Math.Abs(NowMs - _triedAtMs), changes, !shards.HasSeveralGroups);
     }
 
-    private async Task SaveAsync(bool isAutomatic, bool pausesWrites, CancellationToken cancellation)
+    // Returns the stop of a SHUTDOWN SAVE that may now go on.
+    private async Task<Action?> SaveAsync(CancellationToken cancellation)
     {
         RdbState before;
         lock (_gate)
@@ -153,11 +184,9 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
         try
         {
             _folder.ThrowIfInUse();
-            if (isAutomatic)
-                ThrowIfNoRoom();
-            if (pausesWrites)
-                await PauseWritesAsync(cancellation);
+            var uncounted = await LastSave.ReadUncountedAsync(_node, cancellation);
             await WriteAsync(cancellation);
+            _savedUncounted = uncounted;
         }
         catch (Exception error)
         {
@@ -168,8 +197,8 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
         lock (_gate)
         {
             // A request that came meanwhile needs a later moment, so its job must not see this save end.
-            if (_state.IsRequested && !before.IsRequested)
-                return;
+            if (!ReferenceEquals(_state, before))
+                return null;
             _state = new(failure is null ? _triedAtMs : before.SavedAtMs)
             {
                 Completed = before.Completed + 1,
@@ -177,12 +206,18 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
                 LastMs = _triedAtMs - before.RunningSinceMs,
                 SavedChanges = failure is null ? changes : before.SavedChanges,
             };
+            (var stopNode, _stopNode) = (_stopNode, null);
+            if (stopNode is null || failure is null)
+                return stopNode;
+            _log.Error("SHUTDOWN SAVE has failed: {0}", failure);
+            Interlocked.Increment(ref _failedShutdowns);
+            return null;
         }
     }
 
     private async Task WriteAsync(CancellationToken cancellation)
     {
-        using var snapshot = await _source.ReadAsync(_folder.Rdb.Folder, cancellation);
+        using var snapshot = await _source.ReadAsync(_folder.Rdb.Folder, CopiesOfRoom, cancellation);
         _gap = await RdbSource.OffThePoolAsync(() =>
         {
             string? gap = null;
@@ -195,20 +230,25 @@ internal sealed class RdbSaves : IRdbSaves, IDisposable
         _log.Info("saved {0}", _folder.Rdb.FullName);
     }
 
-    private void ThrowIfNoRoom()
+    // Returns why it has failed, if so.
+    private async Task<string?> SaveLastAsync(bool isAlone, CancellationToken cancellation)
     {
-        if (_node.Status is { } status && status.Upkeep.FreeDiskBytes < CopiesOfRoom * status.Data.Bytes)
-            throw new IOException("an automatic save needs free disk space of twice the data");
-    }
-
-    // As in Redis, no write is acknowledged after the last save. Those that wait end with their connections.
-    private async Task PauseWritesAsync(CancellationToken cancellation)
-    {
-        await _node.DrainWorkers();
-        await using var connection = await KvConnection.OpenAsync(
-            new KvEndpoint("localhost", 1), new() { ConnectCallback = (_, _) => new(_node.Local!.OpenForTransfer()) },
-            cancellation: cancellation);
-        await connection.ExecuteAsync(["CLIENT", "PAUSE", int.MaxValue, "WRITE"], cancellation);
+        try
+        {
+            var changes = await LastSave.PrepareAsync(_node, pausesWrites: isAlone, cancellation);
+            if (changes == 0 && _state is { Failure: null, IsRequested: false, RunningSinceMs: null }
+                && _node.Status is { Shards.HasSeveralGroups: false }
+                && _savedUncounted == await LastSave.ReadUncountedAsync(_node, cancellation) && _folder.Rdb.IsOwn)
+                return null;
+            _folder.ThrowIfInUse();
+            await WriteAsync(cancellation);
+            return null;
+        }
+        catch (Exception error)
+        {
+            // Whatever has failed, the stop must go on.
+            return error.Message.ReplaceLineEndings(" ");
+        }
     }
 
     private void Inspect()

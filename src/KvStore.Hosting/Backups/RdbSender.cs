@@ -27,7 +27,7 @@ internal sealed class RdbSender(RdbSource source, string folder, ILoggingAdapter
         var (end, hasBegun) = (RandomNumberGenerator.GetHexString(MarkDigits, lowercase: true), false);
         try
         {
-            using var snapshot = await source.ReadAsync(folder, CancellationToken.None);
+            using var snapshot = await source.ReadAsync(folder, copies: 1, CancellationToken.None);
             if (snapshot.Staleness is { } doubt)
                 throw new BackupException($"{doubt}, so the data may be stale; kv backup and kv export still copy it");
             hasBegun = true;

@@ -16,15 +16,24 @@ internal sealed class RdbSource(RdbEncoder encode, NodeEndpoints node, TimeProvi
     /// <summary>The node's own limits bound a page, and its longest values must fit.</summary>
     private const int MaxPageBytes = 1 << 30;
 
+    /// <summary>Replaces the measurement of a folder's free bytes.</summary>
+    public Func<string, long>? FreeBytes { get; init; }
+
     /// <summary>Runs work that blocks, since a node's actors share the thread pool with it.</summary>
     public static Task<T> OffThePoolAsync<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>Copies all groups into temporary files in a folder. The caller disposes the result.</summary>
-    public async Task<ExactSnapshot> ReadAsync(string folder, CancellationToken cancellation)
+    /// <param name="folder">The folder.</param>
+    /// <param name="copies">How many copies of the data must fit there. A disk that fills may stop the log.</param>
+    /// <param name="cancellation">Ends the copy.</param>
+    public async Task<ExactSnapshot> ReadAsync(string folder, int copies, CancellationToken cancellation)
     {
-        if (node is not { Local: { } gateway, Status.Shards: not null })
+        if (node is not { Local: { } gateway, Status.Shards: { } shards })
             throw new BackupException("this node has not started yet");
+        var needed = copies * BackupDownload.EstimateBytes(shards);
+        if ((FreeBytes ?? MeasureFree)(folder) < needed)
+            throw new BackupException($"{folder} needs {needed} bytes of free space for a copy of the data");
         await using var store = new StoreConnection(gateway.ConnectForBackup(), time, MaxPageBytes, cancellation);
         var cluster = new RelayedCluster(store, () => node.Status!.Shards!, time, cancellation);
         var snapshot = new ExactSnapshot(cluster, folder);
@@ -43,4 +52,16 @@ internal sealed class RdbSource(RdbEncoder encode, NodeEndpoints node, TimeProvi
     /// <inheritdoc cref="RdbEncoder"/>
     public string? Write(ExactSnapshot snapshot, Stream output, CancellationToken cancellation) =>
         encode(snapshot, output, isForValkey, cancellation);
+
+    private static long MeasureFree(string folder)
+    {
+        try
+        {
+            return new DriveInfo(folder).AvailableFreeSpace;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return long.MaxValue;
+        }
+    }
 }

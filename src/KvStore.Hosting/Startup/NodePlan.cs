@@ -37,6 +37,9 @@ internal sealed record NodePlan(Config Config)
     /// <summary>Writes an RDB file. Only the server has that code.</summary>
     public RdbEncoder? Export { get; init; }
 
+    /// <summary>Replaces the measurement of a folder's free bytes before an RDB file is made.</summary>
+    public Func<string, long>? FreeBytes { get; init; }
+
     /// <summary>True for the private node of a <see cref="FirstImport"/>.</summary>
     public bool IsStaging { get; init; }
 

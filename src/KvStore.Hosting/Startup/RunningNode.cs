@@ -122,7 +122,10 @@ internal sealed class RunningNode : IAsyncDisposable
     private void OfferRdb(RdbEncoder export, RdbSettings settings)
     {
         var (endpoints, log, folder) = (Store.Endpoints, Store.System.Log, _takeover!.Folder);
-        var source = new RdbSource(export, endpoints, _plan.Time, _takeover.IsForValkey);
+        var source = new RdbSource(export, endpoints, _plan.Time, _takeover.IsForValkey)
+        {
+            FreeBytes = _plan.FreeBytes,
+        };
         endpoints.SendRdb = new RdbSender(source, endpoints.DataFolder ?? Path.GetTempPath(), log).SendAsync;
         if (folder is not null)
             _saves = new(folder, source, endpoints, log, _plan.Time) { SavePoints = settings.SavePoints };

@@ -125,6 +125,13 @@ public sealed class NodeEndpoints
         set => Volatile.Write(ref field, value);
     }
 
+    /// <summary>Set by an owner whose stop may take long. The store then syncs its log at each tick.</summary>
+    public bool IsSyncWanted
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Lets the workers of job queues finish, as the first step of a stop does. Set by the gateway.</summary>
     public Func<Task> DrainWorkers { get; internal set; } = static () => Task.CompletedTask;
 

@@ -34,6 +34,7 @@ internal sealed class NodeServices : IDisposable
     private readonly SharedSettings _settings;
     private readonly StatusReporter _reporter;
     private readonly SentinelEvents _sentinel;
+    private readonly StoreDisk? _disk;
     private readonly bool _hadSavedGraphs;
     private long? _tickedAtMs;
     private SearchDriver? _search;
@@ -67,7 +68,8 @@ internal sealed class NodeServices : IDisposable
         var disk = node.Disk as FileDisk;
         _hadSavedGraphs = Directory.Exists(disk?.PathOf(GraphFolder.Name));
         Commands.Search = new(() => (_search = new(Commands, store, disk, log.Graphs)).Service, isThreadSafe: false);
-        (shard.Log as StoreDisk)?.Log.Latency = Commands.Statistics.Latency;
+        _disk = shard.Log as StoreDisk;
+        _disk?.Log.Latency = Commands.Statistics.Latency;
         // Clients wait for a script unless an operator lowers this.
         Commands.LongScripts.ThresholdMs = (long)settings.Scripts.TimeLimit.TotalMilliseconds;
         shard.Gate.Failed = Commands.Statistics.CountLateError;
@@ -143,6 +145,8 @@ internal sealed class NodeServices : IDisposable
         _info.Sample(_cluster.ElapsedMs);
         var endpoints = _node.Endpoints;
         endpoints.Rdb?.Changes = _replica.Status.Changes;
+        if (endpoints.IsSyncWanted && _disk is { Log.Writer: not null })
+            _disk.Log.RequestSync();
         (var last, endpoints.IsStatusWanted) = (endpoints.IsStatusWanted ? null : endpoints.Status, false);
         endpoints.Status = _reporter.Report(last);
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using KvStore.Backup.Redis;
 using KvStore.Commands.Views;
 using KvStore.Host.Tests.Configuration;
@@ -56,9 +57,61 @@ public sealed class RedisFolderTests : IDisposable
     {
         TakeOver().Save(static file => file.Write("new"u8));
 
-        new RedisFolder(new(_dir.PathOf("dump.rdb")), "", "").TakeOver(false, false, static (_, _) => { });
+        new RedisFolder(new(_dir.PathOf("dump.rdb")), "", "") { DataFolder = _dir.PathOf("data/new") }
+            .TakeOver(false, false, static (_, _) => { });
 
         Files().ShouldBe("appendonly.aof not-imported/dump.rdb");
+    }
+
+    [Fact]
+    public void A_node_without_a_data_folder_moves_files_at_its_first_save_and_keeps_one_earlier_save()
+    {
+        Put("dump.rdb", days: -1);
+        Put("appendonlydir/log", days: -1);
+        Start();
+        Files().ShouldBe("appendonlydir/log dump.rdb");
+
+        for (byte run = 1; run <= 3; run++)
+        {
+            var folder = Start();
+            folder.Save(static file => file.WriteByte(0));
+            folder.Save(file => file.WriteByte(run));
+        }
+
+        Files().ShouldBe("dump.rdb not-imported/appendonlydir/log not-imported/dump.rdb previous-run/dump.rdb");
+        File.ReadAllBytes(_dir.PathOf("previous-run/dump.rdb")).ShouldBe([2]);
+
+        RedisFolder Start()
+        {
+            var folder = new RedisFolder(new(_dir.PathOf("dump.rdb")), _dir.PathOf("appendonlydir"), "");
+            folder.TakeOver(false, false, static (_, _) => { });
+            return folder;
+        }
+    }
+
+    [Fact]
+    public async Task A_node_that_has_seen_a_Redis_in_its_folder_does_not_save_after_that_has_stopped()
+    {
+        // Only Linux shows the folders of other processes.
+        if (!OperatingSystem.IsLinux())
+            return;
+        Put("dump.rdb", days: -1);
+        var program = File.CreateSymbolicLink(_dir.PathOf("redis-server"), "/bin/sh").FullName;
+        using var redis = Process.Start(new ProcessStartInfo(program, ["-c", "echo; read line"])
+        {
+            WorkingDirectory = _dir.PathOf("."),
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        })!;
+        await redis.StandardOutput.ReadLineAsync();
+        var folder = Open();
+        Should.Throw<IOException>(() => folder.TakeOver(false, true, static (_, _) => { }));
+        redis.StandardInput.Close();
+        await redis.WaitForExitAsync();
+
+        Should.Throw<IOException>(() => folder.Save(static file => file.Write("new"u8)));
+
+        Files().ShouldBe("dump.rdb redis-server");
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using KvStore.Cli;
+using KvStore.Client;
 using KvStore.Hosting;
 using KvStore.Hosting.Startup;
 
@@ -16,6 +17,9 @@ internal sealed class SavingNode : IAsyncDisposable
 
     /// <summary>Runs when the data has been copied, before the file is written.</summary>
     public Action? BeforeWrite { get; set; }
+
+    /// <summary>A folder whose disk has no free space.</summary>
+    public string? FullFolder { get; set; }
 
     public Task Ended => _life!.Ended;
 
@@ -49,6 +53,7 @@ internal sealed class SavingNode : IAsyncDisposable
                     BeforeWrite?.Invoke();
                     return RedisFiles.Write(snapshot, output, isForValkey, cancellation);
                 },
+                FreeBytes = folder => Path.GetFullPath(folder) == FullFolder ? 0 : long.MaxValue,
                 AllowsShutdown = true,
                 Log = line => Log.Enqueue($"{line}"),
             });
@@ -63,6 +68,10 @@ internal sealed class SavingNode : IAsyncDisposable
         await client.BaseStream.WriteAsync(Encoding.ASCII.GetBytes(request));
         return (await client.ReadToEndAsync())["+PONG\r\n".Length..];
     }
+
+    public Task<KvConnection> ConnectAsync() => KvConnection.OpenAsync(
+        new KvEndpoint("localhost", 1),
+        new() { ConnectCallback = (_, _) => new(_life!.Store.Endpoints.Local!.OpenStream()) });
 
     public Task AwaitSavesAsync(long count) =>
         Eventually.Holds(() => _life!.Store.Endpoints.Rdb!.State.Completed >= count);

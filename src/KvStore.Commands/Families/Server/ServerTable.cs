@@ -46,7 +46,8 @@ internal static class ServerTable
             Syntax = "[NOSAVE | SAVE] [NOW] [FORCE] [ABORT]",
             Summary = "Stop this node",
             Difference = "Stops this node as SIGTERM does, and cannot be aborted. It syncs the log, and writes no "
-                + "snapshot but [the RDB file](rdb-file.md). SAVE without FORCE is refused if there is no working log.",
+                + "snapshot but [the RDB file](rdb-file.md). SAVE without FORCE is refused if there is no working log, "
+                + "or if that file cannot be saved.",
         },
         new(Group, "module", -2, None, NoKey, ContainerCommands.Container)
         {

@@ -35,6 +35,15 @@ internal static class ShutdownCommand
             context.Reply.Error(refusal);
             return;
         }
+        // A node that loads has nothing to save yet.
+        if ((options & (Options.Save | Options.Force)) == Options.Save && !context.Server.Loading
+            && context.Snapshots.Rdb is { } rdb)
+        {
+            context.Suspend(new StopWait(context.Server, rdb, rdb.FailedShutdowns));
+            rdb.Changes = context.Replica.Status.Changes;
+            rdb.RequestShutdown(context.Server.RequestShutdown!);
+            return;
+        }
         if ((options & (Options.Save | Options.NoSave)) != Options.None)
             context.Snapshots.Rdb?.SavesAtStop = options.HasFlag(Options.Save);
         context.Server.RequestShutdown!();
@@ -48,6 +57,11 @@ internal static class ShutdownCommand
         if (wait is { IsOver: false })
         {
             context.Suspend(wait);
+            return;
+        }
+        if (wait is { HasFailed: true })
+        {
+            context.Reply.Error("ERR Errors trying to SHUTDOWN. Check logs."u8);
             return;
         }
         // Redis's clients take any reply for a failure, and a closed connection for success.
@@ -81,8 +95,10 @@ internal static class ShutdownCommand
             : Options.Unknown;
 
     /// <summary>The last save is over when the gateway stops.</summary>
-    private sealed record StopWait(IServerInfo Server) : IContinuation
+    private sealed record StopWait(IServerInfo Server, IRdbSaves? Rdb = null, long FailedBefore = 0) : IContinuation
     {
-        public bool IsOver => Server.Stopping;
+        public bool HasFailed => Rdb?.FailedShutdowns > FailedBefore;
+
+        public bool IsOver => Server.Stopping || HasFailed;
     }
 }

@@ -27,6 +27,14 @@ internal sealed class BackupDownload(
 
     private IEnumerable<GroupStatus> Owners => status().Shards!.Groups.Where(static g => !g.Slots.Owned.IsEmpty);
 
+    /// <summary>The size of a copy of all groups. An entry takes about as much in a file as in memory.</summary>
+    public static long EstimateBytes(ShardStatus shards)
+    {
+        var emptyBytes = new MemoryEstimate().Bytes;
+        return BackupFormat.HeaderBytes + shards.Groups.Where(static group => !group.Slots.Owned.IsEmpty)
+            .Sum(group => Math.Max(group.MemoryBytes - emptyBytes, 0));
+    }
+
     /// <summary>Writes the response.</summary>
     /// <exception cref="ApiException">The backup is refused, or has failed.</exception>
     public async Task SendAsync(StoreConnection store, HttpContext http)
@@ -103,10 +111,5 @@ internal sealed class BackupDownload(
         return true;
     }
 
-    // An entry takes about as much in a file as in memory.
-    private long EstimateBytes()
-    {
-        var emptyBytes = new MemoryEstimate().Bytes;
-        return BackupFormat.HeaderBytes + Owners.Sum(group => Math.Max(group.MemoryBytes - emptyBytes, 0));
-    }
+    private long EstimateBytes() => EstimateBytes(status().Shards!);
 }
