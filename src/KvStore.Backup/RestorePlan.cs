@@ -100,8 +100,9 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
         throw new BackupException("nothing was changed: the backup has " + FormatNeeded switch
         {
             BackupFormat.ConfigurationVersion => "deletions; upgrade all nodes first, and lift protocol-limit",
-            BackupFormat.SketchesVersion => "Bloom filters; upgrade all nodes first, and lift protocol-limit",
-            BackupFormat.DatabasesVersion => "databases above 15; upgrade all nodes first, and lift protocol-limit",
+            BackupFormat.SketchesVersion => "values of modules; upgrade all nodes first, and lift protocol-limit",
+            BackupFormat.DatabasesVersion =>
+                "databases above 15, or values of modules; upgrade all nodes first, and lift protocol-limit",
             BackupFormat.Version => "strings in chunks; upgrade the node first",
             _ => "sets, sorted sets, lists or streams; upgrade the node first",
         });

@@ -6,16 +6,16 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Bloom;
 
 /// <summary>A Bloom filter is a collection of <see cref="BloomMembers"/>.</summary>
-internal sealed class BloomModule() : TypeModule(BloomMembers.Kind, Name9)
+internal sealed class BloomModule() : TypeModule(BloomMembers.Kind, "MBbloom--")
 {
-    public const string Name9 = "MBbloom--";
-
     public override byte SinceProtocol => ProtocolVersion.PeerHealth;
 
     public override IReadOnlyList<CommandSpec> Commands => BloomTable.Commands;
 
-    public override ModuleView View { get; } =
-        new("Bloom filter", "BF.INFO") { Add = ["BF.ADD", "Item"], AddCreates = true };
+    public override ModuleView View { get; } = new("Bloom filter", "BF.INFO")
+    {
+        Add = ["BF.ADD", "Item"], AddCreates = true, Count = "Number of items inserted",
+    };
 
     public override KeyEvent MemberWritten => new(KeyspaceEventClasses.Modules, "bf.add");
 

@@ -40,7 +40,8 @@ internal sealed record DataArguments(string Verb, IReadOnlyList<string> Words, I
             Options = ["--format", "--db", "--delimiter", "--skip-lines", "--encoding"],
         },
         ["export"] = new(
-            0, 1, "[FILE]", ["--with-json"], ["--no-functions"], ["--follow", "--finish"], ["--force"], ["--replace"])
+            0, 1, "[FILE]", ["--with-json"], ["--with-modules"], ["--no-functions"], ["--follow", "--finish"],
+            ["--force"], ["--replace"])
         {
             Options = ["--match", "--db", "--format", "--for"],
         },

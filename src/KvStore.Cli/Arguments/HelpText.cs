@@ -96,6 +96,7 @@ internal static class HelpText
             --for redis-7.4|valkey-9       keep the deadlines of hash fields; other servers cannot load that file
             --for redis-8.8                also keep the entries that XNACK has released without a consumer
             --with-json, --no-functions    add JSON documents, which need a module; leave function libraries out
+            --with-modules                 add JSON documents, sketches and time series, for Redis's modules
           export --follow URL              copy the cluster into an empty Redis or Valkey, and keep that current;
                                            its password is in the URL or in KV_TARGET_PASSWORD
             --finish [--force] URL         end --follow, and say if it is safe to switch; --force skips the checks

@@ -1,8 +1,7 @@
 using KvStore.Cli.Connections;
+using KvStore.Cli.Import.Redis;
 using KvStore.Client;
-using KvStore.Bloom;
 using KvStore.Commands.Families.Json;
-using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Export;
 
@@ -66,11 +65,14 @@ internal sealed class DatabaseExport : IExport
         return Task.CompletedTask;
     }
 
+    private static bool IsDumped(string type) =>
+        type is not ("string" or "hash" or "list" or "set" or "zset" or "stream" or JsonType.TypeName or "none");
+
     private async Task<(ExportedKey Key, Reply? Text, MemberPage? Page)> ReadStartAsync(ExportedKey key)
     {
         var text = key is { Type: "string", Bytes: <= LongestWholeBytes } ? _reader.AskAsync("GET", key.Name)
             : key.Type == JsonType.TypeName ? _reader.AskAsync("JSON.GET", key.Name)
-            : key.Type == BloomModule.Name9 ? _reader.AskAsync("DUMP", key.Name)
+            : IsDumped(key.Type) ? _reader.AskAsync("DUMP", key.Name)
             : null;
         var page = key.Type is "hash" or "list" or "set" or "zset" ? _members.ReadAsync(key.Name, key.Type, "0") : null;
         var expiry = await _reader.AskAsync("PEXPIRETIME", key.Name);
@@ -115,7 +117,7 @@ internal sealed class DatabaseExport : IExport
         switch (key.Type)
         {
             case "string" when text is not null:
-            case BloomModule.Name9 when text is not null && ModuleDump.IsOwn(text.Bytes.Span):
+            case var type when IsDumped(type) && text is not null && ModuleValues.IsPayload(text.Bytes.Span):
                 _writer.Begin(key);
                 _writer.WriteBytes(text);
                 _writer.End(hasMore: false);
@@ -135,8 +137,7 @@ internal sealed class DatabaseExport : IExport
                 _writer.Json.WriteRawValue(text.Bytes.Span, skipInputValidation: true);
                 _writer.End(hasMore: false);
                 break;
-            case BloomModule.Name9 when text is not null:
-            case not ("string" or JsonType.TypeName or BloomModule.Name9 or "none"):
+            case var type when IsDumped(type) && text is not null:
                 _unsupported++;
                 break;
         }

@@ -3,15 +3,15 @@ using System.Text;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Import.Redis;
 using KvStore.Client;
-using KvStore.Bloom;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Export;
 
 /// <summary>The options of <c>kv export --format rdb</c>.</summary>
-internal sealed record RdbOptions(RdbDialect Dialect, bool HasDocuments, bool HasFunctions)
+internal sealed record RdbOptions(RdbDialect Dialect, bool HasDocuments, bool HasFunctions, bool HasModules)
 {
     /// <summary>Reads them; null for JSON Lines.</summary>
     public static RdbOptions? Of(DataArguments data)
@@ -33,7 +33,9 @@ internal sealed record RdbOptions(RdbDialect Dialect, bool HasDocuments, bool Ha
             "valkey-9" => RdbDialect.Valkey9,
             _ => throw new UsageException($"--for takes redis-7.0, redis-7.4, redis-8.8 or valkey-9, not '{server}'"),
         };
-        return new(dialect, data.Flags.Contains("--with-json"), !data.Flags.Contains("--no-functions"));
+        var flags = data.Flags;
+        var hasModules = flags.Contains("--with-modules");
+        return new(dialect, hasModules || flags.Contains("--with-json"), !flags.Contains("--no-functions"), hasModules);
     }
 }
 
@@ -43,7 +45,8 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
 {
     private readonly RdbWriter _writer = new(file, options.Dialect);
     private long _documents;
-    private long _filters;
+    private long _modules;
+    private long _own;
 
     public long Keys { get; private set; }
 
@@ -53,8 +56,10 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
         {
             if (_documents > 0)
                 yield return $"{_documents} JSON documents were left out; use --with-json if the server has JSON";
-            if (_filters > 0)
-                yield return $"{_filters} Bloom filters were left out, because no other server can read them";
+            if (_modules > 0)
+                yield return $"{_modules} values of modules were left out; use --with-modules if the server has them";
+            if (_own > 0)
+                yield return $"{_own} values of modules were left out, because no other server can read their layout";
             if (_writer.LostDeadlines is > 0 and var fields)
                 yield return $"{fields} hash fields lost their deadlines; use --for redis-7.4 or --for valkey-9";
         }
@@ -98,7 +103,12 @@ internal sealed class RdbExport(NodeConnection connection, Stream file, RdbOptio
             return;
         if (ModuleDump.IsOwn(dump.Bytes.Span))
         {
-            _filters++;
+            _own++;
+            return;
+        }
+        if (ModuleValues.IsPayload(dump.Bytes.Span) && !options.HasModules)
+        {
+            _modules++;
             return;
         }
         if (dump.Bytes.Span[0] == JsonDump.ModuleType && !options.HasDocuments)

@@ -2,6 +2,7 @@ using KvStore.Backup.Redis;
 using KvStore.Commands;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
+using KvStore.Commands.Views.Modules;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -15,7 +16,7 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
         !snapshot.MayHaveFieldDeadlines ? RdbDialect.Redis70 : isForValkey ? RdbDialect.Valkey9 : RdbDialect.Redis74);
 
     private readonly ReplyBuffer _dump = new(Array.MaxLength);
-    private bool _hasFilters;
+    private string? _ownLayout;
 
     /// <summary>Writes the file. Returns why Redis would not get all data from it; otherwise null.</summary>
     public string? Write(CancellationToken cancellation)
@@ -33,7 +34,7 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
         if (_writer.LostDeadlines > 0)
             throw new InvalidOperationException("the copy has deadlines of hash fields that it did not announce");
         _writer.Complete();
-        return _hasFilters ? "has Bloom filters, so only KvStore can load it"
+        return _ownLayout is not null ? $"has {_ownLayout}s in KvStore's layout, so only KvStore can load it"
             : snapshot.HasIndexes ? "lacks the search indexes"
             : null;
     }
@@ -42,11 +43,14 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
     {
         if (view.TryGet(key, out var text, out var type))
             return DumpPayload.OfString(text.Value);
-        _hasFilters |= type == KeyType.Module;
         _dump.Clear();
         var reply = new ReplyWriter(_dump);
         reply.Begin(ReplyFormat.Resp2);
-        StoreCommands.Table.Types.OfKey(view, key, type).Dump(view.Collections(type), key, reply);
-        return _dump.Written[(_dump.Written.IndexOf((byte)'\n') + 1)..^"\r\n".Length];
+        var collection = StoreCommands.Table.Types.OfKey(view, key, type);
+        collection.Dump(view.Collections(type), key, reply);
+        var payload = _dump.Written[(_dump.Written.IndexOf((byte)'\n') + 1)..^"\r\n".Length];
+        if (collection is TypeModule module && ModuleDump.IsOwn(payload))
+            _ownLayout ??= module.View.Title;
+        return payload;
     }
 }

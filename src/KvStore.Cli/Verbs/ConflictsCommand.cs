@@ -4,7 +4,6 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
-using KvStore.Bloom;
 using KvStore.Commands.Families.Json;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Text;
@@ -58,9 +57,9 @@ internal sealed class ConflictsCommand(CommandLine line, Terminal terminal)
         "list" => KeyType.List,
         "stream" => KeyType.Stream,
         "string" => KeyType.Chunks,
-        BloomModule.Name9 => KeyType.Module,
         JsonType.TypeName => KeyType.Json,
-        _ => KeyType.Hash,
+        "hash" or "none" or null => KeyType.Hash,
+        _ => KeyType.Module,
     };
 
     private static string Write(Reply conflict, string which)

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Backup;

@@ -1,5 +1,4 @@
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 

@@ -21,7 +21,7 @@ internal static class UnsupportedDirectives
         {
             // Any other module may be one that authenticates or audits.
             Refuse(module, static d => !IsDataModule(d), "remove it if you can do without the module");
-            conf.Warn(module, "is ignored: JSON, search and Bloom filters are built in, and other types are missing");
+            conf.Warn(module, "is ignored: JSON, search, the sketches and time series are built in");
         }
 
         Warn("daemonize", static d => d.IsYes, "is ignored: the node stays in the foreground");

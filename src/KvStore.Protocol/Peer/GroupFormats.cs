@@ -1,6 +1,5 @@
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Storage;
 
 namespace KvStore.Protocol.Peer;
 

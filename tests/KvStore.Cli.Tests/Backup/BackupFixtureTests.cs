@@ -36,7 +36,7 @@ public sealed class BackupFixtureTests : IDisposable
     {
         _node.Replica.Upgrades.Limit = ProtocolVersion.Oldest;
         await _kv.RunAsync(["restore", PathOf(8), "--at", _node.Port]);
-        _kv.Error.ShouldContain("nothing was changed: the backup has Bloom filters");
+        _kv.Error.ShouldContain("nothing was changed: the backup has values of modules");
         _node.Replica.Persistence.Restore(
             new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
 

@@ -2,6 +2,7 @@ using KvStore.Cli.Import.Redis;
 using KvStore.Client;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 using KvStore.Core.Replication.Watching;
 
 namespace KvStore.Cli.Export.Follow;
@@ -100,6 +101,8 @@ internal sealed class KeyCopier(SourceNode source, ExportTarget target, LargeKey
             batch.Delete(key);
             return;
         }
+        if (ModuleDump.IsOwn(dump.Bytes.Span))
+            throw TargetAbilities.Unstorable(key, TargetAbilities.OwnLayout);
         if (dump.Bytes.Span[0] != ExpiringHash)
         {
             batch.Restore(key, target.Abilities.Adapt(dump.Bytes), expiresAtMs, fields: null);

@@ -2,6 +2,7 @@ using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Follow;
 using KvStore.Cli.Import.Redis;
 using KvStore.Client;
+using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Export.Follow;
 
@@ -53,6 +54,9 @@ internal sealed class Preflight(SourceNode source, ExportTarget target, FollowOu
         {
             if (target.Abilities.ObstacleTo(new(database, name), $"{type}") is { } obstacle)
                 Count(obstacle, new(database, name));
+            else if (ModuleValues.Named($"{type}") is not null
+                && ModuleDump.IsOwn((await source.AskAsync("DUMP", name)).Bytes.Span))
+                Count(TargetAbilities.OwnLayout, new(database, name));
         }
         if (!target.Abilities.HasFieldDeadlines)
         {

@@ -2,7 +2,7 @@ using System.Globalization;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Redis;
 using KvStore.Client;
-using KvStore.Bloom;
+using KvStore.Commands;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Streams;
 
@@ -13,7 +13,12 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
 {
     public const string NoFieldDeadlines = "hashes with deadlines of fields, which need Redis 7.4 or Valkey 9";
 
+    public const string OwnLayout = "values of modules in a layout that only KvStore reads";
+
     private const int OldestVersion = 7;
+
+    /// <summary>The types of modules that it has too.</summary>
+    public IReadOnlyList<string> ModuleTypes { get; init; } = [];
 
     /// <summary>Asks the target, and refuses one that cannot follow.</summary>
     public static async Task<TargetAbilities> AskAsync(SourceNode target)
@@ -27,8 +32,13 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
             : null;
         if (refusal is not null)
             throw new FailedException($"the target {target.Endpoint} {refusal}");
-        var known = (await target.AskAsync("COMMAND", "INFO", "JSON.SET", "HPEXPIREAT", "XNACK")).Items;
-        return new(Has(0), Has(1), Has(2));
+        var modules = StoreCommands.Table.Types.Modules;
+        KvValue[] commands = ["JSON.SET", "HPEXPIREAT", "XNACK", .. modules.Select(static m => m.View.Describe)];
+        var known = (await target.AskAsync(["COMMAND", "INFO", .. commands])).Items;
+        return new(Has(0), Has(1), Has(2))
+        {
+            ModuleTypes = [.. modules.Where((_, i) => Has(3 + i)).Select(static module => module.TypeName)],
+        };
 
         bool Has(int command) => known[command].Kind != ReplyKind.Null;
     }
@@ -40,7 +50,8 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
     /// <summary>The kind of keys that this one belongs to, if the target cannot store them; otherwise null.</summary>
     public string? ObstacleTo(KeyAddress key, string type) =>
         ExportCheckpoint.IsReserved(key.Name.AsMemory().Span) ? "keys whose names the export uses itself"
-        : type == BloomModule.Name9 ? "Bloom filters, which no other server can read"
+        : ModuleValues.Named(type) is { } module && !ModuleTypes.Contains(type, StringComparer.Ordinal)
+            ? $"{module.View.Title}s, which need a module"
         : type == JsonType.TypeName && !HasDocuments ? "JSON documents, which need a module"
         : null;
 

@@ -2,13 +2,12 @@ using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
+using KvStore.Cli.Import.Redis;
 using KvStore.Cli.Import.Writing;
-using KvStore.Bloom;
 using KvStore.Commands.Families.HyperLogLogs;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values.Json;
 using KvStore.Commands.Values.Rdb;
-using KvStore.Commands.Views.Modules;
 using KvStore.Core.Memory;
 
 namespace KvStore.Cli.Import.Follow;
@@ -42,7 +41,7 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         LastId,
         Group,
         Pending,
-        Filter,
+        Module,
     }
 
     /// <summary>The keys that exist.</summary>
@@ -64,12 +63,12 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         End();
     }
 
-    // The readers of a server pass only documents and filters as payloads.
+    // The readers of a server pass only the values of modules as payloads.
     public void Dump(RecordKey key, ReadOnlySpan<byte> payload)
     {
-        if (ModuleDump.IsOwn(payload))
+        if (ModuleValues.IsPayload(payload))
         {
-            Open(key, InexactTypes.None).Sum = HashOf(Part.Filter, 0, payload);
+            Open(key, InexactTypes.Modules).Sum = HashOf(Part.Module, 0, payload);
             return;
         }
         var input = new ByteCursor(payload[1..]);

@@ -88,7 +88,8 @@ internal sealed class FinishCommand(CommandLine line, Terminal terminal, Endpoin
         if (await Comparison.MayReadAsync(quiet.Node))
         {
             var used = Enumerable.Range(0, counts.Length).Where(i => counts[i] + quiet.First.KeysIn(i) > 0);
-            await CompareAsync(quiet, target, used, inexact);
+            // The two sides may dump equal values of a module differently, so those are copied again.
+            await CompareAsync(quiet, target, used, inexact | InexactTypes.Modules);
             return InexactTypes.None;
         }
         terminal.WriteError($"kv: {Comparison.Forbidden}");

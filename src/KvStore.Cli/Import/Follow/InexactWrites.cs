@@ -1,3 +1,4 @@
+using KvStore.Cli.Import.Redis;
 using KvStore.Client;
 
 namespace KvStore.Cli.Import.Follow;
@@ -10,6 +11,7 @@ internal enum InexactTypes
     Documents = 1,
     SortedSets = 2,
     Lists = 4,
+    Modules = 8,
 }
 
 /// <summary>
@@ -27,14 +29,16 @@ internal static class InexactWrites
         // The locale, and the order of equal weights.
         "SORT" => InexactTypes.Lists,
         // The modules, and their versions, disagree on paths, deadlines and emptied documents.
-        _ => name.StartsWith("JSON.", StringComparison.Ordinal) ? InexactTypes.Documents : InexactTypes.None,
+        _ when name.StartsWith("JSON.", StringComparison.Ordinal) => InexactTypes.Documents,
+        // Sketches draw random numbers, and a new one may have another layout here.
+        _ => ModuleValues.HasCommand(name) ? InexactTypes.Modules : InexactTypes.None,
     };
 
     /// <summary>Whether such a write, or a key that one has removed, can explain the command's failure.</summary>
     public static bool MayFail(KvValue[] words, InexactTypes seen) => seen != InexactTypes.None
         && words[0].ToString() is var name
         && (name is "RENAME" or "RENAMENX" or "GEOSEARCHSTORE" or "GEORADIUSBYMEMBER"
-            || TypeOf(name) == InexactTypes.Documents);
+            || TypeOf(name) is InexactTypes.Documents or InexactTypes.Modules);
 
     /// <summary>For a message.</summary>
     public static string Describe(InexactTypes types) => string.Join(" and ", Enum.GetValues<InexactTypes>()
@@ -43,6 +47,7 @@ internal static class InexactWrites
         {
             InexactTypes.Documents => "JSON documents",
             InexactTypes.SortedSets => "sorted sets",
+            InexactTypes.Modules => "sketches and time series",
             _ => "lists",
         }));
 }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Import.Redis;
 
@@ -30,10 +31,8 @@ internal static class ForeignValues
     /// <summary>Skips the data after the ID of a module's type, and returns the type's name.</summary>
     public static string SkipModule(ulong id, ref ByteCursor input)
     {
-        // The ID is nine characters of six bits each, then a version of ten bits.
-        const string alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
         SkipModuleData(ref input);
-        return string.Concat(Enumerable.Range(0, 9).Select(i => alphabet[(int)(id >> (58 - (6 * i))) & 0x3F]));
+        return ModuleDump.NameOf(id);
     }
 
     /// <summary>Skips the data that modules have attached to the next key, since Redis 8.6.</summary>

@@ -2,11 +2,9 @@ using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Client;
-using KvStore.Bloom;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values;
-using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Import.Redis;
 
@@ -47,12 +45,9 @@ internal sealed partial class PagedKeyReader(
                 await ReadDocumentAsync();
                 return;
             }
-            if (type == BloomModule.Name9 && (await AskAsync("DUMP", name)).Bytes is var dump
-                && ModuleDump.IsOwn(dump.Span))
-            {
-                sink.Dump(Key, dump.Span);
+            if (ModuleValues.Named(type) is not null && await AskAsync("DUMP", name) is var dump
+                && new RdbValueReader(sink).TryReadPayload(Key, dump.Bytes.Span))
                 return;
-            }
             var lengthCommand = LengthCommandOf(type)
                 ?? throw new SkippedException($"{SkipReason.UnsupportedType} {type}");
             var length = (await AskAsync(lengthCommand, name)).Integer;

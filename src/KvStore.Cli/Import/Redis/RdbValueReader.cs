@@ -1,5 +1,4 @@
 using KvStore.Cli.Import.Records;
-using KvStore.Bloom;
 using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Lists;
@@ -66,18 +65,13 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
     {
         if (payload.Length <= DumpPayload.FooterBytes || !DumpPayload.IsSound(payload))
             return false;
-        if (ModuleDump.IsOwn(payload))
-        {
-            sink.Dump(key, payload);
-            return true;
-        }
         var format = new DumpFormat(payload[0], DumpPayload.VersionOf(payload));
         if (!CanRead(format))
             return false;
         // The sink cannot take back members, so the payload is checked first.
         var input = new ByteCursor(payload[1..^DumpPayload.FooterBytes]);
         var trial = input;
-        if (format.Type == JsonDump.ModuleType && !JsonDump.CanRead(RdbText.ReadLength(ref trial)))
+        if (format.Type == JsonDump.ModuleType && !IsKnown(RdbText.ReadLength(ref trial)))
             return false;
         trial = input;
         _checker ??= new(new CheckingSink(sink.MaxValueBytes, static () => { }));
@@ -102,6 +96,8 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
     void IStreamVisitor.Pending(StreamId id, byte[] consumer, Delivery delivery) =>
         sink.Pending(IdOf(id), consumer, delivery.AtMs, delivery.Count);
 
+    private static bool IsKnown(ulong module) => JsonDump.CanRead(module) || ModuleValues.IsKnown(module);
+
     private static EntryId IdOf(StreamId id) => new(id.Ms, id.Sequence);
 
     private static CollectionKind? KindOf(DumpFormat format) =>
@@ -118,14 +114,14 @@ internal sealed class RdbValueReader(IRecordSink sink, Func<long, long>? mapDead
     private void ReadModule(scoped RecordKey key, ref ByteCursor input, DumpBudget budget)
     {
         var id = RdbText.ReadLength(ref input);
-        if (id != ModuleDump.ModuleId && !JsonDump.CanRead(id))
+        if (!IsKnown(id))
         {
             sink.Skip(key, $"{SkipReason.UnsupportedType} {ForeignValues.SkipModule(id, ref input)}");
             return;
         }
-        var payload = id == ModuleDump.ModuleId
-            ? ModuleDump.ReadPayload(ref input, budget)
-            : JsonDump.PayloadOf(JsonDump.Read(id, ref input, budget));
+        var payload = JsonDump.CanRead(id)
+            ? JsonDump.PayloadOf(JsonDump.Read(id, ref input, budget))
+            : ModuleDump.ReadPayload(id, ref input, budget);
         if (budget.IsTooLong)
             sink.Skip(key, SkipReason.ValueTooLong);
         else

@@ -36,7 +36,7 @@ internal sealed class JsonCollection(RecordKey key, CollectionKind kind, IRecord
     private delegate void PairHandler(ReadOnlySpan<byte> name, JsonElement value);
 
     public bool IsContinuedBy(JsonLine line) =>
-        !line.IsDocument && !line.IsFilter && (line.Kind ?? CollectionKind.String) == kind
+        !line.IsDocument && !line.IsDump && (line.Kind ?? CollectionKind.String) == kind
         && line.Key.Database == _database && line.Key.Name.SequenceEqual(_key);
 
     public void Read(ReadOnlyMemory<byte> json)

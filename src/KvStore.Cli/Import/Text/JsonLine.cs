@@ -1,11 +1,10 @@
 using System.Buffers;
 using System.Text.Json;
 using KvStore.Cli.Import.Records;
-using KvStore.Bloom;
+using KvStore.Cli.Import.Redis;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values.Json;
 using KvStore.Commands.Values.Rdb;
-using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Import.Text;
 
@@ -50,8 +49,8 @@ internal sealed class JsonLine
     /// <summary>Whether <see cref="Value"/> is a JSON document.</summary>
     public bool IsDocument { get; private set; }
 
-    /// <summary>Whether <see cref="Text"/> is the dump of a Bloom filter.</summary>
-    public bool IsFilter { get; private set; }
+    /// <summary>Whether <see cref="Text"/> is the dump of a module's value.</summary>
+    public bool IsDump { get; private set; }
 
     /// <summary>The value as JSON.</summary>
     public ReadOnlyMemory<byte> Value { get; private set; }
@@ -78,7 +77,7 @@ internal sealed class JsonLine
     public void Parse(ReadOnlyMemory<byte> line)
     {
         (_seen, _database, _expiresAtMs, _isDecoded) = (Property.None, 0, null, false);
-        (Kind, HasMore, IsDeleted, IsDocument, IsFilter) = (null, false, false, false, false);
+        (Kind, HasMore, IsDeleted, IsDocument, IsDump) = (null, false, false, false, false);
         var reader = CompactJson.ReaderOf(line.Span);
         if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
             throw new FormatException("expected one JSON object on each line; jq -c '.[]' converts an array");
@@ -137,7 +136,7 @@ internal sealed class JsonLine
         return isText && Array.IndexOf(TypeNames, reader.GetString()) is >= 0 and var index
             ? (CollectionKind)index
             : throw new FormatException(
-                "\"type\" must be string, hash, list, set, zset, stream, ReJSON-RL or MBbloom--");
+                "\"type\" must be string, hash, list, set, zset, stream, ReJSON-RL or that of a module");
     }
 
     private void ReadProperty(ref Utf8JsonReader reader, Property property, ReadOnlyMemory<byte> line)
@@ -158,8 +157,9 @@ internal sealed class JsonLine
                 break;
             case Property.Type:
                 IsDocument = reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(JsonType.TypeName);
-                IsFilter = reader.TokenType == JsonTokenType.String && reader.ValueTextEquals(BloomModule.Name9);
-                Kind = IsDocument || IsFilter ? null : KindOf(ref reader);
+                // The type of a module has nine characters. The node knows which there are.
+                IsDump = !IsDocument && reader is { TokenType: JsonTokenType.String, ValueSpan.Length: 9 };
+                Kind = IsDocument || IsDump ? null : KindOf(ref reader);
                 break;
             case Property.ExpiresAt when reader.TokenType != JsonTokenType.Null:
                 _expiresAtMs = Integer(ref reader, long.MaxValue, "\"expiresAt\" must be Unix time in milliseconds");
@@ -199,7 +199,7 @@ internal sealed class JsonLine
             return;
         if (!IsDeleted && !_isDecoded && !JsonBytes.TryRead(Value.Span, _text))
             throw new FormatException($"\"value\" must be {JsonBytes.Forms}; a collection needs a \"type\"");
-        if (IsFilter && (HasMore || IsDeleted || !ModuleDump.IsOwn(Text) || !DumpPayload.IsSound(Text)))
-            throw new FormatException("a Bloom filter must be on one line, with the value that kv export wrote");
+        if (IsDump && (HasMore || IsDeleted || !ModuleValues.IsPayload(Text) || !DumpPayload.IsSound(Text)))
+            throw new FormatException("a key of a module must be on one line, with the value that kv export wrote");
     }
 }

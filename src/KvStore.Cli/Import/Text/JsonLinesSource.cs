@@ -102,10 +102,10 @@ internal sealed class JsonLinesSource(TextFile file) : IImportSource
                 throw new FormatException($"the export had {_line.Keys} keys, but the file has {_keys}; {Edited}");
             (_awaitsEnd, _keys) = (_line.IsHeader, 0);
         }
-        else if (_line.IsDocument || _line.IsFilter)
+        else if (_line.IsDocument || _line.IsDump)
         {
             _keys++;
-            sink.Dump(_line.Key, _line.IsFilter ? _line.Text : JsonDump.PayloadOf(_line.Value.Span));
+            sink.Dump(_line.Key, _line.IsDump ? _line.Text : JsonDump.PayloadOf(_line.Value.Span));
         }
         else if (_line.Kind is not null || _line.HasMore || _line.IsDeleted || _continued is not null)
         {

@@ -3,7 +3,6 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
-using KvStore.Commands.Views.Shards;
 
 namespace KvStore.Commands.Families.Server;
 

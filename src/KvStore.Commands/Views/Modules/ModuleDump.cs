@@ -18,6 +18,7 @@ internal static class ModuleDump
     /// <summary>"KvSketch-" in characters of six bits, then ten bits for version 1.</summary>
     public const ulong ModuleId = 0x2AF4A47AD721F801;
 
+    private const string IdCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     private const byte LongLength = 0x81;
     private const byte StringTag = 5;
     private const byte EndTag = 0;
@@ -25,12 +26,15 @@ internal static class ModuleDump
     /// <summary>The ID of one of Redis's types: its name of nine characters, and the version of its encoding.</summary>
     public static ulong IdOf(string name, int version)
     {
-        const string characters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
         var id = 0UL;
         foreach (var character in name)
-            id = (id << 6) | (uint)characters.IndexOf(character, StringComparison.Ordinal);
+            id = (id << 6) | (uint)IdCharacters.IndexOf(character, StringComparison.Ordinal);
         return (id << 10) | (uint)version;
     }
+
+    /// <summary>The name of the type in an ID.</summary>
+    public static string NameOf(ulong id) =>
+        string.Concat(Enumerable.Range(0, 9).Select(i => IdCharacters[(int)(id >> (58 - (6 * i))) & 0x3F]));
 
     /// <summary>Whether a payload begins like one of these.</summary>
     public static bool IsOwn(ReadOnlySpan<byte> payload) => payload is [ModuleType, LongLength, .. var rest]
@@ -38,7 +42,7 @@ internal static class ModuleDump
 
     public static ReadOnlySpan<byte> PayloadOf(MemberList.Enumerator members)
     {
-        var output = Begin();
+        var output = Begin(ModuleId);
         foreach (var member in members)
         {
             output.Write([StringTag]);
@@ -72,30 +76,58 @@ internal static class ModuleDump
         return members;
     }
 
-    /// <summary>Makes a payload of the rest of a value after its ID. It is cut short if too long.</summary>
-    public static ReadOnlySpan<byte> ReadPayload(scoped ref ByteCursor input, DumpBudget budget)
+    /// <summary>
+    /// Makes a payload of the rest of any module's value after its ID. Equal values get equal bytes, because nothing is
+    /// compressed. It is cut short if too long.
+    /// <code>
+    /// data = { 1 number | 2 number | 3 (4 bytes) | 4 (8 bytes) | 5 string }, 0
+    /// </code>
+    /// </summary>
+    public static ReadOnlySpan<byte> ReadPayload(ulong id, scoped ref ByteCursor input, DumpBudget budget)
     {
-        var output = Begin();
+        var output = Begin(id);
         while (RdbText.ReadLength(ref input) is not EndTag and var tag && !input.HasFailed)
         {
-            if (tag != StringTag)
+            if (tag > StringTag)
                 input.Fail();
-            var text = RdbText.Read(ref input, budget);
-            if (!budget.Allows((ulong)output.WrittenCount + (ulong)text.Length))
+            var number = tag <= 2 ? RdbText.ReadLength(ref input) : 0;
+            var bytes = tag switch
+            {
+                3 => input.Take(sizeof(float)),
+                4 => input.Take(sizeof(double)),
+                StringTag => RdbText.Read(ref input, budget),
+                _ => [],
+            };
+            if (!budget.Allows((ulong)output.WrittenCount + (ulong)bytes.Length))
                 continue;
-            output.Write([StringTag]);
-            RdbText.Write(output, text);
+            output.Write([(byte)tag]);
+            if (tag <= 2)
+                WriteNumber(output, number);
+            else if (tag == StringTag)
+                RdbText.Write(output, bytes);
+            else
+                output.Write(bytes);
         }
         output.Write([EndTag]);
         return DumpPayload.Seal(output);
     }
 
-    private static ArrayBufferWriter<byte> Begin()
+    private static ArrayBufferWriter<byte> Begin(ulong id)
     {
         var output = DumpPayload.Begin(ModuleType);
-        output.Write([LongLength]);
-        BinaryPrimitives.WriteUInt64BigEndian(output.GetSpan(sizeof(ulong)), ModuleId);
-        output.Advance(sizeof(ulong));
+        WriteNumber(output, id);
         return output;
+    }
+
+    private static void WriteNumber(ArrayBufferWriter<byte> output, ulong number)
+    {
+        if (number <= int.MaxValue)
+        {
+            RdbText.WriteLength(output, (int)number);
+            return;
+        }
+        output.Write([LongLength]);
+        BinaryPrimitives.WriteUInt64BigEndian(output.GetSpan(sizeof(ulong)), number);
+        output.Advance(sizeof(ulong));
     }
 }

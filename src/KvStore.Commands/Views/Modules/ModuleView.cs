@@ -3,8 +3,14 @@ namespace KvStore.Commands.Views.Modules;
 /// <summary>How the console and the HTTP API show a module's values. Commands are given without the key.</summary>
 /// <param name="Title">The name of the type in a sentence, such as "Bloom filter".</param>
 /// <param name="Describe">Replies with pairs of a name and a value.</param>
-public sealed record ModuleView(string Title, string Describe)
+internal sealed record ModuleView(string Title, string Describe)
 {
+    /// <summary>What a value consists of.</summary>
+    public string Noun { get; init; } = "item";
+
+    /// <summary>The field of <see cref="Describe"/> that gives their number; null if there is none.</summary>
+    public string? Count { get; init; }
+
     /// <summary>The command that adds to a value, with the label of each argument; empty if there is none.</summary>
     public IReadOnlyList<string> Add { get; init; } = [];
 

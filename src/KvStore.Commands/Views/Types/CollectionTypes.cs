@@ -25,6 +25,9 @@ internal sealed class CollectionTypes(ImmutableArray<CollectionType> builtIn, Im
         return null;
     }
 
+    /// <summary>The first module whose values TYPE calls so; null if there is none.</summary>
+    public TypeModule? ModuleNamed(string typeName) => modules.FirstOrDefault(module => module.TypeName == typeName);
+
     /// <summary>The type of the collection that has this member; null if there is none.</summary>
     public CollectionType? OfMember(KeyType type, ReadOnlySpan<byte> member)
     {

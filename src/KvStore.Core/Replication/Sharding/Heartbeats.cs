@@ -1,5 +1,4 @@
 using KvStore.Core.Slots;
-using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;
 

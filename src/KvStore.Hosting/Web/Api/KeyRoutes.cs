@@ -22,6 +22,7 @@ internal static class KeyRoutes
     public static void MapTo(ApiRouter api)
     {
         api.MapGet("/keys", ListAsync);
+        api.MapGet("/types", ModuleRoutes.ListAsync);
         // A URL's path cannot hold every key: clients remove ".." from it, and it may not contain a zero byte.
         foreach (var path in (string[])["/keys/{**key}", "/key"])
         {
@@ -74,8 +75,10 @@ internal static class KeyRoutes
         var type = (await store.AskAsync("TYPE", key)).ToString();
         var page = await ValuePage.ReadAsync(store, key, type, request.Text("cursor"), count) ?? throw NotFound();
         var ttl = TtlOf(await store.AskAsync("PTTL", key));
-        await request.WriteAsync(
-            new { Key = (KvValue)key, Type = type, TtlMs = ttl, page.Length, page.Value, page.Cursor });
+        var (length, content, cursor) = page;
+        await request.WriteAsync<object>(page.Points is { } points
+            ? new { Key = (KvValue)key, Type = type, TtlMs = ttl, length, Value = content, cursor, points }
+            : new { Key = (KvValue)key, Type = type, TtlMs = ttl, length, Value = content, cursor });
     }
 
     private static async Task PutAsync(ApiRequest request)

@@ -4,12 +4,15 @@ using KvStore.Hosting.Web.Access;
 
 namespace KvStore.Hosting.Web.Api;
 
-/// <summary>A string, the text of a JSON document, the figures of a filter, or one page of a collection.</summary>
+/// <summary>A string, the text of a JSON document, the figures of a module's value, or one page of a collection.</summary>
 /// <param name="Length">The bytes of a string, or the members of the whole collection.</param>
 /// <param name="Value">The string, or an array of members; null for a string that is too long.</param>
 /// <param name="Cursor">Where the next page starts; null after the last one.</param>
 internal sealed record ValuePage(long Length, object? Value, string? Cursor)
 {
+    /// <summary>Pairs of a time and a number, for a value that can be plotted; otherwise null.</summary>
+    public Reply? Points { get; init; }
+
     /// <summary>Reads about <paramref name="count"/> members; returns null if the key does not exist.</summary>
     public static async Task<ValuePage?> ReadAsync(
         StoreConnection store, KvValue key, string type, string? cursor, long count) => type switch
@@ -21,8 +24,7 @@ internal sealed record ValuePage(long Length, object? Value, string? Cursor)
         "zset" => await RangeAsync(store, ["ZCARD", key], ["ZRANGE", key], ["WITHSCORES"], cursor, count),
         "stream" => await StreamAsync(store, key, cursor, count),
         "ReJSON-RL" => Whole(await store.AskAsync("JSON.GET", key)),
-        "MBbloom--" => Filter(await store.AskAsync("BF.INFO", key)),
-        _ => null,
+        _ => ModuleRoutes.ViewOf(type) is { } view ? await ModuleRoutes.ReadAsync(store, key, view) : null,
     };
 
     private static async Task<ValuePage?> StringAsync(StoreConnection store, KvValue key)
@@ -33,9 +35,6 @@ internal sealed record ValuePage(long Length, object? Value, string? Cursor)
             return new(length.Integer, Value: null, Cursor: null);
         return Whole(await store.AskAsync("GET", key));
     }
-
-    private static ValuePage Filter(Reply info) =>
-        new(info.Find("Number of items inserted")!.Integer, info.Items.Chunk(2), Cursor: null);
 
     private static ValuePage? Whole(Reply value) =>
         value.Kind == ReplyKind.Null ? null : new(value.Bytes.Length, value, Cursor: null);

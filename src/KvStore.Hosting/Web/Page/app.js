@@ -6,6 +6,7 @@ import { duration } from "./lib/format.js";
 import { activityView } from "./commands/activity.js";
 import { commandsView } from "./commands/view.js";
 import { historyView } from "./history/view.js";
+import { loadModuleTypes } from "./keys/types.js";
 import { keysView } from "./keys/view.js";
 import { loginView, refusalView } from "./login.js";
 import { operationsView } from "./operations/view.js";
@@ -69,7 +70,8 @@ function showHeader() {
   const access = JSON.stringify([cluster.refusal?.code, session.user]);
   if (access !== shownAccess) {
     shownAccess = access;
-    showView();
+    if (cluster.refusal) showView();
+    else loadModuleTypes().then(showView, showView);
   }
 }
 

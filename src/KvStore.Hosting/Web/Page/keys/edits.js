@@ -18,7 +18,9 @@ const textInput = (value = "") => h("input", { class: "mono", value, autocapital
 /** Resolves to the place of the new key. */
 export async function createKey(database) {
   const key = Object.assign(textInput(), { required: true });
-  const kind = select([...types].map(([value, { title }]) => [value, title]));
+  const kind = select(
+    [...types].filter(([, type]) => !type.isMadeByCommand).map(([value, { title }]) => [value, title]),
+  );
   const db = databaseInput(database);
   const inputs = h("div");
   let row;

@@ -6,6 +6,7 @@ import { count, duration, size } from "../lib/format.js";
 import { valueEditor } from "./editor.js";
 import { addMember, changeExpiry, changeMember, copyMember, deleteKey, removeMember } from "./edits.js";
 import { Pager } from "./pager.js";
+import { seriesPlot } from "./plot.js";
 import { types } from "./types.js";
 import { versions } from "./versions.js";
 import { write } from "./write.js";
@@ -46,6 +47,7 @@ export function keyPanel(place, { onChanged, onClosed }) {
     fill(
       body,
       facts(place, page, type, afterEdit),
+      page.points?.length > 0 && seriesPlot(page.points),
       (type.rows ? members : valueForm)(place, page, type, afterEdit),
       buttons,
       versions(place),
@@ -79,12 +81,13 @@ export function keyPanel(place, { onChanged, onClosed }) {
 
 function facts(place, { length, ttlMs }, type, afterEdit) {
   const expiry = ttlMs === null ? "never expires" : `expires in ${duration(Number(ttlMs) / 1000)}`;
+  const amount = type.noun ? count(length, type.noun, type.plural) : size(length);
   return h(
     "div",
     { class: "buttons facts" },
-    h("span", { class: "soft" }, `${type.noun ? count(length, type.noun, type.plural) : size(length)}, ${expiry}`),
+    h("span", { class: "soft" }, type.isUncounted ? expiry : `${amount}, ${expiry}`),
     button("Change expiry", () => afterEdit(changeExpiry(place, ttlMs)), "quiet"),
-    type.noun && button(`Add ${type.noun}`, () => afterEdit(addMember(place, type)), "quiet"),
+    type.noun && type.add && button(`Add ${type.noun}`, () => afterEdit(addMember(place, type)), "quiet"),
   );
 }
 

@@ -1,5 +1,6 @@
 // How each type is shown and changed. A row is an array with one value for each column. `add`, `change` and `remove`
 // return commands without the key. `guard` is a read and the reply that it must give for the row to be unchanged.
+import { call } from "../lib/api.js";
 import { areEqual, fromArray, name, preview } from "../lib/bytes.js";
 
 const renamed = (old, row, remove) => (areEqual(old[0], row[0]) ? [] : [[remove, old[0]]]);
@@ -93,18 +94,33 @@ export const types = new Map(
       guard: ([value]) => [["JSON.GET"], value],
       change: (_, [value]) => [["JSON.SET", "$", value]],
     },
-    // A filter does not store its items, so the rows are its figures.
-    "MBbloom--": {
-      title: "Bloom filter",
-      noun: "item",
-      columns: ["Property", "Value"],
-      inputs: [{ label: "Item", isLong: true }],
-      rows: value => value,
-      cells: ([property, value]) => [property, `${value ?? "none"}`],
-      add: ([item]) => [["BF.ADD", item]],
-    },
   }),
 );
+
+/** Adds the types of the node's modules. Their rows are figures that describe a value. */
+export async function loadModuleTypes() {
+  for (const { type, title, noun, add, addCreates, counts } of await call("/types")) {
+    const [command, ...labels] = add;
+    types.set(type, {
+      title,
+      noun,
+      isUncounted: !counts,
+      isMadeByCommand: !addCreates,
+      columns: ["Property", "Value"],
+      inputs: labels.map(label => ({ label })),
+      rows: value => value,
+      cells: ([property, value]) => [property, figure(value)],
+      add: command && (row => [[command, ...row]]),
+    });
+  }
+}
+
+const figure = value =>
+  Array.isArray(value)
+    ? value.map(figure).join(value.some(Array.isArray) ? "; " : " ")
+    : value?.base64
+      ? name(value)
+      : `${value ?? "none"}`;
 
 // A transaction does not roll back, so a bad score would still remove the member that it was to rename.
 function checkScore(score) {

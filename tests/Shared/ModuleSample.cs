@@ -1,0 +1,34 @@
+namespace KvStore.Tests;
+
+/// <summary>
+/// What the conformance tests need to know about a module. Commands are lines of text, in which <c>K</c> stands for the
+/// key and <c>N</c> for a number from 1 on.
+/// </summary>
+/// <param name="Kind">The module's kind.</param>
+/// <param name="Type">What TYPE replies.</param>
+/// <param name="Category">Its ACL category.</param>
+/// <param name="Create">Creates a value.</param>
+/// <param name="Add">Adds the number. Its keyspace event is the command's name.</param>
+/// <param name="Read">Replies with one line, which changes with each addition.</param>
+internal sealed record ModuleSample(byte Kind, string Type, string Category, string Create, string Add, string Read)
+{
+    public static IReadOnlyList<ModuleSample> All { get; } =
+    [
+        new(1, "MBbloom--", "bloom", "BF.RESERVE K 0.000001 1000", "BF.ADD K N", "BF.CARD K"),
+    ];
+
+    public static TheoryData<byte> Kinds => [.. All.Select(static sample => sample.Kind)];
+
+    public static ModuleSample Of(byte kind) => All.Single(sample => sample.Kind == kind);
+
+    /// <summary>The commands that create a value, and add the first numbers.</summary>
+    public string[] Fill(string key, int count) =>
+        [On(key, Create), .. Enumerable.Range(1, count).Select(number => Adding(key, number))];
+
+    public string Adding(string key, int number) => On(key, Add, number);
+
+    public string Reading(string key) => On(key, Read);
+
+    private static string On(string key, string command, int number = 0) =>
+        string.Join(' ', command.Split(' ').Select(word => word == "K" ? key : word == "N" ? $"{number}" : word));
+}
