@@ -26,16 +26,8 @@ internal static class NodeSettingsReader
         var frame = Bytes(config, "akka.remote.dot-netty.tcp.maximum-frame-size", 1 << 15, 1 << 28);
         var message = Math.Min(Bytes(config, "kv.replication.message", 1 << 10, 1 << 24), frame / 2);
         var longestMessage = Math.Max(frame - PeerCodec.OverheadBytes, message);
-        var limits = new RequestLimits
-        {
-            // What was written before may take half of a usual message.
-            MaxTransactionBytes = longestMessage - (message / 2),
-            MaxKeyBytes = Bytes(config, "kv.limits.key", 1, RequestLimits.LongestKeyBytes),
-            MaxValueBytes = Bytes(config, "kv.limits.value", 1, (int)RequestLimits.MaxBulkBytes),
-            MaxRequestBytes = Bytes(config, "kv.limits.request", 1 << 10, 1 << 30),
-            MaxLineBytes = Bytes(config, "kv.limits.line", 64, 1 << 24),
-            MaxReplyBytes = Bytes(config, "kv.limits.reply", 1 << 16, 1 << 30),
-        };
+        // What was written before may take half of a usual message.
+        var limits = ReadLimits(config) with { MaxTransactionBytes = longestMessage - (message / 2) };
         CheckFrame(frame, limits);
         var durability = config.ReadSwitch("kv.durability") ? ReadDurability(config) : null;
         var gateway = ReadGateway(config, limits);
@@ -94,6 +86,15 @@ internal static class NodeSettingsReader
             },
         };
     }
+
+    private static RequestLimits ReadLimits(Config config) => new()
+    {
+        MaxKeyBytes = Bytes(config, "kv.limits.key", 1, RequestLimits.LongestKeyBytes),
+        MaxValueBytes = Bytes(config, "kv.limits.value", 1, (int)RequestLimits.MaxBulkBytes),
+        MaxRequestBytes = Bytes(config, "kv.limits.request", 1 << 10, 1 << 30),
+        MaxLineBytes = Bytes(config, "kv.limits.line", 64, 1 << 24),
+        MaxReplyBytes = Bytes(config, "kv.limits.reply", 1 << 16, 1 << 30),
+    };
 
     private static long ReadForgetAfter(Config config) => config.GetString("kv.replication.forget-after") == "auto"
         ? ReplicaSettings.WhenNeeded

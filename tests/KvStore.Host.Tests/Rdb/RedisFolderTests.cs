@@ -100,6 +100,7 @@ public sealed class RedisFolderTests : IDisposable
         using var redis = Process.Start(new ProcessStartInfo(program, ["-c", "echo; read line"])
         {
             WorkingDirectory = _dir.PathOf("."),
+            UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         })!;

@@ -20,6 +20,7 @@ internal sealed class KeyCopier(SourceNode source, ExportTarget target, LargeKey
     private const byte ExpiringHash = 24;
     private const long NoKey = -2;
 
+    /// <summary>Makes the target's keys equal to the source's, or marks them for a copy if they are large.</summary>
     /// <param name="keys">The keys.</param>
     /// <param name="staleSinceMs">The target's time up to which their old copies are current.</param>
     public async Task CopyAsync(IEnumerable<KeyAddress> keys, long staleSinceMs)

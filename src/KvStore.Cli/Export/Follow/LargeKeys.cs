@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Follow;
 using KvStore.Cli.Import.Redis;
@@ -28,6 +29,7 @@ internal sealed class LargeKeys(SourceNode source, ExportTarget writer, ExportTa
     public long? StaleSinceMs { get; private set; }
 
     /// <summary>Ends when <see cref="StepAsync"/> has something to do; null while no key is being copied.</summary>
+    [SuppressMessage("Roslynator", "RCS1210", Justification = "Null says that there is nothing to wait for.")]
     public Task? Running => _copy?.Staged;
 
     /// <summary>Takes a key that has changed. If it is not large, the caller writes it.</summary>

@@ -20,6 +20,7 @@ internal sealed class Preflight(SourceNode source, ExportTarget target, FollowOu
             output.Warn($"search indexes are not copied; create them with FT.CREATE: {string.Join(", ", indexes)}");
     }
 
+    /// <summary>Throws with the list of obstacles, if there are any.</summary>
     /// <param name="isResumed">If so, the target has keys, and the source's are checked as they are copied.</param>
     public async Task RunAsync(bool isResumed)
     {
