@@ -3,26 +3,15 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
 import { openNode } from "../support/nodes.mjs";
-import {
-  button,
-  cell,
-  complete,
-  enter,
-  openConsole,
-  see,
-  select,
-} from "../support/pages.mjs";
+import { button, cell, complete, enter, openConsole, see, select } from "../support/pages.mjs";
 
-test("Tab completes commands and keys, with a hint, and the arrow keys recall lines", async (t) => {
+test("Tab completes commands and keys, with a hint, and the arrow keys recall lines", async t => {
   const node = await openNode();
   await node.redis.hset("user:1", "city", "Pune");
   const page = await openConsole(t, node, "commands");
   const input = select(page, "Command");
 
-  for (const [typed, offered] of [
-    ["hgeta", "HGETALL"],
-    ["us", "user:1"],
-  ]) {
+  for (const [typed, offered] of [["hgeta", "HGETALL"], ["us", "user:1"]]) {
     await input.pressSequentially(typed);
     await page.getByRole("option", { name: offered }).waitFor();
     await input.press("Tab");
@@ -41,7 +30,7 @@ test("Tab completes commands and keys, with a hint, and the arrow keys recall li
   assert.deepEqual(recalled, ["PING", "HGETALL user:1", "PING", ""]);
 });
 
-test("Commands after MULTI run together at EXEC", async (t) => {
+test("Commands after MULTI run together at EXEC", async t => {
   const node = await openNode();
   const page = await openConsole(t, node, "commands");
 
@@ -49,13 +38,10 @@ test("Commands after MULTI run together at EXEC", async (t) => {
   assert.equal(await enter(page, 'SET "a b" 9007199254740992'), "QUEUED");
   assert.equal(await enter(page, 'INCR "a b"'), "QUEUED");
   assert.equal(await node.redis.exists("a b"), 0);
-  assert.equal(
-    await enter(page, "EXEC"),
-    '1) "OK"\n2) (integer) 9007199254740993',
-  );
+  assert.equal(await enter(page, "EXEC"), '1) "OK"\n2) (integer) 9007199254740993');
 });
 
-test("Commands run at the chosen consistency level and in the chosen database", async (t) => {
+test("Commands run at the chosen consistency level and in the chosen database", async t => {
   const node = await openNode();
   await node.redis.set("k", "v");
   const page = await openConsole(t, node, "commands");
@@ -67,31 +53,22 @@ test("Commands run at the chosen consistency level and in the chosen database", 
   assert.equal(await enter(page, "INCR n"), "(integer) 1");
 
   assert.equal(await enter(page, "SELECT 2"), "OK");
-  assert.equal(
-    await page.getByRole("spinbutton", { name: "Database" }).inputValue(),
-    "2",
-  );
+  assert.equal(await page.getByRole("spinbutton", { name: "Database" }).inputValue(), "2");
   assert.equal(await enter(page, "GET k"), "(nil)");
 });
 
-test("FLUSHALL runs only after a confirmation", async (t) => {
+test("FLUSHALL runs only after a confirmation", async t => {
   const node = await openNode();
   await node.redis.set("k", "v");
   const page = await openConsole(t, node, "commands");
 
-  for (const [verb, reply, keys] of [
-    ["Cancel", "(cancelled)", 1],
-    ["Run", "OK", 0],
-  ]) {
-    assert.equal(
-      (await Promise.all([enter(page, "flushall"), complete(page, verb)]))[0],
-      reply,
-    );
+  for (const [verb, reply, keys] of [["Cancel", "(cancelled)", 1], ["Run", "OK", 0]]) {
+    assert.equal((await Promise.all([enter(page, "flushall"), complete(page, verb)]))[0], reply);
     assert.equal(await node.redis.dbsize(), keys);
   }
 });
 
-test("The slow log and the clients are listed, and a client is disconnected", async (t) => {
+test("The slow log and the clients are listed, and a client is disconnected", async t => {
   const node = await openNode();
   const client = node.client({ connectionName: "worker" });
   await client.config("SET", "slowlog-log-slower-than", 0);

@@ -3,19 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openNode } from "../support/nodes.mjs";
 import {
-  answer,
-  button,
-  cell,
-  complete,
-  dialog,
-  heading,
-  listedKeys,
-  openConsole,
-  openKey,
-  region,
-  see,
-  seeAlert,
-  select,
+  answer, button, cell, complete, dialog, heading, listedKeys, openConsole, openKey, region, see, seeAlert, select,
   textbox,
 } from "../support/pages.mjs";
 
@@ -31,7 +19,7 @@ async function save(panel, text) {
   await button(panel, "Save").click();
 }
 
-test("A string is shown with its version, and keeps its expiry when it is edited", async (t) => {
+test("A string is shown with its version, and keeps its expiry when it is edited", async t => {
   const { redis, panel } = await openString(t, "old", "EX", 9000);
   assert.equal(await textbox(panel, "Value").inputValue(), "old");
   await cell(region(panel, "Replicas"), "open").first().waitFor();
@@ -44,29 +32,20 @@ test("A string is shown with its version, and keeps its expiry when it is edited
   assert.equal(await redis.call("PEXPIRETIME", "k"), expiry);
 });
 
-test("JSON is shown formatted, and saved compact with a huge integer intact", async (t) => {
-  const { redis, panel } = await openString(
-    t,
-    '{"id":12345678901234567890123,"tags":["a b"]}',
-  );
+test("JSON is shown formatted, and saved compact with a huge integer intact", async t => {
+  const { redis, panel } = await openString(t, '{"id":12345678901234567890123,"tags":["a b"]}');
   const shown = await textbox(panel, "Value").inputValue();
-  assert.equal(
-    shown,
-    '{\n  "id": 12345678901234567890123,\n  "tags": [\n    "a b"\n  ]\n}',
-  );
+  assert.equal(shown, '{\n  "id": 12345678901234567890123,\n  "tags": [\n    "a b"\n  ]\n}');
 
   await save(panel, `${shown},`);
   await seeAlert(panel, "not valid JSON");
   await save(panel, shown.replace("a b", "c d"));
 
   await see(panel, "Saved.");
-  assert.equal(
-    await redis.get("k"),
-    '{"id":12345678901234567890123,"tags":["c d"]}',
-  );
+  assert.equal(await redis.get("k"), '{"id":12345678901234567890123,"tags":["c d"]}');
 });
 
-test("A binary value is shown and edited in hex", async (t) => {
+test("A binary value is shown and edited in hex", async t => {
   const { redis, panel } = await openString(t, Buffer.of(0xff, 0, 0x41));
   assert.equal(await textbox(panel, "Value").inputValue(), "ff 00 41");
 
@@ -78,7 +57,7 @@ test("A binary value is shown and edited in hex", async (t) => {
   assert.deepEqual(await redis.getBuffer("k"), Buffer.of(0xfe, 13, 10));
 });
 
-test("An edit is refused if the value has changed since it was shown", async (t) => {
+test("An edit is refused if the value has changed since it was shown", async t => {
   const { redis, panel } = await openString(t, "old");
   await redis.set("k", "theirs");
 
@@ -91,7 +70,7 @@ test("An edit is refused if the value has changed since it was shown", async (t)
   assert.equal(await textbox(panel, "Value").inputValue(), "theirs");
 });
 
-test("An expiry is set and removed", async (t) => {
+test("An expiry is set and removed", async t => {
   const { redis, page, panel } = await openString(t, "v");
   const amount = page.getByRole("spinbutton", { name: "Expires in" });
 
@@ -100,7 +79,7 @@ test("An expiry is set and removed", async (t) => {
   await select(page, "Unit").selectOption("days");
   await complete(page, "Save");
   await see(panel, /expires in (9|10) days/);
-  assert.equal(Math.round((await redis.ttl("k")) / 86_400), 10);
+  assert.equal(Math.round(await redis.ttl("k") / 86_400), 10);
 
   await button(panel, "Change expiry").click();
   await amount.clear();
@@ -109,7 +88,7 @@ test("An expiry is set and removed", async (t) => {
   assert.equal(await redis.ttl("k"), -1);
 });
 
-test("A key is created without overwriting another, and deleted after a confirmation", async (t) => {
+test("A key is created without overwriting another, and deleted after a confirmation", async t => {
   const { redis, page, panel } = await openString(t, "v");
 
   await button(page, "New key").click();
@@ -129,16 +108,14 @@ test("A key is created without overwriting another, and deleted after a confirma
   assert.deepEqual(await redis.keys("*"), ["k"]);
 });
 
-test("The pages of the key list have every key once", async (t) => {
+test("The pages of the key list have every key once", async t => {
   const node = await openNode();
   const keys = Array.from({ length: 130 }, (_, i) => `key:${i}`);
-  await node.redis.mset(keys.flatMap((key) => [key, "v"]));
+  await node.redis.mset(keys.flatMap(key => [key, "v"]));
   const page = await openConsole(t, node, "keys");
-  const shownKeys = async (number) => {
+  const shownKeys = async number => {
     await see(page, `Page ${number}`);
-    return (await listedKeys(page).allTextContents()).map((text) =>
-      text.replace(/string$/, ""),
-    );
+    return (await listedKeys(page).allTextContents()).map(text => text.replace(/string$/, ""));
   };
 
   const pages = [await shownKeys(1)];
@@ -152,16 +129,9 @@ test("The pages of the key list have every key once", async (t) => {
   assert.deepEqual(await shownKeys(pages.length - 1), pages.at(-2));
 });
 
-test("Keys are filtered by pattern, type and database, also after a reload", async (t) => {
+test("Keys are filtered by pattern, type and database, also after a reload", async t => {
   const node = await openNode();
-  await node.redis
-    .pipeline()
-    .mset("a:1", "v", "b:1", "v")
-    .sadd("a:2", "m")
-    .select(3)
-    .sadd("a:3", "m")
-    .select(0)
-    .exec();
+  await node.redis.pipeline().mset("a:1", "v", "b:1", "v").sadd("a:2", "m").select(3).sadd("a:3", "m").select(0).exec();
   const page = await openConsole(t, node, "keys");
   const assertListed = async (...entries) => {
     await heading(page, /on this page$/).waitFor();
@@ -182,15 +152,11 @@ test("Keys are filtered by pattern, type and database, also after a reload", asy
   await cell(await openKey(page, "a:3"), "m").waitFor();
 });
 
-test("Keys with a binary, an empty and a path-like name are edited", async (t) => {
+test("Keys with a binary, an empty and a path-like name are edited", async t => {
   const node = await openNode();
   const path = "../a?b#%2f+";
-  const keys = new Map([
-    ['"\\xff\\x00k"', Buffer.from("\xff\0k", "latin1")],
-    ['""', ""],
-    [path, path],
-  ]);
-  await node.redis.mset([...keys.values()].flatMap((key) => [key, "old"]));
+  const keys = new Map([['"\\xff\\x00k"', Buffer.from("\xff\0k", "latin1")], ['""', ""], [path, path]]);
+  await node.redis.mset([...keys.values()].flatMap(key => [key, "old"]));
   const page = await openConsole(t, node, "keys");
 
   for (const [shown, key] of keys) {
