@@ -64,8 +64,13 @@ internal static class KeyAccess
         .ToDictionary(StringComparer.Ordinal);
 
     /// <summary>What it does with its keys: one text for all of them, or one for each.</summary>
-    public static string[] Of(CommandSpec spec) =>
-        Exceptions.GetValueOrDefault(spec.Name) ?? [spec.MayWrite ? ReadsAndChanges : "RO access"];
+    public static string[] Of(CommandSpec spec) => Exceptions.GetValueOrDefault(spec.Name) ?? spec switch
+    {
+        { MayWrite: false } => ["RO access"],
+        // A destination, and then its sources.
+        { Keys.First: > 0, MovableKeys: not null } => [ReadsAndChanges, "RO access"],
+        _ => [ReadsAndChanges],
+    };
 
     /// <summary>What a whole command does with one of its keys.</summary>
     /// <param name="spec">The command.</param>
