@@ -1,5 +1,8 @@
 using KvStore.Bloom;
 using KvStore.Commands.Execution;
+using KvStore.Sketches.CountMin;
+using KvStore.Sketches.Digests;
+using KvStore.Sketches.TopK;
 
 namespace KvStore.Commands;
 
@@ -18,6 +21,9 @@ public static class StoreCommands
         // Kind 3
 
         // Kinds 4 to 6
+        new CountMinModule(),
+        new TopKModule(),
+        new DigestModule(),
 
         // Kind 7
     ]);

@@ -11,6 +11,7 @@ internal static partial class Cases
     [
         Hash, ExpiringHash, List, Set, Integers, SortedSet, Lexical, Geo, Stream, Text, Bitmap, Sketch, Json, Bloom,
         Keys,
+        CountMin, TopK, Digest,
     ];
 
     private static Fixture Text => new("string", "SET k BYTES", "SET few abcdefgh",

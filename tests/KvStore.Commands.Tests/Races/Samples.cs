@@ -34,6 +34,19 @@ internal sealed record Samples(string Setup, string OtherSetup, string Moves)
             INCR K | DECR K | INCRBY K 5 | DECRBY K 3 | INCRBYFLOAT K 0.5 | INCREX K BYINT 2 UBOUND 12 | SET K 100
             GETSET K 0 | APPEND K 0
             """),
+        ["count-min"] = new("CMS.INITBYDIM K 20 2; CMS.INCRBY K a 1", "CMS.INITBYDIM O 20 2; CMS.INCRBY O b 2", """
+            CMS.INITBYDIM K 20 2 | CMS.INITBYPROB K 0.5 0.5 | CMS.INCRBY K a 3 | CMS.MERGE K 2 K O | CMS.QUERY K a
+            CMS.INFO K
+            """),
+        ["top-k"] = new("TOPK.RESERVE K 2 8 2 1; TOPK.ADD K a", "TOPK.RESERVE O 1", """
+            TOPK.RESERVE K 1 8 2 1 | TOPK.INCRBY K b 2 | TOPK.ADD K a | TOPK.QUERY K b | TOPK.COUNT K a | TOPK.LIST K
+            TOPK.INFO K
+            """),
+        ["t-digest"] = new("TDIGEST.CREATE K; TDIGEST.ADD K 1 2", "TDIGEST.CREATE O; TDIGEST.ADD O 3 4", """
+            TDIGEST.CREATE K | TDIGEST.ADD K 5 | TDIGEST.RESET K | TDIGEST.MERGE K 1 O | TDIGEST.MIN K | TDIGEST.MAX K
+            TDIGEST.QUANTILE K 0.5 | TDIGEST.CDF K 2 | TDIGEST.RANK K 9 | TDIGEST.REVRANK K 0 | TDIGEST.BYRANK K 2
+            TDIGEST.BYREVRANK K 0 | TDIGEST.TRIMMED_MEAN K 0 1 | TDIGEST.INFO K
+            """),
         ["bitmap"] = new("SETBIT K 3 1", "SETBIT O 9 1", """
             SETBIT K 3 0 | SETBIT K 12 1 | BITFIELD K INCRBY u8 0 1 | BITOP OR K K O | BITOP NOT O K | GETBIT K 3
             BITCOUNT K | BITPOS K 1 | BITFIELD_RO K GET u8 0

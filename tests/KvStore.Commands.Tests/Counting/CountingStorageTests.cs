@@ -1,0 +1,87 @@
+using System.Buffers;
+using System.Text;
+using KvStore.Commands.Values.Rdb;
+
+namespace KvStore.Commands.Tests.Counting;
+
+public sealed class CountingStorageTests : CountingSpec
+{
+    public static TheoryData<string> Types => [.. SketchSample.ByName.Keys];
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void The_stored_bytes_never_change(string type)
+    {
+        var sample = SketchSample.ByName[type];
+        Ask(sample.Setup);
+
+        Store.Resp("DUMP", "k").ShouldEndWith($"\n{Encoding.Latin1.GetString(Bytes(sample.OwnDump))}\r\n");
+    }
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void A_dump_of_Redis_or_of_the_store_goes_on_as_it_would_in_Redis(string type)
+    {
+        var sample = SketchSample.ByName[type];
+        foreach (var dump in (string[])[sample.RedisDump, sample.OwnDump])
+        {
+            Restore(Bytes(dump)).ShouldBe("+OK\r\n");
+
+            Ask(sample.Use).ShouldBe(sample.Replies);
+        }
+    }
+
+    [Fact]
+    public void The_only_value_of_a_digest_of_Redis_is_kept()
+    {
+        Restore(Bytes(SketchSample.SingleValue));
+
+        Ask("TDIGEST.QUANTILE k 0.5; TDIGEST.RANK k 5 6").ShouldBe("*1 $1 5 *2 :0 :1");
+    }
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void A_damaged_dump_is_refused_or_gives_a_working_sketch(string type)
+    {
+        var (sample, random, restored) = (SketchSample.ByName[type], new Random(TestSeed.Value), 0);
+        for (var round = 0; round < 2_000; round++)
+        {
+            var bytes = Bytes(round % 2 == 0 ? sample.RedisDump : sample.OwnDump)[1..^DumpPayload.FooterBytes];
+            for (var changes = random.Next(1, 4); changes > 0; changes--)
+                bytes[random.Next(9, bytes.Length)] = (byte)random.GetItems([0, 0x7F, 0xFF, random.Next(256)], 1)[0];
+            var output = DumpPayload.Begin(7);
+            output.Write(bytes.AsSpan(0, round % 9 == 0 ? random.Next(bytes.Length) : bytes.Length));
+            if (Restore(DumpPayload.Seal(output)) != "+OK\r\n")
+                continue;
+            restored++;
+            Ask(sample.Use).ShouldNotContain("does not exist");
+            Restore(Encoding.Latin1.GetBytes(Store.Resp("DUMP", "k").Split("\r\n", 2)[1][..^2]))
+                .ShouldMatch("OK|exceeds kv.limits.value");
+        }
+
+        restored.ShouldBeInRange(100, 1_900);
+        Store.ServerInfo.Failures.ShouldBeEmpty();
+    }
+
+    [Theory]
+    [InlineData("CountMin", 4)]
+    [InlineData("TopK", 5)]
+    [InlineData("Digest", 6)]
+    public void Blocks_without_a_header_are_no_sketch_and_a_new_one_does_not_inherit_them(string type, int kind)
+    {
+        var sample = SketchSample.ByName[type];
+        Store.Serve();
+        var blocks = $"\u00ff\u0080\u0001k{(char)kind}\0\0\0\0\0\0\0\0";
+        foreach (var id in "\0\u0009")
+            Store.Resp("KVDATA", "IMPORT", blocks + id, new string('x', 256), "0").ShouldBe("+OK\r\n");
+        Ask("EXISTS k").ShouldBe(":1");
+        Ask(sample.Use).ShouldContain("key does not exist");
+
+        The_stored_bytes_never_change(type);
+    }
+
+    private static byte[] Bytes(string hex) => Convert.FromHexString(hex);
+
+    private string Restore(ReadOnlySpan<byte> dump) =>
+        Store.Resp("RESTORE", "k", "0", Encoding.Latin1.GetString(dump), "REPLACE");
+}
