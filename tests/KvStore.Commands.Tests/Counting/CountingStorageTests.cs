@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Core.Storage;
+using KvStore.Sketches.Blocks;
 
 namespace KvStore.Commands.Tests.Counting;
 
@@ -67,13 +69,12 @@ public sealed class CountingStorageTests : CountingSpec
     [InlineData("CountMin", 4)]
     [InlineData("TopK", 5)]
     [InlineData("Digest", 6)]
-    public void Blocks_without_a_header_are_no_sketch_and_a_new_one_does_not_inherit_them(string type, int kind)
+    public void Blocks_without_a_header_are_no_sketch_and_a_new_one_does_not_inherit_them(string type, byte kind)
     {
         var sample = SketchSample.ByName[type];
-        Store.Serve();
-        var blocks = $"\u00ff\u0080\u0001k{(char)kind}\0\0\0\0\0\0\0\0";
-        foreach (var id in "\0\u0009")
-            Store.Resp("KVDATA", "IMPORT", blocks + id, new string('x', 256), "0").ShouldBe("+OK\r\n");
+        var members = Store.Parts.Views.Databases[0].Collections(KeyType.Module);
+        foreach (var id in (long[])[0, 9])
+            members.Set("k"u8, SketchMembers.NameOf(kind, Part.Cells, id), [.. Enumerable.Repeat((byte)1, 256)]);
         Ask("EXISTS k").ShouldBe(":1");
         Ask(sample.Use).ShouldContain("key does not exist");
 
