@@ -15,6 +15,9 @@ internal sealed record ModuleSample(byte Kind, string Type, string Category, str
     public static IReadOnlyList<ModuleSample> All { get; } =
     [
         new(1, "MBbloom--", "bloom", "BF.RESERVE K 0.000001 1000", "BF.ADD K N", "BF.CARD K"),
+        new(4, "CMSk-TYPE", "cms", "CMS.INITBYDIM K 2000 5", "CMS.INCRBY K item N", "CMS.QUERY K item"),
+        new(5, "TopK-TYPE", "topk", "TOPK.RESERVE K 5 2000 5 0.9", "TOPK.INCRBY K item N", "TOPK.COUNT K item"),
+        new(6, "TDIS-TYPE", "tdigest", "TDIGEST.CREATE K", "TDIGEST.ADD K N", "TDIGEST.TRIMMED_MEAN K 0 1"),
     ];
 
     public static TheoryData<byte> Kinds => [.. All.Select(static sample => sample.Kind)];

@@ -34,7 +34,7 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
         if (_writer.LostDeadlines > 0)
             throw new InvalidOperationException("the copy has deadlines of hash fields that it did not announce");
         _writer.Complete();
-        return _ownLayout is not null ? $"has {_ownLayout}s in KvStore's layout, so only KvStore can load it"
+        return _ownLayout is not null ? $"has {_ownLayout} in KvStore's layout, so only KvStore can load it"
             : snapshot.HasIndexes ? "lacks the search indexes"
             : null;
     }
@@ -50,7 +50,7 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
         collection.Dump(view.Collections(type), key, reply);
         var payload = _dump.Written[(_dump.Written.IndexOf((byte)'\n') + 1)..^"\r\n".Length];
         if (collection is TypeModule module && ModuleDump.IsOwn(payload))
-            _ownLayout ??= module.View.Title;
+            _ownLayout ??= module.View.Titles;
         return payload;
     }
 }

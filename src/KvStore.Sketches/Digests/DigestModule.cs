@@ -15,7 +15,8 @@ internal sealed class DigestModule() : SketchModule<DigestHeader>(StoredDigest.K
     private const string Sorts = "O(C log C) for a compression of C.";
     private const CommandFlags Estimates = Reads | Fast;
 
-    public override ModuleView View { get; } = new("t-digest", "TDIGEST.INFO") { Add = ["TDIGEST.ADD", "Value"] };
+    public override ModuleView View { get; } =
+        new("t-digest", "TDIGEST.INFO") { Add = ["TDIGEST.ADD", "Value"], Noun = "value", Count = "Observations" };
 
     public override IReadOnlyList<CommandSpec> Commands => field ??=
     [

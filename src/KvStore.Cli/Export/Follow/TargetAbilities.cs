@@ -51,7 +51,7 @@ internal sealed record TargetAbilities(bool HasDocuments, bool HasFieldDeadlines
     public string? ObstacleTo(KeyAddress key, string type) =>
         ExportCheckpoint.IsReserved(key.Name.AsMemory().Span) ? "keys whose names the export uses itself"
         : ModuleValues.Named(type) is { } module && !ModuleTypes.Contains(type, StringComparer.Ordinal)
-            ? $"{module.View.Title}s, which need a module"
+            ? $"{module.View.Titles}, which need a module"
         : type == JsonType.TypeName && !HasDocuments ? "JSON documents, which need a module"
         : null;
 

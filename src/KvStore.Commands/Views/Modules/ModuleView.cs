@@ -5,6 +5,9 @@ namespace KvStore.Commands.Views.Modules;
 /// <param name="Describe">Replies with pairs of a name and a value.</param>
 internal sealed record ModuleView(string Title, string Describe)
 {
+    /// <summary>The plural of <see cref="Title"/>.</summary>
+    public string Titles => Title + (Title[^1] switch { 's' => "", 'h' => "es", _ => "s" });
+
     /// <summary>What a value consists of.</summary>
     public string Noun { get; init; } = "item";
 

@@ -45,7 +45,7 @@ internal abstract class TypeModule(byte kind, string typeName) : CollectionType
     /// <summary>Why the cluster cannot store the type yet; null if it can.</summary>
     public string? RefusalIn(Replica replica) => replica.Upgrades.Active >= SinceProtocol
         ? null
-        : $"ERR {View.Title}s need protocol {SinceProtocol}; upgrade all nodes, and lift protocol-limit";
+        : $"ERR {View.Titles} need protocol {SinceProtocol}; upgrade all nodes, and lift protocol-limit";
 
     public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "raw"u8;
 
