@@ -138,6 +138,10 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         return found == type || found == KeyType.None ? expiresAtMs : throw new WrongTypeException();
     }
 
+    /// <summary>As <see cref="Members"/>, but a key of another type has none.</summary>
+    public MemberList MembersOrNone(ReadOnlySpan<byte> key) =>
+        data.Members(Name(key), out var found) is var members && found == type ? members : default;
+
     /// <summary>Finds a member, whatever the type of its key.</summary>
     public bool TryRead(ReadOnlySpan<byte> key, scoped ReadOnlySpan<byte> member, out EntryView entry) =>
         data.Live.TryGet(Name(key, member), out entry);

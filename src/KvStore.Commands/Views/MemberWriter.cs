@@ -56,6 +56,9 @@ public ref struct MemberWriter
             _expiresAtMs = _view.Check(_key);
     }
 
+    /// <inheritdoc cref="CollectionsView.MembersOrNone"/>
+    internal readonly MemberList MembersOrNone() => _view.MembersOrNone(_key);
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool ReadAndSet(scoped ReadOnlySpan<byte> member, scoped ReadOnlySpan<byte> value)
     {

@@ -14,7 +14,7 @@ internal static class ModuleMembers
 
     /// <summary>The kind of a key; 0 if it is missing or no module's.</summary>
     public static byte KindOf(IKeyspace keyspace, ReadOnlySpan<byte> key) =>
-        keyspace.TypeOf(key) == KeyType.Module ? KindOf(keyspace.Collections(KeyType.Module).Members(key)) : (byte)0;
+        KindOf(keyspace.Collections(KeyType.Module).Open(key).MembersOrNone());
 
     /// <summary>Opens a key that is missing or has this kind.</summary>
     /// <exception cref="WrongTypeException">It has another kind or type.</exception>
