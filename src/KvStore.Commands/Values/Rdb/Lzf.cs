@@ -25,29 +25,37 @@ internal static class Lzf
         var at = 0;
         while (at < text.Length && !input.HasFailed)
         {
-            var control = input.Byte();
-            if (control < 0x20)
-            {
-                var literal = input.Take(control + 1UL);
-                if (!literal.TryCopyTo(text[at..]))
-                    return false;
-                at += literal.Length;
-                continue;
-            }
-            var length = (control >> 5) + 2;
-            if (length == 9)
-                length += input.Byte();
-            var from = at - (((control & 0x1F) << 8) | input.Byte()) - 1;
-            if (from < 0 || length > text.Length - at)
+            if (!TryExpandNext(ref input, text, ref at))
                 return false;
-            // A copy may reach into what it writes, and so repeat it. Each step can copy all that is there by then.
-            for (var end = at + length; at < end;)
-            {
-                var step = Math.Min(at - from, end - at);
-                text.Slice(from, step).CopyTo(text[at..]);
-                at += step;
-            }
         }
         return !input.HasFailed && input.Remaining == 0;
+    }
+
+    /// <summary>Expands one literal or copy at a position, and advances that. False if it does not fit.</summary>
+    public static bool TryExpandNext(ref ByteCursor input, scoped Span<byte> text, ref int at)
+    {
+        var control = input.Byte();
+        if (control < 0x20)
+        {
+            var literal = input.Take(control + 1UL);
+            if (!literal.TryCopyTo(text[at..]))
+                return false;
+            at += literal.Length;
+            return true;
+        }
+        var length = (control >> 5) + 2;
+        if (length == 9)
+            length += input.Byte();
+        var from = at - (((control & 0x1F) << 8) | input.Byte()) - 1;
+        if (from < 0 || length > text.Length - at)
+            return false;
+        // A copy may reach into what it writes, and so repeat it. Each step can copy all that is there by then.
+        for (var end = at + length; at < end;)
+        {
+            var step = Math.Min(at - from, end - at);
+            text.Slice(from, step).CopyTo(text[at..]);
+            at += step;
+        }
+        return true;
     }
 }
