@@ -12,6 +12,9 @@ internal static class BloomFilters
     private const int Items = 10_000_000;
     private const int ItemsPerCommand = 1_000;
 
+    /// <summary>A node frees the buffers of its start or of a load after three quiet seconds.</summary>
+    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(6);
+
     public static Part Part { get; } = new(Name, "Bloom filters of ten million items", RunAsync);
 
     private static async Task<List<Figure>> RunAsync(Bench bench)
@@ -36,9 +39,10 @@ internal static class BloomFilters
         await using var client = new KvClient($"127.0.0.1:{server.Port}");
         var items = bench.Scaled(Items);
         await ReserveAsync(server, rate, capacity);
+        await Task.Delay(SettlingTime);
         var (used, resident) = (await Resp.NumberAsync(server.Port, "used_memory"), server.ResidentBytes());
         await CountAsync(0, items, some => client.BloomAddManyAsync("k", some));
-        await server.AwaitIdleAsync();
+        await Task.Delay(SettlingTime);
         var idealBytes = items * -Math.Log2(rate) / Math.Log(2) / 8;
         var details = new Dictionary<string, IReadOnlyList<double>>(StringComparer.Ordinal)
         {
