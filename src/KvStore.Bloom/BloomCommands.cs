@@ -1,13 +1,15 @@
+using KvStore.Bloom.Imported;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Bloom;
 
-/// <summary>The commands on Bloom filters, with RedisBloom's replies.</summary>
+/// <summary>The commands on Bloom filters of both kinds, with RedisBloom's replies.</summary>
 internal static class BloomCommands
 {
-    private const string NotFound = "ERR not found";
+    public const string NotFound = "ERR not found";
 
     private static readonly (byte[] Option, byte[] Title)[] InfoFields =
     [
@@ -26,14 +28,13 @@ internal static class BloomCommands
             context.Reply.Error(error);
             return;
         }
-        var filter = Open(in context);
-        if (filter.Exists)
+        var members = Open(in context, out var kind);
+        if (members.TryGet([kind], out _))
         {
             context.Reply.Error("ERR item exists"u8);
             return;
         }
-        filter.Create(options);
-        filter.Save();
+        members.Set([kind], kind == BloomMembers.Kind ? BloomHeader.Create(options) : RedisHeader.Create(options));
         context.Reply.Ok();
     }
 
@@ -53,11 +54,12 @@ internal static class BloomCommands
     public static void Exists(ref CommandContext context)
     {
         // A key of another type has no items, and is no error.
-        var filter = ModuleMembers.KindOf(context.Keyspace, context[1]) == BloomMembers.Kind
-            ? Open(in context)
-            : default;
-        for (var i = 2; i < context.Count; i++)
-            context.Reply.Boolean(filter.Contains(context[i]));
+        var members = context.Keyspace.Collections(KeyType.Module).Open(context[1]);
+        var kind = ModuleMembers.KindOf(context.Keyspace, context[1]);
+        if (kind == RedisBloomModule.MemberKind)
+            LookUp(in context, new RedisFilter(members, keyBytes: 0));
+        else
+            LookUp(in context, kind == BloomMembers.Kind ? new BloomFilter(members, keyBytes: 0) : default);
     }
 
     public static void MultiExists(ref CommandContext context)
@@ -67,7 +69,7 @@ internal static class BloomCommands
     }
 
     public static void Cardinality(ref CommandContext context) =>
-        context.Reply.Integer(Open(in context) is { Exists: true } filter ? filter.Header.Count : 0);
+        context.Reply.Integer(Describe(in context)?.Count ?? 0);
 
     public static void Info(ref CommandContext context)
     {
@@ -76,21 +78,53 @@ internal static class BloomCommands
             field++;
         if (context.Count > 3)
             context.Reply.Error(Errors.WrongArity(context.Spec));
-        else if (Open(in context) is not { Exists: true } filter)
+        else if (Describe(in context) is not { } figures)
             context.Reply.Error(NotFound);
         else if (field == InfoFields.Length)
             context.Reply.Error("Invalid information value"u8);
         else
-            WriteInfo(context.Reply, filter.Header, field, context.Count == 3 ? 1 : InfoFields.Length);
+            WriteInfo(context.Reply, figures, field, context.Count == 3 ? 1 : InfoFields.Length);
     }
 
-    private static BloomFilter Open(ref readonly CommandContext context, Span<byte> scratch = default) =>
-        new(context.Keyspace, context[1], scratch);
+    /// <summary>Opens the key. A missing one has our own kind.</summary>
+    /// <exception cref="WrongTypeException">It is no Bloom filter.</exception>
+    public static MemberWriter Open(ref readonly CommandContext context, out byte kind)
+    {
+        var members = context.Keyspace.Collections(KeyType.Module).Open(context[1]);
+        kind = Math.Max(BloomMembers.Kind, ModuleMembers.KindOf(members.Members()));
+        return kind <= RedisBloomModule.MemberKind ? members : throw new WrongTypeException();
+    }
+
+    private static FilterFigures? Describe(ref readonly CommandContext context)
+    {
+        var members = Open(in context, out var kind);
+        return !members.TryGet([kind], out _) ? null
+            : kind == BloomMembers.Kind ? new BloomFilter(members, keyBytes: 0).Describe()
+            : new RedisFilter(members, keyBytes: 0).Describe();
+    }
+
+    private static void LookUp<TFilter>(ref readonly CommandContext context, TFilter filter)
+        where TFilter : IFilter, allows ref struct
+    {
+        for (var i = 2; i < context.Count; i++)
+            context.Reply.Boolean(filter.Contains(context[i]));
+    }
 
     private static void AddFrom(ref readonly CommandContext context, int first, BloomOptions options, bool isArray)
     {
+        Span<byte> scratch = stackalloc byte[FilterMembers.ScratchBytes];
+        var members = Open(in context, out var kind);
+        if (kind == BloomMembers.Kind)
+            AddTo(new BloomFilter(members, context[1].Length, scratch), in context, first, options, isArray);
+        else
+            AddTo(new RedisFilter(members, context[1].Length, scratch), in context, first, options, isArray);
+    }
+
+    private static void AddTo<TFilter>(
+        TFilter filter, ref readonly CommandContext context, int first, BloomOptions options, bool isArray)
+        where TFilter : IFilter, allows ref struct
+    {
         var reply = context.Reply;
-        var filter = Open(in context, stackalloc byte[BloomFilter.ScratchBytes]);
         if (!filter.Exists && options.MustExist)
         {
             reply.Error(NotFound);
@@ -101,11 +135,11 @@ internal static class BloomCommands
         var (mark, at) = (isArray ? reply.BeginDeferred() : 0, first);
         while (at < context.Count)
         {
-            if (filter.Add(context[at++]) is not Addition.Full and var result)
+            if (filter.Add(context[at++]) is var result && result is Addition.Added or Addition.Present)
             {
                 reply.Boolean(result == Addition.Added);
             }
-            else if (filter.Header.Expansion > 0)
+            else if (result == Addition.CannotGrow)
             {
                 reply.Error("ERR problem inserting into filter"u8);
             }
@@ -120,13 +154,10 @@ internal static class BloomCommands
         filter.Save();
     }
 
-    private static void WriteInfo(ReplyWriter reply, BloomHeader header, int first, int count)
+    private static void WriteInfo(ReplyWriter reply, FilterFigures figures, int first, int count)
     {
         ReadOnlySpan<long?> values =
-        [
-            header.Capacity, header.FullBytes(), header.Layers, header.Count,
-            header.Expansion > 0 ? header.Expansion : null,
-        ];
+            [figures.Capacity, figures.SizeBytes, figures.Layers, figures.Count, figures.Expansion];
         var hasTitles = count > 1 || reply.Format == ReplyFormat.Resp3;
         if (hasTitles)
             reply.Map(count);

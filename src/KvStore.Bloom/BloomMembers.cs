@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using KvStore.Core.Storage;
 
 namespace KvStore.Bloom;
 
@@ -18,7 +19,16 @@ internal static class BloomMembers
     public static ReadOnlySpan<byte> Header => [Kind];
 
     /// <summary>The name of a block as a number.</summary>
-    public static long IdOf(int layer, uint block) => ((long)Kind << 48) | ((long)layer << 32) | block;
+    public static long IdOf(int layer, uint block, byte kind = Kind) =>
+        ((long)kind << 48) | ((long)layer << 32) | block;
+
+    /// <summary>Reads the name of a block of either kind.</summary>
+    public static (int Layer, uint Block) Parse(ReadOnlySpan<byte> name) =>
+        (BinaryPrimitives.ReadUInt16BigEndian(name[1..]), BinaryPrimitives.ReadUInt32BigEndian(name[3..]));
+
+    /// <summary>How many members come before a block.</summary>
+    public static int RankOf(MemberList members, long id) =>
+        members.LowerBound(NameOf(id, stackalloc byte[sizeof(long)]));
 
     /// <summary>Writes the name of a block into a buffer of 8 bytes.</summary>
     public static ReadOnlySpan<byte> NameOf(long id, Span<byte> buffer)

@@ -22,7 +22,9 @@ internal sealed class BloomModule() : TypeModule(BloomMembers.Kind, "MBbloom--")
     public override IEnumerable<(string Command, CommandEvents Events)> Events =>
         from spec in BloomTable.Commands
         where spec.Writes
-        let written = spec.Name == "bf.reserve" ? new(KeyspaceEventClasses.Modules, spec.Name) : MemberWritten
+        let written = spec.Name is "bf.reserve" or "bf.loadchunk"
+            ? new(KeyspaceEventClasses.Modules, spec.Name)
+            : MemberWritten
         select (spec.Name, new CommandEvents(written, Removed: null));
 
     public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>

@@ -28,17 +28,24 @@ internal static class BloomTable
         Of("card", 2, LooksUp, BloomCommands.Cardinality, "key", "Count the items in a Bloom filter"),
         Of("info", -2, LooksUp, BloomCommands.Info,
             "key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]", "Describe a Bloom filter"),
+        Of("scandump", 3, ReadOnly | Leader, ChunkCommands.ScanDump,
+            "key iterator", "Read the next chunk of a Bloom filter", ProtocolVersion.OneRedis),
+        Of("loadchunk", 4, Grows, ChunkCommands.LoadChunk,
+            "key iterator data", "Load a chunk of a Bloom filter", ProtocolVersion.OneRedis),
     ];
 
     private static CommandSpec Of(
-        string name, int arity, CommandFlags flags, CommandMethod method, string syntax, string summary) =>
+        string name, int arity, CommandFlags flags, CommandMethod method, string syntax, string summary,
+        byte sinceProtocol = ProtocolVersion.PeerHealth) =>
         new("bloom", "bf." + name, arity, flags | Extension, KeyPositions.OneKey, method)
         {
             Syntax = syntax,
             Summary = summary,
-            SinceProtocol = ProtocolVersion.PeerHealth,
+            SinceProtocol = sinceProtocol,
             MemberOverheadBytes = BloomMembers.BlockNameBytes + BloomLayer.MaxBlockBytes,
             HeaderBytes = BloomMembers.Header.Length + BloomHeader.MaxBytes,
-            Complexity = syntax.Contains("item", StringComparison.Ordinal) ? "O(L) an item, for L layers." : "O(1)",
+            Complexity = syntax.Contains("item", StringComparison.Ordinal) ? "O(L) an item, for L layers."
+                : syntax.Contains("iterator", StringComparison.Ordinal) ? "O(N) for a chunk of N bytes."
+                : "O(1)",
         };
 }

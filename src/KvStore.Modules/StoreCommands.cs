@@ -1,4 +1,5 @@
 using KvStore.Bloom;
+using KvStore.Bloom.Imported;
 using KvStore.Commands.Execution;
 using KvStore.Sketches.CountMin;
 using KvStore.Sketches.Digests;
@@ -17,6 +18,7 @@ public static class StoreCommands
     [
         // Kinds 1 and 2
         new BloomModule(),
+        new RedisBloomModule(),
 
         // Kind 3
 

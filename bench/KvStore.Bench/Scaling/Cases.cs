@@ -52,6 +52,7 @@ internal static partial class Cases
     [
         "BF.ADD k v", "BF.MADD k (m:#)", "BF.INSERT k ITEMS v", "BF.EXISTS k v", "BF.MEXISTS k (m:#)", "BF.CARD k",
         "BF.INFO k", new("BF.RESERVE d 0.01 N", "UNLINK d"), "DUMP k", new("RENAME k d", "RENAME d k"),
+        "BF.SCANDUMP k 1",
     ]);
 
     private static Fixture Keys => new("keys", "MSET (m:# #)", "",
@@ -66,6 +67,8 @@ internal static partial class Cases
     /// <summary>The commands of the table that read or write keys, and have no case. Search has its own.</summary>
     public static IEnumerable<string> Missing() => StoreCommands.Table.WithSubcommands
         .Where(static spec => spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
+            // A case cannot spell a binary chunk.
+            && !spec.Name.EndsWith(".loadchunk", StringComparison.Ordinal)
             && spec.Group is not ("scripting" or "search")
             && !spec.Name.StartsWith("kvdata|", StringComparison.Ordinal) && spec.Name is not ("lolwut" or "kvwatch"))
         .Except(All.SelectMany(static fixture => fixture.Cases).Select(SpecOf))

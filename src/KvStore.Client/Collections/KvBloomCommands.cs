@@ -41,6 +41,18 @@ public static class KvBloomCommands
         this KvCommands kv, KvValue key, CancellationToken cancellation = default) =>
         kv.Read(["BF.INFO", key], static reply => new KvBloomInfo(reply), cancellation);
 
+    /// <summary>Reads a filter in chunks. Begin with the iterator 0, and pass each result's until that is 0.</summary>
+    public static Task<(long Iterator, KvValue Chunk)> BloomScanDumpAsync(
+        this KvCommands kv, KvValue key, long iterator, CancellationToken cancellation = default) =>
+        kv.Read(
+            ["BF.SCANDUMP", key, iterator], static reply => (Integer(Item(reply, 0)), Value(Item(reply, 1))),
+            cancellation);
+
+    /// <summary>Loads a result of <see cref="BloomScanDumpAsync"/>. The first one creates the filter.</summary>
+    public static Task BloomLoadChunkAsync(
+        this KvCommands kv, KvValue key, long iterator, KvValue chunk, CancellationToken cancellation = default) =>
+        kv.Write(["BF.LOADCHUNK", key, iterator, chunk], Value, cancellation);
+
     private static bool IsTrue(Reply reply) => reply.Kind switch
     {
         ReplyKind.Error => throw new KvErrorException(reply),

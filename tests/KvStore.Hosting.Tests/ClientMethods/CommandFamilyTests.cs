@@ -31,6 +31,12 @@ public sealed class CommandFamilyTests(ProtectedNode node)
         (await _kv.BloomCountAsync("filter")).ShouldBe(2);
         var info = await _kv.BloomInfoAsync("filter");
         (info.Capacity, info.SizeBytes, info.Layers, info.Count, info.Expansion).ShouldBe((2, 297, 1, 2, 0));
+        for (var (at, chunk) = await _kv.BloomScanDumpAsync("filter", 0); at != 0;)
+        {
+            await _kv.BloomLoadChunkAsync("filter copy", at, chunk);
+            (at, chunk) = await _kv.BloomScanDumpAsync("filter", at);
+        }
+        (await _kv.BloomContainsAsync("filter copy", "a")).ShouldBeTrue();
     }
 
     [Fact]

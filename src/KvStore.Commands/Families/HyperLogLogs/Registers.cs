@@ -18,7 +18,7 @@ internal static class Registers
     /// <summary>An element's register, and one more than the trailing zeros in the rest of its hash.</summary>
     public static (int Index, byte Rank) Locate(ReadOnlySpan<byte> element)
     {
-        var hash = Hash(element);
+        var hash = Hash(element, Seed);
         var rank = 1 + Math.Min(BitOperations.TrailingZeroCount(hash >> IndexBits), RankBits);
         return ((int)(hash % Count), (byte)rank);
     }
@@ -66,11 +66,11 @@ internal static class Registers
         }
     }
 
-    // Austin Appleby's MurmurHash64A, which is in the public domain.
-    private static ulong Hash(ReadOnlySpan<byte> bytes)
+    /// <summary>Austin Appleby's MurmurHash64A, which is in the public domain.</summary>
+    public static ulong Hash(ReadOnlySpan<byte> bytes, ulong seed)
     {
         const ulong multiplier = 0xc6a4a7935bd1e995;
-        var hash = Seed ^ ((ulong)bytes.Length * multiplier);
+        var hash = seed ^ ((ulong)bytes.Length * multiplier);
         for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
         {
             var word = Fold(BinaryPrimitives.ReadUInt64LittleEndian(bytes) * multiplier) * multiplier;
