@@ -12,9 +12,14 @@ namespace KvStore.Tests;
 /// <param name="Read">Replies with one line, which changes with each addition.</param>
 internal sealed record ModuleSample(byte Kind, string Type, string Category, string Create, string Add, string Read)
 {
+    /// <summary>Redis's first chunk of a Bloom filter that was reserved with 0.000001 and 1000.</summary>
+    private const string RedisFilter = "0000000000000000010000000500000002000000C00E0000000000000076000000000000"
+        + "00000000000000008DEDB5A0F7C6A03EFDD9A19EA7323E4015000000E80300000000000000";
+
     public static IReadOnlyList<ModuleSample> All { get; } =
     [
         new(1, "MBbloom--", "bloom", "BF.RESERVE K 0.000001 1000", "BF.ADD K N", "BF.CARD K"),
+        new(2, "MBbloom--", "bloom", $"BF.LOADCHUNK K 1 {Quoted(RedisFilter)}", "BF.ADD K N", "BF.CARD K"),
         new(4, "CMSk-TYPE", "cms", "CMS.INITBYDIM K 2000 5", "CMS.INCRBY K item N", "CMS.QUERY K item"),
         new(5, "TopK-TYPE", "topk", "TOPK.RESERVE K 5 2000 5 0.9", "TOPK.INCRBY K item N", "TOPK.COUNT K item"),
         new(6, "TDIS-TYPE", "tdigest", "TDIGEST.CREATE K", "TDIGEST.ADD K N", "TDIGEST.TRIMMED_MEAN K 0 1"),
@@ -31,6 +36,9 @@ internal sealed record ModuleSample(byte Kind, string Type, string Category, str
     public string Adding(string key, int number) => On(key, Add, number);
 
     public string Reading(string key) => On(key, Read);
+
+    private static string Quoted(string hex) =>
+        $"\"{string.Concat(hex.Chunk(2).Select(static b => $"\\x{b[0]}{b[1]}"))}\"";
 
     private static string On(string key, string command, int number = 0) =>
         string.Join(' ', command.Split(' ').Select(word => word == "K" ? key : word == "N" ? $"{number}" : word));
