@@ -21,6 +21,7 @@ public static class StoreCommands
         new RedisBloomModule(),
 
         // Kind 3
+        new Sketches.Cuckoo.CuckooModule(),
 
         // Kinds 4 to 6
         new CountMinModule(),

@@ -10,6 +10,7 @@ internal static partial class Cases
     public static IReadOnlyList<Fixture> All =>
     [
         Hash, ExpiringHash, List, Set, Integers, SortedSet, Lexical, Geo, Stream, Text, Bitmap, Sketch, Json, Bloom,
+        Cuckoo,
         Keys,
         CountMin, TopK, Digest,
     ];

@@ -54,6 +54,7 @@ internal sealed record Pair(string Setup, Move First, Move Second)
         "TDIS-TYPE" => [["TDIGEST.INFO", key], ["TDIGEST.QUANTILE", key, "0", "0.5", "1"]],
         "stream" => [["XRANGE", key, "-", "+"], ["XPENDING", key, "g"], ["XPENDING", key, "h"]],
         "ReJSON-RL" => [["JSON.GET", key]],
+        "MBbloomCF" => [["CF.INFO", key], ["CF.MEXISTS", key, "a", "b", "c", "d"]],
         "MBbloom--" => [["BF.INFO", key], ["BF.MEXISTS", key, "a", "b", "c", "d"]],
         _ => throw new InvalidOperationException($"Add the reads for the type {type}."),
     };

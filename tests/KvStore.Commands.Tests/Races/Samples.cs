@@ -104,6 +104,11 @@ internal sealed record Samples(string Setup, string OtherSetup, string Moves)
             JSON.TYPE K $.n | JSON.STRLEN K $.s | JSON.ARRLEN K $.a | JSON.ARRINDEX K $.a 2 | JSON.OBJLEN K
             JSON.OBJKEYS K | JSON.RESP K
             """),
+        ["cuckoo filter"] = new("CF.ADD K a", "CF.ADD O d", """
+            CF.RESERVE K 50 | CF.ADD K b | CF.ADDNX K b | CF.INSERT K ITEMS b c | CF.INSERTNX K ITEMS c | CF.DEL K a
+            CF.COMPACT K | CF.LOADCHUNK K 2 x | CF.EXISTS K b | CF.MEXISTS K a c | CF.COUNT K b | CF.INFO K
+            CF.DEBUG K | CF.SCANDUMP K 0
+            """),
         ["Bloom filter"] = new("BF.ADD K a", "BF.ADD O d", """
             BF.RESERVE K 0.01 50 | BF.ADD K b | BF.MADD K b c | BF.INSERT K ITEMS c | BF.EXISTS K b | BF.MEXISTS K a c
             BF.CARD K | BF.INFO K

@@ -1,0 +1,46 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Modules;
+using KvStore.Commands.Views.Types;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Sketches.Cuckoo;
+
+/// <summary>A cuckoo filter is a collection of <see cref="CuckooMembers"/>.</summary>
+internal sealed class CuckooModule() : TypeModule(CuckooMembers.Kind, RedisName)
+{
+    public const string RedisName = "MBbloomCF";
+
+    public override IReadOnlyList<CommandSpec> Commands => CuckooTable.Commands;
+
+    public override ModuleView View { get; } =
+        new("cuckoo filter", "CF.INFO") { Add = ["CF.ADD", "Item"], AddCreates = true };
+
+    public override KeyEvent MemberWritten => new(KeyspaceEventClasses.Modules, "cf.add");
+
+    // An emptied block is removed, but the key remains.
+    public override KeyEvent MemberRemoved => new(KeyspaceEventClasses.Modules, "cf.del");
+
+    public override IEnumerable<(string Command, CommandEvents Events)> Events =>
+        from spec in CuckooTable.Commands
+        where spec.Writes
+        let adds = spec.Name is "cf.addnx" or "cf.insert" or "cf.insertnx"
+        let written = adds ? MemberWritten : new(KeyspaceEventClasses.Modules, spec.Name)
+        select (spec.Name, new CommandEvents(written, Removed: null));
+
+    public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
+        CuckooMembers.IsValid(name, value);
+
+    public override void Dump(ICollections collections, ReadOnlySpan<byte> key, ReplyWriter reply)
+    {
+        var header = collections.TryGet(key, CuckooMembers.Header, out var entry)
+            ? CuckooHeader.Read(entry.Value)
+            : default;
+        // Blocks without a header are dumped as the filter that CF.ADD would make of them.
+        CuckooDump.Write(collections.Members(key), header.Exists ? header : new CuckooOptions().Header, reply);
+    }
+
+    protected override DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) =>
+        moduleId == CuckooDump.ModuleId ? CuckooDump.Read(ref input, budget) : null;
+}

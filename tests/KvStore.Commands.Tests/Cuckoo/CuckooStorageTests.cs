@@ -1,0 +1,162 @@
+using System.Buffers;
+using System.Text;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Sketches.Cuckoo;
+
+namespace KvStore.Commands.Tests.Cuckoo;
+
+public sealed class CuckooStorageTests : CuckooSpec
+{
+    private const string MemberPrefix = "\u00ff\u0080\u0001k\u0003";
+
+    // Recorded from Redis 8.8 after CF.RESERVE k 8 EXPANSION 2, the items 0 to 19, and CF.DEL k 3.
+    private const string Header = "1300000000000000040000000000000001000000000000000200000000000000020014000200";
+    private const string FirstLayer = "dde3658100d41300";
+    private const string SecondLayer = "222181006c0ab20014d66167adc6ae00";
+    private const string RedisDump = "07813016e5a289821404020202040213020102020214020202040508" + FirstLayer
+        + "02080510" + SecondLayer + "000e00dd16b011c74a6c3d";
+
+    // A compressed one, with the items a, b and c.
+    private const string SparseRedisDump = "07813016e5a28982140402010248000203020002020214020102480005c340485000010000"
+        + "e0ff00e0570000cbe05760e0ff00e0ff00e08a000010e08a93e0ff00e00f0000c4e00f18e0ff00e0ff00e0ff00e0ff00e0ff00e0ff00"
+        + "e0ff00e0ff00e0ff00e07200010000000e009307e754b8ad1d46";
+
+    [Fact]
+    public void Dumps_and_chunks_are_those_of_Redis()
+    {
+        Ask("CF.RESERVE k 8 EXPANSION 2");
+        Insert(20);
+        Ask("CF.DEL k 3");
+
+        ToHex(Dump()[..^DumpPayload.FooterBytes]).ShouldBe(RedisDump[..^(2 * DumpPayload.FooterBytes)]);
+        Chunks().Select(static chunk => $"{chunk.Position} {ToHex(chunk.Bytes)}")
+            .ShouldBe([$"1 {Header}", $"9 {FirstLayer}", $"25 {SecondLayer}"]);
+    }
+
+    [Theory]
+    [InlineData(RedisDump, "0 1 2 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19")]
+    [InlineData(SparseRedisDump, "a b c")]
+    public void A_dump_of_Redis_is_restored_with_all_items(string dump, string items)
+    {
+        Store.Resp("RESTORE", "k", "0", FromHex(dump)).ShouldBe("+OK\r\n");
+
+        Ask($"CF.MEXISTS k {items}").ShouldNotContain(":0");
+    }
+
+    [Fact]
+    public void Stored_members_keep_their_format()
+    {
+        Import("", FromHex(Header));
+        Import("\0\0\0\0\0\0", FromHex(FirstLayer));
+        Import("\0\u0001\0\0\0\0", FromHex(SecondLayer));
+
+        Positives("CF.MEXISTS", 0, 20).ShouldBe(19);
+    }
+
+    [Theory]
+    [InlineData(4, 1, 20)]
+    [InlineData(1_000, 255, 3_000)]
+    [InlineData(100_000, 3, 200)]
+    [InlineData(9_000_000, 2, 2_000)]
+    public void A_filter_is_copied_by_its_dump_and_by_its_chunks(int capacity, int bucketSize, int items)
+    {
+        Ask($"CF.RESERVE k {capacity} BUCKETSIZE {bucketSize} EXPANSION 2");
+        Insert(items);
+        Store.Resp("RESTORE", "restored", "0", Dump()).ShouldBe("+OK\r\n");
+        foreach (var (position, bytes) in Chunks("restored"))
+            Store.Resp("CF.LOADCHUNK", "loaded", position, bytes).ShouldBe("+OK\r\n");
+
+        Dump("loaded").ShouldBe(Dump());
+        Ask("RENAME loaded k");
+        Positives("CF.MEXISTS", 0, items).ShouldBe(items);
+    }
+
+    [Fact]
+    public void A_sparse_filter_has_a_small_dump_and_small_chunks()
+    {
+        Ask("CF.INSERT k CAPACITY 134217728 ITEMS a");
+
+        Dump().Length.ShouldBeLessThan(2_000_000);
+        Store.Resp("CF.SCANDUMP", "k", "1").Length.ShouldBeLessThan(2_000_000);
+    }
+
+    [Fact]
+    public void An_emptied_block_is_not_stored()
+    {
+        Ask("CF.ADD k a; CF.DEL k a");
+
+        Ask("KVDATA EXPORT 0 FORMAT 9").Split(MemberPrefix).Length.ShouldBe(2);
+    }
+
+    [Theory]
+    [InlineData(1L << 31, 1, 1)]
+    [InlineData(1L << 62, 1, 1)]
+    [InlineData(1L << 20, 65_535, 1)]
+    [InlineData(1, 65_535, 2)]
+    [InlineData(3, 1, 1)]
+    [InlineData(4, 2, 0)]
+    [InlineData(4, 2, 3)]
+    public void A_header_of_an_impossible_size_is_refused(long buckets, int layers, int expansion)
+    {
+        var header = new CuckooHeader(1, buckets, 0, layers, 1, 1, expansion).ToBytes();
+
+        Store.Resp("CF.LOADCHUNK", "k", "1", Encoding.Latin1.GetString(header))
+            .ShouldBe("-Couldn't create filter!\r\n");
+    }
+
+    [Theory]
+    [InlineData(long.MinValue)]
+    [InlineData(2)]
+    [InlineData(10)]
+    [InlineData(26)]
+    [InlineData(long.MaxValue)]
+    public void A_chunk_must_lie_within_one_layer(long position)
+    {
+        Store.Resp("CF.LOADCHUNK", "k", "1", FromHex(Header));
+
+        Ask($"CF.LOADCHUNK k {position} ab").ShouldBe("-Couldn't load chunk!");
+    }
+
+    [Fact]
+    public void Damaged_dumps_chunks_and_members_are_refused_or_give_a_working_filter()
+    {
+        var random = new Random(TestSeed.Value);
+        for (var round = 0; round < 600; round++)
+        {
+            if (round % 3 == 0)
+            {
+                var output = DumpPayload.Begin(7);
+                var sound = FromHex(round % 2 == 0 ? RedisDump : SparseRedisDump)[1..^DumpPayload.FooterBytes];
+                output.Write<byte>(Encoding.Latin1.GetBytes(Damage(sound)));
+                Store.Resp("RESTORE", "k", "0", Encoding.Latin1.GetString(DumpPayload.Seal(output)));
+            }
+            else if (round % 3 == 1)
+            {
+                Store.Resp("CF.LOADCHUNK", "k", "1", Damage(FromHex(Header)));
+                Store.Resp("CF.LOADCHUNK", "k", $"{random.Next(2, 30)}", Damage(FromHex(FirstLayer)));
+            }
+            else
+            {
+                Import("", Damage(FromHex(Header)));
+                Import(Damage("\0\u0001\0\0\0\0"), Damage(FromHex(SecondLayer)));
+                Import(Damage("\0\0\0\0\0\0"), Damage(FromHex(FirstLayer)));
+            }
+            Ask("CF.SCANDUMP k 1; DUMP k; CF.DEL k 1; CF.COMPACT k; CF.INFO k");
+            Ask("CF.ADD k a; CF.EXISTS k a; DEL k").ShouldMatch("^(:1 :1|-.*) :1$");
+        }
+        Store.ServerInfo.Failures.ShouldBeEmpty();
+
+        string Damage(string bytes)
+        {
+            var at = random.Next(bytes.Length);
+            return bytes[..at] + "\0\u0001\u0002\u0004\u0080\u00ff"[random.Next(6)]
+                + (random.Next(10) == 0 ? "" : bytes[(at + 1)..]);
+        }
+    }
+
+    private void Import(string name, string value)
+    {
+        Store.Serve();
+        Store.Resp("KVDATA", "IMPORT", MemberPrefix + name, value, "0").ShouldMatch(@"^\+OK|malformed");
+    }
+}
