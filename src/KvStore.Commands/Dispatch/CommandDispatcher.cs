@@ -107,6 +107,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         _views.Replica.Data.IgnoresUses = session.IgnoresUses;
         var status = RunAndRecover(batch, session);
         _batchLimits.OnRun(session);
+        (batch.Output.Claim as ReplyClaim)?.OnRun();
         turn?.EndTurn();
         if (status == BatchStatus.Done && session is { HasUsedLeader: true, Remote: null })
             _views.Replica.Leadership.CountClientBatch();
@@ -269,7 +270,10 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             session.EndCommand();
             return BatchStatus.Done;
         }
-        if (session.Continuation is SlicedWork)
+        if (session.Continuation is SlicedReply { Read: not null } sliced
+            && (batch.Output.Claim as ReplyClaim)?.OnSlice(sliced.SizeBytes) is { } room)
+            (session.Continuation, session.Wait) = (null, room);
+        else if (session.Continuation is SlicedWork)
             session.Wait = new SliceWait();
         // Earlier replies, and messages to a subscriber, do not wait with it.
         return batch.Output.Length > 0 || session.Continuation is IOutsideWork

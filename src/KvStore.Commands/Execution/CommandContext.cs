@@ -184,6 +184,9 @@ public ref struct CommandContext
     /// <summary>Set by a blocking command that has to wait, for its caller to take.</summary>
     internal Waiter? Waiter { get; set; }
 
+    /// <summary>True for one group's share of a command, whose reply the client's node joins with others.</summary>
+    internal readonly bool IsPart => !Session.ExpectedRegion.IsEmpty;
+
     /// <summary>True if a long command may run in slices, with other clients' commands in between.</summary>
     internal readonly bool MayRunInSlices => !Session.IsInRounds && (Session.Read is null || !Spec.HasKeys);
 

@@ -7,6 +7,9 @@ namespace KvStore.Commands.Execution;
 /// <summary>Executes one command: reads its arguments from the context and writes exactly one reply.</summary>
 public delegate void CommandMethod(ref CommandContext context);
 
+/// <summary>Writes a command's reply from those of its groups. It may suspend the command, to run again.</summary>
+internal delegate void JoinMethod(IReadOnlyList<ReadOnlyMemory<byte>> parts, ref CommandContext context);
+
 /// <summary>What a command is to a transaction.</summary>
 public enum TransactionRole
 {
@@ -83,6 +86,12 @@ public sealed class CommandSpec : CommandShape
             Method = Wrap();
         }
     }
+
+    /// <summary>
+    /// Set for a read of the whole database. Each group runs it with <see cref="CommandContext.IsPart"/>, and this
+    /// joins their replies on the client's node.
+    /// </summary>
+    internal JoinMethod? Join { get; init; }
 
     /// <summary>True if its arguments name keys. The keys that are passed to a script do not count.</summary>
     internal bool HasKeys => Keys.First > 0 || MovableKeys is not null;

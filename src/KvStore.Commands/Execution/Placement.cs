@@ -168,7 +168,7 @@ internal sealed class Placement
     {
         "mget" or "mset" or "del" or "unlink" or "exists" or "touch" or "json.mget" => Reach.EachKey,
         "dbsize" or "keys" or "randomkey" or "flushdb" or "flushall" or "kvdata|mark" => Reach.Database,
-        _ when spec.Has(CommandFlags.Query) => Reach.Database,
+        _ when spec.Has(CommandFlags.Query) || spec.Join is not null => Reach.Database,
         "copy" or "move" => Reach.Transfer,
         "swapdb" => Reach.Swap,
         "scan" => Reach.Cursor,

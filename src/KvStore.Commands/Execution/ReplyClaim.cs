@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
@@ -22,13 +23,17 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     private long _outputBytes;
     private long _relayedBytes;
     private long _expectedBytes;
+    private long _slicedBytes;
+
+    // What a read in slices has waited for, and so may take without being dropped again.
+    private long _reservedBytes;
     private volatile bool _isAbandoned;
 
     // The last command that had a long reply and cannot be rolled back, until the connection has waited for it.
     private (CommandSpec? Spec, long Bytes) _long;
 
     /// <summary>The bytes that are held or reserved.</summary>
-    public long Bytes => _outputBytes + _relayedBytes;
+    public long Bytes => _outputBytes + _relayedBytes + _slicedBytes;
 
     /// <summary>True while the replies of several groups are joined, which waiting would only fetch again.</summary>
     internal bool IsJoining { get; set; }
@@ -71,7 +76,7 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>Gives everything back, once neither the connection nor the store uses the batch.</summary>
     public void Release()
     {
-        (_outputBytes, _relayedBytes) = (0, 0);
+        (_outputBytes, _relayedBytes, _slicedBytes) = (0, 0, 0);
         _claim.Release();
     }
 
@@ -129,6 +134,31 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     }
 
     internal void ReleaseRelayed() => Hold(ref _relayedBytes, 0);
+
+    /// <summary>
+    /// Counts what a read in slices has gathered. If the others have used up the budget, it returns a wait, and the
+    /// read must start again after it. It asks for twice as much each time, so at worst it ends up running alone.
+    /// </summary>
+    internal Claim? OnSlice(long bytes)
+    {
+        if (bytes > Math.Max(_reservedBytes, ReplyBuffer.RetainedBytes)
+            && session is { Remote: null, Routes: not { HasRead: true } }
+            && budget.Replies.UsedBytes - Bytes >= budget.Replies.LimitBytes)
+        {
+            Hold(ref _slicedBytes, 0);
+            return _claim.Ask(_reservedBytes = 2 * bytes);
+        }
+        Hold(ref _slicedBytes, Math.Max(_reservedBytes, bytes > ReplyBuffer.RetainedBytes ? bytes : 0));
+        return null;
+    }
+
+    /// <summary>Gives back what a read in slices has held, once it has ended.</summary>
+    internal void OnRun()
+    {
+        if ((_slicedBytes | _reservedBytes) == 0 || session.Continuation is SlicedReply || session.Wait == _claim)
+            return;
+        Hold(ref _slicedBytes, _reservedBytes = 0);
+    }
 
     private void Hold(ref long heldBytes, long bytes)
     {

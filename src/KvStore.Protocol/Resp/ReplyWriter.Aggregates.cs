@@ -69,6 +69,10 @@ public sealed partial class ReplyWriter
     /// <summary>Ends an array begun by <see cref="BeginDeferred"/>, of <paramref name="count"/> values.</summary>
     public void EndDeferredArray(int mark, int count) => EndDeferred(mark, '*', count);
 
+    /// <summary>As <see cref="EndDeferredArray"/>, for a set.</summary>
+    public void EndDeferredSet(int mark, int count) =>
+        EndDeferred(mark, Format == ReplyFormat.Resp3 ? '~' : '*', count);
+
     /// <summary>Ends a map begun by <see cref="BeginDeferred"/>, of <paramref name="count"/> pairs.</summary>
     public void EndDeferredMap(int mark, int count) =>
         EndDeferred(mark, Format == ReplyFormat.Resp3 ? '%' : '*', Format == ReplyFormat.Resp3 ? count : count * 2L);

@@ -29,6 +29,12 @@ public sealed class SlicedReply : SlicedWork
     /// <summary>The size of the reply so far.</summary>
     internal ReplyMeter Meter { get; set; }
 
+    /// <summary>The command's state, if it is written as an iterator.</summary>
+    internal SteppedRead? Read { get; init; }
+
+    /// <summary>The memory that it takes between slices.</summary>
+    internal long SizeBytes => _bytes + (Read?.HeldBytes ?? 0);
+
     /// <summary>Drops the values found so far: the command writes its reply again from the start.</summary>
     internal void Clear()
     {

@@ -7,8 +7,9 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Remote.Caller.Splitting;
 
 /// <summary>
-/// DBSIZE, KEYS, RANDOMKEY, FLUSHDB, FLUSHALL and KVDATA MARK. A group runs its part only if it serves exactly the
-/// ranges that the caller expects, so every range is covered while slots move.
+/// DBSIZE, KEYS, RANDOMKEY, FLUSHDB, FLUSHALL, KVDATA MARK and commands with a <see cref="CommandSpec.Join"/>. A group
+/// runs its part only if it serves exactly the ranges that the caller expects, so every range is covered while slots
+/// move.
 /// </summary>
 internal class DatabaseGather(CommandSpec spec) : Gather
 {
@@ -47,6 +48,9 @@ internal class DatabaseGather(CommandSpec spec) : Gather
     {
         switch (spec.Name)
         {
+            case var _ when spec.Join is { } join:
+                join([.. Replies], ref context);
+                break;
             case "dbsize":
                 context.Reply.Integer(_replies.Sum(static part => RespValues.NumberOf(part.Reply)));
                 break;
