@@ -4,6 +4,7 @@ using KvStore.Commands.Execution;
 using KvStore.Sketches.CountMin;
 using KvStore.Sketches.Digests;
 using KvStore.Sketches.TopK;
+using KvStore.TimeSeries;
 
 namespace KvStore.Commands;
 
@@ -29,5 +30,6 @@ public static class StoreCommands
         new DigestModule(),
 
         // Kind 7
+        new SeriesModule(),
     ]);
 }

@@ -37,10 +37,13 @@ internal static class Bitmaps
     internal sealed record Load(string Name, Func<Random, string> Make, int Requests) : ILoad
     {
         private const int Pipeline = 700;
-        private const int ReplyBytes = 16;
+        private const int ReplyBytes = 32;
 
         // Each run has other offsets, so that nearly every command changes its bit.
         private readonly Random _random = new(1);
+
+        /// <summary>The character that each reply has once.</summary>
+        public char ReplyMark { get; init; } = ':';
 
         public ILoad WithRequests(int requests) => this with { Requests = requests };
 
@@ -58,13 +61,12 @@ internal static class Bitmaps
             {
                 var sent = clock.Elapsed;
                 await stream.WriteAsync(bytes);
-                // Each reply has one integer.
                 for (var left = count; left > 0;)
                 {
                     var read = replies.AsMemory(0, await stream.ReadAtLeastAsync(replies, 1));
-                    if (read.Span.Contains((byte)'-'))
+                    if (ReplyMark == ':' ? read.Span.Contains((byte)'-') : read.Span.IndexOf("-ERR"u8) >= 0)
                         throw new InvalidOperationException($"{Name} failed: {Encoding.ASCII.GetString(read.Span)}");
-                    left -= read.Span.Count((byte)':');
+                    left -= read.Span.Count((byte)ReplyMark);
                 }
                 latencies.AddRange(Enumerable.Repeat((clock.Elapsed - sent).TotalMilliseconds, count));
             }

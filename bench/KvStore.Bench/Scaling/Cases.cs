@@ -10,9 +10,7 @@ internal static partial class Cases
     public static IReadOnlyList<Fixture> All =>
     [
         Hash, ExpiringHash, List, Set, Integers, SortedSet, Lexical, Geo, Stream, Text, Bitmap, Sketch, Json, Bloom,
-        Cuckoo,
-        Keys,
-        CountMin, TopK, Digest,
+        Cuckoo, CountMin, TopK, Digest, Series, Keys,
     ];
 
     private static Fixture Text => new("string", "SET k BYTES", "SET few abcdefgh",

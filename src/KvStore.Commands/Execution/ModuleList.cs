@@ -34,5 +34,5 @@ internal static class ModuleList
     }
 
     private static string[] NamesIn(ref readonly CommandContext context) =>
-        context.Search is null ? [] : ["search", "ReJSON", "bf"];
+        context.Search is null ? [] : ["search", "ReJSON", "bf", "timeseries"];
 }

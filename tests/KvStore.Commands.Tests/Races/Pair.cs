@@ -45,6 +45,7 @@ internal sealed record Pair(string Setup, Move First, Move Second)
     {
         "none" => [],
         "string" => [["GET", key]],
+        "TSDB-TYPE" => [["TS.RANGE", key, "-", "+", "LATEST"]],
         "hash" => [["HGETALL", key], ["HPTTL", key, "FIELDS", "3", "f", "g", "new"]],
         "list" => [["LRANGE", key, "0", "-1"]],
         "set" => [["SMEMBERS", key]],

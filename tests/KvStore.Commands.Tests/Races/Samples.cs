@@ -25,6 +25,11 @@ internal sealed record Samples(string Setup, string OtherSetup, string Moves)
             MSET K 1 O 1 | MSET O 2 K 2 | MSETNX K 3 | MSETEX 2 K 4 O 4 EX 9000 | CAS K old cas | DELEX K IFEQ old
             DELIFEQ K old | MGET K O | STRLEN K | GETRANGE K 0 1 | SUBSTR K 1 2 | LCS K O | DIGEST K
             """),
+        ["time series"] = new("TS.ADD K 1 1 LABELS a b", "TS.ADD O 1 2", """
+            TS.CREATE K | TS.ALTER K RETENTION 5 | TS.ADD K 2 2 | TS.MADD K 3 3 O 3 3 | TS.INCRBY K 1 TIMESTAMP 4
+            TS.DECRBY K 2 TIMESTAMP 4 | TS.DEL K 1 2 | TS.CREATERULE K O AGGREGATION sum 2 | TS.DELETERULE K O
+            TS.GET K | TS.RANGE K - + | TS.REVRANGE K - + | TS.INFO K
+            """),
         ["script"] = new("SET K old", "SET O other", """
             EVAL <cas> 1 K old eval | EVALSHA <cas-sha> 1 K old sha | FCALL cas 1 K old fcall | EVAL_RO <exists> 1 K
             EVALSHA_RO <exists-sha> 1 K | FCALL_RO exists 1 K | MSET K 1 O 1 | MULTI; SET O 2; SET K 2; EXEC

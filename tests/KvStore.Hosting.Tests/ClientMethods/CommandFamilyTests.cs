@@ -19,6 +19,26 @@ public sealed class CommandFamilyTests(ProtectedNode node)
     }
 
     [Fact]
+    public async Task A_time_series_is_read_by_key_by_labels_and_through_a_rule()
+    {
+        var sums = new KvBuckets("sum", TimeSpan.FromSeconds(1));
+        await _kv.SeriesCreateAsync("series", labels: [new("room", 1)]);
+        await _kv.SeriesCreateAsync("sums");
+        await _kv.SeriesCreateRuleAsync("series", "sums", sums);
+        (await _kv.SeriesLastAsync("series")).ShouldBeNull();
+        await _kv.SeriesAddAsync("series", 0.25, timestamp: 1);
+        await _kv.SeriesIncrementAsync("series", 1, timestamp: 2);
+        await _kv.SeriesAddAsync("series", double.NaN, timestamp: 1_000);
+
+        (await _kv.SeriesRangeAsync("series", from: 2)).ShouldBe([new(2, 1.25), new(1_000, double.NaN)]);
+        (await _kv.SeriesLastAsync("sums")).ShouldBe(new KvSample(0, 1.5));
+        (await _kv.SeriesFindAsync(["room=1"])).ShouldBe(["series"]);
+        (await _kv.SeriesRangeManyAsync(["room=1"], aggregation: sums))["series"].ShouldBe([new(0, 1.5)]);
+        await _kv.SeriesDeleteRuleAsync("series", "sums");
+        (await _kv.SeriesDeleteAsync("series", 0, 2)).ShouldBe(2);
+    }
+
+    [Fact]
     public async Task A_Bloom_filter_takes_items_until_it_is_full()
     {
         await _kv.BloomReserveAsync("filter", 1e-6, capacity: 2, expansion: 0);

@@ -54,7 +54,7 @@ internal static class ServerTable
             Summary = "A container for module commands",
             Since = "4.0.0",
             Complexity = "Depends on subcommand.",
-            Difference = "Lists the built-in `search`, `ReJSON` and `bf`. No module can be loaded.",
+            Difference = "Lists the built-in `search`, `ReJSON`, `bf` and `timeseries`. No module can be loaded.",
             Subcommands = ModuleSubcommands(),
         },
         new(Group, "config", -2, None, NoKey, ContainerCommands.Container)

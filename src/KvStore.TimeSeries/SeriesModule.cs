@@ -1,0 +1,52 @@
+using System.Globalization;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views;
+using KvStore.Commands.Views.Modules;
+using KvStore.Commands.Views.Types;
+using KvStore.TimeSeries.Storage;
+
+namespace KvStore.TimeSeries;
+
+/// <summary>A time series is a collection of <see cref="SeriesMembers"/>.</summary>
+internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, Name9)
+{
+    public const string Name9 = "TSDB-TYPE";
+
+    public static KeyEvent Added => Event("ts.add");
+
+    public override IReadOnlyList<CommandSpec> Commands => SeriesTable.Commands;
+
+    public override ModuleView View { get; } =
+        new("time series", "TS.INFO") { Add = ["TS.ADD", "Timestamp", "Value"], AddCreates = true, Plot = PlotOf };
+
+    public override KeyEvent MemberWritten => Added;
+
+    public override KeyEvent MemberRemoved => Event("ts.del") with { RemovesMembers = true };
+
+    /// <summary>None, because each command names its own.</summary>
+    public override IEnumerable<(string Command, CommandEvents Events)> Events => [];
+
+    public static KeyEvent Event(string name) => new(KeyspaceEventClasses.Modules, name);
+
+    public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
+        SeriesMembers.IsValid(name, value);
+
+    protected override DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) =>
+        moduleId - ModuleDump.IdOf(Name9, 0) is var version and >= RedisDump.OldestVersion
+            and <= RedisDump.NewestVersion
+            ? new RedisDump((int)version, budget).Read(ref input)
+            : null;
+
+    private static string[] PlotOf(IReadOnlyDictionary<string, string> info, int points)
+    {
+        var (first, last) = (TimeOf("firstTimestamp"), TimeOf("lastTimestamp"));
+        var durationMs = Sample.Later(Math.Max(last - first, 0) / Math.Max(points, 1), 1);
+        return ["TS.RANGE", Text(first), Text(last), "ALIGN", "-", "AGGREGATION", "avg", Text(durationMs)];
+
+        long TimeOf(string name) =>
+            long.TryParse(info.GetValueOrDefault(name), NumberStyles.None, null, out var time) ? time : 0;
+
+        static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
+    }
+}

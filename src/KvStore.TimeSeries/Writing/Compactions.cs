@@ -1,0 +1,160 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.TimeSeries.Queries;
+using KvStore.TimeSeries.Storage;
+
+namespace KvStore.TimeSeries.Writing;
+
+/// <summary>
+/// Applies the rules of a series. A rule counts only while its two series name each other, so deleting, renaming or
+/// copying a key needs no hook. It rests while the two could be in different groups.
+/// </summary>
+internal sealed class Compactions(Series source, Placement placement, Core.Replication.Replica replica)
+{
+    public Series Source => source;
+
+    public static Compactions Of(Series series, ref readonly CommandContext context) =>
+        new(series, context.Placement, context.Replica);
+
+    /// <summary>Every stored rule, in the order of creation.</summary>
+    public List<(Series Destination, Rule Rule)> Stored()
+    {
+        List<(Series Destination, Rule Rule)> rules = [];
+        var members = source.Lanes.Members;
+        var first = members.LowerBound([SeriesMembers.Kind, SeriesMembers.RuleTag]);
+        foreach (var member in members.Forward(first, Math.Min(members.Count - first, Rule.MaxPerSeries)))
+        {
+            if (member.Name is not [SeriesMembers.Kind, SeriesMembers.RuleTag, .. var key])
+                break;
+            if (SeriesMembers.TryRead(member.Value, out Rule rule) && rule.IsValid)
+                rules.Add((new(source.Keyspace, key.ToArray()), rule));
+        }
+        return rules.Count > 1 ? [.. rules.OrderBy(static rule => rule.Rule.Order)] : rules;
+    }
+
+    /// <summary>The rules that are in force or at rest.</summary>
+    public List<(Series Destination, Rule Rule)> Listed() =>
+        Stored().FindAll(rule => !Reaches(rule.Destination.Key) || Feeds(rule.Destination));
+
+    /// <summary>The key that is compacted into this series, also if that rule is at rest; null for none.</summary>
+    public byte[]? Origin() => source.Source is { } key && (!Reaches(key) || RuleIn(key) is not null) ? key : null;
+
+    /// <summary>The open bucket of the rule that fills this series, if that is later than its samples.</summary>
+    public Sample Latest()
+    {
+        if (source.Source is not { } key || !Reaches(key) || RuleIn(key) is not { } rule)
+            return Sample.None;
+        var latest = BucketOf(new(source.Keyspace, key), source).Result(rule, Sample.None);
+        return latest.Time > source.Last.Time ? latest : Sample.None;
+    }
+
+    /// <summary>Takes in a sample after the last one, and writes the buckets that it closes.</summary>
+    public void OnAppended(Sample sample, ref readonly CommandContext context)
+    {
+        foreach (var (destination, rule) in InForce())
+        {
+            var (bucket, start) = (BucketOf(source, destination), rule.Buckets.StartOf(sample.Time));
+            if (start > bucket.Start)
+            {
+                var result = bucket.Result(rule, double.IsNaN(sample.Value) ? Sample.None : sample);
+                if (result.Exists && Write(destination, result))
+                    context.Notify(SeriesModule.Event("ts.add:dest"), destination.Key);
+                bucket = new(start, bucket.Summary.Last);
+            }
+            bucket.Summary.Add(sample);
+            Save(destination, bucket);
+        }
+    }
+
+    /// <summary>Computes the buckets again in which samples were changed or removed.</summary>
+    /// <param name="from">The first time of the change.</param>
+    /// <param name="to">Its last time. Between the two, no sample is left.</param>
+    /// <param name="oldLast">The last time of the series before.</param>
+    public void OnChanged(long from, long to, long oldLast)
+    {
+        var last = source.Last;
+        foreach (var (destination, rule) in InForce())
+        {
+            var open = last.Exists ? rule.Buckets.StartOf(last.Time) : -1;
+            var (first, final) = (rule.Buckets.StartOf(from), rule.Buckets.StartOf(Math.Min(to, oldLast)));
+            var isReopened = open < rule.Buckets.StartOf(oldLast);
+            if (isReopened)
+                WriterOf(destination).Remove(last.Exists ? open : first, oldLast);
+            if (first < final)
+                WriterOf(destination).Remove(first + 1, final - 1);
+            foreach (var start in new[] { first, final }.Distinct().Where(start => start < open))
+            {
+                var after = source.Neighbours(rule.Buckets.LastOf(start) + 1, isBefore: false);
+                var result = Compute(rule, start).Result(rule, after.FirstOrDefault(Sample.None));
+                if (result.Exists)
+                    Write(destination, result);
+                else
+                    WriterOf(destination).Remove(start, start);
+            }
+            if (isReopened || final >= open)
+                Save(destination, last.Exists ? Compute(rule, open) : new(-1, Sample.None));
+        }
+    }
+
+    /// <summary>Removes a rule from the source.</summary>
+    public void Forget(ReadOnlySpan<byte> destination)
+    {
+        source.Collections.Delete(source.Key, Rule.NameOf(SeriesMembers.BucketTag, destination));
+        source.Collections.Delete(source.Key, Rule.NameOf(SeriesMembers.RuleTag, destination));
+    }
+
+    public bool Feeds(Series destination) => destination.Source is { } key && key.AsSpan().SequenceEqual(source.Key)
+        && !key.AsSpan().SequenceEqual(destination.Key);
+
+    private static OpenBucket BucketOf(Series origin, Series destination) =>
+        SeriesMembers.TryRead(origin.Get(Rule.NameOf(SeriesMembers.BucketTag, destination.Key)), out OpenBucket bucket)
+            ? bucket
+            : new(-1, Sample.None);
+
+    private List<(Series Destination, Rule Rule)> InForce() =>
+        Stored().FindAll(rule => Reaches(rule.Destination.Key) && Feeds(rule.Destination));
+
+    private Rule? RuleIn(byte[] origin) => SeriesMembers.TryRead(
+        new Series(source.Keyspace, origin).Get(Rule.NameOf(SeriesMembers.RuleTag, source.Key)), out Rule rule)
+        && rule.IsValid ? rule : null;
+
+    // As for the keys of a script: with several groups, only one slot or pin is sure to stay together.
+    private bool Reaches(byte[] key)
+    {
+        var database = source.Keyspace.Database;
+        return !replica.Groups.IsRouting
+            || (placement.Scopes.OfKey(database, source.Key).With(placement.Scopes.OfKey(database, key))
+                is { Slot: not SlotScope.Several, IsFenced: false } both && both.Owner == replica.Groups.Name);
+    }
+
+    private OpenBucket Compute(Rule rule, long start)
+    {
+        var bucket = new OpenBucket(start, source.Neighbours(start, isBefore: true).FirstOrDefault(Sample.None));
+        foreach (var sample in source.Read(Math.Max(start, source.Horizon), rule.Buckets.LastOf(start)))
+        {
+            if (sample.Exists)
+                bucket.Summary.Add(sample);
+        }
+        return bucket;
+    }
+
+    private void Save(Series destination, OpenBucket bucket) => source.Collections.Set(
+        source.Key, Rule.NameOf(SeriesMembers.BucketTag, destination.Key), SeriesMembers.BytesOf(in bucket));
+
+    private SeriesWriter WriterOf(Series series) => new(series.Collections, series.Key, replica.Incarnation.Value);
+
+    private bool Write(Series destination, Sample sample)
+    {
+        var (header, lanes) = (destination.Header, destination.Lanes);
+        var tail = lanes.FindTail(replica.Incarnation.Value);
+        if (sample.Time < Series.HorizonOf(header, tail.Last))
+            return false;
+        if (sample.Time > tail.Last.Time)
+            WriterOf(destination).Append(lanes, tail, sample);
+        else
+            WriterOf(destination).Put(sample);
+        if (header.RetentionMs > 0)
+            WriterOf(destination).Expire(Series.HorizonOf(header, sample));
+        return true;
+    }
+}
