@@ -36,11 +36,10 @@ internal readonly struct Lanes(MemberList members)
         var end = members.Count;
         for (; TryLaneBefore(end, out var lane, out var start); end = start)
         {
-            var rank = end;
-            foreach (var member in members.Backward(end - 1, end - start))
+            // By rank, because a backward walk allocates, and every addition comes here.
+            for (var rank = end - 1; rank >= start; rank--)
             {
-                rank--;
-                if (ChunkOf(member) is not { IsWhole: true } chunk)
+                if (At(rank) is not { IsWhole: true } chunk)
                     continue;
                 if (chunk.Bound < best.Sample.Time)
                     break;

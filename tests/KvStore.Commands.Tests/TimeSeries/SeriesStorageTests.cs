@@ -128,6 +128,7 @@ public sealed class SeriesStorageTests : SeriesSpec
         Budget.EndBurst(nowMs: 1);
         Store.Resp(range.Split(' ')).ShouldBeEmpty();
         var other = new Claim(Budget.Replies);
+        Budget.Replies.TryOverdraw(other);
         other.Hold(1 << 20);
         (Finish(), Store.Session.SlowedBy, Budget.Replies.UsedBytes).ShouldBe(("", "memory", 1 << 20));
         other.Release();
