@@ -2,6 +2,7 @@ using KvStore.Bloom.Imported;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Bloom;

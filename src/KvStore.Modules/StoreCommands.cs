@@ -2,6 +2,7 @@ using KvStore.Bloom;
 using KvStore.Bloom.Imported;
 using KvStore.Commands.Execution;
 using KvStore.Sketches.CountMin;
+using KvStore.Sketches.Cuckoo;
 using KvStore.Sketches.Digests;
 using KvStore.Sketches.TopK;
 using KvStore.TimeSeries;
@@ -16,20 +17,11 @@ public static class StoreCommands
 
     /// <summary>The one table that drives lookup, arity, gates, key positions, help and introspection.</summary>
     public static CommandTable Table { get; } = BuiltInCommands.TableWith(
-    [
-        // Kinds 1 and 2
         new BloomModule(),
         new RedisBloomModule(),
-
-        // Kind 3
-        new Sketches.Cuckoo.CuckooModule(),
-
-        // Kinds 4 to 6
+        new CuckooModule(),
         new CountMinModule(),
         new TopKModule(),
         new DigestModule(),
-
-        // Kind 7
-        new SeriesModule(),
-    ]);
+        new SeriesModule());
 }

@@ -17,8 +17,11 @@ internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, Name9)
 
     public override IReadOnlyList<CommandSpec> Commands => SeriesTable.Commands;
 
-    public override ModuleView View { get; } =
-        new("time series", "TS.INFO") { Add = ["TS.ADD", "Timestamp", "Value"], AddCreates = true, Plot = PlotOf };
+    public override ModuleView View { get; } = new("time series", "TS.INFO")
+    {
+        Add = ["TS.ADD", "Timestamp", "Value"], AddCreates = true, Noun = "sample", Count = "totalSamples",
+        Plot = PlotOf,
+    };
 
     public override KeyEvent MemberWritten => Added;
 

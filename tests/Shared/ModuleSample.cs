@@ -9,7 +9,7 @@ namespace KvStore.Tests;
 /// <param name="Category">Its ACL category.</param>
 /// <param name="Create">Creates a value.</param>
 /// <param name="Add">Adds the number. Its keyspace event is the command's name.</param>
-/// <param name="Read">Replies with one line, which changes with each addition.</param>
+/// <param name="Read">Its reply changes with each addition.</param>
 internal sealed record ModuleSample(byte Kind, string Type, string Category, string Create, string Add, string Read)
 {
     /// <summary>Redis's first chunk of a Bloom filter that was reserved with 0.000001 and 1000.</summary>
@@ -20,9 +20,11 @@ internal sealed record ModuleSample(byte Kind, string Type, string Category, str
     [
         new(1, "MBbloom--", "bloom", "BF.RESERVE K 0.000001 1000", "BF.ADD K N", "BF.CARD K"),
         new(2, "MBbloom--", "bloom", $"BF.LOADCHUNK K 1 {Quoted(RedisFilter)}", "BF.ADD K N", "BF.CARD K"),
+        new(3, "MBbloomCF", "cuckoo", "CF.RESERVE K 2000", "CF.ADD K N", "CF.INFO K"),
         new(4, "CMSk-TYPE", "cms", "CMS.INITBYDIM K 2000 5", "CMS.INCRBY K item N", "CMS.QUERY K item"),
         new(5, "TopK-TYPE", "topk", "TOPK.RESERVE K 5 2000 5 0.9", "TOPK.INCRBY K item N", "TOPK.COUNT K item"),
         new(6, "TDIS-TYPE", "tdigest", "TDIGEST.CREATE K", "TDIGEST.ADD K N", "TDIGEST.TRIMMED_MEAN K 0 1"),
+        new(7, "TSDB-TYPE", "timeseries", "TS.CREATE K", "TS.ADD K N N", "TS.RANGE K - + AGGREGATION sum 1000000"),
     ];
 
     public static TheoryData<byte> Kinds => [.. All.Select(static sample => sample.Kind)];

@@ -14,8 +14,10 @@ internal sealed class CuckooModule() : TypeModule(CuckooMembers.Kind, RedisName)
 
     public override IReadOnlyList<CommandSpec> Commands => CuckooTable.Commands;
 
-    public override ModuleView View { get; } =
-        new("cuckoo filter", "CF.INFO") { Add = ["CF.ADD", "Item"], AddCreates = true };
+    public override ModuleView View { get; } = new("cuckoo filter", "CF.INFO")
+    {
+        Add = ["CF.ADD", "Item"], AddCreates = true, Count = "Number of items inserted",
+    };
 
     public override KeyEvent MemberWritten => new(KeyspaceEventClasses.Modules, "cf.add");
 

@@ -6,7 +6,8 @@ namespace KvStore.EndToEnd.Tests.Scenarios;
 [Trait("Category", "Gate")]
 public sealed class ModuleTests
 {
-    private static readonly string[] Reads = [.. ModuleSample.All.Select(static s => s.Reading($"k{s.Kind}"))];
+    private static readonly string Reads =
+        string.Concat(ModuleSample.All.Select(static s => s.Reading($"k{s.Kind}") + "\n"));
 
     [Fact]
     public async Task Every_value_is_watched_shown_undone_backed_up_and_exported()
@@ -16,7 +17,7 @@ public sealed class ModuleTests
         await node.AskAllAsync(ModuleSample.All.SelectMany(static s => s.Fill($"k{s.Kind}", 300)));
         var cursor = await node.AskAsync("KVWATCH k $");
         await node.AskAllAsync(ModuleSample.All.Select(static s => s.Adding($"k{s.Kind}", 301)));
-        var expected = await node.AskAllAsync(Reads);
+        var expected = await node.TalkAsync(Reads);
         var folder = DataFolders.Next();
 
         var changes = (await node.TalkAsync($"KVWATCH k {cursor}\n")).Split('\n');
@@ -42,7 +43,7 @@ public sealed class ModuleTests
         {
             (await node.AskAsync("FLUSHALL")).ShouldBe("OK");
             await KvAsync(node, recovery);
-            (await node.AskAllAsync(Reads)).ShouldBe(expected, recovery[^1]);
+            (await node.TalkAsync(Reads)).ShouldBe(expected, customMessage: recovery[^1]);
         }
     }
 
