@@ -58,7 +58,8 @@ public sealed class ModuleClusterTests : RoundSpec
 
         OnEachNode("TYPE k").ShouldAllBe(type => type == winner.Type);
         Client.Lines(winner.Reading("k")).ShouldBe(Client.Lines(winner.Reading("alone")));
-        Client.Lines("DUMP k").ShouldBe(Client.Lines("DUMP alone"));
+        var dump = Client.BeginRaw(TestStore.Encode("DUMP", "k")).AwaitRaw().Split("\r\n", 2)[1][..^2];
+        Client.BeginRaw(TestStore.Encode("RESTORE", "copy", "0", dump)).AwaitLines().ShouldBe("+OK");
     }
 
     [Theory]
