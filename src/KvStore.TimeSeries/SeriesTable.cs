@@ -14,12 +14,14 @@ internal static class SeriesTable
     private const CommandFlags Grows = Write | DenyOom | Leader;
 
     private const string Options = "[RETENTION ms] [ENCODING COMPRESSED | UNCOMPRESSED] [CHUNK_SIZE size] "
-        + "[DUPLICATE_POLICY policy] [IGNORE ms difference] [LABELS label value ...]";
+        + "[DUPLICATE_POLICY policy] [IGNORE ms difference] [LABELS label value [label value ...]]";
 
-    private const string Range = "from to [LATEST] [FILTER_BY_TS timestamp ...] [FILTER_BY_VALUE min max] "
-        + "[COUNT count] [[ALIGN align] AGGREGATION aggregators ms [BUCKETTIMESTAMP bt] [EMPTY]]";
+    private const string Range = "from to [LATEST] [FILTER_BY_TS timestamp [timestamp ...]] "
+        + "[FILTER_BY_VALUE min max] [COUNT count] [ALIGN align] "
+        + "[AGGREGATION aggregators ms [BUCKETTIMESTAMP bt] [EMPTY]]";
 
-    private const string Filter = "[WITHLABELS | SELECTED_LABELS label ...] FILTER filter ...";
+    private const string Filters = "filter [filter ...]";
+    private const string Filter = $"[WITHLABELS | SELECTED_LABELS label [label ...]] FILTER {Filters}";
     private const string Ranges = $"{Range} {Filter} [GROUPBY label REDUCE reducer]";
     private const string Change = $"key amount [TIMESTAMP timestamp] {Options}";
 
@@ -47,7 +49,7 @@ internal static class SeriesTable
         Of("range", -4, ReadOnly, OneKey, SeriesCommands.Range, $"key {Range}", "Get a range of samples", Reads),
         Of("revrange", -4, ReadOnly, OneKey, SeriesCommands.Range, $"key {Range}", "Get a range, latest first", Reads),
         Of("info", -2, ReadOnly | Fast, OneKey, SeriesCommands.Info, "key [DEBUG]", "Describe a series", "O(N)"),
-        Of("queryindex", -2, ReadOnly, NoKey, LabelSearch.Run, "filter ...", "Find series by their labels", Scans),
+        Of("queryindex", -2, ReadOnly, NoKey, LabelSearch.Run, Filters, "Find series by their labels", Scans),
         Of("mget", -3, ReadOnly, NoKey, LabelSearch.Run, $"[LATEST] {Filter}", "Get last samples by labels", Scans),
         Of("mrange", -4, ReadOnly, NoKey, LabelSearch.Run, Ranges, "Get ranges of samples by labels", Scans),
         Of("mrevrange", -4, ReadOnly, NoKey, LabelSearch.Run, Ranges, "Get ranges by labels, latest first", Scans),
