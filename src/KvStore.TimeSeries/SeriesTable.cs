@@ -14,7 +14,7 @@ internal static class SeriesTable
     private const CommandFlags Grows = Write | DenyOom | Leader;
 
     private const string Options = "[RETENTION ms] [ENCODING COMPRESSED | UNCOMPRESSED] [CHUNK_SIZE size] "
-        + "[DUPLICATE_POLICY policy] [IGNORE ms difference] [LABELS label value [label value ...]]";
+        + "[DUPLICATE_POLICY policy] [IGNORE ms difference] [LABELS [label value [label value ...]]]";
 
     private const string Range = "from to [LATEST] [FILTER_BY_TS timestamp [timestamp ...]] "
         + "[FILTER_BY_VALUE min max] [COUNT count] [ALIGN align] "
