@@ -13,8 +13,8 @@ public static class KvTimeSeriesCommands
         CancellationToken cancellation = default) =>
         kv.Write(
             [
-                "TS.CREATE", key, "RETENTION", Milliseconds(retention), "DUPLICATE_POLICY", duplicatePolicy,
-                "LABELS", .. Flat(labels ?? []),
+                "TS.CREATE", key, "RETENTION", retention == TimeSpan.Zero ? 0 : Milliseconds(retention),
+                "DUPLICATE_POLICY", duplicatePolicy, "LABELS", .. Flat(labels ?? []),
             ],
             Value, cancellation);
 
