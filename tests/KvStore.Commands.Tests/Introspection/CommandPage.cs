@@ -115,8 +115,8 @@ internal static class CommandPage
         page.Row("HOTKEYS, CLUSTER SLOT-STATS", "`redis-cli --hotkeys`");
         page.Row("TRIMSLOTS, and CLUSTER's subcommands that migrate or flush slots", "`kv rebalance`");
         page.Row("CLIENT IMPORT-SOURCE", "`kv import`");
-        page.Row("BGSAVE CANCEL, SHUTDOWN SAFE and FAILOVER, ACL rules for databases", "");
-        page.Row("Arrays, vector sets, time series and the probabilistic types of modules", "");
+        page.Row("BGSAVE CANCEL, SHUTDOWN SAFE and FAILOVER", "");
+        page.Row("Arrays, vector sets, BF.DEBUG and CF.DEBUG", "");
     }
 
     private static void Introduce(ReferencePage page, List<string> names)

@@ -98,7 +98,7 @@ public sealed class AofTests : IDisposable
     [InlineData("*1\r\n$5\r\nMULTI\r\n", "is not the last")]
     [InlineData("*1\r\n$4\r\nPING\r\n\0\0", "byte 14: expected '*'")]
     [InlineData("*1\r\n$4\r\nEVAL\r\n", "cannot be repeated")]
-    [InlineData("*1\r\n$6\r\nTS.ADD\r\n", "uses the command TS.ADD")]
+    [InlineData("*1\r\n$4\r\nVADD\r\n", "uses the command VADD")]
     [InlineData(null, "part 1 is missing")]
     public async Task A_faulty_part_is_found_before_anything_is_written(string? middle, string error)
     {
