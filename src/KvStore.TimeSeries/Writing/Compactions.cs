@@ -1,6 +1,5 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
-using KvStore.TimeSeries.Queries;
 using KvStore.TimeSeries.Storage;
 
 namespace KvStore.TimeSeries.Writing;

@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Views;
-using KvStore.Core.Storage;
 using KvStore.TimeSeries.Storage;
 
 namespace KvStore.TimeSeries.Writing;
