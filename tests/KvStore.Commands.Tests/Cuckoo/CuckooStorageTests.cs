@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 using KvStore.Sketches.Cuckoo;
 
 namespace KvStore.Commands.Tests.Cuckoo;
@@ -46,9 +47,7 @@ public sealed class CuckooStorageTests : CuckooSpec
     [Fact]
     public void Stored_members_keep_their_format()
     {
-        Import("", FromHex(Header));
-        Import("\0\0\0\0\0\0", FromHex(FirstLayer));
-        Import("\0\u0001\0\0\0\0", FromHex(SecondLayer));
+        RestoreMembers(static bytes => bytes);
 
         Positives("CF.MEXISTS", 0, 20).ShouldBe(19);
     }
@@ -120,7 +119,7 @@ public sealed class CuckooStorageTests : CuckooSpec
     [Fact]
     public void Damaged_dumps_chunks_and_members_are_refused_or_give_a_working_filter()
     {
-        var random = new Random(TestSeed.Value);
+        var (random, accepted) = (new Random(TestSeed.Value), new long[3]);
         for (var round = 0; round < 600; round++)
         {
             if (round % 3 == 0)
@@ -137,14 +136,14 @@ public sealed class CuckooStorageTests : CuckooSpec
             }
             else
             {
-                Import("", Damage(FromHex(Header)));
-                Import(Damage("\0\u0001\0\0\0\0"), Damage(FromHex(SecondLayer)));
-                Import(Damage("\0\0\0\0\0\0"), Damage(FromHex(FirstLayer)));
+                RestoreMembers(bytes => random.Next(3) == 0 ? Damage(bytes) : bytes);
             }
+            accepted[round % 3] += Number("EXISTS k");
             Ask("CF.SCANDUMP k 1; DUMP k; CF.DEL k 1; CF.COMPACT k; CF.INFO k");
             Ask("CF.ADD k a; CF.EXISTS k a; DEL k").ShouldMatch("^(:1 :1|-.*) :1$");
         }
         Store.ServerInfo.Failures.ShouldBeEmpty();
+        accepted.ShouldAllBe(static count => count > 0 && count < 200);
 
         string Damage(string bytes)
         {
@@ -154,9 +153,17 @@ public sealed class CuckooStorageTests : CuckooSpec
         }
     }
 
-    private void Import(string name, string value)
+    // The dump that all modules share has the members as they are stored.
+    private void RestoreMembers(Func<string, string> change)
     {
-        Store.Serve();
-        Store.Resp("KVDATA", "IMPORT", MemberPrefix + name, value, "0").ShouldMatch(@"^\+OK|malformed");
+        var output = DumpPayload.Begin(7);
+        output.Write<byte>(Convert.FromHexString($"81{ModuleDump.ModuleId:x16}"));
+        foreach (var hex in new[] { "03", Header, "03000000000000", FirstLayer, "03000100000000", SecondLayer })
+        {
+            output.Write<byte>([5]);
+            RdbText.Write(output, Encoding.Latin1.GetBytes(change(FromHex(hex))));
+        }
+        output.Write<byte>([0]);
+        Store.Resp("RESTORE", "k", "0", Encoding.Latin1.GetString(DumpPayload.Seal(output)));
     }
 }
