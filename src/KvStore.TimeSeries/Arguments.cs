@@ -15,7 +15,7 @@ internal static class Arguments
     public const string WrongType = "ERR WRONGTYPE Operation against a key holding the wrong kind of value";
 
     /// <summary>The index of a word from an index on; -1 if it is not there.</summary>
-    public static int Find(this in CommandContext context, ReadOnlySpan<byte> word, int from)
+    public static int Find(this ref readonly CommandContext context, ReadOnlySpan<byte> word, int from)
     {
         for (var i = from; i < context.Count; i++)
         {
@@ -25,19 +25,19 @@ internal static class Arguments
         return -1;
     }
 
-    public static string Whole(this in CommandContext context, int index) => Encoding.Latin1.GetString(context[index]);
+    public static string Whole(this ref readonly CommandContext context, int index) => Encoding.Latin1.GetString(context[index]);
 
-    public static long? Integer(this in CommandContext context, int index) =>
+    public static long? Integer(this ref readonly CommandContext context, int index) =>
         index < context.Count && AsciiInteger.TryParse(context[index], out var number) ? number : null;
 
-    public static long? Timestamp(this in CommandContext context, int index) =>
+    public static long? Timestamp(this ref readonly CommandContext context, int index) =>
         context.Integer(index) is >= 0 and var time ? time : null;
 
-    public static double? Number(this in CommandContext context, int index) =>
+    public static double? Number(this ref readonly CommandContext context, int index) =>
         index < context.Count && DoubleText.TryParse(context[index], out var number) ? number : null;
 
     /// <summary>The value of a sample: a number as in JSON, or NaN.</summary>
-    public static double? Value(this in CommandContext context, int index)
+    public static double? Value(this ref readonly CommandContext context, int index)
     {
         var text = context[index];
         var digits = text is [(byte)'-', .. var rest] ? rest : text;
@@ -47,7 +47,7 @@ internal static class Arguments
     }
 
     /// <summary>Replies with an error if there is one, and says whether it did.</summary>
-    public static bool Fails(this in CommandContext context, string? error)
+    public static bool Fails(this ref readonly CommandContext context, string? error)
     {
         if (error is not null)
             context.Reply.Error(error);
@@ -55,7 +55,7 @@ internal static class Arguments
     }
 
     /// <summary>The series under a key. If there is none, it replies with the error and returns null.</summary>
-    public static Series? Open(this in CommandContext context, int index)
+    public static Series? Open(this ref readonly CommandContext context, int index)
     {
         if (ModuleMembers.KindOf(context.Keyspace, context[index]) == SeriesMembers.Kind)
             return new(context.Keyspace, context[index].ToArray());

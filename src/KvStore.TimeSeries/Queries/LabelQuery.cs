@@ -34,7 +34,7 @@ internal sealed class LabelQuery
 
     public Aggregator Reducer { get; private set; }
 
-    public string? Read(in CommandContext context)
+    public string? Read(ref readonly CommandContext context)
     {
         WantsKeysOnly = context.Spec.Name == "ts.queryindex";
         if (WantsKeysOnly)
@@ -67,7 +67,7 @@ internal sealed class LabelQuery
                 ? (found, value)
                 : (name, (string?)null));
 
-    private string? ReadFilters(in CommandContext context, int from, int end)
+    private string? ReadFilters(ref readonly CommandContext context, int from, int end)
     {
         for (var i = from; i < end; i++)
         {
@@ -91,7 +91,7 @@ internal sealed class LabelQuery
             : Prefix + "please provide at least one matcher";
     }
 
-    private string? ReadSelected(in CommandContext context)
+    private string? ReadSelected(ref readonly CommandContext context)
     {
         if (context.Find("SELECTED_LABELS"u8, 1) is not (>= 0 and var at))
             return null;
@@ -106,7 +106,7 @@ internal sealed class LabelQuery
         return _selected.Count > 0 ? null : Prefix + "SELECT_LABELS should have at least 1 parameter";
     }
 
-    private string? ReadGroup(in CommandContext context, int at)
+    private string? ReadGroup(ref readonly CommandContext context, int at)
     {
         if (at + 4 != context.Count || !context.Is(at + 2, "REDUCE"u8))
             return Errors.WrongArity(context.Spec);

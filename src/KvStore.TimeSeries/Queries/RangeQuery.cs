@@ -39,7 +39,7 @@ internal sealed class RangeQuery
     public int Width => Math.Max(Aggregators.Length, 1);
 
     public static string? ReadAggregation(
-        in CommandContext context, int at, out Aggregator[] aggregators, out long durationMs)
+        ref readonly CommandContext context, int at, out Aggregator[] aggregators, out long durationMs)
     {
         (aggregators, durationMs) = ([], context.Integer(at + 2) ?? 0);
         if (context.Integer(at + 2) is null)
@@ -59,7 +59,7 @@ internal sealed class RangeQuery
     }
 
     /// <summary>Reads the two times at an index, and the options after them.</summary>
-    public string? Read(in CommandContext context, int at)
+    public string? Read(ref readonly CommandContext context, int at)
     {
         if ((context.Is(at, "-"u8) ? 0 : context.Timestamp(at)) is not { } from)
             return Prefix + "wrong fromTimestamp";
@@ -105,7 +105,7 @@ internal sealed class RangeQuery
             : samples;
     }
 
-    private string? ReadCount(in CommandContext context, int from)
+    private string? ReadCount(ref readonly CommandContext context, int from)
     {
         var at = context.Find("COUNT"u8, from);
         while (at >= 0 && (context.Is(at - 1, "AGGREGATION"u8) || context.Is(at - 1, "REDUCE"u8)))
@@ -118,7 +118,7 @@ internal sealed class RangeQuery
         return count > 0 ? null : Prefix + "Invalid COUNT value";
     }
 
-    private string? ReadBuckets(in CommandContext context, int from)
+    private string? ReadBuckets(ref readonly CommandContext context, int from)
     {
         if (context.Find("AGGREGATION"u8, from) is not (>= 0 and var at))
             return null;
@@ -144,7 +144,7 @@ internal sealed class RangeQuery
         return BucketOffset < 0 ? Prefix + "unknown BUCKETTIMESTAMP parameter" : null;
     }
 
-    private string? ReadAlignment(in CommandContext context, int range)
+    private string? ReadAlignment(ref readonly CommandContext context, int range)
     {
         if (context.Find("ALIGN"u8, range) + 1 is not (> 0 and var at))
             return null;
@@ -164,7 +164,7 @@ internal sealed class RangeQuery
             : null;
     }
 
-    private string? ReadValues(in CommandContext context, int at)
+    private string? ReadValues(ref readonly CommandContext context, int at)
     {
         if (at < 0)
             return null;
@@ -178,7 +178,7 @@ internal sealed class RangeQuery
         return null;
     }
 
-    private string? ReadTimes(in CommandContext context, int at)
+    private string? ReadTimes(ref readonly CommandContext context, int at)
     {
         if (at < 0)
             return null;

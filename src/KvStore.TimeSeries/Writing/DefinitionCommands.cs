@@ -65,21 +65,21 @@ internal static class DefinitionCommands
         Acknowledge(context);
     }
 
-    private static void Save(in CommandContext context, SeriesOptions options)
+    private static void Save(ref readonly CommandContext context, SeriesOptions options)
     {
         options.Save(context);
         context.Notify(SeriesModule.Event(context.Spec.Name), context[1]);
         context.Reply.Ok();
     }
 
-    private static void Acknowledge(in CommandContext context)
+    private static void Acknowledge(ref readonly CommandContext context)
     {
         context.Notify(SeriesModule.Event(context.Spec.Name + ":src"), context[1]);
         context.Notify(SeriesModule.Event(context.Spec.Name + ":dest"), context[2]);
         context.Reply.Ok();
     }
 
-    private static string? ReadRule(in CommandContext context, out Rule rule)
+    private static string? ReadRule(ref readonly CommandContext context, out Rule rule)
     {
         rule = default;
         if (context.Count is not (6 or 7) || !context.Is(3, "AGGREGATION"u8))

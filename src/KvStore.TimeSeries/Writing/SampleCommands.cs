@@ -58,7 +58,7 @@ internal static class SampleCommands
         context.Reply.Integer(count);
     }
 
-    private static string? AddAt(in CommandContext context, int key, bool hasOptions)
+    private static string? AddAt(ref readonly CommandContext context, int key, bool hasOptions)
     {
         if (context.Value(key + 2) is not { } value)
             return Prefix + "invalid value";
@@ -76,7 +76,7 @@ internal static class SampleCommands
             ?? Store(context, key, new(members), new(time, value), policy, SeriesModule.Added);
     }
 
-    private static string? Change(in CommandContext context, int sign)
+    private static string? Change(ref readonly CommandContext context, int sign)
     {
         var series = new Series(context.Keyspace, context[1].ToArray());
         if (!series.Exists && context.Keyspace.TypeOf(context[1]) != KeyType.None)
@@ -97,7 +97,7 @@ internal static class SampleCommands
                 new(KeyspaceEventClasses.Generic, context.Spec.Name));
     }
 
-    private static string? Create(in CommandContext context, int from)
+    private static string? Create(ref readonly CommandContext context, int from)
     {
         var options = new SeriesOptions(SeriesHeader.Default);
         if (options.Read(context, from) is { } error)
@@ -108,7 +108,7 @@ internal static class SampleCommands
 
     // Replies unless it returns an error.
     private static string? Store(
-        in CommandContext context, int key, in Lanes lanes, Sample sample, DuplicatePolicy policy, KeyEvent added)
+        ref readonly CommandContext context, int key, in Lanes lanes, Sample sample, DuplicatePolicy policy, KeyEvent added)
     {
         var (collections, self) = (context.Keyspace.Collections(KeyType.Module), context.Replica.Incarnation.Value);
         var header = HeaderOf(lanes.Members);

@@ -11,7 +11,7 @@ internal sealed class SeriesOptions(SeriesHeader header)
     private SeriesHeader _header = header;
     private Labels? _labels;
 
-    public static string? ReadPolicy(in CommandContext context, int at, ref DuplicatePolicy policy)
+    public static string? ReadPolicy(ref readonly CommandContext context, int at, ref DuplicatePolicy policy)
     {
         if (at < 0)
             return null;
@@ -24,7 +24,7 @@ internal sealed class SeriesOptions(SeriesHeader header)
                 : Prefix + "Unknown DUPLICATE_POLICY";
     }
 
-    public string? Read(in CommandContext context, int from)
+    public string? Read(ref readonly CommandContext context, int from)
     {
         var policy = _header.Policy;
         var error = ReadLabels(context, context.Find("LABELS"u8, from)) ?? ReadSizes(context, from)
@@ -35,7 +35,7 @@ internal sealed class SeriesOptions(SeriesHeader header)
     }
 
     /// <summary>Writes the header, and the labels if they were given, of the first key.</summary>
-    public void Save(in CommandContext context)
+    public void Save(ref readonly CommandContext context)
     {
         var collections = context.Keyspace.Collections(KeyType.Module);
         collections.Set(context[1], SeriesMembers.Header, SeriesMembers.BytesOf(in _header));
@@ -45,7 +45,7 @@ internal sealed class SeriesOptions(SeriesHeader header)
             collections.Delete(context[1], SeriesMembers.Labels);
     }
 
-    private string? ReadLabels(in CommandContext context, int at)
+    private string? ReadLabels(ref readonly CommandContext context, int at)
     {
         if (at < 0)
             return null;
@@ -62,7 +62,7 @@ internal sealed class SeriesOptions(SeriesHeader header)
         return null;
     }
 
-    private string? ReadSizes(in CommandContext context, int from)
+    private string? ReadSizes(ref readonly CommandContext context, int from)
     {
         if (context.Find("RETENTION"u8, from) is >= 0 and var retention)
         {
@@ -82,7 +82,7 @@ internal sealed class SeriesOptions(SeriesHeader header)
             : Prefix + "CHUNK_SIZE value must be a multiple of 8 in the range [48 .. 1048576]";
     }
 
-    private string? ReadEncoding(in CommandContext context, int from)
+    private string? ReadEncoding(ref readonly CommandContext context, int from)
     {
         var at = context.Find("ENCODING"u8, from);
         if (at + 1 == context.Count)
@@ -95,7 +95,7 @@ internal sealed class SeriesOptions(SeriesHeader header)
             : Prefix + "unknown ENCODING parameter";
     }
 
-    private string? ReadIgnore(in CommandContext context, int at)
+    private string? ReadIgnore(ref readonly CommandContext context, int at)
     {
         if (at < 0)
             return null;
