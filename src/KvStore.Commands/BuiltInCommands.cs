@@ -81,6 +81,6 @@ internal static class BuiltInCommands
     {
         Types = new(
             [new HashType(), new ListType(), new SetType(), new SortedSetType(), new StreamType(), new JsonType()],
-            modules),
+            [.. modules]),
     };
 }

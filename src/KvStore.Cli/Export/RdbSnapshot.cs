@@ -49,7 +49,7 @@ internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool is
         var collection = StoreCommands.Table.Types.OfKey(view, key, type);
         collection.Dump(view.Collections(type), key, reply);
         var payload = _dump.Written[(_dump.Written.IndexOf((byte)'\n') + 1)..^"\r\n".Length];
-        if (collection is TypeModule module && ModuleDump.IsOwn(payload))
+        if (collection is ModuleValueType module && ModuleDump.IsOwn(payload))
             _ownLayout ??= module.View.Titles;
         return payload;
     }

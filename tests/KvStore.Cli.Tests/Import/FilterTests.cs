@@ -37,6 +37,21 @@ public sealed class FilterTests : IDisposable
     }
 
     [Fact]
+    public async Task A_sparse_filter_in_an_RDB_file_stays_compressed_on_its_way()
+    {
+        _source.Call("CF.RESERVE", "sparse", "2000000");
+        _source.Call("CF.ADD", "sparse", "a");
+        var file = Path.Combine(Directory.CreateTempSubdirectory().FullName, "dump.rdb");
+
+        await _source.RunAsync("export", file, "--format", "rdb", "--with-modules", "--match", "sparse");
+        var code = await _target.RunAsync("import", file);
+        Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
+
+        code.ShouldBe(0, _target.Kv.Error);
+        _target.Call("CF.MEXISTS", "sparse", "a", "b").Items.Select(static item => item.Integer).ShouldBe([1, 0]);
+    }
+
+    [Fact]
     public async Task A_line_whose_value_is_no_filter_is_refused()
     {
         (await _target.ImportAsync("""{"key":"k","type":"MBbloom--","value":"a"}""")).ShouldNotBe(0);

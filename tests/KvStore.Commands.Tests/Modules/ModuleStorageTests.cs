@@ -1,3 +1,5 @@
+using System.Text;
+using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Commands.Tests.Modules;
@@ -133,9 +135,21 @@ public sealed class ModuleStorageTests : IDisposable
         old.Resp("KVDATA", "IMPORT", $"\u00ff\u0080\u0001k{(char)kind}", "x", "0").ShouldContain(needed);
 
         old.Replica.Data.KeyCount.ShouldBe(0);
-        module.Commands.ShouldAllBe(spec => spec.SinceProtocol >= module.SinceProtocol);
+        ((TypeModule)module).Commands.ShouldAllBe(spec => spec.SinceProtocol >= module.SinceProtocol);
         if (module.SinceProtocol >= ProtocolVersion.OneRedis)
             Ask("KVDATA EXPORT 0 FORMAT 8").ShouldContain("needs backup format 9");
+    }
+
+    [Fact]
+    public void A_member_from_a_backup_replaces_the_value_of_a_higher_kind()
+    {
+        _store.ServerInfo.Data.Target = _store.Replica;
+        Ask([.. ModuleSample.Of(1).Fill("old", 0), .. ModuleSample.Of(4).Fill("k", 3)]);
+        var header = Encoding.Latin1.GetString(_store.Replica.Data.Members("old"u8, out _)[0].Value);
+
+        _store.Resp("KVDATA", "IMPORT", "\u00ff\u0080\u0001k\u0001", header, "0").ShouldBe("+OK\r\n");
+
+        Ask("TYPE k").ShouldBe(ModuleSample.Of(1).Type);
     }
 
     [Fact]

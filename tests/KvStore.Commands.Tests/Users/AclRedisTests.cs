@@ -24,10 +24,11 @@ public sealed class AclRedisTests
         > ACL GETUSER
         -ERR wrong number of arguments for 'acl|getuser' command\r\n
         > ACL CAT
-        *24\r\n$8\r\nkeyspace\r\n$4\r\nread\r\n$5\r\nwrite\r\n$3\r\nset\r\n$9\r\nsortedset\r\n$4\r\nlist\r\n$4\r\n
+        *29\r\n$8\r\nkeyspace\r\n$4\r\nread\r\n$5\r\nwrite\r\n$3\r\nset\r\n$9\r\nsortedset\r\n$4\r\nlist\r\n$4\r\n
         hash\r\n$6\r\nstring\r\n$6\r\nbitmap\r\n$11\r\nhyperloglog\r\n$3\r\ngeo\r\n$6\r\nstream\r\n$6\r\npubsub\r\n
         $5\r\nadmin\r\n$4\r\nfast\r\n$4\r\nslow\r\n$8\r\nblocking\r\n$9\r\ndangerous\r\n$10\r\nconnection\r\n$11\r\n
-        transaction\r\n$9\r\nscripting\r\n$4\r\njson\r\n$6\r\nsearch\r\n$5\r\nbloom\r\n
+        transaction\r\n$9\r\nscripting\r\n$4\r\njson\r\n$6\r\nsearch\r\n$5\r\nbloom\r\n$6\r\ncuckoo\r\n$3\r\n
+        cms\r\n$4\r\ntopk\r\n$7\r\ntdigest\r\n$10\r\ntimeseries\r\n
         > ACL CAT foo
         -ERR Unknown category 'foo'\r\n
         > ACL CAT a b

@@ -3,6 +3,7 @@ using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Records;
 using KvStore.Cli.Import.Writing;
 using KvStore.Client;
+using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Cli.Export.Follow;
 
@@ -46,6 +47,8 @@ internal sealed class SpooledKey(KeyAddress address, TargetAbilities abilities) 
 
     public void Dump(RecordKey key, ReadOnlySpan<byte> payload)
     {
+        if (ModuleDump.IsOwn(payload))
+            throw TargetAbilities.Unstorable(address, TargetAbilities.OwnLayout);
         Restore(payload);
         IsWhole = true;
     }

@@ -8,6 +8,7 @@ using KvStore.Commands.Families.HyperLogLogs;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values.Json;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views.Modules;
 using KvStore.Core.Memory;
 
 namespace KvStore.Cli.Import.Follow;
@@ -18,6 +19,8 @@ namespace KvStore.Cli.Import.Follow;
 /// </summary>
 internal sealed class DigestSink(int maxValueBytes) : IRecordSink
 {
+    private const int MaxExpandedBytes = 1 << 30;
+
     private readonly XxHash128 _hash = new();
 
     // The key between Begin and End.
@@ -66,12 +69,15 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
     // The readers of a server pass only the values of modules as payloads.
     public void Dump(RecordKey key, ReadOnlySpan<byte> payload)
     {
+        var input = new ByteCursor(payload[1..]);
         if (ModuleValues.IsPayload(payload))
         {
-            Open(key, InexactTypes.Modules).Sum = HashOf(Part.Module, 0, payload);
+            // The two sides compress differently.
+            var budget = new DumpBudget(MaxExpandedBytes);
+            var expanded = ModuleDump.ReadPayload(RdbText.ReadLength(ref input), ref input, budget, expands: true);
+            Open(key, InexactTypes.Modules).Sum = HashOf(Part.Module, 0, budget.IsTooLong ? payload : expanded);
             return;
         }
-        var input = new ByteCursor(payload[1..]);
         var text = JsonDump.Read(RdbText.ReadLength(ref input), ref input, new DumpBudget(payload.Length));
         try
         {

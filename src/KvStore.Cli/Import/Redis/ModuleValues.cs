@@ -1,4 +1,5 @@
 using KvStore.Commands;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Modules;
@@ -9,7 +10,7 @@ namespace KvStore.Cli.Import.Redis;
 internal static class ModuleValues
 {
     /// <summary>The module whose values TYPE calls so; null if there is none.</summary>
-    public static TypeModule? Named(string type) => StoreCommands.Table.Types.ModuleNamed(type);
+    public static ModuleValueType? Named(string type) => StoreCommands.Table.Types.ModuleNamed(type);
 
     /// <summary>Whether a node may be able to restore the values with this ID.</summary>
     public static bool IsKnown(ulong id) => id == ModuleDump.ModuleId || Named(ModuleDump.NameOf(id)) is not null;
@@ -23,6 +24,6 @@ internal static class ModuleValues
 
     /// <summary>Whether a command, in upper case, belongs to a module.</summary>
     public static bool HasCommand(string name) => name.Contains('.', StringComparison.Ordinal)
-        && StoreCommands.Table.Types.Modules.SelectMany(static module => module.Commands)
+        && StoreCommands.Table.Types.Modules.Cast<TypeModule>().SelectMany(static module => module.Commands)
             .Any(spec => spec.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 }

@@ -46,8 +46,11 @@ internal sealed partial class PagedKeyReader(
                 return;
             }
             if (ModuleValues.Named(type) is not null && await AskAsync("DUMP", name) is var dump
-                && new RdbValueReader(sink).TryReadPayload(Key, dump.Bytes.Span))
+                && ModuleValues.IsPayload(dump.Bytes.Span))
+            {
+                sink.Dump(Key, dump.Bytes.Span);
                 return;
+            }
             var lengthCommand = LengthCommandOf(type)
                 ?? throw new SkippedException($"{SkipReason.UnsupportedType} {type}");
             var length = (await AskAsync(lengthCommand, name)).Integer;

@@ -2,6 +2,7 @@ using System.Globalization;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Views.Modules;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Writes;
@@ -273,10 +274,12 @@ public static class KvImportCommand
         }
     }
 
-    /// <summary>The collection under a member's key if it is of another type; otherwise empty.</summary>
+    /// <summary>The collection under a member's key if it is of another type or module; otherwise empty.</summary>
     private static MemberList OtherCollection(ReplicaData data, ReadOnlySpan<byte> name) =>
         StorageKey.NamesMember(name) && data.Members(KeyOf(name), out var type) is var members
-        && type != StorageKey.Parse(name).Collection
+        && StorageKey.Parse(name) is var member
+        && (type != member.Collection
+            || (type == KeyType.Module && !member.Member.StartsWith(ModuleMembers.KindOf(members))))
             ? members
             : default;
 

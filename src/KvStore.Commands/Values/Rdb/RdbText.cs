@@ -105,6 +105,29 @@ internal static class RdbText
         return text;
     }
 
+    /// <summary>Copies a string as it is stored, unless the output would get too long for the budget.</summary>
+    public static void Copy(scoped ref ByteCursor input, ArrayBufferWriter<byte> output, DumpBudget budget)
+    {
+        var length = ReadLength(ref input, out var isCode);
+        var (storedBytes, textBytes) = !isCode ? (length, 0)
+            : length < 3 ? (1UL << (int)length, 0)
+            : (ReadLength(ref input), ReadLength(ref input));
+        if ((isCode && length > 3) || textBytes > int.MaxValue)
+            input.Fail();
+        if (storedBytes > int.MaxValue || !budget.Allows((ulong)output.WrittenCount + storedBytes))
+        {
+            Skip(ref input, storedBytes, storedBytes, budget);
+            return;
+        }
+        if (isCode)
+            output.Write([(byte)(0xC0 | length)]);
+        if (!isCode || length == 3)
+            WriteLength(output, (int)storedBytes);
+        if (isCode && length == 3)
+            WriteLength(output, (int)textBytes);
+        output.Write(input.Take(storedBytes));
+    }
+
     /// <summary>Reads a string that packs several elements, such as a listpack, and returns those.</summary>
     /// <param name="input">Where it begins. It fails if the string is malformed.</param>
     /// <param name="budget">Pays for the string and the elements.</param>

@@ -54,9 +54,9 @@ internal static class ModuleDump
         return DumpPayload.Seal(output);
     }
 
-    /// <summary>Reads the rest of a value after its ID. Its first member is the header, which gives the module.</summary>
+    /// <summary>Reads the rest of a value after its ID. A partition may have left it without a header.</summary>
     public static List<(byte[] Name, byte[] Value)> Read(
-        ref ByteCursor input, DumpBudget budget, Func<byte, TypeModule?> moduleOf)
+        ref ByteCursor input, DumpBudget budget, Func<byte, ModuleValueType?> moduleOf)
     {
         List<(byte[] Name, byte[] Value)> members = [];
         while (RdbText.ReadLength(ref input) is not EndTag and var nameTag && !input.HasFailed)
@@ -64,8 +64,8 @@ internal static class ModuleDump
             var name = RdbText.Read(ref input, budget).ToArray();
             var hasTags = nameTag == StringTag && RdbText.ReadLength(ref input) == StringTag;
             var value = RdbText.Read(ref input, budget);
-            var header = members.Count > 0 ? members[0].Name : name;
-            if (hasTags && header is [var kind] && name.AsSpan().StartsWith(kind)
+            var first = members.Count > 0 ? members[0].Name : name;
+            if (hasTags && first is [var kind, ..] && name.AsSpan().StartsWith(kind)
                 && moduleOf(kind)?.IsValid(name, value) == true && budget.TrySpendElements(2))
                 members.Add((name, value.ToArray()));
             else
@@ -77,17 +77,28 @@ internal static class ModuleDump
     }
 
     /// <summary>
-    /// Makes a payload of the rest of any module's value after its ID. Equal values get equal bytes, because nothing is
-    /// compressed. It is cut short if too long.
+    /// Makes a payload of the rest of any module's value after its ID. It is cut short if too long.
     /// <code>
     /// data = { 1 number | 2 number | 3 (4 bytes) | 4 (8 bytes) | 5 string }, 0
     /// </code>
     /// </summary>
-    public static ReadOnlySpan<byte> ReadPayload(ulong id, scoped ref ByteCursor input, DumpBudget budget)
+    /// <param name="id">The ID.</param>
+    /// <param name="input">The data.</param>
+    /// <param name="budget">Bounds the payload.</param>
+    /// <param name="expands">Whether to undo compression, so that equal values get equal bytes.</param>
+    public static ReadOnlySpan<byte> ReadPayload(
+        ulong id, scoped ref ByteCursor input, DumpBudget budget, bool expands = false)
     {
         var output = Begin(id);
         while (RdbText.ReadLength(ref input) is not EndTag and var tag && !input.HasFailed)
         {
+            if (tag == StringTag && !expands)
+            {
+                if (!budget.IsTooLong)
+                    output.Write([StringTag]);
+                RdbText.Copy(ref input, output, budget);
+                continue;
+            }
             if (tag > StringTag)
                 input.Fail();
             var number = tag <= 2 ? RdbText.ReadLength(ref input) : 0;

@@ -8,14 +8,14 @@ using KvStore.Core.Storage;
 namespace KvStore.Commands.Views.Types;
 
 /// <summary>The types of collections that a table of commands offers.</summary>
-internal sealed class CollectionTypes(ImmutableArray<CollectionType> builtIn, ImmutableArray<TypeModule> modules)
+internal sealed class CollectionTypes(ImmutableArray<CollectionType> builtIn, ImmutableArray<ModuleValueType> modules)
 {
     public ImmutableArray<CollectionType> All { get; } = [.. builtIn, .. modules];
 
-    public ImmutableArray<TypeModule> Modules => modules;
+    public ImmutableArray<ModuleValueType> Modules => modules;
 
     /// <summary>The module of a kind; null if there is none.</summary>
-    public TypeModule? ModuleOf(byte kind)
+    public ModuleValueType? ModuleOf(byte kind)
     {
         foreach (var module in modules)
         {
@@ -26,7 +26,7 @@ internal sealed class CollectionTypes(ImmutableArray<CollectionType> builtIn, Im
     }
 
     /// <summary>The first module whose values TYPE calls so; null if there is none.</summary>
-    public TypeModule? ModuleNamed(string typeName) => modules.FirstOrDefault(module => module.TypeName == typeName);
+    public ModuleValueType? ModuleNamed(string typeName) => modules.FirstOrDefault(module => module.TypeName == typeName);
 
     /// <summary>The type of the collection that has this member; null if there is none.</summary>
     public CollectionType? OfMember(KeyType type, ReadOnlySpan<byte> member)
@@ -86,7 +86,7 @@ internal sealed class CollectionTypes(ImmutableArray<CollectionType> builtIn, Im
 
     /// <summary>Why the cluster cannot store this member of a module; null if it can.</summary>
     public string? RefusalOfKind(ReadOnlySpan<byte> member, Replica replica) =>
-        OfMember(KeyType.Module, member) is TypeModule module
+        OfMember(KeyType.Module, member) is ModuleValueType module
             ? module.RefusalIn(replica)
             : "ERR the value is of a type that this release does not have";
 }

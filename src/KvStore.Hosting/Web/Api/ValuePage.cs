@@ -4,7 +4,7 @@ using KvStore.Hosting.Web.Access;
 
 namespace KvStore.Hosting.Web.Api;
 
-/// <summary>A string, the text of a JSON document, the figures of a module's value, or one page of a collection.</summary>
+/// <summary>A string, the text of a JSON document, a module's figures, or one page of a collection.</summary>
 /// <param name="Length">The bytes of a string, or the members of the whole collection.</param>
 /// <param name="Value">The string, or an array of members; null for a string that is too long.</param>
 /// <param name="Cursor">Where the next page starts; null after the last one.</param>

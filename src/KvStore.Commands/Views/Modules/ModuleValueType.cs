@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Types;
@@ -11,12 +10,12 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Views.Modules;
 
 /// <summary>
-/// A type of value that only its own project knows. A value is a collection of <see cref="ModuleMembers"/>, so expiry,
+/// A module's type, apart from its commands. A value is a collection of <see cref="ModuleMembers"/>, so expiry,
 /// copies, replication, moves, backups and undo need nothing from it.
 /// </summary>
 /// <param name="kind">The first byte of the name of each member. It is stored, so it never changes.</param>
 /// <param name="typeName">What TYPE replies.</param>
-internal abstract class TypeModule(byte kind, string typeName) : CollectionType
+internal abstract class ModuleValueType(byte kind, string typeName) : CollectionType
 {
     private readonly byte[] _name = Encoding.ASCII.GetBytes(typeName);
 
@@ -26,9 +25,6 @@ internal abstract class TypeModule(byte kind, string typeName) : CollectionType
 
     /// <summary>The protocol from which all nodes know it. Its commands must have the same one.</summary>
     public virtual byte SinceProtocol => ProtocolVersion.OneRedis;
-
-    /// <summary>Its commands. Their group is also their ACL category.</summary>
-    public abstract IReadOnlyList<CommandSpec> Commands { get; }
 
     /// <summary>How the console shows a value.</summary>
     public abstract ModuleView View { get; }
