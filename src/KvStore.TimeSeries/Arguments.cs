@@ -25,7 +25,8 @@ internal static class Arguments
         return -1;
     }
 
-    public static string Whole(this ref readonly CommandContext context, int index) => Encoding.Latin1.GetString(context[index]);
+    public static string Whole(this ref readonly CommandContext context, int index) =>
+        Encoding.Latin1.GetString(context[index]);
 
     public static long? Integer(this ref readonly CommandContext context, int index) =>
         index < context.Count && AsciiInteger.TryParse(context[index], out var number) ? number : null;

@@ -38,22 +38,22 @@ internal sealed class LabelQuery
     {
         WantsKeysOnly = context.Spec.Name == "ts.queryindex";
         if (WantsKeysOnly)
-            return ReadFilters(context, 1, context.Count);
+            return ReadFilters(in context, 1, context.Count);
         var (filter, group) = (context.Find("FILTER"u8, 1), context.Find("GROUPBY"u8, 1));
         (WantsLatest, WantsAllLabels) = (context.Find("LATEST"u8, 1) >= 0, context.Find("WITHLABELS"u8, 1) >= 0);
         if (context.Spec.Name == "ts.mget")
         {
             return filter < 0
                 ? Errors.WrongArity(context.Spec)
-                : ReadSelected(context) ?? ReadFilters(context, filter + 1, context.Count);
+                : ReadSelected(in context) ?? ReadFilters(in context, filter + 1, context.Count);
         }
         Range = new() { IsReverse = context.Spec.Name == "ts.mrevrange", IsReduced = group >= 0 };
         var end = group < 0 ? context.Count : group;
-        return Range.Read(context, 1) ?? (filter < 0 ? Prefix + "missing FILTER argument" : ReadSelected(context))
+        return Range.Read(in context, 1) ?? (filter < 0 ? Prefix + "missing FILTER argument" : ReadSelected(in context))
             ?? (end < filter ? Prefix + "GROUPBY should always come after filter"
                 : end == filter + 1 ? Prefix + "missing labels for filter argument"
-                : ReadFilters(context, filter + 1, end))
-            ?? (group < 0 ? null : ReadGroup(context, group));
+                : ReadFilters(in context, filter + 1, end))
+            ?? (group < 0 ? null : ReadGroup(in context, group));
     }
 
     public bool Matches(Labels labels) =>

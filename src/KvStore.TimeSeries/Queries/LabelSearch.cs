@@ -34,7 +34,7 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
     public static void Run(ref CommandContext context)
     {
         var query = new LabelQuery();
-        if (SteppedRead.TryResume(ref context) || context.Fails(query.Read(context)))
+        if (SteppedRead.TryResume(ref context) || context.Fails(query.Read(in context)))
             return;
         var (keyspace, placement, replica) = (context.Keyspace, context.Placement, context.Replica);
         var (mayRead, isPart) = (FoundKeys.ReadableIn(in context), context.IsPart);
@@ -49,7 +49,7 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
     public static void Join(IReadOnlyList<ReadOnlyMemory<byte>> parts, ref CommandContext context)
     {
         var query = new LabelQuery();
-        if (SteppedRead.TryResume(ref context) || context.Fails(query.Read(context)))
+        if (SteppedRead.TryResume(ref context) || context.Fails(query.Read(in context)))
             return;
         SteppedRead.Start(ref context, read =>
         {

@@ -66,9 +66,9 @@ internal sealed class RangeQuery
         if ((context.Is(at + 1, "+"u8) ? long.MaxValue : context.Timestamp(at + 1)) is not { } to)
             return Prefix + "wrong toTimestamp";
         (From, To, WantsLatest) = (from, to, context.Find("LATEST"u8, at) >= 0);
-        return ReadCount(context, at) ?? ReadBuckets(context, at) ?? ReadAlignment(context, at)
-            ?? ReadValues(context, context.Find("FILTER_BY_VALUE"u8, at))
-            ?? ReadTimes(context, context.Find("FILTER_BY_TS"u8, at));
+        return ReadCount(in context, at) ?? ReadBuckets(in context, at) ?? ReadAlignment(in context, at)
+            ?? ReadValues(in context, context.Find("FILTER_BY_VALUE"u8, at))
+            ?? ReadTimes(in context, context.Find("FILTER_BY_TS"u8, at));
     }
 
     /// <summary>The rows of a series, each as <see cref="Width"/> samples, with pauses between rows.</summary>
@@ -122,7 +122,7 @@ internal sealed class RangeQuery
     {
         if (context.Find("AGGREGATION"u8, from) is not (>= 0 and var at))
             return null;
-        if (ReadAggregation(context, at, out var aggregators, out var durationMs) is { } error)
+        if (ReadAggregation(in context, at, out var aggregators, out var durationMs) is { } error)
             return error;
         var (empty, stamp) = (context.Find("EMPTY"u8, from), context.Find("BUCKETTIMESTAMP"u8, from));
         (Aggregators, Buckets, ShowsEmpty) = (aggregators, new(durationMs, 0), empty >= 0);

@@ -28,7 +28,7 @@ internal static class SeriesCommands
         if (SteppedRead.TryResume(ref context))
             return;
         var query = new RangeQuery { IsReverse = context.Spec.Name == "ts.revrange" };
-        if (context.Open(1) is not { } series || context.Fails(query.Read(context, 2)))
+        if (context.Open(1) is not { } series || context.Fails(query.Read(in context, 2)))
             return;
         var latest = query.WantsLatest ? Compactions.Of(series, in context).Latest() : Sample.None;
         SteppedRead.Start(ref context, read => WriteRows(read, query.Run(series, latest, query.MaxRows), query.Width));

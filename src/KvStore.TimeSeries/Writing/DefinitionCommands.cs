@@ -13,20 +13,20 @@ internal static class DefinitionCommands
     {
         var options = new SeriesOptions(SeriesHeader.Default);
         var exists = context.Keyspace.TypeOf(context[1]) != KeyType.None;
-        if (!context.Fails(options.Read(context, 2) ?? (exists ? Prefix + "key already exists" : null)))
-            Save(context, options);
+        if (!context.Fails(options.Read(in context, 2) ?? (exists ? Prefix + "key already exists" : null)))
+            Save(in context, options);
     }
 
     public static void Alter(ref CommandContext context)
     {
         var options = new SeriesOptions(new Series(context.Keyspace, context[1].ToArray()).Header);
-        if (!context.Fails(options.Read(context, 2)) && context.Open(1) is not null)
-            Save(context, options);
+        if (!context.Fails(options.Read(in context, 2)) && context.Open(1) is not null)
+            Save(in context, options);
     }
 
     public static void CreateRule(ref CommandContext context)
     {
-        if (context.Fails(ReadRule(context, out var rule))
+        if (context.Fails(ReadRule(in context, out var rule))
             || context.Open(1) is not { } source || context.Open(2) is not { } destination)
             return;
         var (from, to) = (Compactions.Of(source, in context), Compactions.Of(destination, in context));
@@ -48,7 +48,7 @@ internal static class DefinitionCommands
             source.Key, Rule.NameOf(SeriesMembers.RuleTag, destination.Key), SeriesMembers.BytesOf(in rule));
         source.Collections.Delete(source.Key, Rule.NameOf(SeriesMembers.BucketTag, destination.Key));
         source.Collections.Set(destination.Key, SeriesMembers.Source, source.Key);
-        Acknowledge(context);
+        Acknowledge(in context);
     }
 
     public static void DeleteRule(ref CommandContext context)
@@ -62,12 +62,12 @@ internal static class DefinitionCommands
             return;
         compactions.Forget(destination.Key);
         source.Collections.Delete(destination.Key, SeriesMembers.Source);
-        Acknowledge(context);
+        Acknowledge(in context);
     }
 
     private static void Save(ref readonly CommandContext context, SeriesOptions options)
     {
-        options.Save(context);
+        options.Save(in context);
         context.Notify(SeriesModule.Event(context.Spec.Name), context[1]);
         context.Reply.Ok();
     }
@@ -84,7 +84,7 @@ internal static class DefinitionCommands
         rule = default;
         if (context.Count is not (6 or 7) || !context.Is(3, "AGGREGATION"u8))
             return Errors.WrongArity(context.Spec);
-        if (RangeQuery.ReadAggregation(context, 3, out var aggregators, out var durationMs) is { } error)
+        if (RangeQuery.ReadAggregation(in context, 3, out var aggregators, out var durationMs) is { } error)
             return error;
         if ((context.Count == 7 ? context.Timestamp(6) : 0) is not { } alignment)
             return Prefix + "Couldn't parse alignTimestamp";

@@ -16,7 +16,7 @@ internal static class SampleCommands
 
     private const string NegativeTime = Prefix + "invalid timestamp, must be a nonnegative integer";
 
-    public static void Add(ref CommandContext context) => context.Fails(AddAt(context, 1, hasOptions: true));
+    public static void Add(ref CommandContext context) => context.Fails(AddAt(in context, 1, hasOptions: true));
 
     public static void MultiAdd(ref CommandContext context)
     {
@@ -24,17 +24,17 @@ internal static class SampleCommands
             return;
         context.Reply.Array(context.Count / 3);
         for (var i = 1; i < context.Count; i += 3)
-            context.Fails(AddAt(context, i, hasOptions: false));
+            context.Fails(AddAt(in context, i, hasOptions: false));
     }
 
-    public static void Increment(ref CommandContext context) => context.Fails(Change(context, sign: 1));
+    public static void Increment(ref CommandContext context) => context.Fails(Change(in context, sign: 1));
 
-    public static void Decrement(ref CommandContext context) => context.Fails(Change(context, sign: -1));
+    public static void Decrement(ref CommandContext context) => context.Fails(Change(in context, sign: -1));
 
     public static void Delete(ref CommandContext context)
     {
         var range = new RangeQuery();
-        if (context.Fails(range.Read(context, 2)) || context.Open(1) is not { } series)
+        if (context.Fails(range.Read(in context, 2)) || context.Open(1) is not { } series)
             return;
         var (compactions, last, horizon) = (Compactions.Of(series, in context), series.Last, series.Horizon);
         if (compactions.Listed().Exists(rule => rule.Rule.Buckets.StartOf(range.From) < horizon))
@@ -47,7 +47,7 @@ internal static class SampleCommands
         var writer = new SeriesWriter(series.Collections, series.Key, context.Replica.Incarnation.Value);
         // The series must outlive its samples, even if a partition has taken its header.
         if (series.Get(SeriesMembers.Header).IsEmpty)
-            new SeriesOptions(SeriesHeader.Default).Save(context);
+            new SeriesOptions(SeriesHeader.Default).Save(in context);
         // Without its last sample, the retention would show samples again that had expired.
         if (count > 0 && range.To >= last.Time)
             writer.Remove(0, horizon - 1);
@@ -69,11 +69,11 @@ internal static class SampleCommands
         var (type, policy) = (context.Keyspace.TypeOf(context[key]), DuplicatePolicy.None);
         var members = type == KeyType.Module ? context.Keyspace.Collections(type).Members(context[key]) : default;
         if (type == KeyType.None && hasOptions)
-            return Create(context, from: 4) ?? AddAt(context, key, hasOptions: false);
+            return Create(in context, from: 4) ?? AddAt(in context, key, hasOptions: false);
         if (ModuleMembers.KindOf(members) != SeriesMembers.Kind)
             return Prefix + "the key is not a TSDB key";
-        return SeriesOptions.ReadPolicy(context, hasOptions ? context.Find("ON_DUPLICATE"u8, 4) : -1, ref policy)
-            ?? Store(context, key, new(members), new(time, value), policy, SeriesModule.Added);
+        return SeriesOptions.ReadPolicy(in context, hasOptions ? context.Find("ON_DUPLICATE"u8, 4) : -1, ref policy)
+            ?? Store(in context, key, new(members), new(time, value), policy, SeriesModule.Added);
     }
 
     private static string? Change(ref readonly CommandContext context, int sign)
@@ -92,23 +92,24 @@ internal static class SampleCommands
             return "TSDB: timestamp must be equal to or higher than the maximum existing timestamp";
         if (double.IsNaN(last.Value))
             return Prefix + "cannot increment/decrement NaN value";
-        return (time < 0 ? NegativeTime : series.Exists ? null : Create(context, from: 3))
-            ?? Store(context, 1, series.Lanes, new(time, last.Value + (sign * amount)), DuplicatePolicy.Last,
+        return (time < 0 ? NegativeTime : series.Exists ? null : Create(in context, from: 3))
+            ?? Store(in context, 1, series.Lanes, new(time, last.Value + (sign * amount)), DuplicatePolicy.Last,
                 new(KeyspaceEventClasses.Generic, context.Spec.Name));
     }
 
     private static string? Create(ref readonly CommandContext context, int from)
     {
         var options = new SeriesOptions(SeriesHeader.Default);
-        if (options.Read(context, from) is { } error)
+        if (options.Read(in context, from) is { } error)
             return error;
-        options.Save(context);
+        options.Save(in context);
         return null;
     }
 
     // Replies unless it returns an error.
     private static string? Store(
-        ref readonly CommandContext context, int key, in Lanes lanes, Sample sample, DuplicatePolicy policy, KeyEvent added)
+        ref readonly CommandContext context, int key, in Lanes lanes, Sample sample, DuplicatePolicy policy,
+        KeyEvent added)
     {
         var (collections, self) = (context.Keyspace.Collections(KeyType.Module), context.Replica.Incarnation.Value);
         var header = HeaderOf(lanes.Members);

@@ -27,9 +27,10 @@ internal sealed class SeriesOptions(SeriesHeader header)
     public string? Read(ref readonly CommandContext context, int from)
     {
         var policy = _header.Policy;
-        var error = ReadLabels(context, context.Find("LABELS"u8, from)) ?? ReadSizes(context, from)
-            ?? ReadEncoding(context, from) ?? ReadPolicy(context, context.Find("DUPLICATE_POLICY"u8, from), ref policy)
-            ?? ReadIgnore(context, context.Find("IGNORE"u8, from));
+        var error = ReadLabels(in context, context.Find("LABELS"u8, from)) ?? ReadSizes(in context, from)
+            ?? ReadEncoding(in context, from)
+            ?? ReadPolicy(in context, context.Find("DUPLICATE_POLICY"u8, from), ref policy)
+            ?? ReadIgnore(in context, context.Find("IGNORE"u8, from));
         _header = _header with { Policy = policy };
         return error;
     }
