@@ -1,3 +1,4 @@
+using KvStore.Protocol.Resp;
 using KvStore.TimeSeries.Storage;
 
 namespace KvStore.TimeSeries.Queries;
@@ -14,6 +15,9 @@ internal sealed class Aggregation(RangeQuery query, Series series)
     // The nearest number that was passed before the current bucket.
     private Sample _passed = Sample.None;
     private int _rows;
+
+    // The two numbers on each side of the last empty bucket, nearest first.
+    private (List<Sample> Before, List<Sample> After)? _around;
 
     public IEnumerable<Sample> Of(IEnumerable<Sample> samples)
     {
@@ -50,6 +54,7 @@ internal sealed class Aggregation(RangeQuery query, Series series)
     // The row of a bucket, unless its start is negative, and the empty rows from there to the next sample.
     private IEnumerable<Sample> Close(long start, Summary summary, Sample next)
     {
+        _around = null;
         if (start >= 0 && (query.ShowsEmpty || Array.Exists(query.Aggregators, summary.Counts)))
         {
             foreach (var cell in RowOf(start, summary, next))
@@ -61,6 +66,9 @@ internal sealed class Aggregation(RangeQuery query, Series series)
         if (!query.ShowsEmpty)
             yield break;
         var (from, to) = GapBetween(start, next);
+        var rows = Math.Min((to - from) / _buckets.DurationMs, query.MaxRows - _rows);
+        if (from <= to && _rows + rows > query.RowsThatFit)
+            throw new ReplyTooLongException();
         while (from <= to)
         {
             var empty = _buckets.StartOf(query.IsReverse ? to : from);
@@ -108,16 +116,25 @@ internal sealed class Aggregation(RangeQuery query, Series series)
         return _row;
     }
 
+    // They change within a gap only at a sample that a filter hides.
+    private (List<Sample> Before, List<Sample> After) Around(long time)
+    {
+        if (_around is not var (before, after)
+            || (before.Count > 0 && before[0].Time >= time) || (after.Count > 0 && after[0].Time < time))
+        {
+            before = [.. series.Neighbours(time, isBefore: true).Take(2)];
+            after = [.. series.Neighbours(time, isBefore: false).Take(2)];
+            _around = (before, after);
+        }
+        return (before, after);
+    }
+
     private double Weighted(long start, in Summary summary, Sample before, Sample after)
     {
         var end = Sample.Later(_buckets.LastOf(start), 1);
         var (from, to) = (Math.Max(start, query.From), Math.Min(end, query.To));
         if (summary.Numbers == 0)
-        {
-            return WeightedEmpty(
-                [.. series.Neighbours(from, isBefore: true).Take(2)], from, to,
-                [.. series.Neighbours(to, isBefore: false).Take(2)]);
-        }
+            return WeightedEmpty(Around(from).Before, from, to, Around(to).After);
         if (!before.Exists)
             before = series.Neighbours(from, isBefore: true).FirstOrDefault(Sample.None);
         if (!after.Exists && Math.Min(end - 1, query.To) is < long.MaxValue and var last)

@@ -10,8 +10,12 @@ internal sealed class RangeQuery
     private const int MaxAggregators = 16;
     private const int MaxTimes = 128;
 
+    // The shortest number, or head of an array, in a reply.
+    private const int ElementBytes = 4;
+
     private (double Min, double Max)? _values;
     private SortedSet<long>? _times;
+    private int _maxReplyBytes;
 
     public long From { get; private set; }
 
@@ -37,6 +41,9 @@ internal sealed class RangeQuery
 
     /// <summary>The number of values in a row.</summary>
     public int Width => Math.Max(Aggregators.Length, 1);
+
+    /// <summary>No reply has room for more rows.</summary>
+    public int RowsThatFit => _maxReplyBytes / (ElementBytes * (2 + Width));
 
     public static string? ReadAggregation(
         ref readonly CommandContext context, int at, out Aggregator[] aggregators, out long durationMs)
@@ -65,6 +72,7 @@ internal sealed class RangeQuery
             return Prefix + "wrong fromTimestamp";
         if ((context.Is(at + 1, "+"u8) ? long.MaxValue : context.Timestamp(at + 1)) is not { } to)
             return Prefix + "wrong toTimestamp";
+        _maxReplyBytes = context.Limits.MaxReplyBytes;
         (From, To, WantsLatest) = (from, to, context.Find("LATEST"u8, at) >= 0);
         return ReadCount(in context, at) ?? ReadBuckets(in context, at) ?? ReadAlignment(in context, at)
             ?? ReadValues(in context, context.Find("FILTER_BY_VALUE"u8, at))

@@ -24,6 +24,9 @@ internal readonly record struct Tail(Sample Last, long Span, int OwnRank, bool H
 /// <summary>Finds samples among the chunks of a series, which may overlap. Valid until the next write.</summary>
 internal readonly struct Lanes(MemberList members)
 {
+    // Few chunks outlive the retention, and each is passed in one step.
+    private const int MostPassedChunks = 32;
+
     public MemberList Members => members;
 
     public static Chunk ChunkOf(Member member) => new(member.Name, member.Value);
@@ -150,8 +153,13 @@ internal readonly struct Lanes(MemberList members)
     public List<byte[]>? Expired(long time, int mostInLane)
     {
         List<byte[]>? names = null;
-        for (var end = members.Count; TryLaneBefore(end, out _, out var start); end = start)
+        for (var end = members.Count; TryLaneBefore(end, out var lane, out var start); end = start)
         {
+            if (lane == Chunk.Corrections)
+            {
+                AddExpiredCorrections(ref names, start, end, time, mostInLane);
+                continue;
+            }
             foreach (var member in members.Forward(start, Math.Min(end - start, mostInLane)))
             {
                 if (ChunkOf(member) is { IsWhole: true } chunk && chunk.Bound >= time)
@@ -160,6 +168,37 @@ internal readonly struct Lanes(MemberList members)
             }
         }
         return names;
+    }
+
+    // A correction stays while a chunk covers its time, or a longer retention would show the overwritten value.
+    private void AddExpiredCorrections(ref List<byte[]>? names, int rank, int end, long time, int most)
+    {
+        for (var passed = 0; rank < end && most > 0 && passed < MostPassedChunks;)
+        {
+            var correction = At(rank);
+            if (correction.IsWhole && correction.First >= time)
+                return;
+            if (correction.IsWhole && CoveredUntil(correction.First) is >= 0 and var last)
+            {
+                rank = last >= time ? end : Math.Max(RankOf(Chunk.Corrections, last + 1), rank + 1);
+                passed++;
+                continue;
+            }
+            (names ??= []).Add(members.NameAt(rank++).ToArray());
+            most--;
+        }
+    }
+
+    // The last time of the chunks that cover a time, apart from corrections; -1 if none does.
+    private long CoveredUntil(long time)
+    {
+        var (from, to, last) = (time, time, -1L);
+        foreach (var rank in Select(ref from, ref to, int.MaxValue))
+        {
+            if (At(rank) is { Lane: not Chunk.Corrections } chunk)
+                last = Math.Max(last, chunk.Last.Time);
+        }
+        return last;
     }
 
     private int RankOf(byte lane, long first) =>

@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Storage;
 using KvStore.TimeSeries.Storage;
 
 namespace KvStore.TimeSeries.Writing;
@@ -14,6 +16,20 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
 
     public static Compactions Of(Series series, ref readonly CommandContext context) =>
         new(series, context.Placement, context.Replica);
+
+    /// <summary>About the most bytes that the rules among these members repeat for one sample.</summary>
+    public static long CostOfSample(in MemberList members, int keyBytes)
+    {
+        var (first, cost) = (members.LowerBound([SeriesMembers.Kind, SeriesMembers.RuleTag]), 0L);
+        foreach (var member in members.Forward(first, Math.Min(members.Count - first, Rule.MaxPerSeries)))
+        {
+            if (member.Name is not [SeriesMembers.Kind, SeriesMembers.RuleTag, .. var destination])
+                break;
+            // The open bucket names both keys, and a closed one may write one chunk and delete another.
+            cost += keyBytes + (3L * destination.Length) + Unsafe.SizeOf<OpenBucket>();
+        }
+        return cost;
+    }
 
     /// <summary>Every stored rule, in the order of creation.</summary>
     public List<(Series Destination, Rule Rule)> Stored()
@@ -38,6 +54,9 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
     /// <summary>The key that is compacted into this series, also if that rule is at rest; null for none.</summary>
     public byte[]? Origin() => source.Source is { } key && (!Reaches(key) || RuleIn(key) is not null) ? key : null;
 
+    /// <summary>Whether a rule that is not at rest fills this series.</summary>
+    public bool IsFed() => Origin() is { } key && Reaches(key);
+
     /// <summary>The open bucket of the rule that fills this series, if that is later than its samples.</summary>
     public Sample Latest()
     {
@@ -50,7 +69,7 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
     /// <summary>Takes in a sample after the last one, and writes the buckets that it closes.</summary>
     public void OnAppended(Sample sample, ref readonly CommandContext context)
     {
-        foreach (var (destination, rule) in InForce())
+        foreach (var (destination, rule) in PruneToInForce())
         {
             var (bucket, start) = (BucketOf(source, destination), rule.Buckets.StartOf(sample.Time));
             if (start > bucket.Start)
@@ -72,7 +91,7 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
     public void OnChanged(long from, long to, long oldLast)
     {
         var last = source.Last;
-        foreach (var (destination, rule) in InForce())
+        foreach (var (destination, rule) in PruneToInForce())
         {
             var open = last.Exists ? rule.Buckets.StartOf(last.Time) : -1;
             var (first, final) = (rule.Buckets.StartOf(from), rule.Buckets.StartOf(Math.Min(to, oldLast)));
@@ -110,8 +129,21 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
             ? bucket
             : new(-1, Sample.None);
 
-    private List<(Series Destination, Rule Rule)> InForce() =>
-        Stored().FindAll(rule => Reaches(rule.Destination.Key) && Feeds(rule.Destination));
+    // It drops the rules that have ended, or an old dump of a destination would bring its rule back.
+    private List<(Series Destination, Rule Rule)> PruneToInForce()
+    {
+        List<(Series Destination, Rule Rule)> rules = [];
+        foreach (var rule in Stored())
+        {
+            if (!Reaches(rule.Destination.Key))
+                continue;
+            if (Feeds(rule.Destination))
+                rules.Add(rule);
+            else
+                Forget(rule.Destination.Key);
+        }
+        return rules;
+    }
 
     private Rule? RuleIn(byte[] origin) => SeriesMembers.TryRead(
         new Series(source.Keyspace, origin).Get(Rule.NameOf(SeriesMembers.RuleTag, source.Key)), out Rule rule)

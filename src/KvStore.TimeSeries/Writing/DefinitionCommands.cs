@@ -33,7 +33,7 @@ internal static class DefinitionCommands
         var rules = from.Listed();
         var refusal = from.Origin() is not null ? "the source key already has a source rule"
             : to.Listed().Count > 0 ? "the destination key already has a dst rule"
-            : to.Origin() is not null ? "the destination key already has a src rule"
+            : to.IsFed() ? "the destination key already has a src rule"
             : rules.Count >= Rule.MaxPerSeries ? $"a series may have at most {Rule.MaxPerSeries} rules"
             : null;
         if (context.Fails(refusal is null ? null : Prefix + refusal))

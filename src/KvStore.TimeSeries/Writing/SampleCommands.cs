@@ -22,6 +22,7 @@ internal static class SampleCommands
     {
         if (context.Fails(context.Count % 3 == 1 ? null : Errors.WrongArity(context.Spec)))
             return;
+        CheckCostOfRules(in context);
         context.Reply.Array(context.Count / 3);
         for (var i = 1; i < context.Count; i += 3)
             context.Fails(AddAt(in context, i, hasOptions: false));
@@ -58,6 +59,22 @@ internal static class SampleCommands
         context.Reply.Integer(count);
     }
 
+    private static void CheckCostOfRules(ref readonly CommandContext context)
+    {
+        var (total, cost) = (0L, 0L);
+        for (var i = 1; i < context.Count; i += 3)
+        {
+            if (i == 1 || !context[i].SequenceEqual(context[i - 3]))
+                cost = Compactions.CostOfSample(MembersAt(in context, i), context[i].Length);
+            total += cost;
+            WriteLimit.Check(total);
+        }
+    }
+
+    // None if the key is not a module's.
+    private static MemberList MembersAt(ref readonly CommandContext context, int key) =>
+        context.Keyspace.Collections(KeyType.Module).Open(context[key]).MembersOrNone();
+
     private static string? AddAt(ref readonly CommandContext context, int key, bool hasOptions)
     {
         if (context.Value(key + 2) is not { } value)
@@ -66,9 +83,8 @@ internal static class SampleCommands
             return Prefix + "invalid timestamp";
         if (time < 0)
             return NegativeTime;
-        var (type, policy) = (context.Keyspace.TypeOf(context[key]), DuplicatePolicy.None);
-        var members = type == KeyType.Module ? context.Keyspace.Collections(type).Members(context[key]) : default;
-        if (type == KeyType.None && hasOptions)
+        var (members, policy) = (MembersAt(in context, key), DuplicatePolicy.None);
+        if (members.Count == 0 && hasOptions && context.Keyspace.TypeOf(context[key]) == KeyType.None)
             return Create(in context, from: 4) ?? AddAt(in context, key, hasOptions: false);
         if (ModuleMembers.KindOf(members) != SeriesMembers.Kind)
             return Prefix + "the key is not a TSDB key";

@@ -62,5 +62,10 @@ public sealed class SeriesGroupTests : RoutingSpec
 
         Client.Resp($"TS.MADD {Far} 1 1 {Far} 20 1", $"TS.GET {other}").ShouldBe("*2 :1 :20 *0");
         Client.Lines($"TS.INFO {Far}").ShouldContain($"rules {other} 10 SUM");
+
+        Client.Resp($"TS.CREATE {{{other}}}s", $"TS.CREATERULE {{{other}}}s {other} AGGREGATION sum 10")
+            .ShouldBe("+OK +OK");
+        Client.Lines($"TS.MADD {{{other}}}s 1 5 {{{other}}}s 20 1").ShouldBe("1 20");
+        Client.Lines($"TS.GET {other}").ShouldBe("0 5");
     }
 }

@@ -146,6 +146,63 @@ public sealed class SeriesStorageTests : SeriesSpec
     }
 
     [Fact]
+    public void An_addition_drops_a_rule_whose_destination_is_gone_so_that_its_old_dump_receives_nothing()
+    {
+        Ask("TS.CREATE k; TS.CREATE d; TS.CREATERULE k d AGGREGATION sum 10");
+        var old = Dump("d");
+        Ask("DEL d; TS.ADD k 1 1");
+
+        Restore("d", old).ShouldBe("+OK");
+
+        Ask("TS.MADD k 20 1 k 40 1; TS.GET d LATEST").ShouldBe("*2 :20 :40 *0");
+    }
+
+    [Theory]
+    [InlineData("TS.RANGE")]
+    [InlineData("TS.REVRANGE")]
+    public void A_gap_with_more_rows_than_a_reply_holds_is_refused_in_the_first_slice(string command)
+    {
+        var range = $"{command} k - + AGGREGATION twa 1 EMPTY";
+        Ask("TS.ADD k 0 1; TS.ADD k 1000000000000 1");
+
+        Store.Resp(range.Split(' ')).ShouldStartWith("-ERR reply exceeds kv.limits.reply");
+        Ask($"MULTI; {range}; EXEC").ShouldContain("-ERR reply exceeds kv.limits.reply");
+        Ask($"{range} COUNT 3").ShouldStartWith("*3 ");
+    }
+
+    [Fact]
+    public void Empty_weighted_buckets_follow_the_samples_that_a_filter_hides()
+    {
+        Ask("TS.CREATE k; TS.MADD k 0 0 k 20 20 k 40 0");
+
+        Ask("TS.RANGE k - + FILTER_BY_VALUE 0 0 AGGREGATION twa 10 EMPTY").ShouldContain(":10 +15 *2 :20 +0 *2 :30 +5");
+    }
+
+    [Fact]
+    public void Additions_whose_rules_would_write_too_much_are_refused_whole()
+    {
+        Ask("TS.CREATE k");
+        foreach (var destination in Enumerable.Range(0, 8).Select(static i => new string('d', 50_000) + i))
+            Ask($"TS.CREATE {destination}; TS.CREATERULE k {destination} AGGREGATION sum 10").ShouldBe("+OK +OK");
+
+        Ask($"TS.MADD {string.Join(' ', Enumerable.Range(0, 1_000).Select(static i => $"k {i} 1"))}")
+            .ShouldStartWith("-ERR each member repeats the key");
+        Ask("TS.GET k; TS.MADD k 1 1 k 2 1").ShouldBe("*0 *2 :1 :2");
+    }
+
+    [Fact]
+    public void Retention_keeps_a_correction_as_long_as_the_chunk_that_it_overrides()
+    {
+        Restore("k", BytesOf(Compressed));
+        Ask("TS.ADD k 11 9 ON_DUPLICATE last; TS.ALTER k RETENTION 10; TS.ADD k 70002 1");
+
+        Ask("TS.ALTER k RETENTION 0; TS.RANGE k 11 11").ShouldBe("+OK *1 *2 :11 +9");
+
+        Ask("TS.ALTER k RETENTION 10; TS.ADD k 9000000 1; TS.ADD k 9000001 1");
+        Ask("TS.ALTER k RETENTION 0; TS.RANGE k 11 11").ShouldBe("+OK *0");
+    }
+
+    [Fact]
     public void The_console_plots_at_most_so_many_points()
     {
         Ask("TS.CREATE k");
