@@ -60,9 +60,14 @@ internal static class ChunkCommands
             return $"ERR the chunk is longer than {FilterMembers.MaxChangedBytes} bytes; send it in pieces";
         if (filter.TryGet([kind], out var stored))
         {
-            return kind != BloomMembers.Kind ? RedisChunks.Load(filters, context[1], new(stored.Value), iterator, chunk)
-                : iterator > HeaderIterator ? BloomChunks.Load(filters, context[1], new(stored.Value), chunk)
+            var copy = stored.Value.ToArray();
+            var error = kind != BloomMembers.Kind ? RedisChunks.Load(filters, context[1], new(copy), iterator, chunk)
+                : iterator > HeaderIterator ? BloomChunks.Load(filters, context[1], new(copy), chunk)
                 : BadData;
+            // The header is last, so a deletion that spares a block spares it too.
+            if (error is null)
+                filters.Set(context[1], [kind], copy);
+            return error;
         }
         if (iterator != HeaderIterator)
             return BloomCommands.NotFound;

@@ -89,9 +89,13 @@ internal static class RedisDump
             version == 0 ? ((long)(capacity * bitsPerItem), 0) : (Number(ref input), Number(ref input));
         var layer = new RedisLayer(bits, Count: 0, rate, bitsPerItem, hashes, capacity, log2Bits);
         Expect(StringTag, ref input);
-        if (!layer.IsValid || !new LayerReader(index, layer, members, budget).TryRead(ref input))
+        var reader = new BlockReader(layer.Bytes, RedisLayer.BlockBytes, NameOf, members, budget);
+        if (!layer.IsValid || !reader.TryRead(ref input))
             input.Fail();
         return layer with { Count = Number(ref input) };
+
+        byte[] NameOf(uint block) =>
+            BloomMembers.NameOf(RedisBloomModule.IdOf(index, block), stackalloc byte[sizeof(long)]).ToArray();
     }
 
     private static void Expect(byte tag, ref ByteCursor input)
@@ -129,7 +133,7 @@ internal static class RedisDump
         WriteZeros(text, length - at, compresses);
         if (!compresses)
             return;
-        output.Write([LayerReader.Compressed]);
+        output.Write([BlockReader.Compressed]);
         WriteLength(output, text.WrittenCount);
         WriteLength(output, length);
         output.Write(text.WrittenSpan);

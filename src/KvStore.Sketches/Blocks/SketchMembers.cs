@@ -49,6 +49,7 @@ internal sealed class SketchMembers
     private long _changedBytes;
     private long _steps;
 
+    /// <summary>Opens a sketch, which may not exist.</summary>
     /// <exception cref="WrongTypeException">The key has another type.</exception>
     public SketchMembers(IKeyspace keyspace, ReadOnlySpan<byte> key, byte kind)
     {
@@ -84,6 +85,7 @@ internal sealed class SketchMembers
         Save(header);
     }
 
+    /// <summary>Charges the command for work.</summary>
     /// <exception cref="WriteTooLongException">The command would keep other clients waiting for too long.</exception>
     public void Spend(long steps)
     {

@@ -18,6 +18,7 @@ internal ref struct CuckooBlocks
 
     private static readonly byte[] Zeros = new byte[CuckooMembers.MaxBlockBytes];
 
+    private readonly IKeyspace _keyspace;
     private readonly ICollections _collections;
     private readonly ReadOnlySpan<byte> _key;
     private readonly CuckooHeader _storedHeader;
@@ -30,6 +31,7 @@ internal ref struct CuckooBlocks
     /// <exception cref="WrongTypeException">The key has another type.</exception>
     public CuckooBlocks(IKeyspace keyspace, ReadOnlySpan<byte> key)
     {
+        _keyspace = keyspace;
         _collections = keyspace.Collections(KeyType.Module);
         _key = key;
         _members = ModuleMembers.Open(keyspace, key, CuckooMembers.Kind);
@@ -106,6 +108,9 @@ internal ref struct CuckooBlocks
     /// <summary>Writes the changes. The header is last, so a deletion that spares a block spares it too.</summary>
     public void Save()
     {
+        // A new filter does not inherit the blocks that a partition has left without a header.
+        if (!_storedHeader.Exists && _collections.Count(_key) > 0)
+            _keyspace.Delete(_key);
         Span<byte> name = stackalloc byte[CuckooMembers.BlockNameBytes];
         var hasChanged = Header != _storedHeader;
         foreach (var ((layer, block), bytes) in _edited ?? [])
@@ -133,7 +138,7 @@ internal ref struct CuckooBlocks
     {
         var bytes = Header.BytesOf(layer, block);
         var name = CuckooMembers.NameOf(layer, block, stackalloc byte[CuckooMembers.BlockNameBytes]);
-        return _members.TryGet(name, out var entry) && entry.Value.Length == bytes
+        return _storedHeader.Exists && _members.TryGet(name, out var entry) && entry.Value.Length == bytes
             ? entry.Value
             : Zeros.AsSpan(0, bytes);
     }

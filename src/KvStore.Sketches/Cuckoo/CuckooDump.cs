@@ -21,7 +21,6 @@ internal static class CuckooDump
     private const byte NumberTag = 2;
     private const byte StringTag = 5;
     private const byte LongLength = 0x81;
-    private const byte Compressed = 0xC3;
     private const int HeaderNumbers = 7;
 
     /// <summary>Enough for the tags and lengths of a layer.</summary>
@@ -49,7 +48,7 @@ internal static class CuckooDump
             var compresses = sizes[layer] < header.LayerBytes(layer);
             if (compresses)
             {
-                output.Write([Compressed]);
+                output.Write([BlockReader.Compressed]);
                 RdbText.WriteLength(output, sizes[layer]);
             }
             RdbText.WriteLength(output, (int)header.LayerBytes(layer));
@@ -69,11 +68,8 @@ internal static class CuckooDump
         List<(byte[] Name, byte[] Value)> members = [([CuckooMembers.Kind], header.ToBytes())];
         for (var layer = 0; layer < header.Layers && !input.HasFailed; layer++)
         {
-            var bytes = (int)header.LayerBytes(layer);
-            // A layer is not stored as one value, so only the total of the budget applies to it.
             if (ReadNumber(ref input) != (ulong)header.BucketsIn(layer) || RdbText.ReadLength(ref input) != StringTag
-                || !budget.TrySpend(bytes) || RdbText.Read(ref input, new DumpBudget(bytes)) is var text
-                    && (text.Length != bytes || !TryCut(text, layer, header.BlockBytes, members, budget)))
+                || !ReaderOf(header, layer, members, budget).TryRead(ref input))
                 input.Fail();
         }
         if (!header.Exists || RdbText.ReadLength(ref input) != EndTag)
@@ -81,22 +77,13 @@ internal static class CuckooDump
         return new(members);
     }
 
-    private static bool TryCut(
-        ReadOnlySpan<byte> text, int layer, int blockBytes, List<(byte[], byte[])> members, DumpBudget budget)
+    private static BlockReader ReaderOf(
+        CuckooHeader header, int layer, List<(byte[] Name, byte[] Value)> members, DumpBudget budget)
     {
-        for (var block = 0; !text.IsEmpty; block++)
-        {
-            var bytes = text[..Math.Min(blockBytes, text.Length)];
-            text = text[bytes.Length..];
-            if (!bytes.ContainsAnyExcept((byte)0))
-                continue;
-            if (!budget.TrySpendElements(2) || !budget.TrySpend(bytes.Length))
-                return false;
-            var name = new byte[CuckooMembers.BlockNameBytes];
-            CuckooMembers.NameOf(layer, block, name);
-            members.Add((name, bytes.ToArray()));
-        }
-        return true;
+        return new(header.LayerBytes(layer), header.BlockBytes, NameOf, members, budget);
+
+        byte[] NameOf(uint block) =>
+            CuckooMembers.NameOf(layer, (int)block, stackalloc byte[CuckooMembers.BlockNameBytes]).ToArray();
     }
 
     private static long WriteLayer(MemberList members, CuckooHeader header, int layer, SparseWriter writer)

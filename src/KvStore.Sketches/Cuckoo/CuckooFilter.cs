@@ -59,7 +59,9 @@ internal static class CuckooFilter
         if (!ReplaceInNewest(ref filter, print, print.Value, Free))
             return false;
         var header = filter.Header;
-        filter.Header = header = header with { Count = header.Count - 1, Deletions = header.Deletions + 1 };
+        // After a partition the blocks may have more items than the header counts.
+        var count = Math.Max(header.Count, 1) - 1;
+        filter.Header = header = header with { Count = count, Deletions = header.Deletions + 1 };
         if (header.Layers > 1 && header.Deletions > header.Count * 0.1)
             filter.Compact(allLayers: false);
         return true;

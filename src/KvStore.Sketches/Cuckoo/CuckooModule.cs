@@ -39,8 +39,11 @@ internal sealed class CuckooModule() : TypeModule(CuckooMembers.Kind, RedisName)
         var header = collections.TryGet(key, CuckooMembers.Header, out var entry)
             ? CuckooHeader.Read(entry.Value)
             : default;
-        // Blocks without a header are dumped as the filter that CF.ADD would make of them.
-        CuckooDump.Write(collections.Members(key), header.Exists ? header : new CuckooOptions().Header, reply);
+        // Blocks without a header are dumped as an empty filter, since no command finds their items.
+        if (header.Exists)
+            CuckooDump.Write(collections.Members(key), header, reply);
+        else
+            CuckooDump.Write(members: default, new CuckooOptions().Header, reply);
     }
 
     protected override DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) =>

@@ -123,6 +123,20 @@ public sealed class ImportedFilterTests : BloomSpec
         (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(Number("BF.INFO copy SIZE") / 2);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_chunk_writes_the_header_after_its_blocks(bool isRedis)
+    {
+        Ask("BF.ADD k a");
+        var chunks = isRedis ? RedisChunks : Scan();
+        Ask("DEL k");
+
+        Load(chunks);
+
+        HeaderShouldBeNewest();
+    }
+
     [Fact]
     public void Chunks_may_begin_anywhere_and_keep_the_deadline()
     {

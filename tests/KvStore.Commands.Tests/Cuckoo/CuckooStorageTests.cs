@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands.Values.Rdb;
+using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
+using KvStore.Core.Storage;
 using KvStore.Sketches.Cuckoo;
 
 namespace KvStore.Commands.Tests.Cuckoo;
@@ -77,6 +79,65 @@ public sealed class CuckooStorageTests : CuckooSpec
 
         Dump().Length.ShouldBeLessThan(2_000_000);
         Store.Resp("CF.SCANDUMP", "k", "1").Length.ShouldBeLessThan(2_000_000);
+    }
+
+    [Fact]
+    public void A_large_and_nearly_empty_dump_is_not_expanded_at_once()
+    {
+        const int capacity = 1 << 26;
+        Ask($"CF.INSERT k CAPACITY {capacity} ITEMS a");
+        var (dump, before) = (Dump(), GC.GetAllocatedBytesForCurrentThread());
+
+        Store.Resp("RESTORE", "copy", "0", dump).ShouldBe("+OK\r\n");
+
+        (GC.GetAllocatedBytesForCurrentThread() - before).ShouldBeLessThan(capacity / 2);
+        Ask("CF.EXISTS copy a").ShouldBe(":1");
+    }
+
+    [Theory]
+    [InlineData("CF.RESERVE")]
+    [InlineData("CF.ADDNX")]
+    [InlineData("CF.INSERTNX")]
+    [InlineData("CF.LOADCHUNK")]
+    [InlineData("RESTORE")]
+    public void A_new_filter_does_not_inherit_blocks_without_a_header(string command)
+    {
+        Ask("CF.INSERT k ITEMS a b c d");
+        var header = Chunks()[0].Bytes;
+        new CollectionsView(Store.Replica.Data, 0, KeyType.Module).Delete("k"u8, CuckooMembers.Header);
+
+        var reply = command switch
+        {
+            "CF.RESERVE" => Ask("CF.RESERVE k 1024"),
+            "CF.ADDNX" => Ask("CF.ADDNX k a"),
+            "CF.INSERTNX" => Ask("CF.INSERTNX k ITEMS a"),
+            "CF.LOADCHUNK" => Store.Resp(command, "k", "1", header).TrimEnd(),
+            _ => Store.Resp(command, "k", "0", Dump(), "REPLACE").TrimEnd(),
+        };
+
+        reply.ShouldBeOneOf("+OK", ":1", "*1 :1");
+        Ask("CF.MEXISTS k b c d").ShouldBe("*3 :0 :0 :0");
+    }
+
+    [Fact]
+    public void The_count_does_not_fall_below_zero()
+    {
+        Store.Resp("CF.LOADCHUNK", "k", "1", FromHex("00" + Header[2..]));
+        Store.Resp("CF.LOADCHUNK", "k", "9", FromHex(FirstLayer));
+
+        Ask("CF.DEL k 0").ShouldBe(":1");
+
+        Ask("CF.INFO k").ShouldContain("inserted :0 ");
+    }
+
+    [Fact]
+    public void A_chunk_writes_the_header_after_its_blocks()
+    {
+        Store.Resp("CF.LOADCHUNK", "k", "1", FromHex(Header));
+
+        Store.Resp("CF.LOADCHUNK", "k", "9", FromHex(FirstLayer));
+
+        HeaderShouldBeNewest();
     }
 
     [Fact]
