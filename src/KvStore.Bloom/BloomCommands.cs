@@ -1,4 +1,3 @@
-using KvStore.Bloom.Imported;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;

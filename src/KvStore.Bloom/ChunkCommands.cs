@@ -1,4 +1,3 @@
-using KvStore.Bloom.Imported;
 using KvStore.Commands.Execution;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;

@@ -29,7 +29,6 @@ using KvStore.Commands.Families.Transactions;
 using KvStore.Commands.Families.Transfers;
 using KvStore.Commands.Families.Users;
 using KvStore.Commands.Families.Watching;
-using KvStore.Commands.Views.Modules;
 
 namespace KvStore.Commands;
 

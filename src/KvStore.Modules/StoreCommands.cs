@@ -1,5 +1,4 @@
 using KvStore.Bloom;
-using KvStore.Bloom.Imported;
 using KvStore.Commands.Execution;
 using KvStore.Sketches.CountMin;
 using KvStore.Sketches.Cuckoo;

@@ -3,9 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Types;
-using KvStore.TimeSeries.Queries;
 using KvStore.TimeSeries.Storage;
-using KvStore.TimeSeries.Writing;
 
 namespace KvStore.TimeSeries;
 

@@ -9,11 +9,9 @@ using KvStore.TimeSeries.Storage;
 namespace KvStore.TimeSeries;
 
 /// <summary>A time series is a collection of <see cref="SeriesMembers"/>.</summary>
-internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, Name9)
+internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, RedisName)
 {
-    public const string Name9 = "TSDB-TYPE";
-
-    public static KeyEvent Added => Event("ts.add");
+    public const string RedisName = "TSDB-TYPE";
 
     public override IReadOnlyList<CommandSpec> Commands => SeriesTable.Commands;
 
@@ -23,20 +21,18 @@ internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, Name9)
         Plot = PlotOf,
     };
 
-    public override KeyEvent MemberWritten => Added;
+    public override KeyEvent MemberWritten => SeriesEvents.Added;
 
-    public override KeyEvent MemberRemoved => Event("ts.del") with { RemovesMembers = true };
+    public override KeyEvent MemberRemoved => SeriesEvents.Named("ts.del") with { RemovesMembers = true };
 
     /// <summary>None, because each command names its own.</summary>
     public override IEnumerable<(string Command, CommandEvents Events)> Events => [];
-
-    public static KeyEvent Event(string name) => new(KeyspaceEventClasses.Modules, name);
 
     public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
         SeriesMembers.IsValid(name, value);
 
     protected override DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) =>
-        moduleId - ModuleDump.IdOf(Name9, 0) is var version and >= RedisDump.OldestVersion
+        moduleId - ModuleDump.IdOf(RedisName, 0) is var version and >= RedisDump.OldestVersion
             and <= RedisDump.NewestVersion
             ? new RedisDump((int)version, budget).Read(ref input)
             : null;

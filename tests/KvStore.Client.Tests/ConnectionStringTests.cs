@@ -36,7 +36,7 @@ public sealed class ConnectionStringTests
     [InlineData("connectTimeout=5s")]
     [InlineData("consistency=strong")]
     [InlineData("consistancy=one")]
-    [InlineData("defaultDatabase=16")]
+    [InlineData("defaultDatabase=1024")]
     [InlineData("n9:61OO")]
     [InlineData("a b=c")]
     public void One_mistake_leaves_every_other_endpoint_and_option(string mistake)
@@ -138,7 +138,7 @@ public sealed class ConnectionStringTests
     [InlineData("n1:6100;password=s3cret", "commas")]
     [InlineData("ann:s3cret@n1:6100", "endpoint 1")]
     [InlineData("redis://ann:s3cret", "endpoint 1")]
-    [InlineData("redis://:s3cret@n1/16", "0 to 15")]
+    [InlineData("redis://:s3cret@n1/1024", "0 to 1023")]
     [InlineData("redis://n1?password=a@s3cret", "ambiguous")]
     [InlineData("redis://:s3cret@n1,redis://:s3cret@n2", "one URL")]
     [InlineData("https://:s3cret@n1", "must begin with")]

@@ -96,7 +96,7 @@ internal sealed class Aggregation(RangeQuery query, Series series)
                 : (0, -1);
     }
 
-    private Sample[] RowOf(long start, in Summary summary, Sample next)
+    private Sample[] RowOf(long start, Summary summary, Sample next)
     {
         var (before, after) = query.IsReverse ? (next, _passed) : (_passed, next);
         // As in Redis, first and last follow the order of the reply, unless series are reduced.
@@ -129,7 +129,7 @@ internal sealed class Aggregation(RangeQuery query, Series series)
         return (before, after);
     }
 
-    private double Weighted(long start, in Summary summary, Sample before, Sample after)
+    private double Weighted(long start, Summary summary, Sample before, Sample after)
     {
         var end = Sample.Later(_buckets.LastOf(start), 1);
         var (from, to) = (Math.Max(start, query.From), Math.Min(end, query.To));

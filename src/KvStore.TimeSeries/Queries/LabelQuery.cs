@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
+using KvStore.TimeSeries.Parsing;
 using KvStore.TimeSeries.Storage;
-using static KvStore.TimeSeries.Arguments;
+using static KvStore.TimeSeries.Parsing.Arguments;
 
 namespace KvStore.TimeSeries.Queries;
 

@@ -6,8 +6,9 @@ using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
+using KvStore.TimeSeries.Parsing;
+using KvStore.TimeSeries.Rules;
 using KvStore.TimeSeries.Storage;
-using KvStore.TimeSeries.Writing;
 
 namespace KvStore.TimeSeries.Queries;
 

@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
+using KvStore.TimeSeries.Parsing;
 using KvStore.TimeSeries.Storage;
-using static KvStore.TimeSeries.Arguments;
+using static KvStore.TimeSeries.Parsing.Arguments;
 
 namespace KvStore.TimeSeries.Queries;
 
@@ -52,7 +53,7 @@ internal sealed class RangeQuery
         if (context.Integer(at + 2) is null)
             return Prefix + "Couldn't parse AGGREGATION";
         var names = context.Whole(at + 1).Split(',', MaxAggregators + 1);
-        aggregators = Array.ConvertAll(names, Queries.Aggregators.Parse);
+        aggregators = Array.ConvertAll(names, Storage.Aggregators.Parse);
         for (var i = 0; i < names.Length; i++)
         {
             if (names[i].Length == 0 && names.Length > 1)

@@ -2,9 +2,10 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Protocol.Resp;
+using KvStore.TimeSeries.Parsing;
+using KvStore.TimeSeries.Rules;
 using KvStore.TimeSeries.Storage;
-using KvStore.TimeSeries.Writing;
-using static KvStore.TimeSeries.Arguments;
+using static KvStore.TimeSeries.Parsing.Arguments;
 
 namespace KvStore.TimeSeries.Queries;
 

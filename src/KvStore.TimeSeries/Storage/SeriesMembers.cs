@@ -30,8 +30,8 @@ internal static class SeriesMembers
         [Kind] => TryRead(value, out SeriesHeader header) && header.IsValid,
         [Kind, 1] => Storage.Labels.Read(value).ToBytes().AsSpan().SequenceEqual(value),
         [Kind, 2] => true,
-        [Kind, BucketTag, ..] => TryRead(value, out Writing.OpenBucket _),
-        [Kind, RuleTag, ..] => TryRead(value, out Writing.Rule rule) && rule.IsValid,
+        [Kind, BucketTag, ..] => TryRead(value, out OpenBucket _),
+        [Kind, RuleTag, ..] => TryRead(value, out Rule rule) && rule.IsValid,
         _ => new Chunk(name, value).IsValid(),
     };
 

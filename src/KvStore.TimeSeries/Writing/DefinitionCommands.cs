@@ -1,8 +1,10 @@
 using KvStore.Commands.Execution;
 using KvStore.Core.Storage;
+using KvStore.TimeSeries.Parsing;
 using KvStore.TimeSeries.Queries;
+using KvStore.TimeSeries.Rules;
 using KvStore.TimeSeries.Storage;
-using static KvStore.TimeSeries.Arguments;
+using static KvStore.TimeSeries.Parsing.Arguments;
 
 namespace KvStore.TimeSeries.Writing;
 
@@ -68,14 +70,14 @@ internal static class DefinitionCommands
     private static void Save(ref readonly CommandContext context, SeriesOptions options)
     {
         options.Save(in context);
-        context.Notify(SeriesModule.Event(context.Spec.Name), context[1]);
+        context.Notify(SeriesEvents.Named(context.Spec.Name), context[1]);
         context.Reply.Ok();
     }
 
     private static void Acknowledge(ref readonly CommandContext context)
     {
-        context.Notify(SeriesModule.Event(context.Spec.Name + ":src"), context[1]);
-        context.Notify(SeriesModule.Event(context.Spec.Name + ":dest"), context[2]);
+        context.Notify(SeriesEvents.Named(context.Spec.Name + ":src"), context[1]);
+        context.Notify(SeriesEvents.Named(context.Spec.Name + ":dest"), context[2]);
         context.Reply.Ok();
     }
 

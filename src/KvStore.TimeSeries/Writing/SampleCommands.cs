@@ -2,9 +2,11 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Core.Storage;
+using KvStore.TimeSeries.Parsing;
 using KvStore.TimeSeries.Queries;
+using KvStore.TimeSeries.Rules;
 using KvStore.TimeSeries.Storage;
-using static KvStore.TimeSeries.Arguments;
+using static KvStore.TimeSeries.Parsing.Arguments;
 
 namespace KvStore.TimeSeries.Writing;
 
@@ -55,7 +57,7 @@ internal static class SampleCommands
         writer.Remove(range.From, range.To);
         if (count > 0)
             compactions.OnChanged(range.From, range.To, last.Time);
-        context.Notify(SeriesModule.Event("ts.del"), context[1]);
+        context.Notify(SeriesEvents.Named("ts.del"), context[1]);
         context.Reply.Integer(count);
     }
 
@@ -89,7 +91,7 @@ internal static class SampleCommands
         if (ModuleMembers.KindOf(members) != SeriesMembers.Kind)
             return Prefix + "the key is not a TSDB key";
         return SeriesOptions.ReadPolicy(in context, hasOptions ? context.Find("ON_DUPLICATE"u8, 4) : -1, ref policy)
-            ?? Store(in context, key, new(members), new(time, value), policy, SeriesModule.Added);
+            ?? Store(in context, key, new(members), new(time, value), policy, SeriesEvents.Added);
     }
 
     private static string? Change(ref readonly CommandContext context, int sign)

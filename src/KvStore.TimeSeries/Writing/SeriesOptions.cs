@@ -1,7 +1,8 @@
 using KvStore.Commands.Execution;
 using KvStore.Core.Storage;
+using KvStore.TimeSeries.Parsing;
 using KvStore.TimeSeries.Storage;
-using static KvStore.TimeSeries.Arguments;
+using static KvStore.TimeSeries.Parsing.Arguments;
 
 namespace KvStore.TimeSeries.Writing;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
-using KvStore.Bloom.Imported;
+using KvStore.Bloom;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;

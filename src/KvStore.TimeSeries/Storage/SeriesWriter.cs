@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Views;
-using KvStore.TimeSeries.Storage;
 
-namespace KvStore.TimeSeries.Writing;
+namespace KvStore.TimeSeries.Storage;
 
 /// <summary>Writes the samples of an existing series. It adds only to the chunks of this node's incarnation.</summary>
 internal readonly ref struct SeriesWriter(ICollections collections, ReadOnlySpan<byte> key, ulong writer)

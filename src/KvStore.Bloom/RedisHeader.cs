@@ -1,6 +1,6 @@
 using static System.Buffers.Binary.BinaryPrimitives;
 
-namespace KvStore.Bloom.Imported;
+namespace KvStore.Bloom;
 
 /// <summary>
 /// The member that describes a filter from RedisBloom. It is the first chunk of its BF.SCANDUMP, and it is stored.

@@ -1,8 +1,6 @@
 using System.Runtime.InteropServices;
-using KvStore.TimeSeries.Queries;
-using KvStore.TimeSeries.Storage;
 
-namespace KvStore.TimeSeries.Writing;
+namespace KvStore.TimeSeries.Storage;
 
 /// <summary>A compaction rule, as it is stored. Rules are listed by their <paramref name="Order"/>.</summary>
 [StructLayout(LayoutKind.Sequential, Pack = 1)]

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using static System.Buffers.Binary.BinaryPrimitives;
 
-namespace KvStore.Bloom.Imported;
+namespace KvStore.Bloom;
 
 /// <summary>
 /// One plain Bloom filter of RedisBloom. Its bits are stored in blocks, of which the last may be shorter.

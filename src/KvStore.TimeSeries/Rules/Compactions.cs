@@ -4,7 +4,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core.Storage;
 using KvStore.TimeSeries.Storage;
 
-namespace KvStore.TimeSeries.Writing;
+namespace KvStore.TimeSeries.Rules;
 
 /// <summary>
 /// Applies the rules of a series. A rule counts only while its two series name each other, so deleting, renaming or
@@ -76,7 +76,7 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
             {
                 var result = bucket.Result(rule, double.IsNaN(sample.Value) ? Sample.None : sample);
                 if (result.Exists && Write(destination, result))
-                    context.Notify(SeriesModule.Event("ts.add:dest"), destination.Key);
+                    context.Notify(SeriesEvents.Named("ts.add:dest"), destination.Key);
                 bucket = new(start, bucket.Summary.Last);
             }
             bucket.Summary.Add(sample);

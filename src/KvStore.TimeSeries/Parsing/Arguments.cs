@@ -6,7 +6,7 @@ using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.TimeSeries.Storage;
 
-namespace KvStore.TimeSeries;
+namespace KvStore.TimeSeries.Parsing;
 
 /// <summary>Reads arguments as RedisTimeSeries does, which looks for each option anywhere.</summary>
 internal static class Arguments

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
-using KvStore.TimeSeries.Storage;
 
-namespace KvStore.TimeSeries.Queries;
+namespace KvStore.TimeSeries.Storage;
 
 /// <summary>The numbers are stored, and are Redis's.</summary>
 internal enum Aggregator : byte

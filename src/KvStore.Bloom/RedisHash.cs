@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using KvStore.Commands.Families.HyperLogLogs;
 
-namespace KvStore.Bloom.Imported;
+namespace KvStore.Bloom;
 
 /// <summary>The two hashes of an item in RedisBloom. The first is the seed of the second.</summary>
 [StructLayout(LayoutKind.Auto)]

@@ -1,6 +1,6 @@
 using KvStore.Commands.Views;
 
-namespace KvStore.Bloom.Imported;
+namespace KvStore.Bloom;
 
 /// <summary>
 /// A filter with RedisBloom's layout, hashes and growth. The same additions give the same bytes as there. The bits of

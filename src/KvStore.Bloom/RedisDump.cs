@@ -5,7 +5,7 @@ using KvStore.Commands.Views.Modules;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
-namespace KvStore.Bloom.Imported;
+namespace KvStore.Bloom;
 
 /// <summary>
 /// A filter in RedisBloom's dumps and RDB files. Each field follows its tag. The digits name the version of the

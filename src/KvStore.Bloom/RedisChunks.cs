@@ -1,7 +1,7 @@
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 
-namespace KvStore.Bloom.Imported;
+namespace KvStore.Bloom;
 
 /// <summary>
 /// RedisBloom's chunks after the header. Each is a piece of one layer. Its iterator is one more than the offset of its

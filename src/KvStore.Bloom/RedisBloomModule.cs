@@ -5,7 +5,7 @@ using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
 using KvStore.Protocol.Resp;
 
-namespace KvStore.Bloom.Imported;
+namespace KvStore.Bloom;
 
 /// <summary>
 /// A Bloom filter that has come from RedisBloom. The commands of <see cref="BloomModule"/> serve it too.

@@ -1,6 +1,6 @@
 using KvStore.Core.Storage;
 
-namespace KvStore.Bloom.Imported;
+namespace KvStore.Bloom;
 
 /// <summary>Enumerates the stored blocks of a layer in order, except those of a concurrently created filter.</summary>
 internal ref struct LayerBlocks
