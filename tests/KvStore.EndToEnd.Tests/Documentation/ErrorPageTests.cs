@@ -70,7 +70,10 @@ public sealed partial class ErrorPageTests
 
     // Words in capitals that begin a string and are neither an error code nor the name of a command.
     private static readonly string[] OtherWords =
-        ["BYRADIUS", "FIELDS", "FROMMEMBER", "IFEQ", "JSON", "MKSTREAM", "POST", "RESP", "SBR", "SLEEP", "STORE"];
+    [
+        "BYRADIUS", "FIELDS", "FROMMEMBER", "IFEQ", "JSON", "MKSTREAM", "POST", "RESP", "SBR", "SLEEP", "STORE",
+        "ALIGN", "BLOCK", "BUCKETTIMESTAMP", "COUNT", "CREATERULE", "EMPTY", "GROUPBY", "IGNORE", "WITHCOUNT",
+    ];
 
     [Fact]
     public void The_error_reference_is_current()
@@ -79,7 +82,8 @@ public sealed partial class ErrorPageTests
         page.Paragraph(
             "The first word of an error reply is its code. Programs should use the code, because the rest of the "
             + "message can change. A retry is safe if the failed command changed nothing, so that sending it again "
-            + "cannot apply it twice. As in Redis, some errors of `FT` commands have no code, and change nothing.");
+            + "cannot apply it twice. As in Redis, some errors of `FT` commands and of sketches have no code, and "
+            + "change nothing.");
         page.Table("Code", "Meaning", "Safe to retry?");
         foreach (var (code, meaning, safeToRetry) in Codes)
             page.Row($"`{code}`", meaning, safeToRetry);

@@ -14,9 +14,9 @@ public sealed class ModuleTests
     {
         await using var node = await NodeUnderTest.StartAsync("n1");
         await node.WaitUntilWritableAsync();
-        await node.AskAllAsync(ModuleSample.All.SelectMany(static s => s.Fill($"k{s.Kind}", 300)));
+        await node.TalkAsync(string.Join('\n', ModuleSample.All.SelectMany(static s => s.Fill($"k{s.Kind}", 300))));
         var cursor = await node.AskAsync("KVWATCH k $");
-        await node.AskAllAsync(ModuleSample.All.Select(static s => s.Adding($"k{s.Kind}", 301)));
+        await node.TalkAsync(string.Join('\n', ModuleSample.All.Select(static s => s.Adding($"k{s.Kind}", 301))));
         var expected = await node.TalkAsync(Reads);
         var folder = DataFolders.Next();
 

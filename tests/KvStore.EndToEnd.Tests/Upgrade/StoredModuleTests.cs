@@ -17,7 +17,7 @@ public sealed class StoredModuleTests : FixtureSpec
         var samples = ModuleSample.All.Where(static sample => sample.Kind <= LastKind).ToList();
         await using var node = await NodeUnderTest.StartAsync("n1", seeds: [], dataFolder: data);
         await node.WaitUntilWritableAsync();
-        await node.AskAllAsync(samples.SelectMany(static sample => sample.Fill($"new{sample.Kind}", Additions)));
+        await node.TalkAsync(string.Join('\n', samples.SelectMany(static s => s.Fill($"new{s.Kind}", Additions))));
         var expected = await GoOnAsync("new");
 
         (await GoOnAsync("k")).ShouldBe(expected);

@@ -26,7 +26,8 @@ internal sealed class CollectionTypes(ImmutableArray<CollectionType> builtIn, Im
     }
 
     /// <summary>The first module whose values TYPE calls so; null if there is none.</summary>
-    public ModuleValueType? ModuleNamed(string typeName) => modules.FirstOrDefault(module => module.TypeName == typeName);
+    public ModuleValueType? ModuleNamed(string typeName) =>
+        modules.FirstOrDefault(module => module.TypeName == typeName);
 
     /// <summary>The type of the collection that has this member; null if there is none.</summary>
     public CollectionType? OfMember(KeyType type, ReadOnlySpan<byte> member)
