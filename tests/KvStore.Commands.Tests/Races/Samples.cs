@@ -28,7 +28,8 @@ internal sealed record Samples(string Setup, string OtherSetup, string Moves)
         ["time series"] = new("TS.ADD K 1 1 LABELS a b", "TS.ADD O 1 2", """
             TS.CREATE K | TS.ALTER K RETENTION 5 | TS.ADD K 2 2 | TS.MADD K 3 3 O 3 3 | TS.INCRBY K 1 TIMESTAMP 4
             TS.DECRBY K 2 TIMESTAMP 4 | TS.DEL K 1 2 | TS.CREATERULE K O AGGREGATION sum 2 | TS.DELETERULE K O
-            TS.GET K | TS.RANGE K - + | TS.REVRANGE K - + | TS.INFO K
+            TS.GET K | TS.RANGE K - + | TS.REVRANGE K - + | TS.INFO K | TS.QUERYINDEX a=b | TS.MGET FILTER a=b
+            TS.MRANGE - + FILTER a=b | TS.MREVRANGE - + FILTER a=b
             """),
         ["script"] = new("SET K old", "SET O other", """
             EVAL <cas> 1 K old eval | EVALSHA <cas-sha> 1 K old sha | FCALL cas 1 K old fcall | EVAL_RO <exists> 1 K

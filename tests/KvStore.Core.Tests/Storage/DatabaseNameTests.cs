@@ -30,7 +30,9 @@ public sealed class DatabaseNameTests
 
                 (parsed.Database, parsed.Collection, parsed.Key.SequenceEqual(key)).ShouldBe((database, type, true));
                 seen.Add(Convert.ToHexString(name)).ShouldBeTrue();
-                (BackupFormat.VersionNeededBy(name) == BackupFormat.DatabasesVersion).ShouldBe(database > 15);
+                // The member "x" is of a kind of module that format 8 lacks.
+                (BackupFormat.VersionNeededBy(name) == BackupFormat.DatabasesVersion)
+                    .ShouldBe(database > 15 || type == KeyType.Module);
             }
         }
     }

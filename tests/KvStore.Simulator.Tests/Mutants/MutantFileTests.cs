@@ -15,6 +15,7 @@ public sealed class MutantFileTests
         "src/KvStore.Core/", "src/KvStore.Protocol/", "src/KvStore.Commands/", "src/KvStore.Hocon/", "sim/KvStore.Actors/",
         "sim/KvStore.Actors.Remoting/", "sim/KvStore.Actors.Cluster/", "src/KvStore.Node/", "sim/KvStore.Simulator/",
         "src/KvStore.Cli/", "src/KvStore.Backup/", "src/KvStore.Search/", "src/KvStore.History/",
+        "src/KvStore.Bloom/", "src/KvStore.Sketches/", "src/KvStore.TimeSeries/",
     ];
 
     public static TheoryData<string> Names => [.. Mutant.Names];

@@ -115,12 +115,11 @@ export async function loadModuleTypes() {
   }
 }
 
-const figure = value =>
-  Array.isArray(value)
-    ? value.map(figure).join(value.some(Array.isArray) ? "; " : " ")
-    : value?.base64
-      ? name(value)
-      : `${value ?? "none"}`;
+function figure(value) {
+  if (Array.isArray(value)) return value.map(figure).join(value.some(Array.isArray) ? "; " : " ");
+  if (value?.map) return figure(value.map);
+  return value?.base64 ? name(value) : `${value ?? "none"}`;
+}
 
 // A transaction does not roll back, so a bad score would still remove the member that it was to rename.
 function checkScore(score) {
