@@ -2,6 +2,7 @@ using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
 using KvStore.Core.Storage.Runs;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Views;
 
@@ -53,6 +54,10 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
         Check(key);
         return false;
     }
+
+    /// <inheritdoc/>
+    public void DeleteUnlessChanged(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, VersionStamp seen) =>
+        data.Writes.DeleteUnlessChanged(Name(key, member), seen);
 
     /// <inheritdoc/>
     public void DeleteRange(ReadOnlySpan<byte> key, int first, int count, bool isDescending = false)

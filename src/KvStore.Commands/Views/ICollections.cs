@@ -2,6 +2,7 @@ using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
 using KvStore.Core.Storage.Runs;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Commands.Views;
 
@@ -44,6 +45,9 @@ public interface ICollections
     /// members that other nodes have added meanwhile.
     /// </summary>
     bool Delete(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member);
+
+    /// <inheritdoc cref="Core.Replication.Writes.ClientWrites.DeleteUnlessChanged"/>
+    void DeleteUnlessChanged(ReadOnlySpan<byte> key, ReadOnlySpan<byte> member, VersionStamp seen);
 
     /// <summary>Opens an existing JSON document for reading in place; null unless it is large.</summary>
     OpenDocument? ReadDocument(ReadOnlySpan<byte> key);

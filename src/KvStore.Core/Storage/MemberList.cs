@@ -48,6 +48,10 @@ public readonly unsafe struct MemberList
     /// <summary>The type of the collection; <see cref="KeyType.None"/> if it is empty.</summary>
     public KeyType Type { get; }
 
+    /// <summary>The rank given to <see cref="SetBookmark"/>, if no member has changed since; otherwise -1.</summary>
+    public int Bookmark =>
+        _tree != null && _set.Large->Bookmark.Fingerprint == _set.Large->Fingerprint ? _set.Large->Bookmark.Rank : -1;
+
     /// <summary>The member of a rank, from 0 to <see cref="Count"/> − 1.</summary>
     public Member this[int rank]
     {
@@ -64,6 +68,16 @@ public readonly unsafe struct MemberList
             _tree->Remember(page, (int)(member - page->Bytes));
             return MemberOf(_set.Codec, page->View, member);
         }
+    }
+
+    /// <summary>
+    /// Remembers the result of a search, on this node and only in a large set. It may follow a write that has replaced
+    /// the value of a member.
+    /// </summary>
+    public void SetBookmark(int rank)
+    {
+        if (_tree != null)
+            _set.Large->Bookmark = (_set.Large->Fingerprint, rank);
     }
 
     /// <summary>The name of the member of a rank, without the cost of unpacking its value.</summary>

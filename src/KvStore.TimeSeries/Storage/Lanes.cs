@@ -35,11 +35,19 @@ internal readonly struct Lanes(MemberList members)
 
     public Tail FindTail(ulong writer = 0)
     {
+        // The bookmark is on the chunk of the last addition, in a series without rules.
+        if (members.Bookmark is >= 0 and var marked && At(marked) is var own && own.Writer == writer)
+            return new(own.Last, own.Last.Time - own.First, marked, HasRules: false);
+        return SearchTail(writer);
+    }
+
+    private Tail SearchTail(ulong writer)
+    {
         var (best, span, ownRank, ownTime) = (new StoredSample(Sample.None, 0, false), 0L, -1, -1L);
         var end = members.Count;
         for (; TryLaneBefore(end, out var lane, out var start); end = start)
         {
-            // By rank, because a backward walk allocates, and every addition comes here.
+            // By rank, because a backward walk allocates.
             for (var rank = end - 1; rank >= start; rank--)
             {
                 if (At(rank) is not { IsWhole: true } chunk)

@@ -6,6 +6,7 @@ namespace KvStore.TimeSeries.Storage;
 /// The members of a series. Each may be missing.
 /// <code>
 /// 07                    SeriesHeader
+/// 07 00                 empty; written to raise the key's version when another writer's chunk is deleted
 /// 07 01                 Labels
 /// 07 02                 the key of the series that is compacted into this one
 /// 07 03 destination     the OpenBucket of a rule
@@ -21,6 +22,8 @@ internal static class SeriesMembers
 
     public static ReadOnlySpan<byte> Header => [Kind];
 
+    public static ReadOnlySpan<byte> Deletion => [Kind, 0];
+
     public static ReadOnlySpan<byte> Labels => [Kind, 1];
 
     public static ReadOnlySpan<byte> Source => [Kind, 2];
@@ -28,6 +31,7 @@ internal static class SeriesMembers
     public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) => name switch
     {
         [Kind] => TryRead(value, out SeriesHeader header) && header.IsValid,
+        [Kind, 0] => value.IsEmpty,
         [Kind, 1] => Storage.Labels.Read(value).ToBytes().AsSpan().SequenceEqual(value),
         [Kind, 2] => true,
         [Kind, BucketTag, ..] => TryRead(value, out OpenBucket _),

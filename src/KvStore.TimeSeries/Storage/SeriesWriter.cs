@@ -38,6 +38,8 @@ internal readonly ref struct SeriesWriter(ICollections collections, ReadOnlySpan
         collections.Set(_key, Chunk.WriteName(name, newLane, first, writer), builder.Value);
         if (!fits)
             collections.Delete(_key, Chunk.WriteName(name, oldLane, first, writer));
+        else if (!tail.HasRules)
+            lanes.Members.SetBookmark(tail.OwnRank);
     }
 
     /// <summary>Adds or replaces a sample anywhere.</summary>
@@ -68,17 +70,30 @@ internal readonly ref struct SeriesWriter(ICollections collections, ReadOnlySpan
     public void Remove(long from, long to)
     {
         var lanes = Lanes;
-        List<(byte[] Name, ulong Writer, List<Sample>? Kept)> changes = [];
+        List<(byte[] Name, bool IsOwn, List<Sample>? Kept)> changes = [];
         var (low, high) = (from, to);
         foreach (var rank in from > to ? [] : lanes.Select(ref low, ref high, int.MaxValue))
         {
             var chunk = lanes.At(rank);
             var kept = chunk.First >= from && chunk.Last.Time <= to ? null : SamplesOf(chunk);
             if (kept?.RemoveAll(sample => sample.Time >= from && sample.Time <= to) != 0)
-                changes.Add((chunk.Name.ToArray(), chunk.Writer, kept));
+                changes.Add((chunk.Name.ToArray(), chunk.Writer == writer, kept));
         }
-        foreach (var (name, owner, kept) in changes)
-            Replace(name, kept, owner);
+        if (changes.Exists(static change => !change.IsOwn))
+            collections.Set(_key, SeriesMembers.Deletion, []);
+        foreach (var (name, isOwn, kept) in changes)
+        {
+            if (isOwn)
+            {
+                Replace(name, kept, writer);
+            }
+            else if (collections.TryGet(_key, name, out var entry) && entry.Version is var seen)
+            {
+                // Its writer may be adding to it on the other side of a partition. The rest gets an unused writer.
+                Replace(old: null, kept, writer + seen.Clock);
+                collections.DeleteUnlessChanged(_key, name, seen);
+            }
+        }
     }
 
     /// <summary>Removes a few of the chunks that lie before a time.</summary>

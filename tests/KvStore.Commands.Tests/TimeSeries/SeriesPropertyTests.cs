@@ -66,6 +66,34 @@ public sealed class SeriesPropertyTests : RoundSpec
             .Select(static row => long.Parse(row[0], provider: null)).Intersect(_list.Keys).ShouldBe(_list.Keys);
     }
 
+    [Theory]
+    [InlineData("n1", "n2", "2 2")]
+    [InlineData("n2", "n1", "2 2")]
+    [InlineData("n1", "n2", "0 3")]
+    public void A_deletion_spares_what_the_other_side_of_a_partition_added(string adder, string deleter, string range)
+    {
+        Client.Lines("TS.CREATE k");
+        Nodes.Run(3_000);
+        Isolate(adder);
+        Nodes.Run(30_000);
+        Connect(adder, "one").Lines("TS.MADD k 1 1 k 2 2 k 3 3").ShouldBe("1 2 3");
+        Heal();
+        Nodes.Run(30_000);
+        Isolate(adder);
+        Nodes.Run(30_000);
+
+        Connect(adder, "one").Lines("TS.ADD k 4 4").ShouldBe("4");
+        Nodes.Run(100);
+        Connect(deleter, "one").Lines($"TS.DEL k {range}").ShouldMatch("^[13]$");
+        Heal();
+        Nodes.Run(30_000);
+
+        OnEachNode("TS.RANGE k 4 +").ShouldAllBe(reply => reply == "4 4");
+        Client.Lines($"TS.DEL k {range}");
+        Nodes.Run(3_000);
+        OnEachNode("TS.RANGE k - +").ShouldAllBe(reply => reply == (range == "2 2" ? "1 1 3 3 4 4" : "4 4"));
+    }
+
     [Fact]
     public void An_addition_replicates_one_chunk_and_no_labels()
     {

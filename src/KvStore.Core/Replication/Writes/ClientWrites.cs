@@ -118,6 +118,18 @@ public sealed partial class ClientWrites
         return _contents.Keyspace.CountMembers(name).Live < before;
     }
 
+    /// <summary>
+    /// Deletes a member with a tombstone that ranks right after its version, and so loses to any write of it that has
+    /// not arrived yet. The key's version does not rise, so the caller must also write something else to it.
+    /// </summary>
+    public void DeleteUnlessChanged(ReadOnlySpan<byte> member, VersionStamp seen)
+    {
+        var written = NextStamp();
+        var clock = written with { Clock = seen.Clock } > seen ? seen.Clock : seen.Clock + 1;
+        Write(member, EntryView.Backdated(written, clock));
+        _contents.BackdatedClock = written.Clock;
+    }
+
     /// <summary>Writes a tombstone that ranks at an earlier version, and so spares everything newer.</summary>
     internal void DeleteAsOf(ReadOnlySpan<byte> name, VersionStamp version)
     {

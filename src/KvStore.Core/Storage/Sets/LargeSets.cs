@@ -43,11 +43,17 @@ internal unsafe struct LargeSet
 
     public KeyType Type;
 
+    /// <summary>See <see cref="MemberList.Bookmark"/>.</summary>
+    public (ulong Fingerprint, int Rank) Bookmark;
+
     /// <summary>
     /// True once it was found to have expired as a whole. Its values then count as the tombstones that the sweep will
     /// make of them, and new members go into another set.
     /// </summary>
     public bool IsRetired;
+
+    /// <summary>It changes with any member. The count is in it because expiry leaves the digest as it is.</summary>
+    public readonly ulong Fingerprint => (ulong)Digest + (ulong)Names.Live;
 
     public readonly long Bytes => sizeof(LargeSet) + Names.Bytes + Scores.Bytes;
 }
