@@ -4,6 +4,7 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
 using KvStore.Commands.Views.Types;
+using KvStore.TimeSeries.Rules;
 using KvStore.TimeSeries.Storage;
 
 namespace KvStore.TimeSeries;
@@ -30,6 +31,10 @@ internal sealed class SeriesModule() : TypeModule(SeriesMembers.Kind, RedisName)
 
     public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
         SeriesMembers.IsValid(name, value);
+
+    public override void OnRenamed(
+        ReadOnlySpan<byte> oldKey, ReadOnlySpan<byte> key, ref readonly CommandContext context) =>
+        Compactions.Of(new(context.Keyspace, key.ToArray()), in context).OnRenamed(oldKey);
 
     protected override DumpedMembers? ReadRedisDump(ulong moduleId, ref ByteCursor input, DumpBudget budget) =>
         moduleId - ModuleDump.IdOf(RedisName, 0) is var version and >= RedisDump.OldestVersion

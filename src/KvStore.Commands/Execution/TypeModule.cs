@@ -9,4 +9,10 @@ internal abstract class TypeModule(byte kind, string typeName) : ModuleValueType
 {
     /// <summary>Its commands. Their group is also their ACL category.</summary>
     public abstract IReadOnlyList<CommandSpec> Commands { get; }
+
+    /// <summary>Called after a value got a new key, so that the values that refer to it can follow.</summary>
+    public virtual void OnRenamed(
+        ReadOnlySpan<byte> oldKey, ReadOnlySpan<byte> key, ref readonly CommandContext context)
+    {
+    }
 }

@@ -47,7 +47,7 @@ public sealed partial class KeyspaceNotifier
         if (_named.Count > 0)
             PublishNamed(in context);
         else if (events is { Moves: true })
-            PublishMove(events);
+            PublishMove(events, in context);
         else
             PublishEach(events, in context);
         _named.Clear();
@@ -97,8 +97,14 @@ public sealed partial class KeyspaceNotifier
         return null;
     }
 
-    private void PublishMove(CommandEvents events)
+    private void PublishMove(CommandEvents events, ref readonly CommandContext context)
     {
+        // A module may also have updated the values that refer to the key.
+        for (var i = _changes.Count - 1; i >= 0; i--)
+        {
+            if (!context[1].SequenceEqual(_changes[i].Key) && !context[2].SequenceEqual(_changes[i].Key))
+                _changes.RemoveAt(i);
+        }
         foreach (var change in _changes.Where(static c => c.IsWritten))
             Publish(KeyEvent.New, change);
         foreach (var change in _changes.Where(static c => !c.IsWritten))

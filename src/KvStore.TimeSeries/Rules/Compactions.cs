@@ -7,8 +7,8 @@ using KvStore.TimeSeries.Storage;
 namespace KvStore.TimeSeries.Rules;
 
 /// <summary>
-/// Applies the rules of a series. A rule counts only while its two series name each other, so deleting, renaming or
-/// copying a key needs no hook. It rests while the two could be in different groups.
+/// Applies the rules of a series. A rule counts only while its two series name each other, so deleting or copying a
+/// key needs no hook. It rests while the two could be in different groups.
 /// </summary>
 internal sealed class Compactions(Series source, Placement placement, Core.Replication.Replica replica)
 {
@@ -111,6 +111,30 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
             }
             if (isReopened || final >= open)
                 Save(destination, last.Exists ? Compute(rule, open) : new(-1, Sample.None));
+        }
+    }
+
+    /// <summary>Gives the new key of this series to the other end of each rule that was in force.</summary>
+    public void OnRenamed(ReadOnlySpan<byte> oldKey)
+    {
+        foreach (var (destination, _) in Stored())
+        {
+            if (Reaches(destination.Key) && destination.Source is { } named && oldKey.SequenceEqual(named))
+                source.Collections.Set(destination.Key, SeriesMembers.Source, source.Key);
+        }
+        if (source.Source is not { } key || !Reaches(key))
+            return;
+        var origin = new Series(source.Keyspace, key);
+        if (origin.Get(Rule.NameOf(SeriesMembers.RuleTag, oldKey)).IsEmpty)
+            return;
+        foreach (var tag in (ReadOnlySpan<byte>)[SeriesMembers.RuleTag, SeriesMembers.BucketTag])
+        {
+            // The series that had the new key may have left a bucket.
+            if (origin.Get(Rule.NameOf(tag, oldKey)).ToArray() is { Length: > 0 } value)
+                source.Collections.Set(key, Rule.NameOf(tag, source.Key), value);
+            else
+                source.Collections.Delete(key, Rule.NameOf(tag, source.Key));
+            source.Collections.Delete(key, Rule.NameOf(tag, oldKey));
         }
     }
 

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Keys;
+using KvStore.Commands.Views.Modules;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Families.Transfers;
@@ -72,5 +73,7 @@ internal static class CopyCommands
             return;
         context.Keyspace.CopyTo(context[1], context.Keyspace, name);
         context.Keyspace.Delete(context[1]);
+        if (context.Table.Types.ModuleOf(ModuleMembers.KindOf(context.Keyspace, name)) is TypeModule module)
+            module.OnRenamed(context[1], name, in context);
     }
 }
