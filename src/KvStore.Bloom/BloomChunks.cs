@@ -56,6 +56,8 @@ internal static class BloomChunks
             blocks.Add((at..valueAt, valueAt..(valueAt + bytes)));
             at = valueAt + bytes;
         }
+        if (chunk.Length > FilterMembers.MaxChangedBytes)
+            return ChunkCommands.TooLong;
         WriteLimit.Check(key.Length, blocks.Count);
         foreach (var (name, value) in blocks)
             filters.Set(key, chunk[name], chunk[value]);

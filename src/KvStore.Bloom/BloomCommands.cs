@@ -1,3 +1,4 @@
+using System.Globalization;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Modules;
@@ -84,6 +85,25 @@ internal static class BloomCommands
             context.Reply.Error("Invalid information value"u8);
         else
             WriteInfo(context.Reply, figures, field, context.Count == 3 ? 1 : InfoFields.Length);
+    }
+
+    public static void Debug(ref CommandContext context)
+    {
+        if (!Open(in context, out var kind).TryGet([kind], out var header))
+        {
+            context.Reply.Error(NotFound);
+            return;
+        }
+        var layers = kind == BloomMembers.Kind
+            ? new BloomHeader(header.Value).DescribeLayers()
+            : new RedisHeader(header.Value).DescribeLayers();
+        context.Reply.Array(1 + layers.Length);
+        context.Reply.Bulk($"size:{layers.Sum(static layer => layer.Count)}");
+        foreach (var (bytes, hashes, hashBits, capacity, count, rate) in layers)
+        {
+            context.Reply.Bulk($"bytes:{bytes} bits:{bytes * 8} hashes:{hashes} hashwidth:{hashBits} "
+                + $"capacity:{capacity} size:{count} ratio:{rate.ToString("g6", CultureInfo.InvariantCulture)}");
+        }
     }
 
     /// <summary>Opens the key. A missing one has our own kind.</summary>

@@ -70,7 +70,20 @@ internal readonly ref struct BloomHeader(ReadOnlySpan<byte> bytes)
     /// <summary>The header with one more layer; null if the filter cannot grow.</summary>
     public byte[]? Grow() => Expansion == 0 || Layers == MaxLayers
         ? null
-        : WithLayer(LastCapacity * Math.Max(Expansion, Layers < MaxEqualLayers ? 1 : 2));
+        : WithLayer(LastCapacity * GrowthOf(Layers));
+
+    /// <summary>Only the last layer's capacity is stored. Each layer before it is full.</summary>
+    public LayerFigures[] DescribeLayers()
+    {
+        var layers = new LayerFigures[Layers];
+        var (capacity, count) = (LastCapacity, Math.Max(0, Count - (Capacity - LastCapacity)));
+        for (var i = Layers - 1; i >= 0; i--)
+        {
+            layers[i] = new(this[i].Bytes, this[i].Segments, HashBits: 128, capacity, count, RateOf(i));
+            count = capacity /= GrowthOf(i);
+        }
+        return layers;
+    }
 
     /// <summary>The bytes of the header and all blocks, written or not.</summary>
     public long FullBytes()
@@ -91,9 +104,13 @@ internal readonly ref struct BloomHeader(ReadOnlySpan<byte> bytes)
         return isValid;
     }
 
+    private int GrowthOf(int layer) => Math.Max(Expansion, layer < MaxEqualLayers ? 1 : 2);
+
+    private double RateOf(int layer) => Rate * BloomSizing.ShareOf(layer, Expansion > 0);
+
     private byte[]? WithLayer(long capacity)
     {
-        if (BloomSizing.LayerFor(capacity, Rate * BloomSizing.ShareOf(Layers, Expansion > 0)) is not { } layer)
+        if (BloomSizing.LayerFor(capacity, RateOf(Layers)) is not { } layer)
             return null;
         var grown = new byte[Bytes.Length + LayerBytes];
         Bytes.CopyTo(grown);

@@ -28,6 +28,8 @@ internal static class BloomTable
         Of("card", 2, LooksUp, BloomCommands.Cardinality, "key", "Count the items in a Bloom filter"),
         Of("info", -2, LooksUp, BloomCommands.Info,
             "key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]", "Describe a Bloom filter"),
+        Of("debug", 2, LooksUp, BloomCommands.Debug,
+            "key", "Describe the layers of a Bloom filter", ProtocolVersion.OneRedis),
         Of("scandump", 3, ReadOnly | Leader, ChunkCommands.ScanDump,
             "key iterator", "Read the next chunk of a Bloom filter", ProtocolVersion.OneRedis),
         Of("loadchunk", 4, Grows, ChunkCommands.LoadChunk,

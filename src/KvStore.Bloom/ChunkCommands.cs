@@ -14,6 +14,9 @@ internal static class ChunkCommands
     /// <summary>Small enough that other clients hardly wait for a chunk.</summary>
     private const int MaxChunkBytes = 1 << 20;
 
+    public static string TooLong =>
+        $"ERR the chunk is longer than {FilterMembers.MaxChangedBytes} bytes; send it in pieces";
+
     public static void ScanDump(ref CommandContext context)
     {
         var filter = BloomCommands.Open(in context, out var kind);
@@ -55,8 +58,6 @@ internal static class ChunkCommands
         var filter = BloomCommands.Open(in context, out var kind);
         var filters = context.Keyspace.Collections(KeyType.Module);
         var chunk = context[3];
-        if (chunk.Length > FilterMembers.MaxChangedBytes)
-            return $"ERR the chunk is longer than {FilterMembers.MaxChangedBytes} bytes; send it in pieces";
         if (filter.TryGet([kind], out var stored))
         {
             var copy = stored.Value.ToArray();

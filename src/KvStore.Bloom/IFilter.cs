@@ -37,3 +37,8 @@ internal interface IFilter
 /// <summary>The figures of BF.INFO. The expansion is null if the filter does not scale.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct FilterFigures(long Capacity, long SizeBytes, int Layers, long Count, long? Expansion);
+
+/// <summary>The figures of one layer in BF.DEBUG.</summary>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct LayerFigures(
+    long Bytes, long Hashes, int HashBits, long Capacity, long Count, double Rate);

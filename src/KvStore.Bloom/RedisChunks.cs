@@ -50,6 +50,8 @@ internal static class RedisChunks
         var layer = header[index];
         if (chunk.Length > layer.Bytes - offset)
             return "ERR invalid chunk - Too big for current filter";
+        if (chunk.Length > FilterMembers.MaxChangedBytes)
+            return ChunkCommands.TooLong;
         WriteLimit.Check(key.Length, (chunk.Length / RedisLayer.BlockBytes) + 2);
         Span<byte> room = stackalloc byte[RedisLayer.BlockBytes];
         Span<byte> buffer = stackalloc byte[sizeof(long)];

@@ -86,6 +86,18 @@ internal readonly ref struct RedisHeader(ReadOnlySpan<byte> bytes)
         return grown;
     }
 
+    public LayerFigures[] DescribeLayers()
+    {
+        var layers = new LayerFigures[Layers];
+        for (var i = 0; i < layers.Length; i++)
+        {
+            var layer = this[i];
+            layers[i] = new(
+                layer.Bytes, layer.Hashes, HasWideHashes ? 64 : 32, layer.Capacity, layer.Count, layer.Rate);
+        }
+        return layers;
+    }
+
     public bool IsValid()
     {
         if (Layers is 0 or > MaxLayers || Bytes.Length != LayersAt + (Layers * RedisLayer.EncodedBytes)

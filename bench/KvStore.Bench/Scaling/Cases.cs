@@ -51,7 +51,7 @@ internal static partial class Cases
     [
         "BF.ADD k v", "BF.MADD k (m:#)", "BF.INSERT k ITEMS v", "BF.EXISTS k v", "BF.MEXISTS k (m:#)", "BF.CARD k",
         "BF.INFO k", new("BF.RESERVE d 0.01 N", "UNLINK d"), "DUMP k", new("RENAME k d", "RENAME d k"),
-        "BF.SCANDUMP k 1",
+        "BF.SCANDUMP k 1", "BF.DEBUG k",
     ]);
 
     private static Fixture Keys => new("keys", "MSET (m:# #)", "",

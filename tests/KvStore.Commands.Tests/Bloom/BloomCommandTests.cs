@@ -62,5 +62,5 @@ public sealed class BloomCommandTests : BloomSpec
     }
 
     [Fact]
-    public void The_commands_have_an_ACL_category() => Ask("ACL CAT bloom").ShouldStartWith("*10 ");
+    public void The_commands_have_an_ACL_category() => Ask("ACL CAT bloom").ShouldStartWith("*11 ");
 }

@@ -5,6 +5,7 @@ using KvStore.Bloom;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Tests.Bloom;
 
@@ -177,6 +178,37 @@ public sealed class ImportedFilterTests : BloomSpec
     }
 
     [Fact]
+    public void A_chunk_beyond_the_limit_of_a_command_is_called_too_long_only_if_it_fits_the_filter()
+    {
+        var chunk = new string('a', FilterMembers.MaxChangedBytes + 1);
+        using var store = new TestStore(new RequestLimits { MaxValueBytes = chunk.Length });
+        store.Upgrade();
+        var header = RedisHeader.Create(new BloomOptions { Capacity = 30_000_000 });
+        store.Resp("BF.LOADCHUNK", "k", "1", Encoding.Latin1.GetString(header)).ShouldBe("+OK\r\n");
+
+        store.Resp("BF.LOADCHUNK", "k", $"{chunk.Length + 1}", chunk).ShouldStartWith("-ERR the chunk is longer than");
+        store.Resp("BF.LOADCHUNK", "k", $"{chunk.Length * 2}", chunk).ShouldStartWith("-ERR invalid chunk - Too big");
+    }
+
+    [Fact]
+    public void DEBUG_lists_the_layers_of_both_kinds()
+    {
+        Load(RedisChunks);
+        Ask("BF.INSERT own CAPACITY 2 ERROR 0.0001 ITEMS a b c");
+
+        Store.Send("BF.DEBUG k\nBF.DEBUG own\n").TrimEnd().ShouldBe("""
+            size:9
+            bytes:8 bits:64 hashes:8 hashwidth:64 capacity:4 size:4 ratio:0.005
+            bytes:16 bits:128 hashes:9 hashwidth:64 capacity:8 size:5 ratio:0.0025
+
+            size:3
+            bytes:256 bits:2048 hashes:14 hashwidth:128 capacity:2 size:2 ratio:7e-05
+            bytes:256 bits:2048 hashes:16 hashwidth:128 capacity:4 size:1 ratio:1e-05
+            """);
+        Ask("BF.DEBUG none").ShouldBe("-ERR not found");
+    }
+
+    [Fact]
     public void Damaged_dumps_and_chunks_are_refused_or_give_a_working_filter()
     {
         var random = new Random(TestSeed.Value);
@@ -193,7 +225,7 @@ public sealed class ImportedFilterTests : BloomSpec
                 Restore(Damage(values[round % 2]));
             else
                 Send([.. (round % 3 == 1 ? own : RedisChunks).Select(c => (c.Iterator, Damage(c.Chunk)))]);
-            Ask($"BF.MADD k a b c d; BF.INFO k; BF.SCANDUMP k {random.Next(-1, 30)}; DUMP k");
+            Ask($"BF.MADD k a b c d; BF.INFO k; BF.DEBUG k; BF.SCANDUMP k {random.Next(-1, 30)}; DUMP k");
         }
         Store.ServerInfo.Failures.ShouldBeEmpty();
 

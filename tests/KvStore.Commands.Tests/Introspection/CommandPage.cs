@@ -116,7 +116,7 @@ internal static class CommandPage
         page.Row("TRIMSLOTS, and CLUSTER's subcommands that migrate or flush slots", "`kv rebalance`");
         page.Row("CLIENT IMPORT-SOURCE", "`kv import`");
         page.Row("BGSAVE CANCEL, SHUTDOWN SAFE and FAILOVER", "");
-        page.Row("Arrays, vector sets and BF.DEBUG", "");
+        page.Row("Arrays and vector sets", "");
     }
 
     private static void Introduce(ReferencePage page, List<string> names)

@@ -13,7 +13,7 @@ public sealed class SampleCoverageTests
         ("Its reply depends on how the data is stored.",
             "dump scan object|encoding object|refcount memory|usage json.debug|memory pfdebug"),
         ("Redis's counts of a stream's nodes, reads and lag differ from the store's.", "xinfo|groups xinfo|stream"),
-        ("Its chunks depend on the layout of a filter.", "bf.scandump bf.loadchunk"),
+        ("It depends on the layout of a filter.", "bf.scandump bf.loadchunk bf.debug"),
         ("It is refused at the default levels.", "lock unlock"),
         ("It moves data for a tool.",
             "restore-asking kvdata|export kvdata|import kvdata|mark kvdata|stage kvdata|publish"),

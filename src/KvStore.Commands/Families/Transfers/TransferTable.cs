@@ -43,7 +43,7 @@ internal static class TransferTable
         {
             Syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
             Summary = "Create a key using the provided serialized value, previously obtained using DUMP.",
-            Difference = "Takes the dumps of Redis 6 to 8 and Valkey. Types of modules other than JSON are refused.",
+            Difference = "Takes the dumps of Redis 6 to 8 and Valkey. A type that is not built in is refused.",
             Since = "2.6.0",
             Complexity = "O(N) where N is the size of the value.",
         },
