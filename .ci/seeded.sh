@@ -11,6 +11,7 @@ safety_modes=(
   "--pipelines "{--leader,"--leader --calm",--linearizable,--collections,"--groups --linearizable"}
   "--linearizable "{--mishaps,--resizes,"--resizes --calm"}
   --watch{," --linearizable"," --collections"," --groups"," --groups --pins --leader"}
+  --modules{," --leader"," --linearizable"," --groups --linearizable"}
   "--disasters "{--quorum,--linearizable}
   "--disasters --groups"{," --linearizable"," --collections"," --pins --leader"}
 )

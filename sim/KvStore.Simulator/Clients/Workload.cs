@@ -40,6 +40,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             return InOneSlot(() => new Round((RoundKind)random.Next(3), [DrawBulk(), DrawBulk(), DrawBulk()]));
         if (own.IsWeak)
             return new(RoundKind.Pipeline, [DrawRead()]);
+        if (DrawsModule())
+            return InOneSlot(() => new Round((RoundKind)random.Next(3), [DrawOnModule(), DrawOnModule()]));
         if (plan.HasMultiKeyHistories && random.Next(4) == 0)
             return _ingredients.InOneSlot(MultiKey.DrawRound);
         return plan.Collections
@@ -74,6 +76,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
             return plan.IsStrong && random.Next(2) == 0 ? ConditionalCommands.Draw(_ingredients) : Leader.Draw();
         if (DrawsDocument())
             return DocumentCommands.Draw(_ingredients);
+        if (DrawsModule())
+            return DrawOnModule();
         if (plan is { Compounds: true, OneNode: false } && random.Next(4) == 0)
             return InOneSlot(() => CompoundCommands.Draw(_ingredients));
         if (DrawsBulk())
@@ -105,4 +109,8 @@ internal sealed class Workload(WorkloadPlan plan, Random random)
     private bool DrawsBulk() => plan is { Bulk: true, OneNode: false } && random.Next(3) == 0;
 
     private string[] DrawBulk() => BulkCommands.Draw(_ingredients);
+
+    private bool DrawsModule() => plan is { Modules: true, OneNode: false } && random.Next(2) == 0;
+
+    private string[] DrawOnModule() => ModuleCommands.Draw(_ingredients);
 }

@@ -29,6 +29,8 @@ internal sealed class PlanOptions
         new("--chunks") { Description = "Also large strings that are changed in place, and batches that yield." };
     private readonly Option<bool> _bulk =
         new("--bulk") { Description = "Small keys and values take the paths of large ones." };
+    private readonly Option<bool> _modules =
+        new("--modules") { Description = "Clients also use sketches and time series." };
     private readonly Option<bool> _pipelines =
         new("--pipelines") { Description = "Clients at level leader or above also pipeline transactions." };
     private readonly Option<bool> _groups =
@@ -63,7 +65,7 @@ internal sealed class PlanOptions
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch,
+        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -82,6 +84,7 @@ internal sealed class PlanOptions
         command.Options.Add(_collections);
         command.Options.Add(_chunks);
         command.Options.Add(_bulk);
+        command.Options.Add(_modules);
         command.Options.Add(_pipelines);
         command.Options.Add(_forgets);
         command.Options.Add(_groups);
@@ -146,6 +149,8 @@ internal sealed class PlanOptions
             plan = PlanGenerator.WithChunks(plan);
         if (parsed.GetValue(_pipelines))
             plan = plan with { Workload = plan.Workload with { Pipelines = true } };
+        if (parsed.GetValue(_modules))
+            plan = plan with { Workload = plan.Workload with { Modules = true } };
         plan = parsed.GetValue(_bulk) ? BulkPlan.Of(plan) : plan;
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
         plan = parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;

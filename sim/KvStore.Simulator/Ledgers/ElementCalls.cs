@@ -13,6 +13,7 @@ internal static class ElementCalls
     /// <summary>The kind of a key whose elements are not unique; null for any other.</summary>
     public static string? OmissionOf(string key) =>
         DocumentCommands.Uses(key) ? "JSON documents"
+        : ModuleCommands.Uses(key) ? "sketches and time series"
         : CompoundCommands.Uses(key) ? "keys of compound commands"
         : key.StartsWith(CollectionCommands.Mixed, StringComparison.Ordinal) ? "keys that change their type"
         : null;

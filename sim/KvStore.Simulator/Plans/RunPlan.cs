@@ -176,6 +176,9 @@ internal sealed record WorkloadPlan
     /// <summary>True if clients also use the commands that <see cref="BulkPlan"/> is for.</summary>
     public bool Bulk { get; init; }
 
+    /// <summary>True if clients also use sketches and time series.</summary>
+    public bool Modules { get; init; }
+
     /// <summary>True if clients at level leader or above also pipeline transactions.</summary>
     public bool Pipelines { get; init; }
 

@@ -136,6 +136,7 @@ internal sealed class Invariants
         new EntriesAreDecidedOnce(view),
         new LastCopiesStay(view),
         new QuorumIsLinearizable(view),
+        new ModulesAreLinearizable(view),
         new TransactionsAreSerializable(view),
         new BankKeepsItsTotal(view),
         new RenewalsKeepTheirValues(view),

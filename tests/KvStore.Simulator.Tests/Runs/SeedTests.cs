@@ -49,6 +49,15 @@ public sealed class SeedTests
         " --clients 2 --think-ms 500 --groups --watch");
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public void Sketches_and_time_series_converge_at_level_one() => PassWithModules(static plan => plan, "");
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public void Sketches_and_time_series_are_linearizable() => PassWithModules(
+        static plan => ConsensusPlan.Of(LeaderPlan.Of(plan), ConsistencyLevel.Linearizable), " --linearizable");
+
+    [Fact]
     public void Seeds_at_level_leader_pass() => Pass(Sweep, WithLeader, " --leader");
 
     [Fact]
@@ -105,6 +114,16 @@ public sealed class SeedTests
 
     private static RunPlan WithGroups(long seed, Func<RunPlan, RunPlan> level) =>
         GroupPlan.WithMoves(level(GroupPlan.WithGroups(PlanGenerator.Draw(seed))));
+
+    private static void PassWithModules(Func<RunPlan, RunPlan> level, string options) => Pass(
+        new SweepSettings(1, Count: 2, Limit: null, Jobs: 2, StopsAtFirst: false),
+        seed =>
+        {
+            var plan = PlanGenerator.Draw(seed);
+            var workload = plan.Workload with { Clients = 4, Think = TimeSpan.FromMilliseconds(100), Modules = true };
+            return level(plan with { Workload = workload });
+        },
+        $" --clients 4 --think-ms 100{options} --modules");
 
     private static void Pass(SweepSettings settings) => Pass(settings, PlanGenerator.Draw, "");
 

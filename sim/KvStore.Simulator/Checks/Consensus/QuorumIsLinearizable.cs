@@ -1,3 +1,4 @@
+using KvStore.Simulator.Clients;
 using KvStore.Simulator.Clients.Generators;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
@@ -37,10 +38,7 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
     {
         var view = judge.View;
         var operations = view.History.Operations;
-        // A group that gains a range during a flush is flushed again.
-        var flushes = operations.Where(static o => o.Command is "FLUSHALL" or "FLUSHDB")
-            .SelectMany(flush => Enumerable.Repeat(flush, view.Plan.Groups > 1 ? RepeatedFlushes : 1))
-            .ToList();
+        var flushes = Flushes(view);
         // Most commands on keys without a model yield no call.
         foreach (var key in view.Keys.All)
             judge.Omit(OmissionOf(Covering.KeyOf(key.Text)));
@@ -53,6 +51,13 @@ internal sealed class QuorumIsLinearizable(RunView view) : StrongInvariant(view)
                 .OrderBy(static c => c.Call)
                 .ToList()));
     }
+
+    /// <summary>Each flush, as often as it may clear a key: a group that gains a range is flushed again.</summary>
+    public static List<ClientOperation> Flushes(RunView view) =>
+    [
+        .. view.History.Operations.Where(static o => o.Command is "FLUSHALL" or "FLUSHDB")
+            .SelectMany(flush => Enumerable.Repeat(flush, view.Plan.Groups > 1 ? RepeatedFlushes : 1)),
+    ];
 
     // Transfers of unknown outcome would make the search too expensive. The model has no deadlines of hashes.
     private static string? OmissionOf(string key) =>
