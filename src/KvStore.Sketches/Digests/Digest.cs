@@ -31,7 +31,7 @@ internal sealed class Digest(long compression)
     private long _weight;
     private long _compressions;
 
-    /// <summary>Loads stored nodes, without the gaps and the excess weight that a partition can leave.</summary>
+    /// <summary>Loads stored nodes, without invalid ones and excess weight.</summary>
     public Digest(DigestHeader header, ReadOnlySpan<Centroid> nodes)
         : this(header.Compression)
     {
@@ -63,7 +63,7 @@ internal sealed class Digest(long compression)
         if (_nodes.Count == 0)
             return this;
         var nodes = CollectionsMarshal.AsSpan(_nodes);
-        // Blocks from two sides of a partition are out of order even without a buffer.
+        // After a partition, the header may count unsorted nodes as merged.
         if (_merged < nodes.Length || !IsSorted(nodes))
         {
             nodes.Sort(static (left, right) => left.Mean.CompareTo(right.Mean));

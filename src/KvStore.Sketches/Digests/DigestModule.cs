@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Modules;
@@ -45,6 +44,11 @@ internal sealed class DigestModule() : SketchModule<DigestHeader>(StoredDigest.K
         Command("info", 2, Reads | Fast, DigestQueries.Info, "key", "Describe a t-digest"),
     ];
 
+    public override bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value) =>
+        name.SequenceEqual(SketchMembers.NameOf(Kind, Part.Items, StoredDigest.BaseId))
+            ? StoredDigest.IsValidBase(value)
+            : base.IsValid(name, value);
+
     // compression min max capacity merged unmerged compressions merged-weight unmerged-weight { mean } { weight }
     protected override DigestHeader Read(RedisDump dump, ref ByteCursor input)
     {
@@ -65,7 +69,8 @@ internal sealed class DigestModule() : SketchModule<DigestHeader>(StoredDigest.K
         if (merged == 0 && unmerged == 1)
             nodes = [new(min, Weight: 1)];
         var digest = new Digest(header, nodes);
-        dump.AddBlocks(Part.Cells, MemoryMarshal.AsBytes(digest.Nodes));
-        return digest.Nodes.Length == nodes.Length ? digest.Header : default;
+        dump.Add(Part.Items, StoredDigest.BaseId, StoredDigest.BaseOf(digest, StoredDigest.FirstGeneration));
+        header = digest.Header with { Generation = StoredDigest.FirstGeneration };
+        return digest.Nodes.Length == nodes.Length ? header : default;
     }
 }

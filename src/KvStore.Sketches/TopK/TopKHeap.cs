@@ -16,29 +16,35 @@ internal readonly record struct HeapEntry(long Id, long Count)
 
 /// <summary>
 /// The top items, as a binary min-heap. An item is a member of its own, so moving it rewrites only entries. After a
-/// partition, an entry may be repeated or lack its item.
+/// partition, an entry may be repeated or lack its item. An item may also lack its entry, and then competes for the top
+/// with the count of its buckets.
 /// </summary>
-internal sealed class TopKHeap(SketchMembers members, int size)
+internal sealed class TopKHeap(SketchMembers members, int size, Func<ReadOnlySpan<byte>, uint> countOf)
 {
     private readonly CellArray<HeapEntry> _entries = new(members, Part.Heap);
 
     public long LeastCount => _entries[0].Count;
 
-    public bool Contains(ReadOnlySpan<byte> item) => Find(HeapEntry.IdOf(item)) >= 0;
+    public bool HasEntry(ReadOnlySpan<byte> item) => Find(HeapEntry.IdOf(item)) >= 0;
+
+    public bool Contains(ReadOnlySpan<byte> item)
+    {
+        var id = HeapEntry.IdOf(item);
+        return members.TryRead(Part.Items, id, out _) && (Find(id) >= 0 || Ranked().Any(entry => entry.Id == id));
+    }
 
     /// <summary>Sets an item's count. A new item takes the place of the least, which is returned.</summary>
     public byte[]? Set(ReadOnlySpan<byte> item, uint count)
     {
         var id = HeapEntry.IdOf(item);
-        var (at, expelled) = (Find(id), (byte[]?)null);
-        if (at < 0 && _entries[0].Id is var least && members.TryRead(Part.Items, least, out var stored))
-        {
-            expelled = stored.ToArray();
-            members.Change(Part.Items, least, value: null);
-        }
+        var (at, least) = (Find(id), _entries[0].Id);
         if (!members.TryRead(Part.Items, id, out _))
             members.Change(Part.Items, id, item.ToArray());
         Sink(Math.Max(at, 0), new(id, count));
+        if (at >= 0 || !members.TryRead(Part.Items, least, out var stored) || Find(least) >= 0)
+            return null;
+        var expelled = stored.ToArray();
+        members.Change(Part.Items, least, value: null);
         return expelled;
     }
 
@@ -47,8 +53,11 @@ internal sealed class TopKHeap(SketchMembers members, int size)
     {
         var all = new HeapEntry[size];
         _entries.Read(0, all);
-        return all.Where(entry => entry.Count > 0 && members.TryRead(Part.Items, entry.Id, out _))
-            .OrderByDescending(static entry => entry.Count).DistinctBy(static entry => entry.Id);
+        var items = members.StoredIds(Part.Items).ToHashSet();
+        var orphans = items.Except(all.Select(static entry => entry.Id))
+            .Select(id => new HeapEntry(id, countOf(ItemOf(new(id, Count: 0)))));
+        return all.Concat(orphans).Where(entry => entry.Count > 0 && items.Contains(entry.Id))
+            .OrderByDescending(static entry => entry.Count).DistinctBy(static entry => entry.Id).Take(size);
     }
 
     public ReadOnlySpan<byte> ItemOf(HeapEntry entry) =>

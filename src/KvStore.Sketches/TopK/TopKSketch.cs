@@ -35,7 +35,7 @@ internal sealed class TopKSketch(SketchMembers members, TopKHeader header)
 
     public TopKHeader Header => header;
 
-    public TopKHeap Heap { get; } = new(members, (int)header.K);
+    public TopKHeap Heap => field ??= new(members, (int)header.K, CountInBuckets);
 
     /// <summary>Returns the item that this one has expelled from the top, if any.</summary>
     public byte[]? Add(ReadOnlySpan<byte> item, uint increment, IKeyspace random)
@@ -57,6 +57,15 @@ internal sealed class TopKSketch(SketchMembers members, TopKHeader header)
 
     public uint Count(ReadOnlySpan<byte> item)
     {
+        var count = CountInBuckets(item);
+        // As in Redis, a top item whose buckets have all decayed below the least of the top has no count.
+        return count > 0 && count < Heap.LeastCount && Heap.HasEntry(item) ? 0 : count;
+    }
+
+    public void Save() => members.Save(header);
+
+    private uint CountInBuckets(ReadOnlySpan<byte> item)
+    {
         members.Spend(header.Grid.StepsToHash(item));
         var (fingerprint, count) = (Grid.Hash(item, FingerprintSeed), 0U);
         for (var row = 0; row < header.Grid.Depth; row++)
@@ -64,11 +73,8 @@ internal sealed class TopKSketch(SketchMembers members, TopKHeader header)
             if (_buckets[header.Grid.CellOf(item, row)] is var bucket && bucket.Fingerprint == fingerprint)
                 count = Math.Max(count, bucket.Count);
         }
-        // As in Redis, a top item whose buckets have all decayed below the least of the top has no count.
-        return count > 0 && count < Heap.LeastCount && Heap.Contains(item) ? 0 : count;
+        return count;
     }
-
-    public void Save() => members.Save(header);
 
     // Each unit of the increment is a trial. The failures before a success are drawn at once: they are geometric.
     private Bucket Contest(Bucket bucket, uint fingerprint, double trials, IKeyspace random)
