@@ -116,7 +116,7 @@ public sealed class SeedTests
         GroupPlan.WithMoves(level(GroupPlan.WithGroups(PlanGenerator.Draw(seed))));
 
     private static void PassWithModules(Func<RunPlan, RunPlan> level, string options) => Pass(
-        new SweepSettings(1, Count: 2, Limit: null, Jobs: 2, StopsAtFirst: false),
+        new SweepSettings(7, Count: 2, Limit: null, Jobs: 2, StopsAtFirst: false),
         seed =>
         {
             var plan = PlanGenerator.Draw(seed);
