@@ -21,6 +21,7 @@ public sealed class ReplicaLayoutTests
         ("Entries", "Contents"),
         ("MutationStreams", "MutationStream"),
         ("Writes", "ReplicaData"),
+        ("Tiering", "ColdTier"),
         ("AntiEntropy", "Repairs"),
         ("Leader", "Leadership"),
         ("Consensus", "Quorum"),

@@ -4,6 +4,7 @@ using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 
@@ -12,6 +13,8 @@ internal sealed partial class Admission
 {
     // All commands that are behind one round, or behind the recovery of a new leader, share a wait.
     private (Round? Round, Condition? Wait) _round;
+
+    public ColdKeys ColdKeys { get; } = new(views.Replica.Cold);
 
     private Verdict? Await(Place place, CommandSpec spec, Checks checks, ref CommandContext context)
     {
@@ -32,6 +35,19 @@ internal sealed partial class Admission
                 ?? (checks.Has(Checks.Offer) ? ForOffer(spec, in context) : null)
                 ?? (runsHere && place.Level == ConsistencyLevel.Leader ? ForRound(spec, in context) : null);
         return wait is null ? null : context.Await(wait);
+    }
+
+    // The last wait, since the values are kept only briefly. A command that has begun, or a draft, reads at once.
+    private Verdict? ForColdValues(CommandBatch batch, ref CommandContext context)
+    {
+        var (spec, session) = (context.Spec, context.Session);
+        if (session.Continuation is not null)
+            return null;
+        var fetch = ColdKeys.Fetch(spec, context.Arguments, batch, session);
+        if (!session.IsInRounds && ColdKeys.Bounded(fetch.Wait, session) is { } wait)
+            return context.Await(wait);
+        // Otherwise a write could fail halfway. A transaction or script is rolled back instead.
+        return fetch.Error is { } error && spec.Writes ? Verdict.Refuse(Errors.Unreadable(error)) : null;
     }
 
     // A read that is itself running in slices must keep its state.

@@ -9,6 +9,7 @@ using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Leader;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Sharding;
+using KvStore.Core.Replication.Tiering;
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -38,6 +39,7 @@ internal sealed partial class Admission(
     private readonly ClientWrites _writes = views.Replica.Data.Writes;
     private readonly Leadership _leadership = views.Replica.Leadership;
     private readonly Sequencer _sequencer = views.Replica.Quorum.Sequencer;
+    private readonly ColdTier _tier = views.Replica.Cold;
     private readonly EvictionWaits _eviction = new(views.Replica.Data.Writes);
 
     public CaughtUpReads Reads { get; } = new(views.Replica);
@@ -84,6 +86,8 @@ internal sealed partial class Admission(
             checks |= Checks.Removal;
         if (waiters.HasOffers)
             checks |= Checks.Offer;
+        if (_tier.IsInUse && ColdKeys.MayNeed(spec, context.Arguments, session))
+            checks |= Checks.Cold;
         if (checks != Checks.None)
             return checks | Checks.Place;
         session.HasUsedLeader |= state.IsAtLeader;
@@ -104,6 +108,8 @@ internal sealed partial class Admission(
             return refusal;
         if (Await(place, spec, checks, ref context) is { } wait)
             return wait;
+        if (checks.Has(Checks.Cold) && place.Kind == VerdictKind.Run && ForColdValues(batch, ref context) is { } cold)
+            return cold;
         Count(place, spec, checks, in context);
         return new(place.Kind);
     }

@@ -24,6 +24,7 @@ internal enum Checks
     Place = 1 << 13,
     Blocking = 1 << 14,
     Definitions = 1 << 15,
+    Cold = 1 << 16,
 }
 
 internal static class ChecksExtensions

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core;
+using KvStore.Core.Storage.Cold;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -151,6 +152,10 @@ public sealed partial class CommandExecutor
         else if (error is WriteTooLongException)
         {
             context.ExceedLimit("ERR " + error.Message);
+        }
+        else if (error is UnreadableValueException unreadable)
+        {
+            context.ExceedLimit(Errors.Unreadable(unreadable));
         }
         else if (error is ReplyTooLongException tooLong)
         {

@@ -173,6 +173,8 @@ public sealed class CommandSpec : CommandShape
     /// <summary>The checks that apply to every call of it.</summary>
     internal Checks Checks { get; private set; }
 
+    internal ValueUse ValueUse { get; private set; }
+
     internal bool HasSubcommands { get; private set; }
 
     internal bool IsAnsweredWhileLoading => Has(CommandFlags.Loading);
@@ -217,6 +219,7 @@ public sealed class CommandSpec : CommandShape
     internal void Enter(int ordinal)
     {
         (Ordinal, HasSubcommands) = (ordinal, Subcommands.Count > 0);
+        ValueUse = ValueUses.Of(this);
         Checks = If(SinceProtocol != 0, Checks.Permission)
             | If(Has(CommandFlags.Routed), Checks.Routing)
             | If(MayUseSeveralKeys, Checks.SeveralKeys)

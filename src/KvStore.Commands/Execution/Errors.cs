@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Values;
+using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Commands.Execution;
 
@@ -37,6 +38,8 @@ internal static class Errors
     public static ReadOnlySpan<byte> WrongType => "WRONGTYPE Operation against a key holding the wrong kind of value"u8;
 
     public const string Internal = "ERR internal error";
+
+    public static string Unreadable(UnreadableValueException error) => $"IOERR {error.Message}; see kv doctor";
 
     public static ReadOnlySpan<byte> WrongPassword => "WRONGPASS invalid username-password pair or user is disabled."u8;
 

@@ -26,6 +26,9 @@ public sealed partial class ClientSession
     /// <summary>True if that command has let the waiters of an offer go first.</summary>
     internal bool HasAwaitedOffer { get; set; }
 
+    /// <summary>How often the current command has waited for cold values.</summary>
+    internal int ColdWaits { get; set; }
+
     /// <summary>The credit that has granted that command its turn.</summary>
     internal Credit? Turn { get; set; }
 
@@ -60,5 +63,6 @@ public sealed partial class ClientSession
     }
 
     /// <summary>Forgets the suspensions of a command that has ended.</summary>
-    internal void EndCommand() => (Continuation, Turn, IsResumed, HasAwaitedOffer) = (null, null, false, false);
+    internal void EndCommand() =>
+        (Continuation, Turn, IsResumed, HasAwaitedOffer, ColdWaits) = (null, null, false, false, 0);
 }

@@ -74,7 +74,7 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
         var name = Name(key);
         if (data.Live.TryGet(name, out var entry, out type))
         {
-            value = new(entry.Value, entry.ExpiresAtMs);
+            value = new(entry);
             return true;
         }
         value = type == KeyType.Chunks ? data.Live.ChunkedString(name) : default;

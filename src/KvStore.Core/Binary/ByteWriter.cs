@@ -37,6 +37,9 @@ sealed class ByteWriter(int capacity = ByteWriter.InitialBytes)
     /// <summary>The bytes; valid until the next call.</summary>
     public Span<byte> Bytes => _bytes.AsSpan(0, Length);
 
+    /// <summary>The same, valid until the next write.</summary>
+    public ReadOnlyMemory<byte> Memory => _bytes.AsMemory(0, Length);
+
     /// <summary>Forgets what is behind <paramref name="length"/>.</summary>
     public void CutTo(int length)
     {

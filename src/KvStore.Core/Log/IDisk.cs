@@ -31,8 +31,12 @@ public interface IDisk : IDisposable
     /// <exception cref="IOException">It can't be opened.</exception>
     IDiskFile Open(string name);
 
+    /// <summary>As <see cref="Open"/>, for reads in no order. They go on if the file is renamed or deleted.</summary>
+    IDiskFile OpenForValues(string name) => Open(name);
+
     /// <summary>
-    /// Queues a request; requests are carried out in the order of their submission, off the caller's thread.
+    /// Queues a request. Requests are carried out off the caller's thread, and except for <see cref="ReadFile"/> in the
+    /// order of their submission.
     /// </summary>
     void Submit(DiskRequest request);
 
@@ -98,6 +102,13 @@ public sealed record SyncFile(IDiskFile File) : DiskRequest
     /// </summary>
     public bool MayBlock { get; init; }
 }
+
+/// <summary>Reads a part of a file, beside the other requests. Bytes beyond its end are left as they are.</summary>
+/// <param name="File">An open file. Closing it meanwhile may fail the read.</param>
+/// <param name="Offset">In bytes.</param>
+/// <param name="Destination">Not used by the owner until the request is done.</param>
+/// <param name="State">For the owner.</param>
+public sealed record ReadFile(IDiskFile File, long Offset, Memory<byte> Destination, object State) : DiskRequest;
 
 /// <summary>Syncs the file, gives it another name atomically in place of what has it, and syncs the folder.</summary>
 /// <param name="File">An open file.</param>

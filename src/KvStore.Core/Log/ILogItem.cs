@@ -11,6 +11,12 @@ public interface ILogItem
     void Write(ByteWriter buffer);
 }
 
+/// <summary>Is shown the items of each record that has been written or replayed, valid during the call.</summary>
+/// <param name="file">The name of its file.</param>
+/// <param name="offset">That of the items in the file.</param>
+/// <param name="items">The bytes.</param>
+public delegate void StoredItems(string file, long offset, ReadOnlyMemory<byte> items);
+
 /// <summary>What a recovery fills: the owner of the items.</summary>
 public interface ILogSink
 {

@@ -20,6 +20,9 @@ public sealed partial class LogWriter
     /// <summary>Bytes of items that wait for <see cref="Write"/>.</summary>
     public long BufferedBytes => _fullBytes + _buffer.Length - LogRecord.HeadBytes;
 
+    /// <summary>Is shown each record that is written.</summary>
+    public StoredItems? Stored { get; init; }
+
     /// <summary>Encodes an item; its memory may be reused at once.</summary>
     public void Append(ILogItem item)
     {
@@ -72,6 +75,7 @@ public sealed partial class LogWriter
     {
         if (!WriteRecord(record, kind))
             return false;
+        Stored?.Invoke(_current!.Name, Written.Offset + LogRecord.HeadBytes, record.Memory[LogRecord.HeadBytes..]);
         Written = Written with { Offset = Written.Offset + record.Length };
         ItemsWritten = upTo;
         if (record.Length > SmallRecordBytes)

@@ -63,6 +63,9 @@ public sealed class SnapshotWriter : IDisposable
     /// </summary>
     public bool CanAppend => _file is not null && !_isWritten && _unsynced < _settings.SnapshotSyncBytes;
 
+    /// <summary>Is shown each block that is written. If it throws an I/O error, the snapshot fails.</summary>
+    public StoredItems? Stored { get; init; }
+
     /// <summary>Where the log begins that belongs to the current or last snapshot.</summary>
     public LogPosition ReplayFrom { get; private set; }
 
@@ -129,13 +132,14 @@ public sealed class SnapshotWriter : IDisposable
     }
 
     /// <summary>Gives the snapshot up, if one is under way and not about to be published.</summary>
-    public void Abandon()
+    /// <param name="error">Why it has failed; null if it is only outdated.</param>
+    public void Abandon(Exception? error = null)
     {
         if (_publication is not null)
             return;
         _abandoned = _creation is not null;
         if (_file is not null)
-            Fail(error: null);
+            Fail(error);
     }
 
     /// <summary>Takes a completion; false when it belongs to another writer.</summary>
@@ -227,6 +231,8 @@ public sealed class SnapshotWriter : IDisposable
         try
         {
             _file!.Write(_offset, _block.Bytes);
+            if (kind == LogRecordKind.Block)
+                Stored?.Invoke(UnfinishedName, _offset + LogRecord.HeadBytes, _block.Memory[LogRecord.HeadBytes..]);
         }
         catch (IOException error)
         {

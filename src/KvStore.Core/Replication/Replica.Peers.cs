@@ -85,6 +85,8 @@ public sealed partial class Replica
                 Data.Reads.Receive(read);
                 break;
             case ValuesRequest or ValuesReply:
+                Cold.Receive(message);
+                break;
             case QuorumMessage or LeaderMove or ClientLoad or GroupMessage or LinkMessage:
             case DefinitionsQuestion or DefinitionsStored or PartMessage:
                 break;

@@ -70,6 +70,7 @@ public sealed partial class Replica : IDisposable
         _contents = new(_context);
         _stream = new(_context, _peers, _contents, Definitions);
         Data = new(_context, _peers, _contents, _stream);
+        Cold = new(_context, _peers, _contents.Keyspace, Data.Scope);
         _repairs = new(_context, _peers, _contents, _stream);
         Leadership = new(_context, _peers, _stream, _repairs);
         Quorum = new(_context, _peers, _contents, _stream, Data, Leadership);
@@ -97,6 +98,9 @@ public sealed partial class Replica : IDisposable
 
     /// <summary>Writes the keyspace.</summary>
     public ClientWrites Writes => Data.Writes;
+
+    /// <summary>The values that are only on disk.</summary>
+    public ColdTier Cold { get; }
 
     /// <summary>Says when writers should wait for the peers.</summary>
     public WriteWindow Window => _stream.Window;
@@ -245,6 +249,7 @@ public sealed partial class Replica : IDisposable
         _repairs.Scheduler.CheckSuspects();
         _contents.Reclaim();
         Copies.Tick();
+        Cold.Tick();
         _contents.Scrub();
         Data.Reads.Tick();
         Markers.Tick();

@@ -22,6 +22,7 @@ global using KvStore.Core.Replication.Removing;
 global using KvStore.Core.Replication.Returning;
 global using KvStore.Core.Replication.Sharding;
 global using KvStore.Core.Replication.Statuses;
+global using KvStore.Core.Replication.Tiering;
 global using KvStore.Core.Replication.Time;
 global using KvStore.Core.Replication.Tombstones;
 global using KvStore.Core.Replication.Upgrading;

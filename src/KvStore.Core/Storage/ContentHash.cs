@@ -27,7 +27,7 @@ public static class ContentHash
             EntryKind.Deleted => 0UL,
             EntryKind.Expired => BinaryPrimitives.ReadUInt64LittleEndian(entry.Value),
             EntryKind.Missing => ~BinaryPrimitives.ReadUInt64LittleEndian(entry.Value),
-            _ => OfValue(entry.Value),
+            _ => entry.Stored.Hash,
         };
         return OfEntry(entry, value);
     }
@@ -54,7 +54,7 @@ public static class ContentHash
     internal static UInt128 OfDeleting(ReadOnlySpan<byte> key, in EntryView value, VersionStamp version)
     {
         var hash = OfKey(key);
-        return Term(hash, new(version, EntryKind.Deleted, 0, []), 0) - Term(hash, value, OfValue(value.Value));
+        return Term(hash, new(version, EntryKind.Deleted, 0, []), 0) - Term(hash, value, value.Stored.Hash);
     }
 
     /// <summary>Copies a long value to memory that it does not overlap, and returns its hash.</summary>

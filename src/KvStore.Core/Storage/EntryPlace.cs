@@ -91,7 +91,7 @@ internal unsafe struct EntryPlace
     /// <summary>The entry, which must exist, as it was written.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public readonly EntryView Read(MemberCodec codec) =>
-        IsMember ? ReadMember(codec) : Record.View(Whole, codec.Incarnations);
+        IsMember ? ReadMember(codec) : Record.View(Whole, codec);
 
     /// <summary>The version of the entry; None if there is none.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

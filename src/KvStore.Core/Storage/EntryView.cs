@@ -1,3 +1,4 @@
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
@@ -36,7 +37,15 @@ public readonly ref struct EntryView
         Version = version;
         Kind = kind;
         ExpiresAtMs = expiresAtMs;
-        Value = value;
+        Stored = new(value);
+    }
+
+    internal EntryView(VersionStamp version, EntryKind kind, long expiresAtMs, StoredValue value)
+    {
+        Version = version;
+        Kind = kind;
+        ExpiresAtMs = expiresAtMs;
+        Stored = value;
     }
 
     /// <summary>Who wrote it and when.</summary>
@@ -49,7 +58,17 @@ public readonly ref struct EntryView
     public long ExpiresAtMs { get; }
 
     /// <summary>The value; empty for a deletion; 8 bytes of value hash for <see cref="EntryKind.Expired"/>.</summary>
-    public ReadOnlySpan<byte> Value { get; }
+    /// <remarks>A cold value that was not fetched ahead is read from the disk, and the thread waits for that.</remarks>
+    /// <exception cref="UnreadableValueException">It is cold, and its read has failed.</exception>
+    public ReadOnlySpan<byte> Value => Stored.Bytes;
+
+    /// <summary>The length of <see cref="Value"/>, which this does not read.</summary>
+    public int Length => Stored.Length;
+
+    /// <summary>False if <see cref="Value"/> would throw. This reads a cold value.</summary>
+    public bool IsReadable => Stored.Reader?.CanRead(Stored.Cold) ?? true;
+
+    internal StoredValue Stored { get; }
 
     /// <summary>True for the tombstone of an expired value, whether or not it was renewed since.</summary>
     public bool IsLapsed => Kind >= EntryKind.Expired;
@@ -68,6 +87,9 @@ public readonly ref struct EntryView
     public static EntryView Backdated(VersionStamp written, ulong clock) =>
         new(written with { Clock = clock }, EntryKind.Deleted, (long)written.Clock, []);
 
+    /// <summary>The same entry with another deadline. This does not read the value.</summary>
+    public EntryView WithDeadline(long expiresAtMs) => new(Version, Kind, expiresAtMs, Stored);
+
     /// <summary>True when a client sees the key at <paramref name="nowMs"/>.</summary>
     public bool IsLive(long nowMs) => Kind == EntryKind.Value && (ExpiresAtMs == 0 || ExpiresAtMs > nowMs);
 }
@@ -82,6 +104,7 @@ public sealed class DisplacedEntry
     public const int MaxValueBytes = 256;
 
     private readonly byte[] _start = new byte[MaxValueBytes];
+    private ColdReader? _reader;
 
     /// <summary>The version that the next write knows of. An entry at or below it is not kept.</summary>
     public VersionStamp Known { get; set; }
@@ -96,12 +119,17 @@ public sealed class DisplacedEntry
     public int Length { get; private set; }
 
     /// <summary>The first bytes of its value.</summary>
-    public ReadOnlySpan<byte> Start => _start.AsSpan(0, Math.Min(Length, MaxValueBytes));
+    public ReadOnlySpan<byte> Start => Value.Bytes[..Math.Min(Length, MaxValueBytes)];
+
+    /// <summary>False if <see cref="Start"/> would throw.</summary>
+    public bool IsReadable => _reader?.CanRead(Value.Cold) ?? true;
+
+    private StoredValue Value => new(_start, _reader);
 
     internal void Keep(in EntryView entry)
     {
-        (Version, Kind, Length) = (entry.Version, entry.Kind, entry.Value.Length);
-        entry.Value[..Start.Length].CopyTo(_start);
+        (Version, Kind, Length, _reader) = (entry.Version, entry.Kind, entry.Length, entry.Stored.Reader);
+        entry.Stored.Raw[..Math.Min(entry.Stored.Raw.Length, MaxValueBytes)].CopyTo(_start);
     }
 }
 

@@ -27,6 +27,9 @@ internal sealed class KeptValues
         var watched = _watched.GetAlternateLookup<ReadOnlySpan<byte>>();
         if (!watched.Contains(name) && !watched.Contains(StorageKey.Parse(name).Owner.In(ref _owner)))
             return;
+        // No copy is better than a wrong one: the renewal then finds the value missing, and asks the peers.
+        if (!entry.IsReadable)
+            return;
         _copies ??= new(BytesComparer.Instance);
         _copies[name.ToArray()] = new(entry.Version, entry.ExpiresAtMs, entry.Value.ToArray());
     }

@@ -2,11 +2,12 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage.Pages;
 
 namespace KvStore.Core.Storage;
 
 /// <summary>The records of a partition's keys, in a hash table. A record moves when its size changes.</summary>
-internal sealed unsafe class KeyTable(Arena arena, IncarnationIds incarnations, ulong seed) : IRecordHasher
+internal sealed unsafe class KeyTable(Arena arena, MemberCodec codec, ulong seed) : IRecordHasher
 {
     private BucketTable _buckets = new(arena);
 
@@ -49,10 +50,10 @@ internal sealed unsafe class KeyTable(Arena arena, IncarnationIds incarnations, 
     /// <summary>Allocates a record that is in no bucket. Its head is empty.</summary>
     public Record* Allocate(ReadOnlySpan<byte> key, in EntryView entry, RecordForm form)
     {
-        var size = Record.SizeOf(key.Length, entry.Value.Length, entry.ExpiresAtMs != 0, form);
+        var size = Record.SizeOf(key.Length, entry.Stored.Raw.Length, entry.ExpiresAtMs != 0, form);
         var record = (Record*)arena.Allocate(size);
         Record.SetKey(record, key);
-        Record.SetEntry(record, entry, incarnations.IndexOf(entry.Version.Incarnation), form);
+        Record.SetEntry(record, entry, codec.Incarnations.IndexOf(entry.Version.Incarnation), form);
         if (record->HasHead)
             *Record.Head(record) = default;
         return record;
@@ -80,9 +81,9 @@ internal sealed unsafe class KeyTable(Arena arena, IncarnationIds incarnations, 
         var head = record->HasHead ? *Record.Head(record) : default;
         var key = Record.Key(record);
         var written = record;
-        var size = Record.SizeOf(key.Length, entry.Value.Length, entry.ExpiresAtMs != 0, form);
+        var size = Record.SizeOf(key.Length, entry.Stored.Raw.Length, entry.ExpiresAtMs != 0, form);
         if (Arena.Capacity(size) == Arena.Capacity(record->Size))
-            Record.SetEntry(record, entry, incarnations.IndexOf(entry.Version.Incarnation), form);
+            Record.SetEntry(record, entry, codec.Incarnations.IndexOf(entry.Version.Incarnation), form);
         else
             written = Allocate(key, entry, form);
         if (written->HasHead)
@@ -93,9 +94,10 @@ internal sealed unsafe class KeyTable(Arena arena, IncarnationIds incarnations, 
     /// <summary>As <see cref="Rewrite"/>, with the entry and the members that it has.</summary>
     public Record* Reshape(Record* record, ulong hash, RecordForm form)
     {
-        var own = Record.View(record, incarnations);
-        var body = record->IsPacked && (form & RecordForm.Packed) != RecordForm.Plain ? Record.Body(record) : own.Value;
-        return Rewrite(record, hash, new(own.Version, own.Kind, own.ExpiresAtMs, body), form);
+        var own = Record.View(record, codec);
+        if (record->IsPacked && (form & RecordForm.Packed) != RecordForm.Plain)
+            own = new(own.Version, own.Kind, own.ExpiresAtMs, Record.Body(record));
+        return Rewrite(record, hash, own, form);
     }
 
     /// <summary>Replaces a member of a packed record with another. Either may be empty.</summary>

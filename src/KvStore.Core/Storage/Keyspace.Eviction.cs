@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Core.Storage;
 
@@ -65,6 +66,13 @@ public sealed unsafe partial class Keyspace
     /// <summary>Bytes in use outside the garbage-collected heap: records and buckets.</summary>
     public long NativeBytes => _arena.UsedBytes + _arena.BucketBytes;
 
+    /// <summary>The bytes of the values that are only on disk.</summary>
+    public long ColdBytes => Cold.Files is null ? 0 : Sum(static p => p.Counts.ColdBytes);
+
+    internal ColdReader Cold => _codec.Cold;
+
+    internal ColdEntries ColdEntries => field ??= new(this);
+
     internal KeyUses Uses { get; }
 
     /// <summary>Called with a key that is read, at most once in each unit of access time.</summary>
@@ -86,6 +94,7 @@ public sealed unsafe partial class Keyspace
         _nowMs = nowMs;
         Uses.Advance(nowMs);
         _codec.Reset();
+        Cold.BeginTurn();
     }
 
     /// <summary>
@@ -106,7 +115,7 @@ public sealed unsafe partial class Keyspace
             FirstUse?.Invoke(key);
         if (place.Key->Form == RecordForm.Plain)
         {
-            entry = Record.View(place.Key, Incarnations);
+            entry = Record.View(place.Key, _codec);
             return true;
         }
         return TryRead(partition, ref place, out entry, out hasMembers);

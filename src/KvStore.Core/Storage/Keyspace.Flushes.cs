@@ -141,7 +141,7 @@ public sealed unsafe partial class Keyspace
         public bool MayStay(ReadOnlySpan<byte> key, in EntryView entry)
         {
             AreTooMany |= entry.Version > version
-                && (saved.Count == maxCount || saved.Bytes + entry.Value.Length > MaxSurvivorBytes);
+                && (saved.Count == maxCount || saved.Bytes + entry.Stored.Raw.Length > MaxSurvivorBytes);
             return entry.Version > version && !AreTooMany;
         }
     }

@@ -237,14 +237,14 @@ public sealed unsafe partial class Keyspace
         for (var walk = new MemberList(set, expiresAtMs: 0).GetEnumerator(); walk.MoveNext();)
         {
             var mark = _codec.Scratch.Mark;
-            var member = walk.Current;
+            var name = walk.Name;
             var header = walk.Header;
             // The order of scores has no versions.
             if (set.Large != null && set.Type == KeyType.SortedSet)
-                header = HeaderOf(set, member.Name);
+                header = HeaderOf(set, name);
             var version = _codec.VersionOf(header);
             var deadlineMs = rule.DeadlineOf(version, header.ExpiresAtMs);
-            visitor.Visit(member.Name, new(version, EntryKind.Value, deadlineMs, member.Value));
+            visitor.Visit(name, new(version, EntryKind.Value, deadlineMs, walk.Stored));
             _codec.Scratch.Release(mark);
         }
         return expired;

@@ -73,6 +73,9 @@ public sealed unsafe partial class Keyspace
         var set = partition.MembersOf(place.Key).First;
         if (set.Exists && (set.Large == null || set.IsRetired || set.Type != place.Type || set.Next.Exists))
             return false;
+        // A copy of the set, which a draft may keep, would miss the next positions of its cold values.
+        if (set.Exists && set.Sums.Tally.ColdBytes > 0)
+            return false;
         var count = set.Exists ? set.Count : 0;
         if (count / MaxSetToRunRatio > run.Count && (UndoLog is not null || !MemberRun.SharesNames(place.Type)))
             return false;

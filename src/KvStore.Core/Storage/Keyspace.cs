@@ -35,7 +35,7 @@ public sealed unsafe partial class Keyspace : IDisposable
     private const int PartitionBits = 6;
     private const int SlotsPerPartitionShift = 8;
 
-    private readonly MemberCodec _codec = new(new IncarnationIds());
+    private readonly MemberCodec _codec;
     private readonly Partition[] _partitions = new Partition[Partitions];
     private readonly KeysAhead _ahead;
     private readonly RecentKey _recent;
@@ -49,6 +49,7 @@ public sealed unsafe partial class Keyspace : IDisposable
     public Keyspace(ulong hashSeed)
     {
         _seed = hashSeed;
+        _codec = new(new IncarnationIds()) { Cold = new(this) };
         _ahead = new KeysAhead(_partitions);
         _recent = new RecentKey(hashSeed);
         _random = hashSeed;
@@ -148,12 +149,16 @@ public sealed unsafe partial class Keyspace : IDisposable
     {
         var record = _partitions[partition].Keys.Find(hash);
         var exists = record != null && !record->IsBare;
-        entry = exists ? Record.View(record, Incarnations) : default;
+        entry = exists ? Record.View(record, _codec) : default;
         return exists;
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _arena.Dispose();
+    public void Dispose()
+    {
+        _arena.Dispose();
+        Cold.Dispose();
+    }
 
     internal Partition PartitionOf(int slot) => _partitions[slot >> SlotsPerPartitionShift];
 

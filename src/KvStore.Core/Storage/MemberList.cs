@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Storage.Pages;
 using KvStore.Core.Storage.Sets;
 
@@ -179,6 +180,8 @@ public readonly unsafe struct MemberList
 
         /// <summary>The current member's value, without the cost of unpacking its name.</summary>
         public readonly ReadOnlySpan<byte> Value => _codec.ValueOf(_walk.Page, _walk.Header);
+
+        internal readonly StoredValue Stored => _codec.StoredOf(_walk.Page, _walk.Header);
 
         internal readonly Scratch Scratch => _codec.Scratch;
 

@@ -1,5 +1,6 @@
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
+using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Core.Storage;
 
@@ -45,7 +46,7 @@ internal sealed unsafe partial class Partition
     {
         var members = MembersOf(key);
         // With the link in its bucket.
-        bytes = sizeof(ulong) + Arena.Capacity(key->Size);
+        bytes = sizeof(ulong) + Arena.Capacity(key->Size) + ColdEntries.BytesOf(this, key);
         bytes += members.Expiry == null ? 0 : Arena.Capacity(members.Expiry->Size);
         // Tombstones and retired sets are about to be freed.
         for (var set = members.First; set.Exists; set = set.Next)

@@ -29,7 +29,7 @@ internal sealed unsafe partial class Partition
     public Partition(Arena arena, MemberCodec codec, ulong seed)
     {
         (Codec, _incarnations) = (codec, codec.Incarnations);
-        Keys = new KeyTable(arena, _incarnations, seed);
+        Keys = new KeyTable(arena, codec, seed);
         Packed = new PackedSets(Keys, codec);
         Large = new LargeSets(arena, codec, seed);
         Members = new MemberStore(this);
@@ -117,7 +117,7 @@ internal sealed unsafe partial class Partition
             return false;
         NoteClock(place.Hash, entry.Version.Clock);
         var key = ContentHash.OfKey(name);
-        var change = ContentHash.Term(key, entry) - ContentHash.Term(key, Record.View(record, _incarnations));
+        var change = ContentHash.Term(key, entry) - ContentHash.Term(key, Record.View(record, Codec));
         Digests.Add(place.Slot, place.Hash, change);
         Record.SetEntry(record, entry, _incarnations.IndexOf(entry.Version.Incarnation), RecordForm.Plain);
         return true;
@@ -139,7 +139,7 @@ internal sealed unsafe partial class Partition
             Members.Tidy(ref place, mayMerge: true);
             return;
         }
-        Digests.Add(place.Slot, place.Hash, -Record.Term(place.Whole, ContentHash.OfKey(NameOf(place)), _incarnations));
+        Digests.Add(place.Slot, place.Hash, -Record.Term(place.Whole, ContentHash.OfKey(NameOf(place)), Codec));
         Tally(ref place, -1);
         place.Exists = false;
         if (place.Type == KeyTypes.Expiry)
@@ -254,7 +254,7 @@ internal sealed unsafe partial class Partition
     private void WriteWhole(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry)
     {
         var key = ContentHash.OfKey(name);
-        var before = place.Exists ? Record.Term(place.Whole, key, _incarnations) : 0;
+        var before = place.Exists ? Record.Term(place.Whole, key, Codec) : 0;
         if (place.Key != null)
             Tally(ref place, -1);
         if (place.Type == KeyType.None)
@@ -263,7 +263,7 @@ internal sealed unsafe partial class Partition
             WriteExpiry(ref place, name, entry);
         place.Exists = true;
         Tally(ref place, +1);
-        Digests.Add(place.Slot, place.Hash, Record.Term(place.Whole, key, _incarnations) - before);
+        Digests.Add(place.Slot, place.Hash, Record.Term(place.Whole, key, Codec) - before);
     }
 
     private void Tally(ref EntryPlace place, int by)

@@ -43,6 +43,9 @@ internal sealed unsafe class PartitionCounts
     /// <summary>Values with an expiry that has not been found to have passed.</summary>
     public long Expiring { get; private set; }
 
+    /// <summary>The bytes of the values that are only on disk.</summary>
+    public long ColdBytes { get; set; }
+
     /// <summary>Keys that clients see, in all databases.</summary>
     public int Keys { get; private set; }
 
@@ -58,6 +61,7 @@ internal sealed unsafe class PartitionCounts
         if (record->Kind == EntryKind.Value)
         {
             Expiring += record->HasExpiry ? by : 0;
+            ColdBytes += by * Record.ColdBytes(record);
             return;
         }
         Tombstones += by;
@@ -89,6 +93,7 @@ internal sealed unsafe class PartitionCounts
         TombstoneBytes += by * members.TombstoneBytes;
         Expiring += by * members.Expiring;
         Missing += by * members.Missing;
+        ColdBytes += by * members.ColdBytes;
         Paged += arePaged ? by * members.Count : 0;
         PagedTombstones += arePaged ? tombstones : 0;
     }
@@ -151,7 +156,7 @@ internal sealed unsafe class PartitionCounts
     public void Clear()
     {
         (Entries, Own, Paged, Rules, Keys, ExpiringKeys) = (0, 0, 0, 0, 0, 0);
-        (Tombstones, PagedTombstones, TombstoneBytes, Missing, Expiring) = (0, 0, 0, 0, 0);
+        (Tombstones, PagedTombstones, TombstoneBytes, Missing, Expiring, ColdBytes) = (0, 0, 0, 0, 0, 0);
         Databases.Clear();
         Array.Clear(_pinned);
     }

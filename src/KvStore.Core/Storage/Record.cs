@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Storage.Pages;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Versioning;
@@ -33,6 +34,7 @@ internal unsafe struct Record
 
     private const uint KindMask = 0x3;
     private const uint ExpiryFlag = 0x4;
+    private const uint ColdFlag = 0x40;
     private const uint FormMask = (uint)(RecordForm.Packed | RecordForm.Headed | RecordForm.Bare);
     private const int StartIndexShift = 8;
 
@@ -62,6 +64,9 @@ internal unsafe struct Record
     /// <inheritdoc cref="EntryView.IsLapsed"/>
     public readonly bool IsLapsed => Kind >= EntryKind.Expired;
 
+    /// <summary>True if a <see cref="ColdValue"/> is in the place of the value.</summary>
+    public readonly bool IsCold => (_startIndexAndFlags & ColdFlag) != 0 && _valueLength == ColdValue.SizeBytes;
+
     public readonly bool IsPacked => (Form & RecordForm.Packed) != RecordForm.Plain;
 
     public readonly bool HasHead => (Form & RecordForm.Headed) != RecordForm.Plain;
@@ -82,9 +87,9 @@ internal unsafe struct Record
     /// </summary>
     public readonly bool HasShapeOf(in EntryView entry) =>
         Kind == EntryKind.Value && entry.Kind == EntryKind.Value && HasExpiry == (entry.ExpiresAtMs != 0)
-        && _valueLength < LongValueBytes && entry.Value.Length < LongValueBytes
-        && (_valueLength == entry.Value.Length
-            || Arena.Capacity(Size) == Arena.Capacity(Size - _valueLength + entry.Value.Length));
+        && _valueLength < LongValueBytes && entry.Stored.Raw.Length < LongValueBytes && !IsCold
+        && (_valueLength == entry.Stored.Raw.Length
+            || Arena.Capacity(Size) == Arena.Capacity(Size - _valueLength + entry.Stored.Raw.Length));
 
     private readonly bool HasKeptHash => _valueLength >= LongValueBytes && Kind == EntryKind.Value && !IsPacked;
 
@@ -108,15 +113,22 @@ internal unsafe struct Record
         new(record->_clock, incarnations[(int)(record->_startIndexAndFlags >> StartIndexShift)]);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static EntryView View(Record* record, IncarnationIds incarnations) =>
-        new(Version(record, incarnations), record->Kind, ExpiresAtMs(record), record->IsPacked ? [] : Body(record));
+    public static EntryView View(Record* record, MemberCodec codec) => new(
+        Version(record, codec.Incarnations),
+        record->Kind,
+        ExpiresAtMs(record),
+        new StoredValue(record->IsPacked ? [] : Body(record), record->IsCold ? codec.Cold : null));
+
+    /// <summary>The length of the value if it is cold; otherwise 0.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int ColdBytes(Record* record) => record->IsCold ? ColdValue.In(Body(record)).Length : 0;
 
     /// <summary>The record's term in a digest.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public static UInt128 Term(Record* record, ContentHash.KeyHash key, IncarnationIds incarnations) =>
+    public static UInt128 Term(Record* record, ContentHash.KeyHash key, MemberCodec codec) =>
         record->HasKeptHash
-            ? ContentHash.Term(key, View(record, incarnations), Unsafe.ReadUnaligned<ulong>(KeptHash(record)))
-            : ContentHash.Term(key, View(record, incarnations));
+            ? ContentHash.Term(key, View(record, codec), Unsafe.ReadUnaligned<ulong>(KeptHash(record)))
+            : ContentHash.Term(key, View(record, codec));
 
     /// <summary>Computes the kept hash from the value again, in case either is corrupt.</summary>
     public static void Rehash(Record* record)
@@ -178,18 +190,19 @@ internal unsafe struct Record
     public static void SetEntry(Record* record, in EntryView entry, int startIndex, RecordForm form)
     {
         var value = BodyOf(record);
-        var room = new Span<byte>(value, entry.Value.Length);
+        var bytes = entry.Stored.Raw;
+        var room = new Span<byte>(value, bytes.Length);
         if (HashBytes(room.Length, form) == 0)
-            ShortCopy.Copy(entry.Value, room);
+            ShortCopy.Copy(bytes, room);
         else
-            SetLongValue(entry.Value, room, value + room.Length + (entry.ExpiresAtMs != 0 ? sizeof(long) : 0));
+            SetLongValue(bytes, room, value + room.Length + (entry.ExpiresAtMs != 0 ? sizeof(long) : 0));
         if (entry.ExpiresAtMs != 0)
-            Unsafe.WriteUnaligned(value + entry.Value.Length, entry.ExpiresAtMs);
+            Unsafe.WriteUnaligned(value + bytes.Length, entry.ExpiresAtMs);
         record->_clock = entry.Version.Clock;
         record->_startIndexAndFlags =
             ((uint)startIndex << StartIndexShift) | (uint)entry.Kind | (entry.ExpiresAtMs != 0 ? ExpiryFlag : 0)
-            | (uint)form;
-        record->_valueLength = entry.Value.Length;
+            | (uint)form | (entry.Stored.IsCold ? ColdFlag : 0);
+        record->_valueLength = bytes.Length;
     }
 
     /// <summary>

@@ -1,3 +1,5 @@
+using KvStore.Core.Storage.Cold;
+
 namespace KvStore.Core.Storage;
 
 /// <summary>
@@ -11,25 +13,33 @@ public readonly ref struct StoredString
     // The longest run of zeros that is returned at once.
     private static readonly byte[] Zeros = new byte[16 * Chunks.Bytes];
 
-    private readonly ReadOnlySpan<byte> _base;
+    private readonly StoredValue _base;
     private readonly MemberList _chunks;
-    private readonly ReadOnlySpan<byte> _last;
+    private readonly StoredValue _last;
     private readonly int _lastNumber;
 
     /// <summary>A plain string.</summary>
     public StoredString(ReadOnlySpan<byte> value, long expiresAtMs)
     {
-        _base = value;
+        _base = new(value);
         (Length, ExpiresAtMs) = (value.Length, expiresAtMs);
     }
 
+    /// <summary>The plain string of an entry. A cold one is read only when its bytes are needed.</summary>
+    public StoredString(scoped in EntryView entry)
+    {
+        _base = entry.Stored;
+        (Length, ExpiresAtMs) = (entry.Length, entry.ExpiresAtMs);
+    }
+
     /// <summary>At least one chunk, on top of a base that is usually empty.</summary>
-    public StoredString(MemberList chunks, ReadOnlySpan<byte> baseValue)
+    public StoredString(MemberList chunks, scoped in EntryView baseValue)
     {
         _chunks = chunks;
-        _base = baseValue;
-        var last = chunks[chunks.Count - 1];
-        _last = last.Value;
+        _base = baseValue.Stored;
+        var last = chunks.Forward(chunks.Count - 1, 1);
+        last.MoveNext();
+        _last = last.Stored;
         _lastNumber = Chunks.NumberOf(last.Name);
         Length = Math.Max(baseValue.Length, (_lastNumber * Chunks.Bytes) + _last.Length);
         ExpiresAtMs = chunks.ExpiresAtMs;
@@ -48,7 +58,7 @@ public readonly ref struct StoredString
     public bool IsSparse => 2 * (_base.Length + ((long)_chunks.Count * Chunks.Bytes)) < Length;
 
     /// <summary>All bytes. Chunks are copied into a new array, so prefer a method that reads a part.</summary>
-    public ReadOnlySpan<byte> Value => IsChunked ? Slice(0, Length) : _base;
+    public ReadOnlySpan<byte> Value => IsChunked ? Slice(0, Length) : _base.Bytes;
 
     /// <summary>The first bytes, or all if there are fewer.</summary>
     public ReadOnlySpan<byte> Head(int maxLength) => Slice(0, Math.Min(Length, maxLength));
@@ -57,7 +67,7 @@ public readonly ref struct StoredString
     public ReadOnlySpan<byte> Slice(int offset, int length)
     {
         if (!IsChunked)
-            return _base.Slice(offset, length);
+            return _base.Bytes.Slice(offset, length);
         var copy = GC.AllocateUninitializedArray<byte>(length);
         CopyTo(offset, copy);
         return copy;
@@ -137,28 +147,28 @@ public readonly ref struct StoredString
         var end = offset + Math.Min(Length - offset, maxLength);
         zeros = 0;
         if (!IsChunked)
-            return _base[offset..end];
+            return _base.Bytes[offset..end];
         var (number, within) = Math.DivRem(offset, Chunks.Bytes);
-        var next = FirstStoredFrom(number, out var stored);
+        var next = FirstStoredFrom(number, out var rank);
         var length = (int)Math.Min(end, (long)Math.Max(next, number + 1) * Chunks.Bytes) - offset;
-        var run = next == number ? stored[Math.Min(within, stored.Length)..] : _base[Math.Min(offset, _base.Length)..];
+        var run = next == number ? ChunkAt(rank) is var stored && within < stored.Length ? stored[within..] : []
+            : offset < _base.Length ? _base.Bytes[offset..]
+            : [];
         zeros = Math.Max(length - run.Length, 0);
         return run[..(length - zeros)];
     }
 
-    private int FirstStoredFrom(int number, out ReadOnlySpan<byte> value)
+    private ReadOnlySpan<byte> ChunkAt(int rank) => rank == _chunks.Count - 1 ? _last.Bytes : _chunks[rank].Value;
+
+    private int FirstStoredFrom(int number, out int rank)
     {
-        value = _last;
+        rank = _chunks.Count - 1;
         if (number >= _lastNumber)
             return number == _lastNumber ? number : int.MaxValue;
         // Without gaps the rank is the number, and no search is needed.
         if (_chunks.Count == _lastNumber + 1)
-        {
-            value = _chunks[number].Value;
-            return number;
-        }
-        var chunk = _chunks[_chunks.LowerBound(Chunks.NameOf(number, stackalloc byte[Chunks.NameBytes]))];
-        value = chunk.Value;
-        return Chunks.NumberOf(chunk.Name);
+            return rank = number;
+        rank = _chunks.LowerBound(Chunks.NameOf(number, stackalloc byte[Chunks.NameBytes]));
+        return Chunks.NumberOf(_chunks.NameAt(rank));
     }
 }

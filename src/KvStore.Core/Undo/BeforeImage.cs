@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Versioning;
 
@@ -50,6 +51,7 @@ internal unsafe struct BeforeImage
     /// </summary>
     public bool IsWhole;
 
+    private bool _isCold;
     private EntryKind _kind;
     private long _expiresAtMs;
     private int _keyLength;
@@ -59,17 +61,18 @@ internal unsafe struct BeforeImage
 
     public static BeforeImage* Allocate(Arena arena, ReadOnlySpan<byte> key, in EntryView entry)
     {
-        var image = (BeforeImage*)arena.Allocate(sizeof(BeforeImage) + key.Length + entry.Value.Length);
+        var image = (BeforeImage*)arena.Allocate(sizeof(BeforeImage) + key.Length + entry.Stored.Raw.Length);
         *image = new BeforeImage
         {
             Version = entry.Version,
+            _isCold = entry.Stored.IsCold,
             _kind = entry.Kind,
             _expiresAtMs = entry.ExpiresAtMs,
             _keyLength = key.Length,
-            _valueLength = entry.Value.Length,
+            _valueLength = entry.Stored.Raw.Length,
         };
         key.CopyTo(new Span<byte>(image + 1, key.Length));
-        entry.Value.CopyTo(new Span<byte>(ValueOf(image), entry.Value.Length));
+        entry.Stored.Raw.CopyTo(new Span<byte>(ValueOf(image), entry.Stored.Raw.Length));
         return image;
     }
 
@@ -77,6 +80,9 @@ internal unsafe struct BeforeImage
 
     public static byte* ValueOf(BeforeImage* image) => (byte*)(image + 1) + image->_keyLength;
 
-    public static EntryView Entry(BeforeImage* image) =>
-        new(image->Version, image->_kind, image->_expiresAtMs, new(ValueOf(image), image->_valueLength));
+    public static EntryView Entry(BeforeImage* image, ColdReader? reader = null) => new(
+        image->Version,
+        image->_kind,
+        image->_expiresAtMs,
+        new StoredValue(new(ValueOf(image), image->_valueLength), image->_isCold ? reader : null));
 }

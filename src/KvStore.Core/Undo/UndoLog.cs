@@ -206,7 +206,7 @@ internal sealed unsafe class UndoLog(Keyspace keyspace) : IUndoLog
         if (image->IsPatch)
             keyspace.Documents.Undo(partition, place, BeforeImage.Entry(image));
         else if (image->Version != VersionStamp.None)
-            partition.Write(ref place, name, BeforeImage.Entry(image), options);
+            partition.Write(ref place, name, BeforeImage.Entry(image, keyspace.Cold), options);
         else if (place.Exists)
             partition.Remove(ref place);
         if (image->NewestOfSet != VersionStamp.None

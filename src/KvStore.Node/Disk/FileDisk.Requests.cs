@@ -26,6 +26,9 @@ public sealed partial class FileDisk
     {
         switch (request)
         {
+            case ReadFile read:
+                read.File.Read(read.Offset, read.Destination.Span);
+                return null;
             case Hint hint:
                 WriteAtomically(hint.Name, hint.Bytes);
                 return null;

@@ -22,6 +22,7 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     private readonly Thread _thread;
     private readonly HistoryFolder _history;
     private readonly Doorbell _doorbell;
+    private readonly FileReaders _readers;
 
     // Filled by the owner, emptied by the thread, both under its monitor. Bounded by its owner: LogWriter and
     // SnapshotWriter have at most one sync, creation and publication each under way, and one deletion for each file.
@@ -43,6 +44,7 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
         Folder = Path.GetFullPath(folder);
         _lock = FolderLock.Take(Folder);
         _history = new(Folder);
+        _readers = new(Complete);
         WasUsed = File.Exists(PathOf(FolderIdentity.Name));
         try
         {
@@ -107,9 +109,22 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     public IDiskFile Open(string name) => new OpenFile(name, OpenHandle(name, FileMode.Open)) { History = _history };
 
     /// <inheritdoc/>
+    public IDiskFile OpenForValues(string name)
+    {
+        var handle = OpenHandle(name, FileMode.Open);
+        SystemCalls.DisableReadAhead(handle);
+        return new OpenFile(name, handle);
+    }
+
+    /// <inheritdoc/>
     public void Submit(DiskRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
+        if (request is ReadFile read)
+        {
+            _readers.Submit(read);
+            return;
+        }
         if (request is SyncFile { File: OpenFile file })
             file.OnSyncSubmitted();
         bool isNow;
@@ -135,6 +150,7 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     {
         lock (_requests)
             _closed = true;
+        _readers.Close();
         _doorbell.Ring();
     }
 

@@ -21,7 +21,7 @@ public sealed class EarlyRecovery : IDisposable
     internal EarlyRecovery(IDisk disk, DurabilitySettings settings, Replica replica, TimeProvider time)
     {
         (Disk, _replica, StartedAt) = (disk, replica, time.GetTimestamp());
-        Reader = StartupRecovery.CreateReader(disk, settings, replica);
+        Reader = StartupRecovery.CreateReader(disk, settings, replica, time);
         replica.Persistence.IsRecovering = true;
         _thread = new Thread(Replay) { Name = "kv-recovery", IsBackground = true };
         _thread.Start();

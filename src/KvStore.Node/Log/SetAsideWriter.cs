@@ -77,12 +77,12 @@ internal sealed class SetAsideWriter : IEntryVisitor
         if (_file is not { } file || !CanStep)
             return;
         var isOver = false;
-        for (var buckets = 0; !isOver && _buffer.WrittenCount < BytesPerStep && buckets < BucketsPerStep;)
-            (isOver, buckets) = (!_steps.MoveNext(), buckets + _steps.Current);
-        if (isOver)
-            _backup.Complete();
         try
         {
+            for (var buckets = 0; !isOver && _buffer.WrittenCount < BytesPerStep && buckets < BucketsPerStep;)
+                (isOver, buckets) = (!_steps.MoveNext(), buckets + _steps.Current);
+            if (isOver)
+                _backup.Complete();
             file.Write(_offset, _buffer.WrittenSpan);
         }
         catch (IOException error)

@@ -7,7 +7,7 @@ namespace KvStore.Node.Log;
 /// <summary>Decides when a snapshot is due: when the log has grown long, or urgently when the disk fills up.</summary>
 /// <param name="disk">Asked for its free space.</param>
 /// <param name="settings">The log size that calls for a snapshot.</param>
-/// <param name="replica">Its memory use estimates the size of a snapshot.</param>
+/// <param name="replica">The size of its data estimates the size of a snapshot.</param>
 /// <param name="log">The open log.</param>
 /// <param name="recoveredLogBytes">The size of the log that recovery replayed.</param>
 internal sealed class SnapshotSchedule(
@@ -46,7 +46,7 @@ internal sealed class SnapshotSchedule(
     /// <summary>Tells the log how much space to leave for the next snapshot.</summary>
     public void ReserveRoom()
     {
-        var bytes = replica.Data.MemoryBytes;
+        var bytes = replica.Data.StoredBytes;
         // A loading replica takes no snapshot. The margin covers log overhead that shows up late in the free space.
         log.SnapshotBytes = replica.Ready ? bytes + (bytes / 8) + MinLogBytes : 0;
         log.IsLongerThanSnapshot = log.Counters.BytesWritten - _bytesCovered > log.SnapshotBytes;
@@ -55,7 +55,7 @@ internal sealed class SnapshotSchedule(
     /// <summary>Returns whether a snapshot should begin, and updates <see cref="IsUrgent"/>.</summary>
     public bool CheckDue()
     {
-        var bytes = replica.Data.MemoryBytes;
+        var bytes = replica.Data.StoredBytes;
         var isLong = LogBytes >= Math.Max(settings.SnapshotAfterBytes, log.Counters.LastSnapshotBytes)
             && replica.ElapsedMs >= _restUntilMs;
         if (replica.ElapsedMs < _nextSpaceCheckMs)

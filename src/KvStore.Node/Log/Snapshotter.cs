@@ -1,7 +1,9 @@
 using KvStore.Commands.Views.Statistics;
+using KvStore.Core.Flow;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
+using KvStore.Core.Storage.Cold;
 using KvStore.Node.Reporting;
 
 namespace KvStore.Node.Log;
@@ -80,12 +82,15 @@ internal sealed class Snapshotter(
         {
             // No tombstone is collected until the snapshot ends.
             var isHurried = schedule.IsUrgent || replica.Status.AreTombstonesPressing;
-            if (isHurried && running.Chunks * ChunkBytes < UrgentPace * schedule.LogBytes)
+            // Data that exceeds the memory takes minutes at the usual pace, in which the log would outgrow it.
+            var pace = isHurried ? UrgentPace : replica.Cold.IsInUse ? 1 : 0;
+            if (running.Chunks * ChunkBytes < pace * schedule.LogBytes)
                 Step();
             return;
         }
         schedule.ReserveRoom();
-        _isWanted |= replica.Ready && schedule.CheckDue();
+        // It would fail at a damaged value, perhaps after copying nearly everything.
+        _isWanted |= replica.Ready && replica.Cold.Damaged == 0 && schedule.CheckDue();
         // The claims should cover only written items. On a full disk they may cover buffered ones too: if those reach
         // the log, recovery replays them again, which only costs time.
         var awaitsWrite = replica.Persistence.HasUnwritten || (log.BufferedBytes > 0 && !log.IsBlocked);
@@ -110,9 +115,9 @@ internal sealed class Snapshotter(
             file.Abandon();
             running.IsAbandoned = true;
         }
-        else if (file.CanAppend)
+        else if (file.CanAppend && HasValues(running))
         {
-            AppendChunk(running);
+            TryAppendChunk(running);
         }
         else
         {
@@ -128,6 +133,29 @@ internal sealed class Snapshotter(
             return false;
         EndIfDone();
         return true;
+    }
+
+    // It waits once for each chunk, so that clients' reads cannot starve it. A damaged value may come from a peer.
+    private bool HasValues(RunningSnapshot running)
+    {
+        if (running.Read is null || (running.Read.IsOver && replica.Cold.Damaged > 0))
+            running.Read = replica.Persistence.FetchSnapshotChunk(running.Cursor, ChunkBytes);
+        return running.Read is not { IsOver: false };
+    }
+
+    private void TryAppendChunk(RunningSnapshot running)
+    {
+        running.Read = null;
+        try
+        {
+            AppendChunk(running);
+        }
+        catch (UnreadableValueException error)
+        {
+            // Unless it waits for the value now, the old files stay, with the only copies of the other cold values.
+            if (replica.Cold.Errors.Any() || replica.Cold.Damaged == 0)
+                file.Abandon(error);
+        }
     }
 
     private void AppendChunk(RunningSnapshot running)
@@ -163,6 +191,7 @@ internal sealed class Snapshotter(
             return;
         _running = null;
         replica.Persistence.EndSnapshot();
+        replica.Cold.OnSnapshotEnded(ended.IsAbandoned || file.Error is not null ? null : FirstSegment);
         timers.Cancel(SnapshotStep.Instance);
         if (ended.IsAbandoned)
         {
@@ -192,6 +221,9 @@ internal sealed class Snapshotter(
         public long Chunks { get; set; }
 
         public bool IsAbandoned { get; set; }
+
+        /// <summary>The read of cold values for which the next chunk waits.</summary>
+        public Wait? Read { get; set; }
 
         public bool HasAllChunks => Chunks > 0 && Cursor == 0;
     }

@@ -38,8 +38,19 @@ internal sealed class StartupRecovery(
     public string HighestVersion { get; private set; } = "";
 
     /// <summary>Damage is deferred if the disk can keep its files for a <see cref="FolderRepair"/>.</summary>
-    public static Recovery CreateReader(IDisk disk, DurabilitySettings settings, Replica replica) =>
-        new(disk, replica.Persistence.Folder, settings.AcceptDamage) { DefersDamage = disk is IRepairableDisk };
+    public static Recovery CreateReader(IDisk disk, DurabilitySettings settings, Replica replica, TimeProvider time)
+    {
+        replica.Cold.Open(disk, time);
+        return new(disk, replica.Persistence.Folder, settings.AcceptDamage)
+        {
+            DefersDamage = disk is IRepairableDisk,
+            Replayed = (file, offset, items) =>
+            {
+                replica.Cold.OnLogged(file, offset, items);
+                replica.Cold.Settle();
+            },
+        };
+    }
 
     /// <summary>Replays one step's worth of the folder; true after the last.</summary>
     public static bool Replay(Recovery reader, Replica replica) => reader.Step(StepBytes, new ReplicaSink(replica));
@@ -47,7 +58,7 @@ internal sealed class StartupRecovery(
     public void Start()
     {
         _startedAt = early?.StartedAt ?? time.GetTimestamp();
-        Reader = early?.Reader ?? CreateReader(disk, settings, replica);
+        Reader = early?.Reader ?? CreateReader(disk, settings, replica, time);
     }
 
     /// <summary>Replays the next part. Returns the end of the log after the last part, and null before.</summary>

@@ -134,7 +134,12 @@ internal sealed class StoreDisk : IStoreLog
         _disk.Close();
     }
 
-    public bool Write(IReadOnlyList<LogItem> items) => Log.Write(items);
+    public bool Write(IReadOnlyList<LogItem> items)
+    {
+        var isWritten = Log.Write(items);
+        _replica.Cold.Settle();
+        return isWritten;
+    }
 
     public void SyncIfDue(bool mayBlock) => Log.SyncIfDue(mayBlock);
 
@@ -180,6 +185,8 @@ internal sealed class StoreDisk : IStoreLog
                 OpenLog(_repair.OnKept(kept.Error));
                 PurgeForRepair();
                 return true;
+            case DiskCompleted { Done: { Request: ReadFile } read }:
+                return _replica.Cold.OnDone(read);
             case DiskCompleted { Done: { Request: HistoryRequest } done }:
                 _retention!.Queue.OnDone(done.Error);
                 return true;
@@ -252,7 +259,7 @@ internal sealed class StoreDisk : IStoreLog
         _operatorLog.Recovered(report, Recovery.Duration, _settings.Folder, _disk is FileDisk { WasUsed: true });
         var writer = Log.Open(tail);
         var schedule = new SnapshotSchedule(_disk, _settings, _replica, writer, report.LogBytes);
-        var file = new SnapshotWriter(_disk, writer, tail);
+        var file = new SnapshotWriter(_disk, writer, tail) { Stored = _replica.Cold.OnSnapshotBlock };
         _snapshots = new(file, schedule, writer, _replica, _operatorLog, _time, _timers!)
         {
             Latency = Log.Latency,

@@ -124,7 +124,10 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     public LogWriter Open(LogTail tail)
     {
         Writer = new LogWriter(
-            disk, tail, new LogSettings { SegmentBytes = settings.SegmentBytes, TellsOnlyClaimed = !SyncsAlways });
+            disk, tail, new LogSettings { SegmentBytes = settings.SegmentBytes, TellsOnlyClaimed = !SyncsAlways })
+        {
+            Stored = replica.Cold.OnLogged,
+        };
         foreach (var item in _itemsBeforeOpen)
             Append(Writer, item);
         _itemsBeforeOpen.Clear();

@@ -72,6 +72,7 @@ internal static class NodeSettingsReader
                     : 0,
                 Name = Text(config, "kv.node.name"),
                 MemoryLimitBytes = MemoryLimit(config),
+                ValuesInMemoryBytes = config.ReadSize("kv.limits.values-in-memory"),
                 Eviction = ReadEviction(config),
                 AntiEntropyIntervalMs = Milliseconds(config, "kv.anti-entropy.interval", 0),
                 RepairPauseMs = Milliseconds(config, "kv.anti-entropy.pause", 0),

@@ -4,6 +4,7 @@ using KvStore.Commands.Values.Json;
 using KvStore.Commands.Views;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
 using KvStore.Search.Expressions;
 using KvStore.Search.Model;
 using KvStore.Search.Text;
@@ -15,6 +16,9 @@ internal sealed class DocumentReader
 {
     /// <summary>Bounds the copy, and the time for which indexing one document delays queries.</summary>
     public const int MaxBytes = 16 << 20;
+
+    /// <summary>A key with a cold value that can't be read is tried again after this.</summary>
+    private const long RereadMs = 1_000;
 
     private readonly IndexSchema _schema;
     private readonly StoredKey _stored;
@@ -92,6 +96,11 @@ internal sealed class DocumentReader
         catch (JsonRefusedException refusal)
         {
             return Omitted(key, $"The document is too large: {_stored.ReasonOf(refusal)}");
+        }
+        catch (UnreadableValueException error)
+        {
+            // Its repair is no change of the key, so the index has to look again.
+            return new(key, Fields: null) { Failure = error.Message, ChangesAtMs = keyspace.NowMs + RereadMs };
         }
         finally
         {

@@ -84,7 +84,7 @@ internal static class HashCommands
 
     public static void StringLength(ref CommandContext context) =>
         context.Reply.Integer(
-            context.Keyspace.Hashes.TryGet(context[1], context[2], out var entry) ? entry.Value.Length : 0);
+            context.Keyspace.Hashes.TryGet(context[1], context[2], out var entry) ? entry.Length : 0);
 
     public static void Length(ref CommandContext context) =>
         context.Reply.Integer(context.Keyspace.Hashes.Count(context[1]));

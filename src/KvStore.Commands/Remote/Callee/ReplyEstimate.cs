@@ -23,7 +23,7 @@ internal static class ReplyEstimate
             foreach (var i in spec.KeysIn(arguments))
             {
                 var key = new StorageKey(database, arguments[i]).In(ref name);
-                bytes += data.Live.TryGetOwn(key, out var own) ? own.Value.Length : 0;
+                bytes += data.Live.TryGetOwn(key, out var own) ? own.Length : 0;
                 var (type, members) = data.CountMembers(key);
                 if (type == KeyType.Chunks || !(spec.Has(CommandFlags.Fast) || (type == KeyType.Module && spec.Writes)))
                     bytes += (long)members * (type == KeyType.Chunks ? Chunks.Bytes : BytesPerMember);

@@ -5,11 +5,12 @@ using KvStore.Core.Replication.Consistency;
 
 namespace KvStore.Commands.Remote.Callee;
 
-/// <content>A request waits for credit outside the rounds, so its timeout does not run.</content>
+/// <content>A request waits for credit and for cold values outside the rounds, so its timeout does not run.</content>
 internal sealed partial class Rounds
 {
     private readonly BatchLimits _limits;
     private readonly ReadyQueue _ready;
+    private readonly ColdKeys _cold;
 
     private bool TryPark(RemoteSession remote)
     {
@@ -17,7 +18,8 @@ internal sealed partial class Rounds
         var turn = session.Wait is Claim { HasTurn: true } claim ? claim : null;
         if (session.Wait is not { IsOver: false })
         {
-            if (_limits.Find(remote.Commands, session, turn) is not { } wait || !HasVoters(remote))
+            var wait = _limits.Find(remote.Commands, session, turn) ?? _cold.ForRound(remote.Commands, session);
+            if (wait is null || !HasVoters(remote))
                 return false;
             session.WaitFor(wait);
         }

@@ -78,6 +78,7 @@ public sealed partial class Recovery
         try
         {
             sink.Apply(payload, _chain[_index].Header!.Value.Version);
+            Replayed?.Invoke(_chain[_index].Name, _recordAt + LogRecord.HeadBytes, payload);
         }
         catch (FormatException error)
         {

@@ -34,7 +34,7 @@ public sealed partial class Recovery
             return;
         }
         _snapshotName = name;
-        _snapshot = new SnapshotReader(_file, number, header.Version);
+        _snapshot = new SnapshotReader(_file, number, header.Version) { Replayed = Replayed };
         _replayFrom = header.Before;
     }
 

@@ -65,6 +65,9 @@ public sealed partial class Recovery : IDisposable
     /// </summary>
     public bool DefersDamage { get; init; }
 
+    /// <summary>Is shown each record after its items were applied.</summary>
+    public StoredItems? Replayed { get; init; }
+
     /// <summary>What was found; complete when the last step is done.</summary>
     public RecoveryReport Report { get; } = new();
 

@@ -17,6 +17,9 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
     /// <summary>The greatest position of the log that was synced while it was written.</summary>
     public LogPosition Claim { get; private set; }
 
+    /// <inheritdoc cref="Recovery.Replayed"/>
+    public StoredItems? Replayed { get; init; }
+
     /// <summary>Bytes read.</summary>
     public long Offset => _reader.Offset;
 
@@ -54,6 +57,7 @@ internal sealed class SnapshotReader(IDiskFile file, long number, int version)
         try
         {
             _items += sink.Apply(payload, version).Items;
+            Replayed?.Invoke(file.Name, offset + LogRecord.HeadBytes, payload);
         }
         catch (FormatException error)
         {

@@ -1,4 +1,5 @@
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Core.Replication.AntiEntropy;
 
@@ -93,7 +94,32 @@ internal sealed class SyncDonor(
         }
         stream.Flush();
         var writer = new TransferChunkWriter(this, request, ++_answers, origins.Vector());
-        var cursor = request.Cursor;
+        ulong cursor;
+        try
+        {
+            cursor = Walk(request, request.Cursor, ref writer);
+        }
+        catch (UnreadableValueException)
+        {
+            // Without that value the receiver's vector would claim too much. It tries another donor.
+            Refuse(request.Replica, request.Transfer);
+            return;
+        }
+        if (request.Step != TransferStep.List && !IsComplete(request, cursor) && contents.Keyspace.ColdBytes > 0)
+        {
+            var ahead = new TransferChunkWriter(this, request, answer: 0, VersionVector.Empty) { OnlyFetches = true };
+            Walk(request, cursor, ref ahead);
+        }
+        // The receiver goes on with the list where that ended, however far the last step went.
+        writer.Close(more: false, IsBehind(request, cursor) ? request.Until : cursor);
+        context.Counters.ChunksSent++;
+        // One large value must not be kept room for.
+        if (_buffer.Length > 2 * context.Settings.MessageBytes)
+            _buffer = [];
+    }
+
+    private ulong Walk(TransferRequest request, ulong cursor, ref TransferChunkWriter writer)
+    {
         var steps = 0;
         do
             cursor = contents.Keyspace.ScanSlots(cursor, request.Last, request.Slots, budget: 1, ref writer);
@@ -101,12 +127,7 @@ internal sealed class SyncDonor(
             && writer.Bytes < context.Settings.MessageBytes
             && writer.Skipped < MaxSkippedPerChunk
             && ++steps < MaxStepsPerChunk);
-        // The receiver goes on with the list where that ended, however far the last step went.
-        writer.Close(more: false, IsBehind(request, cursor) ? request.Until : cursor);
-        context.Counters.ChunksSent++;
-        // One large value must not be kept room for.
-        if (_buffer.Length > 2 * context.Settings.MessageBytes)
-            _buffer = [];
+        return cursor;
     }
 
     /// <summary>
@@ -139,6 +160,9 @@ internal sealed class SyncDonor(
 
         public int Skipped { get; private set; }
 
+        /// <summary>True to begin the reads of the chunk's cold values instead, before it is asked for.</summary>
+        public bool OnlyFetches { get; init; }
+
         public void Visit(ReadOnlySpan<byte> key, in EntryView entry)
         {
             if (donor.Contents.IsStray(key) || !IsAskedFor(key, entry))
@@ -147,7 +171,13 @@ internal sealed class SyncDonor(
                 return;
             }
             var isListed = request.Step == TransferStep.List;
-            var size = EntryRecord.MaxSize(key.Length, isListed ? 0 : entry.Value.Length);
+            var size = EntryRecord.MaxSize(key.Length, isListed ? 0 : entry.Length);
+            if (OnlyFetches)
+            {
+                entry.Stored.Reader?.Fetch(entry.Stored.Cold);
+                Bytes += key.Length + entry.Length;
+                return;
+            }
             if (_length > 0 && _length + size > donor.Context.Settings.MessageBytes)
                 Close(more: true, next: 0);
             if (donor._buffer.Length - _length < size)

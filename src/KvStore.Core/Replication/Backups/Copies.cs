@@ -1,4 +1,5 @@
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Backups;
@@ -72,7 +73,7 @@ public sealed class Copies : IChangeListener
         }
         copy.ReadAtMs = _context.ElapsedMs;
         var changes = copy.TakeChanges(walkedBytes * ChangedBytesPerWalkedByte);
-        var entries = copy.Walk(walkedBytes, _collector.Collectable);
+        var entries = Walk(copy, walkedBytes);
         var state = !copy.HasWalked ? CopyState.Walking : copy.HasChanges ? CopyState.Draining : CopyState.Current;
         CopyCut? cut = state == CopyState.Current && HasOnlyWholeTransactions
             ? new(_data.NowMs, _data.FlushVersion, _data.LongestPlainBytes, _contents.Keyspace.Pins, _contents.Owned)
@@ -98,6 +99,20 @@ public sealed class Copies : IChangeListener
         Unsent.DropAbandoned();
         if (_open.Count > 0)
             CloseWhere(copy => _context.ElapsedMs - copy.ReadAtMs >= KeptMs);
+    }
+
+    private ReadOnlyMemory<byte> Walk(OpenCopy copy, int bytes)
+    {
+        try
+        {
+            return copy.Walk(bytes, _collector.Collectable);
+        }
+        catch (UnreadableValueException)
+        {
+            // The changes of this page are lost with it.
+            Close(copy.Ticket);
+            throw;
+        }
     }
 
     private OpenCopy? Open()

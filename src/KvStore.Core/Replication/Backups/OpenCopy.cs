@@ -1,5 +1,6 @@
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Backups;
@@ -83,6 +84,8 @@ internal sealed class OpenCopy(Keyspace keyspace, long ticket) : IEntryVisitor
             if (_cursor == 0)
                 (_range, Collectable) = (_range + 1, collectable);
         }
+        if (!HasWalked && keyspace.ColdBytes > 0)
+            default(ReadAhead).Walk(keyspace, (_cursor * Keyspace.Partitions) + (uint)_range, maxBytes);
         return _entries.Take();
     }
 

@@ -52,7 +52,7 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
     /// <summary>Takes in any peer message.</summary>
     public void Receive(PeerMessage message)
     {
-        if (message is ValuesRequest request)
+        if (message is ValuesRequest { Id: not ValuesRequest.ForDamaged } request)
             OnRequest(request);
         else if (message is ValuesReply reply)
             OnReply(reply);
@@ -104,7 +104,7 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
         for (; answered < request.Names.Count; answered++)
         {
             var name = request.Names[answered].Span;
-            if (!contents.Renewals.TryGet(name, out var entry))
+            if (!contents.Renewals.TryGet(name, out var entry) || !entry.IsReadable)
                 continue;
             var bytes = records.Length + EntryRecord.MaxSize(name.Length, entry.Value.Length);
             if (records.Count > 0 && bytes > context.Settings.MessageBytes)

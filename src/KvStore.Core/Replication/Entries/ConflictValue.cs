@@ -10,9 +10,11 @@ namespace KvStore.Core.Replication.Entries;
 /// <param name="IsDeletion">True if the write was a deletion.</param>
 public readonly record struct ConflictValue(byte[]? Start, int Length, bool IsDeletion)
 {
-    internal static ConflictValue Of(in EntryView entry) => Of(entry.Kind, entry.Value, entry.Value.Length);
+    internal static ConflictValue Of(in EntryView entry) =>
+        entry.IsReadable ? Of(entry.Kind, entry.Value, entry.Length) : default;
 
-    internal static ConflictValue Of(DisplacedEntry entry) => Of(entry.Kind, entry.Start, entry.Length);
+    internal static ConflictValue Of(DisplacedEntry entry) =>
+        entry.IsReadable ? Of(entry.Kind, entry.Start, entry.Length) : default;
 
     private static ConflictValue Of(EntryKind kind, ReadOnlySpan<byte> value, int length)
     {

@@ -5,6 +5,7 @@ namespace KvStore.Core.Replication.Entries;
 /// <summary>
 /// Keeps the data of a group without a memory limit within its smallest machine. Replicated writes are always applied,
 /// so each replica reports its own ceiling, and all refuse their clients' writes at the lowest. Nothing is evicted.
+/// Replicas differ in their cold values, so a reported ceiling includes those.
 /// </summary>
 internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, TombstoneBudget tombstones)
 {
@@ -32,13 +33,15 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
     /// <summary>Exchanges ceilings with the group. An absent peer restricts nobody.</summary>
     public void Tick(HealthTracker health)
     {
-        health.CeilingBytes = OwnBytes();
-        (LowestBytes, Node) = (health.CeilingBytes, context.Identity.Name);
+        var (own, cold) = (OwnBytes(), keyspace.ColdBytes);
+        // As if further data were as cold as the present. That is exact when the memory is full.
+        health.CeilingBytes = own + (long)((double)cold * own / keyspace.MemoryBytes);
+        (LowestBytes, Node) = (own, context.Identity.Name);
         foreach (var peer in health.All)
         {
             if (peer is { IsInGroup: true, IsPresent: true, Trips.Last.Verdict.CeilingBytes: > 0 and var bytes }
-                && (LowestBytes == 0 || bytes < LowestBytes))
-                (LowestBytes, Node) = (bytes, peer.Name);
+                && (LowestBytes == 0 || bytes - cold < LowestBytes))
+                (LowestBytes, Node) = (Math.Max(1, bytes - cold), peer.Name);
         }
     }
 

@@ -122,7 +122,7 @@ public sealed class LiveKeys
     public StoredString ChunkedString(ReadOnlySpan<byte> key)
     {
         var chunks = Members(key, out _);
-        return new(chunks, TryGetOwn(key, out var own) ? own.Value : []);
+        return new(chunks, TryGetOwn(key, out var own) ? own : default);
     }
 
     /// <summary>Finds a key's own live value, even if members hide it. This does not count as a use.</summary>
@@ -131,7 +131,7 @@ public sealed class LiveKeys
         if (!_keyspace.TryGet(key, out entry) || entry.Kind != EntryKind.Value)
             return false;
         var deadlineMs = _keyspace.RuleOf(key).DeadlineOf(entry.Version, entry.ExpiresAtMs);
-        entry = new(entry.Version, entry.Kind, deadlineMs, entry.Value);
+        entry = entry.WithDeadline(deadlineMs);
         return entry.IsLive(_context.NowMs);
     }
 
@@ -144,7 +144,7 @@ public sealed class LiveKeys
     {
         if (!TryGetBase(key, out var own))
             return [];
-        var count = Chunks.CountFor(own.Value.Length);
+        var count = Chunks.CountFor(own.Length);
         var (name, chunk) = (new byte[Chunks.NameBytes], new byte[Chunks.Bytes]);
         var owner = StorageKey.Parse(key);
         var value = ChunkedString(key);

@@ -172,7 +172,8 @@ internal sealed class PatchBases(Outbox log, Keyspace keyspace) : IDocumentWatch
         public long Snapshot { get; set; }
 
         public bool Is(in EntryView document) =>
-            document.Kind == EntryKind.Value && document.Version == new VersionStamp(Word(2), new(Word(3)));
+            document.Kind == EntryKind.Value && document.Version == new VersionStamp(Word(2), new(Word(3)))
+            && document.IsReadable;
 
         public EntriesItem Store(in EntryView document) => Copy = EntriesItem.Of(EntryRecord.Of(alias, document));
 

@@ -38,8 +38,8 @@ internal sealed record PatchChain(byte[] Name, List<(VersionStamp Version, long 
     {
         // A patch would pass a corrupt base off as a new write.
         var isSound = keyspace.TryGet(Name, out var entry) && entry.Kind == EntryKind.Value
-            && !keyspace.IsSuspect(Slot.Of(Name));
-        return AppliesTo(keyspace.Documents.VersionOf(Name), isSound ? entry.Value.Length : -1);
+            && !keyspace.IsSuspect(Slot.Of(Name)) && entry.IsReadable;
+        return AppliesTo(keyspace.Documents.VersionOf(Name), isSound ? entry.Length : -1);
     }
 
     /// <summary>The same for a document of this version and length.</summary>

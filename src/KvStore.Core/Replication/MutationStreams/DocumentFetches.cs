@@ -45,7 +45,8 @@ internal sealed class DocumentFetches(ReplicaContext context, Peers peers, Conte
     {
         stream.PublishPending();
         if (contents.Keyspace.IsSuspect(Storage.Slot.Of(name))
-            || !contents.Keyspace.TryGet(name, out var entry) || entry.Version.Incarnation != Self)
+            || !contents.Keyspace.TryGet(name, out var entry) || entry.Version.Incarnation != Self
+            || !entry.IsReadable)
             return;
         var records = EntriesItem.Of(EntryRecord.Of(name, entry)).Records;
         context.Outbox.SendAfterWrite(peer, new ValuesReply(Self, Id: 0, Answered: 1, Count: 1, records));

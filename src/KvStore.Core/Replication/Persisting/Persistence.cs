@@ -181,10 +181,14 @@ public sealed class Persistence
     /// </summary>
     public IReadOnlyList<LogItem> BeginSnapshot() => _snapshot.Begin();
 
+    /// <summary>Begins to read the cold values of the next chunks. Returns what the first should wait for.</summary>
+    public Wait? FetchSnapshotChunk(ulong cursor, int maxBytes) => _snapshot.Fetch(cursor, maxBytes);
+
     /// <summary>Returns the next entries of the snapshot, valid until the next call.</summary>
     /// <param name="cursor">0 to begin. It is advanced, and is 0 again after the last chunk.</param>
     /// <param name="maxBytes">The approximate size; one record may exceed it.</param>
     /// <param name="spill">Writes at once the entries that would make the chunk too long.</param>
+    /// <exception cref="IOException">A cold value can't be read, so the snapshot must fail.</exception>
     public EntriesItem SnapshotChunk(ref ulong cursor, int maxBytes, Action<EntriesItem>? spill = null) =>
         _snapshot.Next(ref cursor, maxBytes, spill);
 

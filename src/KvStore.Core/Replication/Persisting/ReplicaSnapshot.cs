@@ -1,5 +1,6 @@
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Storage.Documents;
 
 namespace KvStore.Core.Replication.Persisting;
@@ -80,6 +81,20 @@ internal sealed class ReplicaSnapshot(
         if (quorum.Electorate.VotesUnder != 0 || quorum.Electorate.IsDamaged)
             claims.Add(new VoterItem(quorum.Electorate.VotesUnder));
         return claims;
+    }
+
+    /// <inheritdoc cref="Persistence.FetchSnapshotChunk"/>
+    public Wait? Fetch(ulong cursor, int maxBytes)
+    {
+        if (contents.Keyspace.ColdBytes == 0)
+            return null;
+        // A chunk ends with the step that fills it, and so may take more.
+        var ahead = default(ReadAhead);
+        cursor = ahead.Walk(contents.Keyspace, cursor, 2 * maxBytes);
+        var wait = ahead.Wait;
+        if (cursor != 0)
+            ahead.Walk(contents.Keyspace, cursor, 2 * maxBytes);
+        return wait;
     }
 
     /// <inheritdoc cref="Persistence.SnapshotChunk"/>

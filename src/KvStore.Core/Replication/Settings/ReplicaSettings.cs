@@ -205,6 +205,12 @@ public sealed record ReplicaSettings
     /// <summary>The data and indexes that fit into the machine; 0 if unknown. Applies without a memory limit.</summary>
     public long CapacityBytes { get; init; }
 
+    /// <summary>The memory for values that may leave it; 0 for no limit. <c>kv.limits.values-in-memory</c>.</summary>
+    public long ValuesInMemoryBytes { get; init; }
+
+    /// <summary>A shorter value stays in memory, since it would free too little. Only tests change this.</summary>
+    public int LeastColdBytes { get; init; } = 1024;
+
     /// <summary>Whether the owner can write a set-aside backup even if it keeps no log.</summary>
     public bool HasSetAsideFolder { get; init; }
 

@@ -1,3 +1,5 @@
+using KvStore.Core.Storage.Cold;
+
 namespace KvStore.Core.Replication.Sharding;
 
 /// <summary>
@@ -104,7 +106,7 @@ internal sealed class SlotSender : MoveTask
         _isTurnOfSmall = !_isTurnOfSmall && _reader.Changes.SmallBytes > _reader.FewBytes / 2;
         for (var step = 0; step < StepsPerSlice && Chunks.Count == 0 && _reader.HasWork(IsThrottled); step++)
         {
-            if (!_reader.Step(prefersSmall: IsThrottled || _isTurnOfSmall))
+            if (!TryStep())
                 break;
         }
         if (Chunks.Count == 0 || !_reader.HasWork(IsThrottled))
@@ -118,6 +120,19 @@ internal sealed class SlotSender : MoveTask
     {
         _parts.Contents.IsSendingKeys = false;
         _parts.Contents.Keyspace.Changes.Unsubscribe(_reader.Changes);
+    }
+
+    private bool TryStep()
+    {
+        try
+        {
+            return _reader.Step(prefersSmall: IsThrottled || _isTurnOfSmall);
+        }
+        catch (UnreadableValueException error)
+        {
+            _reader.Changes.Lose(error.Message);
+            return false;
+        }
     }
 
     private void StartIfAwaited()

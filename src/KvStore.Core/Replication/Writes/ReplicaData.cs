@@ -87,6 +87,9 @@ public sealed class ReplicaData
     /// <summary>Bytes in records, buckets and digests. The memory limit applies to this number.</summary>
     public long MemoryBytes => _contents.Keyspace.MemoryBytes;
 
+    /// <summary>The same with the cold values: about the size of a snapshot.</summary>
+    public long StoredBytes => MemoryBytes + _contents.Keyspace.ColdBytes;
+
     /// <summary>Every entry at or below this version is absent.</summary>
     public VersionStamp FlushVersion => _contents.Keyspace.FlushVersion;
 

@@ -84,7 +84,7 @@ public sealed record Patch(VersionStamp Base, int BaseLength, IReadOnlyList<Spli
     }
 
     internal bool Fits(in EntryView entry) =>
-        entry.Kind == EntryKind.Value && entry.Version == Base && entry.Value.Length == BaseLength;
+        entry.Kind == EntryKind.Value && entry.Version == Base && entry.Length == BaseLength;
 
     /// <summary>Writes the result, either elsewhere or over the base.</summary>
     internal void Apply(ReadOnlySpan<byte> text, Span<byte> result)

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage.Pages;
@@ -38,6 +39,7 @@ internal readonly unsafe struct MemberHeader
 /// head     = 80 for a tombstone, 40 with an extension, the value's form (30), the name's form (0F)
 /// extension = kind (1), zigzag(deadline - the base's milliseconds)
 /// value    = 00 its bytes | 10 a PackedInteger, little-endian | 20 a score without its last zeros | 30 PackedFields
+///            in a stream, and a ColdValue elsewhere
 /// </code>
 /// </summary>
 internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
@@ -57,6 +59,9 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
     private byte[] _encoded = [];
 
     public IncarnationIds Incarnations => incarnations;
+
+    /// <summary>Reads the keyspace's cold values.</summary>
+    public ColdReader Cold { get; init; } = null!;
 
     /// <summary>Where names and values are decoded to.</summary>
     public Scratch Scratch { get; } = new();
@@ -85,6 +90,11 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
         };
     }
 
+    /// <summary>The length of a member's value if that is cold; otherwise 0.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int ColdBytesOf(KeyType type, in MemberHeader header) =>
+        IsCold(type, header) ? ((ColdValue*)header.Value)->Length : 0;
+
     /// <summary>The number by which a sorted set's member sorts.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong ScoreOf(in MemberHeader header)
@@ -98,7 +108,14 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public EntryView EntryOf(scoped in PageView page, scoped in MemberHeader header) =>
-        new(VersionOf(header), header.Kind, header.ExpiresAtMs, ValueOf(page, header));
+        new(VersionOf(header), header.Kind, header.ExpiresAtMs, StoredOf(page, header));
+
+    /// <summary>As <see cref="ValueOf"/>, but it does not read a cold value.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public StoredValue StoredOf(scoped in PageView page, scoped in MemberHeader header) =>
+        (header.Flags & ValueMask) == 0 ? new(new(header.Value, header.ValueLength))
+        : IsCold(page.Type, header) ? new(new(header.Value, header.ValueLength), Cold)
+        : new(Unpack(page, header));
 
     public ReadOnlySpan<byte> NameOf(scoped in PageView page, byte* member)
     {
@@ -131,7 +148,7 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
     public ReadOnlySpan<byte> Encode(
         scoped in PageView page, scoped ReadOnlySpan<byte> name, scoped in EntryView entry, uint sequence)
     {
-        fixed (byte* buffer = RoomFor(checked(name.Length + entry.Value.Length)))
+        fixed (byte* buffer = RoomFor(checked(name.Length + entry.Stored.Raw.Length)))
         {
             var head = buffer + MaxSizeBytes;
             var at = head + 1;
@@ -146,7 +163,9 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
             }
             if (page.HasSequences)
                 Varint.Write(ref at, sequence);
-            *head = (byte)(flags | WriteValue(page, ref at, entry.Value));
+            if (entry.Stored.IsCold)
+                at = ShortCopy.Copy(entry.Stored.Raw, at);
+            *head = (byte)(flags | (entry.Stored.IsCold ? FieldsValue : WriteValue(page, ref at, entry.Stored.Raw)));
             var start = head - Varint.SizeOf((ulong)(at - head));
             var member = _encoded.AsSpan((int)(start - buffer), (int)(at - start));
             Varint.Write(ref start, (ulong)(at - head));
@@ -216,6 +235,11 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
         return 0;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static bool IsCold(KeyType type, in MemberHeader header) =>
+        (header.Flags & ValueMask) == FieldsValue && type != KeyType.Stream
+        && header.ValueLength == ColdValue.SizeBytes;
+
     private byte[] RoomFor(int bytes)
     {
         var room = checked(bytes + MaxOverheadBytes);
@@ -224,8 +248,10 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
         return _encoded;
     }
 
-    private Span<byte> Unpack(scoped in PageView page, scoped in MemberHeader header)
+    private ReadOnlySpan<byte> Unpack(scoped in PageView page, scoped in MemberHeader header)
     {
+        if (IsCold(page.Type, header))
+            return Cold.Read(new(header.Value, header.ValueLength));
         var form = header.Flags & ValueMask;
         var room = Scratch.Take(form == FieldsValue ? PackedFields.MaxValueBytes : PackedInteger.MaxTextBytes);
         var length = sizeof(ulong);

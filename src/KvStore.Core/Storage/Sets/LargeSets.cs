@@ -240,6 +240,7 @@ internal sealed unsafe class LargeSets
     private void Admit(LargeSet* set, in PageMember member)
     {
         set->Sums.Add(member.Entry.Version, member.Entry.Kind, member.Entry.ExpiresAtMs);
+        set->Sums.Tally.ColdBytes += member.Entry.Stored.ColdBytes;
         set->FirstClock = Math.Min(set->FirstClock, member.Entry.Version.Clock);
         if (set->Type == KeyType.SortedSet && member.Entry.Kind == EntryKind.Value)
             Index(set, member.Name, member.Entry.Value);
@@ -267,6 +268,7 @@ internal sealed unsafe class LargeSets
     private void Dismiss(LargeSet* set, in MemberHeader old, ReadOnlySpan<byte> name)
     {
         set->Sums.Tally.Add(old.Kind, old.ExpiresAtMs, -1);
+        set->Sums.Tally.ColdBytes -= MemberCodec.ColdBytesOf(set->Type, old);
         if (old.Kind != EntryKind.Value || set->Scores.First == null)
             return;
         var score = set->Type == KeyType.SortedSet ? MemberCodec.ScoreOf(old) : (ulong)old.ExpiresAtMs;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Storage.Pages;
 
 namespace KvStore.Core.Storage.Sets;
@@ -80,6 +81,7 @@ internal sealed unsafe class MemberStore(Partition partition)
         if (place.Exists)
             term -= Dismiss(ref place, key, old);
         Count(entry.Kind, entry.ExpiresAtMs, set, +1);
+        partition.Counts.ColdBytes += entry.Stored.ColdBytes;
         AddTerm(ref place, set, term);
         if (set == null)
             partition.Packed.Write(ref place, member, hadValue: old.Kind == EntryKind.Value);
@@ -194,7 +196,8 @@ internal sealed unsafe class MemberStore(Partition partition)
                 || !(wasPacked || PackedSets.HasRoom(ref place, SizeOf(member))));
     }
 
-    private static int SizeOf(in PageMember member) => member.Name.Length + member.Entry.Value.Length + OverheadBytes;
+    private static int SizeOf(in PageMember member) =>
+        member.Name.Length + member.Entry.Stored.Raw.Length + OverheadBytes;
 
     // Whether a write may change how its key is counted.
     private static bool MayChangeKey(Record* key, LargeSet* set, long deadlines, bool changesKind) =>
@@ -228,7 +231,8 @@ internal sealed unsafe class MemberStore(Partition partition)
     {
         // The value may lie in what is about to be freed.
         var entry = member.Entry;
-        var copy = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray());
+        var value = new StoredValue(entry.Stored.Raw.ToArray(), entry.Stored.Reader);
+        var copy = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, value);
         if (place.Page == null)
         {
             Unpack(ref place, options.UndoLog);
@@ -275,6 +279,7 @@ internal sealed unsafe class MemberStore(Partition partition)
     private UInt128 Dismiss(ref EntryPlace place, ContentHash.KeyHash key, in MemberHeader member)
     {
         Count(member.Kind, member.ExpiresAtMs, place.Set, -1);
+        partition.Counts.ColdBytes -= MemberCodec.ColdBytesOf(place.Type, member);
         var mark = Codec.Scratch.Mark;
         var term = ContentHash.Term(key, Codec.EntryOf(place.Members, member));
         Codec.Scratch.Release(mark);

@@ -24,6 +24,9 @@ internal struct MemberTally
     /// <summary>Those of them that are of kind <see cref="EntryKind.Missing"/>.</summary>
     public int Missing;
 
+    /// <summary>The bytes of the values that are only on disk.</summary>
+    public long ColdBytes;
+
     public readonly long TombstoneBytes => (long)BytesPerTombstone * (Count - Live);
 
     public void Add(EntryKind kind, long expiresAtMs, int by)

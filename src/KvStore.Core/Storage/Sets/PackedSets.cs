@@ -22,7 +22,7 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
     public static KeyType RecordTypeFor(KeyType type) => type == KeyTypes.FieldDeadline ? KeyType.Hash : type;
 
     /// <summary>Whether a key's own entry leaves the place of its value to members.</summary>
-    public static bool MayShareRecord(in EntryView own) => own is { Kind: EntryKind.Deleted, Value.IsEmpty: true };
+    public static bool MayShareRecord(in EntryView own) => own is { Kind: EntryKind.Deleted, Length: 0 };
 
     /// <summary>Whether the page of a place may take one more member of about this size.</summary>
     public static bool HasRoom(ref EntryPlace place, int bytes)
@@ -48,6 +48,7 @@ internal sealed unsafe class PackedSets(KeyTable keys, MemberCodec codec)
         {
             var member = MemberCodec.HeaderOf(page, at);
             _sums.Add(codec.VersionOf(member), member.Kind, member.ExpiresAtMs);
+            _sums.Tally.ColdBytes += MemberCodec.ColdBytesOf(page.Type, member);
             at = member.Value + member.ValueLength;
         }
         return ref _sums;

@@ -62,10 +62,10 @@ internal readonly unsafe struct EntryWalk(Partition partition, SlotSet? slots, l
         if (key->IsBare || !IsWanted(key))
             return 1;
         if (liveAtMs == Keyspace.Everything)
-            visitor.Visit(Record.Key(key), Record.View(key, partition.Codec.Incarnations));
+            visitor.Visit(Record.Key(key), Record.View(key, partition.Codec));
         else
             VisitIfLive(new EntryPlace { Key = key, Exists = true }, ref visitor);
-        return 1 + WeightOf(key->OwnSize);
+        return 1 + WeightOf(key->OwnSize + Record.ColdBytes(key));
     }
 
     private int VisitPacked<TVisitor>(Record* key, ref TVisitor visitor)

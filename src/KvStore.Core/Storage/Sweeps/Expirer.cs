@@ -42,7 +42,7 @@ internal sealed unsafe class Expirer(Partition partition)
         if (!place.Key->HasHead)
             return entry;
         var deadlineMs = IsRetired(place) ? longAgoMs : RuleOf(place).DeadlineOf(entry.Version, entry.ExpiresAtMs);
-        return new(entry.Version, entry.Kind, deadlineMs, entry.Value);
+        return entry.WithDeadline(deadlineMs);
     }
 
     /// <summary>The deadline of a string or member, and the newest clock of the entries that decide it.</summary>
@@ -210,7 +210,7 @@ internal sealed unsafe class Expirer(Partition partition)
         var mark = partition.Codec.Scratch.Mark;
         var entry = place.Read(partition.Codec);
         Span<byte> valueHash = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(valueHash, ContentHash.OfValue(entry.Value));
+        BinaryPrimitives.WriteUInt64LittleEndian(valueHash, entry.Stored.Hash);
         if (Kept is { IsWatching: true })
             Kept.Offer(partition.NameOf(place), entry);
         partition.Documents.OnExpiring(partition, place);

@@ -1,3 +1,4 @@
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Versioning;
 
@@ -33,13 +34,13 @@ internal sealed unsafe class SavedEntries
     public void WriteTo(Keyspace keyspace, long nowMs)
     {
         keyspace.Changes.IsMuted = true;
-        foreach (var (name, version, kind, expiresAtMs, value, options) in _entries)
+        foreach (var (name, version, kind, expiresAtMs, value, reader, options) in _entries)
         {
             var place = keyspace.Find(name, out var partition);
             // Corruption may have given two members one name.
             if (place.Exists)
                 continue;
-            partition.Write(ref place, name, new(version, kind, expiresAtMs, value), options);
+            partition.Write(ref place, name, new(version, kind, expiresAtMs, new StoredValue(value, reader)), options);
             keyspace.Touch(name);
             if (kind >= EntryKind.Expired && keyspace.Find(name, out _) is var lapsed)
                 partition.Expirer.ReviewLapsed(ref lapsed, nowMs);
@@ -57,14 +58,15 @@ internal sealed unsafe class SavedEntries
         if (stays)
         {
             var options = place.Page == null ? default : new MemberOptions(null, place.Header.Sequence, WasPaged: true);
-            _entries.Add(
-                new(name.ToArray(), entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray(), options));
-            Bytes += name.Length + entry.Value.Length;
+            var (value, reader) = (entry.Stored.Raw.ToArray(), entry.Stored.Reader);
+            _entries.Add(new(name.ToArray(), entry.Version, entry.Kind, entry.ExpiresAtMs, value, reader, options));
+            Bytes += name.Length + value.Length;
         }
         partition.Codec.Scratch.Release(mark);
         return stays ? 0 : 1;
     }
 
     private sealed record Saved(
-        byte[] Name, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, byte[] Value, MemberOptions Options);
+        byte[] Name, VersionStamp Version, EntryKind Kind, long ExpiresAtMs, byte[] Value, ColdReader? Reader,
+        MemberOptions Options);
 }

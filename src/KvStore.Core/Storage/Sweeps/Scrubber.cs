@@ -119,13 +119,12 @@ internal sealed unsafe class Scrubber
 
     private static UInt128 DigestOf(Partition partition, Record* key)
     {
-        var incarnations = partition.Codec.Incarnations;
-        var sum = key->IsBare ? 0 : Record.Term(key, ContentHash.OfKey(Record.Key(key)), incarnations);
+        var sum = key->IsBare ? 0 : Record.Term(key, ContentHash.OfKey(Record.Key(key)), partition.Codec);
         if (key->Form == RecordForm.Plain)
             return sum;
         var place = new EntryPlace { Key = key };
         if (place.Expiry is { Exists: true } expiry)
-            sum += Record.Term(expiry.Whole, ContentHash.OfKey(partition.NameOf(expiry)), incarnations);
+            sum += Record.Term(expiry.Whole, ContentHash.OfKey(partition.NameOf(expiry)), partition.Codec);
         for (var set = partition.MembersOf(key).First; set.Exists; set = set.Next)
             sum += set.Large != null ? set.Large->Digest : partition.DigestOf(place.FirstIn(set));
         return sum;

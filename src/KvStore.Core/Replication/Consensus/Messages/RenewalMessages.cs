@@ -11,6 +11,9 @@ namespace KvStore.Core.Replication.Messages;
 public sealed record ValuesRequest(
     IncarnationId Replica, long Id, long Number, IReadOnlyList<ReadOnlyMemory<byte>> Names) : PeerMessage
 {
+    /// <summary>The id that asks for a cold value which the sender can't read. Older nodes have no answer.</summary>
+    public const long ForDamaged = long.MaxValue;
+
     /// <inheritdoc/>
     public override byte SinceProtocol => ProtocolVersion.LastingFaults;
 }

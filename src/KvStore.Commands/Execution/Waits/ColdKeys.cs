@@ -1,0 +1,134 @@
+using System.Text;
+using KvStore.Commands.Sessions;
+using KvStore.Commands.Values;
+using KvStore.Core.Flow;
+using KvStore.Core.Replication.Tiering;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+
+namespace KvStore.Commands.Execution.Waits;
+
+/// <summary>Has a command wait until its cold values are read, while other clients run. Used on the store's turn.</summary>
+internal sealed class ColdKeys(ColdTier tier)
+{
+    /// <summary>Half of what is kept of recent reads.</summary>
+    private const int MaxBytes = 8 << 20;
+
+    /// <summary>The bound for a key of which a command may need little, and for the commands behind it.</summary>
+    private const int FewBytes = 256 * 1024;
+
+    private const int CommandsAhead = 32;
+
+    /// <summary>Other reads may displace a command's values before it has them all. Then it reads them itself.</summary>
+    private const int MaxWaits = 16;
+
+    private byte[] _name = [];
+
+    /// <summary>False if it is certain that a command needs no cold value.</summary>
+    public bool MayNeed(CommandSpec spec, in RequestArguments arguments, ClientSession session)
+    {
+        var use = UseOf(spec, arguments);
+        if (use == ValueUse.None)
+            return false;
+        if (spec.ExecutesOthers || spec.MayUseSeveralKeys || session.ColdWaits > 0)
+            return true;
+        var key = arguments[spec.Keys.First];
+        if (tier.BytesOf(new StorageKey(session.Database, key).In(ref _name)) > 0)
+            return true;
+        tier.Counters.Hits++;
+        return false;
+    }
+
+    /// <summary>Fetches the values of the command that a batch has come to, and of those that follow if it waits.</summary>
+    public ColdFetch Fetch(CommandSpec spec, in RequestArguments arguments, CommandBatch batch, ClientSession session)
+    {
+        var fetch = new ColdFetch(MaxBytes);
+        Fetch(spec, arguments, session, ref fetch);
+        if (session.ColdWaits == 0)
+        {
+            tier.Counters.Misses += fetch.HasColdValues ? 1 : 0;
+            tier.Counters.Hits += fetch.HasColdValues ? 0 : 1;
+        }
+        if (fetch.Wait is not null && session.ColdWaits == 0)
+            Fetch(batch, CommandsAhead, session, FewBytes);
+        return fetch;
+    }
+
+    /// <summary>Fetches the values of a request before its round, whose draft cannot wait.</summary>
+    public Wait? ForRound(CommandBatch batch, ClientSession session) => tier.IsInUse && session.Continuation is null
+        ? Bounded(Fetch(batch, batch.Count, session, MaxBytes), session)
+        : null;
+
+    /// <summary>Counts a wait of a connection's command. Returns null if it has had too many.</summary>
+    public static Wait? Bounded(Wait? wait, ClientSession session)
+    {
+        session.ColdWaits = wait is null || session.ColdWaits == MaxWaits ? 0 : session.ColdWaits + 1;
+        return session.ColdWaits == 0 ? null : wait;
+    }
+
+    private static ValueUse UseOf(CommandSpec spec, in RequestArguments arguments)
+    {
+        if (spec.ValueUse != ValueUse.ByOption)
+            return spec.ValueUse;
+        for (var i = 3; i < arguments.Count; i++)
+        {
+            if (Ascii.EqualsIgnoreCase(arguments[i], "GET"u8) || arguments[i] is [(byte)'I' or (byte)'i', ..])
+                return ValueUse.All;
+        }
+        return ValueUse.None;
+    }
+
+    private Wait? Fetch(CommandBatch batch, int commands, ClientSession session, int maxBytes)
+    {
+        var fetch = new ColdFetch(maxBytes);
+        for (var at = batch.Next; at < Math.Min(batch.Next + commands, batch.Count) && fetch.BytesLeft > 0; at++)
+            Fetch(batch[at].Command as CommandSpec, batch.ArgumentsOf(in batch[at]), session, ref fetch);
+        return fetch.Wait;
+    }
+
+    private void Fetch(CommandSpec? spec, in RequestArguments arguments, ClientSession session, ref ColdFetch fetch)
+    {
+        if (spec is { HasSubcommands: true } && arguments.Count > 1)
+            spec = spec.FindSubcommand(arguments[1]);
+        if (spec is null || !spec.Accepts(arguments.Count) || UseOf(spec, arguments) is not (not ValueUse.None and var use))
+            return;
+        if (spec.Role == TransactionRole.Executes && session.Transaction is { } transaction)
+        {
+            foreach (ref readonly var queued in transaction.Commands)
+                Fetch(queued.Command as CommandSpec, transaction.ArgumentsOf(queued), session, ref fetch);
+        }
+        foreach (var i in Admission.DeclaredKeys(spec, arguments))
+        {
+            var key = new StorageKey(session.Database, arguments[i]);
+            var bytes = tier.BytesOf(key.In(ref _name));
+            if (bytes > 0 && (use == ValueUse.All || (use == ValueUse.Some && bytes <= FewBytes)))
+                tier.FetchAll(key.In(ref _name), ref fetch);
+            else if (bytes > 0)
+                FetchParts(key, use, arguments, ref fetch);
+        }
+    }
+
+    private void FetchParts(StorageKey key, ValueUse use, in RequestArguments arguments, ref ColdFetch fetch)
+    {
+        for (var i = 2; use == ValueUse.Fields && i < arguments.Count; i++)
+            tier.Fetch(new StorageKey(key.Database, key.Key, KeyType.Hash, arguments[i]).In(ref _name), ref fetch);
+        if (use == ValueUse.Fields)
+            return;
+        // A plain string or a document is read whole.
+        tier.Fetch(key.In(ref _name), ref fetch);
+        tier.Fetch(new StorageKey(key.Database, key.Key, KeyType.Json, "$"u8).In(ref _name), ref fetch);
+        if (use == ValueUse.Some || !AsciiInteger.TryParse(arguments[2], out var first) || first < 0)
+            return;
+        var last = first /= use == ValueUse.Bit ? 8 : 1;
+        if (use == ValueUse.Offset && first < Chunks.MaxStringBytes)
+            last = AsciiInteger.TryParse(arguments[3], out var end) && end >= first ? end : first + arguments[3].Length;
+        Span<byte> name = stackalloc byte[Chunks.NameBytes];
+        for (var at = first; at < Chunks.MaxStringBytes && at - first < MaxBytes; at += Chunks.Bytes)
+        {
+            var chunk = Chunks.NameOf((int)(at / Chunks.Bytes), name);
+            tier.Fetch(new StorageKey(key.Database, key.Key, KeyType.Chunks, chunk).In(ref _name), ref fetch);
+            if (at / Chunks.Bytes >= last / Chunks.Bytes)
+                break;
+        }
+    }
+}

@@ -1,0 +1,20 @@
+using KvStore.Core.Storage.Cold;
+
+namespace KvStore.Core.Replication.Tiering;
+
+/// <summary>The cold values of one command or request, as <see cref="ColdTier.Fetch"/> has found them.</summary>
+/// <param name="maxBytes">Those beyond this are not fetched, because the first would be dropped before their use.</param>
+public struct ColdFetch(long maxBytes)
+{
+    /// <summary>How much more may be fetched.</summary>
+    public long BytesLeft { get; internal set; } = maxBytes;
+
+    /// <summary>True if there was any.</summary>
+    public bool HasColdValues { get; internal set; }
+
+    /// <summary>The last read that is not done; null if there is none.</summary>
+    public Wait? Wait { get; internal set; }
+
+    /// <summary>The first that can't be read, and that no peer has supplied in time.</summary>
+    public UnreadableValueException? Error { get; internal set; }
+}

@@ -1,0 +1,199 @@
+using KvStore.Core.Log;
+using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
+
+namespace KvStore.Core.Replication.Tiering;
+
+/// <summary>
+/// Keeps the long values within <c>kv.limits.values-in-memory</c>. The others are read from the log and the snapshot;
+/// see docs/internals/cold-values.md. Without that limit, or before <see cref="Open"/>, it does nothing.
+/// </summary>
+/// <remarks>
+/// Invariants: a value leaves memory only if a segment or a published snapshot has its bytes. A snapshot is published
+/// only if it has copied every cold value that is older than itself.
+/// </remarks>
+public sealed unsafe class ColdTier
+{
+    /// <summary>The second chances that one turn gives, unless the limit is exceeded by far: 0.1 ms.</summary>
+    private const int PassesPerTurn = 512;
+    private const int SlackPart = 16;
+
+    /// <summary>A read looks this far for the value that it would displace.</summary>
+    private const int PassesPerRead = 16;
+
+    private readonly ReplicaContext _context;
+    private readonly Keyspace _keyspace;
+    private readonly WriteScope _scope;
+    private readonly ResidentValues _residents;
+    private readonly ValueRepairs _repairs;
+    private ValuePlacement? _placement;
+
+    internal ColdTier(ReplicaContext context, Peers peers, Keyspace keyspace, WriteScope scope)
+    {
+        (_context, _keyspace, _scope) = (context, keyspace, scope);
+        _residents = new(keyspace);
+        _repairs = new(context, peers, keyspace);
+    }
+
+    /// <summary>True if values may leave memory.</summary>
+    public bool IsOpen => _placement is not null;
+
+    /// <summary>False until the first value has left memory.</summary>
+    public bool IsInUse { get; private set; }
+
+    /// <inheritdoc cref="ReplicaSettings.ValuesInMemoryBytes"/>
+    public long LimitBytes => _context.Settings.ValuesInMemoryBytes;
+
+    /// <inheritdoc cref="Keyspace.ColdBytes"/>
+    public long Bytes => _keyspace.ColdBytes;
+
+    /// <inheritdoc cref="ColdCounters"/>
+    public ColdCounters Counters => Reader.Counters;
+
+    /// <summary>The number of values whose last read has failed, and that no peer has supplied yet.</summary>
+    public int Damaged => Reader.Damaged.Count;
+
+    /// <summary>The errors of those that commands no longer wait for.</summary>
+    public IEnumerable<UnreadableValueException> Errors =>
+        Reader.Damaged.Values.Where(static damage => damage.IsOver).Select(static damage => damage.Error);
+
+    private ColdReader Reader => _keyspace.Cold;
+
+    /// <summary>Begins to use a data folder, before its recovery. A second call does nothing.</summary>
+    public void Open(IDisk disk, TimeProvider time)
+    {
+        if (LimitBytes == 0 || IsOpen)
+            return;
+        Reader.Open(disk, time);
+        _placement = new(_keyspace, Reader.Files!, _residents, _context.Settings.LeastColdBytes);
+    }
+
+    /// <summary>Takes a record of the log that was written or replayed, or of a snapshot that was replayed.</summary>
+    public void OnLogged(string file, long offset, ReadOnlyMemory<byte> items)
+    {
+        try
+        {
+            _placement?.Place(file, offset, items);
+        }
+        catch (IOException)
+        {
+            // These values stay in memory until a snapshot has them.
+        }
+    }
+
+    /// <summary>Takes a block of the snapshot that is being written.</summary>
+    /// <exception cref="IOException">The snapshot must fail.</exception>
+    public void OnSnapshotBlock(string file, long offset, ReadOnlyMemory<byte> items) =>
+        _placement?.Place(file, offset, items);
+
+    /// <summary>Reports the end of a snapshot.</summary>
+    /// <param name="firstSegment">The first segment that it needs; null if it was not published.</param>
+    public void OnSnapshotEnded(long? firstSegment)
+    {
+        if (firstSegment is { } first)
+            Reader.Files?.OnPublished(first);
+        else
+            Reader.Files?.OnUnpublished();
+    }
+
+    /// <inheritdoc cref="ColdReader.OnDone"/>
+    public bool OnDone(DiskDone done) => Reader.OnDone(done);
+
+    /// <summary>Moves values into and out of memory. Call it after the log was written, and between commands.</summary>
+    public void Settle()
+    {
+        if (!IsOpen || _scope.IsOpen)
+            return;
+        while (Reader.ToWarm.TryDequeue(out var read))
+            Warm(read);
+        for (var passes = PassesPerTurn; _residents.Bytes > LimitBytes + (passes > 0 ? 0 : LimitBytes / SlackPart);)
+        {
+            if (_residents.Step(out var place, out var entry) is { } resident)
+                Cool(resident, ref place, entry);
+            else
+                passes--;
+        }
+        _repairs.Settle();
+    }
+
+    /// <summary>The bytes of the cold values under a storage key.</summary>
+    public long BytesOf(ReadOnlySpan<byte> key) => _keyspace.ColdEntries.BytesOf(key);
+
+    /// <summary>Begins to read the value of a string or member for a command, if it is cold.</summary>
+    public void Fetch(ReadOnlySpan<byte> name, ref ColdFetch fetch)
+    {
+        if (fetch.BytesLeft <= 0 || !_keyspace.ColdEntries.TryFind(name, out var place, out var entry)
+            || !entry.Stored.IsCold)
+            return;
+        var value = entry.Stored.Cold;
+        var isWarmed = !_keyspace.Uses.IsSuspended && DeservesMemory(_keyspace.Uses.IdleMs(place.Key), value.Length);
+        fetch.BytesLeft -= value.Length;
+        fetch.HasColdValues = true;
+        if (Reader.Fetch(value, isWarmed ? name.ToArray() : null) is { } wait)
+            fetch.Wait = wait;
+        else if (Damaged > 0)
+            fetch.Error ??= Reader.Damaged.GetValueOrDefault(Reader.PositionOf(value))?.Error;
+    }
+
+    /// <summary>As <see cref="Fetch"/>, for a key's string and its first members.</summary>
+    public void FetchAll(ReadOnlySpan<byte> key, ref ColdFetch fetch)
+    {
+        const int maxPassed = 8_192;
+        Fetch(key, ref fetch);
+        foreach (var member in _keyspace.ColdEntries.MembersOf(key, fetch.BytesLeft, maxPassed) ?? [])
+            Fetch(member, ref fetch);
+    }
+
+    // Also without a tier of its own, a replica answers its peers.
+    internal void Receive(PeerMessage message) => _repairs.Receive(message);
+
+    internal void Tick()
+    {
+        if (!IsOpen)
+            return;
+        Reader.Tick();
+        _repairs.Tick();
+    }
+
+    // Only if it was used as recently as the value that it would displace. So a scan displaces nothing.
+    private bool DeservesMemory(long idleMs, int length)
+    {
+        for (var passes = 0; _residents.Bytes + length > LimitBytes; passes++)
+        {
+            if (length > LimitBytes || passes == PassesPerRead)
+                return false;
+            if (_residents.Step(out var place, out _) is not null)
+                return idleMs <= _keyspace.Uses.IdleMs(place.Key);
+        }
+        return true;
+    }
+
+    private void Warm(ValueRead read)
+    {
+        var name = read.WarmedName!;
+        read.WarmedName = null;
+        if (!read.IsLoaded || !_keyspace.ColdEntries.TryFind(name, out var place, out var entry)
+            || !entry.Stored.IsCold || Reader.PositionOf(entry.Stored.Cold) != read.Position)
+            return;
+        var (version, value) = (entry.Version, entry.Stored.Cold);
+        if (_keyspace.ColdEntries.Warm(ref place, name, entry, read.Bytes.Span))
+            _residents.Set(name, _keyspace.Find(name, out _), version, value);
+    }
+
+    private void Cool(Resident resident, ref EntryPlace place, in EntryView entry)
+    {
+        _residents.RemoveFirst();
+        if (Reader.Files!.FileAt(Reader.PositionOf(resident.Value)) is null)
+        {
+            // The log has only patches of it. Once it has the whole, the value joins the queue again.
+            if (!_context.Stage.IsRecovering && !_keyspace.IsSuspect(place.Slot))
+                _context.Outbox.Persist(EntriesItem.Of(EntryRecord.Of(resident.Name, entry)));
+        }
+        // Otherwise memory has changed it, which the scrub will find.
+        else if (resident.Value.Describes(entry.Value))
+        {
+            _keyspace.ColdEntries.Cool(ref place, resident.Name, entry, resident.Value);
+            IsInUse = true;
+        }
+    }
+}

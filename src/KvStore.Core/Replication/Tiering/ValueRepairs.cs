@@ -1,0 +1,103 @@
+using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
+
+namespace KvStore.Core.Replication.Tiering;
+
+/// <summary>
+/// Fetches the cold values that can't be read from the peers, and logs them again. A copy is taken only if it has the
+/// value's hash, so any peer may be asked, and no version or vector changes.
+/// </summary>
+internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace keyspace)
+{
+    /// <summary>Commands wait this long for a value, from its first failure on.</summary>
+    private const long PatienceMs = 2_000;
+
+    private const long RepeatMs = 500;
+
+    /// <summary>Each request makes every peer read from its disk at once, and send the value.</summary>
+    private const int MaxRequestsPerTick = 32;
+
+    private readonly ColdReader _reader = keyspace.Cold;
+    private long _seenFailures;
+    private int _requestsLeft = MaxRequestsPerTick;
+
+    private IncarnationId Self => context.Identity.Incarnation;
+
+    /// <summary>Acts on new failures at once.</summary>
+    public void Settle()
+    {
+        if (_seenFailures != _reader.Counters.FailedReads)
+            Review();
+    }
+
+    public void Tick()
+    {
+        _requestsLeft = MaxRequestsPerTick;
+        Review();
+    }
+
+    public void Receive(PeerMessage message)
+    {
+        if (message is ValuesRequest { Id: ValuesRequest.ForDamaged, Names: [var name] } request)
+            Answer(request.Replica, name.Span);
+        else if (message is ValuesReply { Id: ValuesRequest.ForDamaged, Count: 1 } reply)
+            OnReply(reply.Records.Span);
+    }
+
+    private void Review()
+    {
+        _seenFailures = _reader.Counters.FailedReads;
+        if (_reader.Damaged.Count == 0)
+            return;
+        var live = peers.All.Where(peers.IsLive).ToList();
+        foreach (var (position, damage) in _reader.Damaged.ToList())
+        {
+            if (!IsCold(damage.Name, out _, out var entry) || _reader.PositionOf(entry.Stored.Cold) != position)
+            {
+                _reader.Damaged.Remove(position);
+                damage.End();
+                continue;
+            }
+            if (live.Count == 0 || context.ElapsedMs - (damage.SinceMs ??= context.ElapsedMs) >= PatienceMs)
+                damage.End();
+            if (context.ElapsedMs >= damage.RetryAtMs && _requestsLeft-- > 0)
+                Ask(damage, entry.Stored.Cold, live);
+        }
+    }
+
+    private void Ask(DamagedValue damage, in ColdValue value, List<Peer> live)
+    {
+        // The longer it has failed, the longer its pause, so that it leaves the requests to the others.
+        damage.RetryAtMs = context.ElapsedMs + (RepeatMs * (1 + (damage.IsOver ? _reader.Damaged.Count / 64 : 0)));
+        _reader.Retry(value);
+        if (context.ActiveProtocol < ProtocolVersion.LastingFaults)
+            return;
+        foreach (var peer in live)
+            context.Outbox.SendAtOnce(peer.Replica, new ValuesRequest(Self, ValuesRequest.ForDamaged, 0, [damage.Name]));
+    }
+
+    private void Answer(IncarnationId peer, ReadOnlySpan<byte> name)
+    {
+        if (!keyspace.TryGet(name, out var entry) || entry.Kind != EntryKind.Value || !entry.IsReadable)
+            return;
+        var records = EntriesItem.Of(EntryRecord.Of(name, entry)).Records;
+        context.Outbox.SendAtOnce(peer, new ValuesReply(Self, ValuesRequest.ForDamaged, Answered: 1, Count: 1, records));
+    }
+
+    private void OnReply(ReadOnlySpan<byte> records)
+    {
+        var copy = EntryRecord.Read(ref records, IncarnationId.None);
+        if (!IsCold(copy.Key, out var place, out var entry) || !entry.Stored.Cold.Describes(copy.Value)
+            || !_reader.Damaged.ContainsKey(_reader.PositionOf(entry.Stored.Cold)))
+            return;
+        var whole = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, copy.Value);
+        if (!keyspace.ColdEntries.Warm(ref place, copy.Key, entry, copy.Value))
+            return;
+        context.Outbox.Persist(EntriesItem.Of(EntryRecord.Of(copy.Key, whole)));
+        _reader.Counters.Repaired++;
+        Review();
+    }
+
+    private bool IsCold(scoped ReadOnlySpan<byte> name, out EntryPlace place, out EntryView entry) =>
+        keyspace.ColdEntries.TryFind(name, out place, out entry) && entry.Stored.IsCold;
+}

@@ -1,0 +1,26 @@
+namespace KvStore.Core.Storage.Cold;
+
+/// <summary>Counts of the cold tier since the start.</summary>
+public sealed class ColdCounters
+{
+    /// <summary>Commands that found all the values of their keys in memory.</summary>
+    public long Hits { get; set; }
+
+    /// <summary>Commands that needed a cold value.</summary>
+    public long Misses { get; set; }
+
+    /// <summary>Reads of cold values, for commands, snapshots and peers.</summary>
+    public long Reads { get; internal set; }
+
+    /// <summary>Those for which the store's thread waited.</summary>
+    public long BlockingReads { get; internal set; }
+
+    /// <summary>The total time of all reads, with their time in the queue.</summary>
+    public TimeSpan ReadTime { get; internal set; }
+
+    /// <summary>Values whose read failed, or gave other bytes than were written.</summary>
+    public long FailedReads { get; internal set; }
+
+    /// <summary>Those that a peer has supplied.</summary>
+    public long Repaired { get; internal set; }
+}
