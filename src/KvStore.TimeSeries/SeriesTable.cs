@@ -72,6 +72,7 @@ internal static class SeriesTable
             Syntax = syntax,
             Summary = summary,
             Complexity = complexity,
+            IsQuick = name is "add" or "incrby" or "decrby",
             SinceProtocol = ProtocolVersion.OneRedis,
             MemberOverheadBytes = Chunk.NameBytes + Chunk.MaxBytes,
             Join = keys == NoKey ? LabelSearch.Join : null,

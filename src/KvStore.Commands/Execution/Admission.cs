@@ -65,6 +65,9 @@ internal sealed partial class Admission(
         var (session, checks) = (context.Session, spec.Checks);
         if (!spec.Accepts(context.Count))
             return Checks.Arity;
+        // A new command has this check only for its protocol.
+        if (checks.Has(Checks.Permission) && spec.SinceProtocol <= views.Replica.Upgrades.Active)
+            checks &= ~Checks.Permission;
         if (!session.User.MayDoAll || IsTooEarlyFor(session))
             checks |= Checks.Permission;
         if (session.IsListener)

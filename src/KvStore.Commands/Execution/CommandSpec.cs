@@ -132,6 +132,9 @@ public sealed class CommandSpec : CommandShape
     /// </summary>
     public string Difference { get; init; } = "";
 
+    /// <summary>True for a write that is fast without its options, although Redis does not flag it so.</summary>
+    internal bool IsQuick { get; init; }
+
     /// <summary>The subcommands of a container; empty otherwise.</summary>
     public IReadOnlyList<CommandSpec> Subcommands { get; init; } = [];
 
@@ -230,7 +233,7 @@ public sealed class CommandSpec : CommandShape
             | If(Has(CommandFlags.Defines) || !HasKeys, Checks.Definitions);
         MaxQuickArguments = Has(CommandFlags.Admin) ? 0
             : Complexity == "O(1)" ? int.MaxValue
-            : Writes && Has(CommandFlags.Fast) && !MayUseSeveralKeys ? Math.Abs(Arity)
+            : Writes && (IsQuick || Has(CommandFlags.Fast)) && !MayUseSeveralKeys ? Math.Abs(Arity)
             : 0;
 
         static Checks If(bool applies, Checks check) => applies ? check : Checks.None;

@@ -73,7 +73,7 @@ public readonly unsafe struct MemberList
 
     /// <summary>
     /// Remembers the result of a search, on this node and only in a large set. It may follow a write that has replaced
-    /// the value of a member.
+    /// the value of a member. Only time series use it.
     /// </summary>
     public void SetBookmark(int rank)
     {

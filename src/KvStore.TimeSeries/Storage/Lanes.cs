@@ -29,6 +29,9 @@ internal readonly struct Lanes(MemberList members)
 
     public MemberList Members => members;
 
+    /// <summary>True only for a series that is as its last addition has left it.</summary>
+    public bool IsMarked => members.Bookmark >= 0;
+
     public static Chunk ChunkOf(Member member) => new(member.Name, member.Value);
 
     public Chunk At(int rank) => ChunkOf(members[rank]);

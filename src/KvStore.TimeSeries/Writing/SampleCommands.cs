@@ -88,7 +88,7 @@ internal static class SampleCommands
         var (members, policy) = (MembersAt(in context, key), DuplicatePolicy.None);
         if (members.Count == 0 && hasOptions && context.Keyspace.TypeOf(context[key]) == KeyType.None)
             return Create(in context, from: 4) ?? AddAt(in context, key, hasOptions: false);
-        if (ModuleMembers.KindOf(members) != SeriesMembers.Kind)
+        if (!new Lanes(members).IsMarked && ModuleMembers.KindOf(members) != SeriesMembers.Kind)
             return Prefix + "the key is not a TSDB key";
         return SeriesOptions.ReadPolicy(in context, hasOptions ? context.Find("ON_DUPLICATE"u8, 4) : -1, ref policy)
             ?? Store(in context, key, new(members), new(time, value), policy, SeriesEvents.Added);
