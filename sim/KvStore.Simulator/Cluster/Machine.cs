@@ -38,6 +38,9 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
     /// <summary>The disk; null where everything is in memory, as on a spare.</summary>
     public SimulatedDisk? Disk => IsSpare ? null : disk;
 
+    /// <summary>The faults of its reads of cold values, also on a spare; null in a run without those.</summary>
+    public ValueReads? Reads => disk?.Reads;
+
     /// <summary>The process that runs, or the last one that did; null before the first.</summary>
     public NodeProcess? Process { get; set; }
 

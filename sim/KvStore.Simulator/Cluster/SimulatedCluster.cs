@@ -101,7 +101,11 @@ internal sealed class SimulatedCluster
         var disk = _plan.Durability is null
             ? null
             : new SimulatedDisk(
-                Streams.Disk(_plan.Seed, index), _plan.Disks, (delay, action) => _queue.After(delay, action));
+                Streams.Disk(_plan.Seed, index), _plan.Disks, (delay, action) => _queue.After(delay, action))
+            {
+                Reads = _plan.Cold is not { } cold ? null
+                    : new(Streams.ValueReads(_plan.Seed, index)) { Slow = cold.SlowReads, Bad = cold.BadReads },
+            };
         var machine = new Machine(index, new MachineClock(_queue), disk)
         {
             Group = group ?? NextGroup,
@@ -147,7 +151,8 @@ internal sealed class SimulatedCluster
             machine,
             (long)incarnation.Value,
             $"starts as {incarnation:x}{(isFounder ? ", may found the cluster" : "")}"
-                + (machine.Build.Protocol == InstalledBuild.Old ? ", with the old build" : ""));
+                + (machine.Build.Protocol == InstalledBuild.Old ? ", with the old build" : "")
+                + (settings.Replica.ValuesInMemoryBytes is > 0 and var bytes ? $", {bytes} bytes for values" : ""));
         machine.Process = new NodeProcess(
             lifetime,
             BootstrapSetup.Create().WithConfig(config).And(engine).And(transport),
@@ -270,6 +275,8 @@ internal sealed class SimulatedCluster
             replica = replica with { MachineMemoryBytes = MachineMemoryBytes };
         if (machine.IsSpare)
             replica = replica with { Group = replica.Group with { ReplicationFactor = _plan.GroupSize } };
+        if (_plan.Cold is { Limits: var limits } && machine.Disk is not null)
+            replica = replica with { ValuesInMemoryBytes = limits[_streams.ColdLimits.Next(limits.Count)] };
         var durability = machine.Disk is null ? null : _plan.Durability! with { AcceptDamage = machine.AcceptsDamage };
         return NodeProcess.Defaults with { Durability = durability, Replica = replica };
     }

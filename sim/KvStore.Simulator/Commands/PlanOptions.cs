@@ -31,6 +31,8 @@ internal sealed class PlanOptions
         new("--bulk") { Description = "Small keys and values take the paths of large ones." };
     private readonly Option<bool> _modules =
         new("--modules") { Description = "Clients also use sketches and time series." };
+    private readonly Option<bool> _cold =
+        new("--cold") { Description = "Values of a few bytes leave memory, and their reads are slow or fail." };
     private readonly Option<bool> _pipelines =
         new("--pipelines") { Description = "Clients at level leader or above also pipeline transactions." };
     private readonly Option<bool> _groups =
@@ -65,7 +67,7 @@ internal sealed class PlanOptions
     private Option<bool>[] Switches =>
     [
         _liveness, _groups, _pins, _disasters, _quorum, _linearizable, _leader, _collections, _chunks, _forgets, _calm,
-        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules,
+        _upgrades, _bulk, _pipelines, _overload, _resizes, _mishaps, _watch, _modules, _cold,
     ];
 
     /// <summary>Gives a command these options.</summary>
@@ -85,6 +87,7 @@ internal sealed class PlanOptions
         command.Options.Add(_chunks);
         command.Options.Add(_bulk);
         command.Options.Add(_modules);
+        command.Options.Add(_cold);
         command.Options.Add(_pipelines);
         command.Options.Add(_forgets);
         command.Options.Add(_groups);
@@ -155,7 +158,8 @@ internal sealed class PlanOptions
         plan = parsed.GetValue(_groups) ? GroupPlan.WithMoves(plan) : plan;
         plan = parsed.GetValue(_pins) ? GroupPlan.WithPins(plan) : plan;
         plan = plan with { HasWatchers = parsed.GetValue(_watch) };
-        return parsed.GetValue(_upgrades) ? UpgradePlan.Of(plan) : plan;
+        plan = parsed.GetValue(_upgrades) ? UpgradePlan.Of(plan) : plan;
+        return parsed.GetValue(_cold) ? ColdPlan.Of(plan) : plan;
     }
 
     /// <summary>What has to be said with a seed to have the same plan again.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using KvStore.Simulator.Checks.Replicas;
 using KvStore.Simulator.Coverage;
 using KvStore.Simulator.Faults;
 using KvStore.Simulator.Runs;
@@ -85,6 +86,14 @@ internal sealed class SweepSummary
             string.Create(
                 culture,
                 $"operations  {Operations:N0}, {Operations / Wall.TotalSeconds:N0} a second: {Coverage.Of("operation Ok"):N0} answered, {Coverage.Of("operation Failed"):N0} refused, {Coverage.Of("operation Unknown"):N0} unknown"));
+        if (Coverage.Of("cold value read") > 0)
+            WriteCold(output);
         Judgements.Write(output);
     }
+
+    private void WriteCold(TextWriter output) => output.WriteLine(string.Create(
+        CultureInfo.InvariantCulture,
+        $"cold        {Coverage.Of("cold value needed"):N0} commands, {Coverage.Of("cold value read"):N0} reads: "
+            + $"{Coverage.Of("cold read failed"):N0} failed, {Coverage.Of("cold value repaired"):N0} repaired by peers, "
+            + $"{Coverage.Of(ColdValuesAreReadable.Errors):N0} IOERR"));
 }

@@ -2,6 +2,7 @@ using KvStore.Actors.Remoting;
 using KvStore.Core.Log;
 using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Storage.Cold;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Network;
 using KvStore.Simulator.Plans;
@@ -66,6 +67,16 @@ internal static class CoverageTargets
         new("key expired", "An expiry was found to have passed.", static c => c.Expired),
         new("rebuild begun", "A replica gave up what it had, to join anew.", static c => c.Rebuilds),
         new("write lost in a rebuild", "It had accepted writes that no other replica had.", static c => c.Lost),
+    ];
+
+    /// <summary>Of the cold values of one start.</summary>
+    public static IReadOnlyList<CountedTarget<ColdCounters>> Cold { get; } =
+    [
+        new("cold value needed", "A command found a value of its key on disk.", static c => c.Misses),
+        new("cold value read", "A value was read from the disk.", static c => c.Reads),
+        new("cold value read at once", "The store waited for that.", static c => c.BlockingReads),
+        new("cold read failed", "A read failed, or gave wrong bytes.", static c => c.FailedReads),
+        new("cold value repaired", "A peer supplied it.", static c => c.Repaired),
     ];
 
     /// <summary>Of the log of one start.</summary>
@@ -244,6 +255,7 @@ internal static class CoverageTargets
     [
         .. All.Where(target => !plan.IsWithinFaultModel || target != TargetOf(FaultKind.JoinTheForgotten)),
         .. plan is { Groups: > 1, IsCalm: false } ? OfGroups : [],
+        .. plan is { Cold: not null, IsCalm: false } ? Cold : [],
     ];
 
     private static IReadOnlyList<CoverageTarget> OfLiveness =>

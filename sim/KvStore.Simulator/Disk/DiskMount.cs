@@ -51,6 +51,10 @@ internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk, IHistoryD
             this, name, disk.Find(name) ?? throw new FileNotFoundException($"Could not find file '{name}'.", name));
 
     /// <inheritdoc/>
+    public IDiskFile OpenForValues(string name) =>
+        new MountedFile(this, name, ((MountedFile)Open(name)).Content) { Reads = disk.Reads };
+
+    /// <inheritdoc/>
     public IDiskFile OpenKept(string name) => new MountedFile(this, name, disk.Kept.Find(name)!);
 
     /// <inheritdoc/>
@@ -60,6 +64,11 @@ internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk, IHistoryD
         if (IsDead)
             return;
         ObjectDisposedException.ThrowIf(_isReleased, this);
+        if (request is ReadFile read)
+        {
+            disk.Later(disk.Reads?.DrawLatency(disk.Faults) ?? TimeSpan.Zero, () => Complete(read));
+            return;
+        }
         _waiting.Enqueue(request);
         BeginNext();
     }
@@ -115,6 +124,23 @@ internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk, IHistoryD
         }
         Complete();
         BeginNext();
+    }
+
+    // Reads pass all other requests, and each other.
+    private void Complete(ReadFile read)
+    {
+        if (IsDead || _isReleased)
+            return;
+        Exception? error = null;
+        try
+        {
+            read.File.Read(read.Offset, read.Destination.Span);
+        }
+        catch (Exception failure) when (failure is IOException or ObjectDisposedException)
+        {
+            error = failure;
+        }
+        Completed?.Invoke(new DiskDone(read, File: null, error));
     }
 
     private void Complete()

@@ -108,6 +108,17 @@ internal sealed partial class FileContent
         Rots.Add(rot);
     }
 
+    /// <summary>Flips a flipped bit back.</summary>
+    public void Mend(DiskRot rot)
+    {
+        Flip(rot);
+        Rots.RemoveAll(rot.Equals);
+    }
+
+    /// <summary>The bits that were flipped in a range of its data.</summary>
+    public IReadOnlyList<DiskRot> RotsIn(long offset, int length) => Rots.Count == 0 ? []
+        : Rots.FindAll(rot => rot.Place != RotPlace.Reserved && rot.Offset >= offset && rot.Offset < offset + length);
+
     private void Remember(long offset, int count, bool isCut)
     {
         if (_old.Length - _oldLength < count)

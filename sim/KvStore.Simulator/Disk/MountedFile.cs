@@ -13,6 +13,9 @@ internal sealed class MountedFile(DiskMount mount, string name, FileContent cont
     /// <summary>What it has, for the disk.</summary>
     public FileContent Content => content;
 
+    /// <summary>The faults of its reads; null unless it was opened for cold values.</summary>
+    public ValueReads? Reads { get; init; }
+
     /// <summary>True from its disposal on.</summary>
     public bool IsClosed { get; private set; }
 
@@ -30,7 +33,9 @@ internal sealed class MountedFile(DiskMount mount, string name, FileContent cont
     public int Read(long offset, Span<byte> destination)
     {
         ThrowIfClosed();
-        return content.Read(offset, destination);
+        var count = content.Read(offset, destination);
+        Reads?.Disturb(this, offset, destination[..count]);
+        return count;
     }
 
     /// <inheritdoc/>

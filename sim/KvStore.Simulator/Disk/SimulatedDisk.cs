@@ -44,6 +44,9 @@ internal sealed partial class SimulatedDisk
     /// <summary>How bad it is from here on.</summary>
     public DiskFaults Faults { get; set; }
 
+    /// <summary>How it reads cold values; null for without delay or faults.</summary>
+    public ValueReads? Reads { get; init; }
+
     /// <summary>How many bytes all files together may have. What is there stays when it is set below that.</summary>
     public long Capacity { get; set; } = long.MaxValue;
 

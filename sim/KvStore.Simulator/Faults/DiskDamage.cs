@@ -17,6 +17,14 @@ internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, Cov
     /// <inheritdoc cref="SimulatedDisk.RotNewest"/>
     public bool RotNewest(Machine machine, bool inSnapshot) => machine.Disk!.RotNewest(inSnapshot) && OnRotten(machine);
 
+    /// <summary>Flips a certain bit of a file's data.</summary>
+    public void Rot(Machine machine, MountedFile file, long offset, int bit)
+    {
+        file.Content.Flip(new DiskRot(file.Name, offset, bit, RotPlace.Data));
+        machine.Disk!.Counters.RottenBits++;
+        OnRotten(machine);
+    }
+
     public bool MayShorten(Machine machine) =>
         machine is { IsRunning: true, Disk: not null, AcceptsDamage: false, Process.Replica.Ready: true }
         && model.MayAcceptDamage(machine);

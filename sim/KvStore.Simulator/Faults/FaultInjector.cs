@@ -33,6 +33,8 @@ internal sealed partial class FaultInjector(
 
     private MachineFaults Machines => field ??= new(plan, cluster, queue, Period, Model, Damage, coverage, Restart);
 
+    private ColdFaults Cold => field ??= new(plan, cluster, queue, trace, coverage) { Model = Model, Damage = Damage };
+
     private Partitions Partitions => field ??= new(cluster, queue, Period);
 
     private MembershipFaults Membership => field ??= new(queue, Period);
@@ -53,6 +55,7 @@ internal sealed partial class FaultInjector(
         cluster.EndedByItself = OnEnded;
         cluster.MapChanged += Rebalances.OnMapChanged;
         Lasting.AwaitVotes();
+        Cold.Begin();
     }
 
     /// <summary>Replaces the faults of the schedule with the lasting ones.</summary>
@@ -74,6 +77,7 @@ internal sealed partial class FaultInjector(
     public void End()
     {
         Heal(Disk.DiskFaults.None);
+        Cold.End();
         RestartAll();
         Operator.BeginOversight();
     }

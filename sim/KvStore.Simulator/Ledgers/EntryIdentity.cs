@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
+using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Ledgers;
 
@@ -33,7 +34,7 @@ internal static class EntryIdentity
             _ when entry.IsLapsed && earliestMs > latestMs =>
                 $"{name} has expired by {latestMs}, which no clock has passed yet, and was accepted as {written}",
             _ when entry.IsLapsed => Compare(written, name, BinaryPrimitives.ReadUInt64LittleEndian(entry.Value)),
-            _ => Compare(written, name, ContentHash.OfValue(entry.Value)),
+            _ => Compare(written, name, ContentHash.OfValue(StoredValues.Of(entry))),
         };
     }
 

@@ -51,6 +51,10 @@ internal sealed record RunPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OverloadPlan? Overload { get; init; }
 
+    /// <summary>The limits and faults of cold values; null if all values stay in memory.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ColdPlan? Cold { get; init; }
+
     /// <summary>When the last fault ends, and the operator begins.</summary>
     [JsonIgnore]
     public TimeSpan VerdictAt => Faulty + (Liveness?.Duration ?? TimeSpan.Zero);

@@ -2,6 +2,7 @@ using KvStore.Actors.Remoting;
 using KvStore.Core.Log;
 using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication.Context;
+using KvStore.Core.Storage.Cold;
 using KvStore.Simulator.Checks;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Coverage;
@@ -29,6 +30,7 @@ internal sealed class CoverageProbe
         if (process.Replica is not { } replica)
             return;
         counted.Replica = replica.Status.Counters;
+        counted.Cold = replica.Cold.IsOpen ? replica.Cold.Counters : null;
         if (process.Disk is { } disk)
             (counted.Log, counted.Report) = (disk.Log.Writer?.Counters, disk.Recovery.Report);
         foreach (var change in process.MembershipEvents!.Since(counted.EventsSeen))
@@ -46,6 +48,8 @@ internal sealed class CoverageProbe
             Count(CoverageTargets.Remoting, process.Remoting);
             if (process.Replica is { } replica)
                 Count(CoverageTargets.Replica, replica);
+            if (process.Cold is { } cold)
+                Count(CoverageTargets.Cold, cold);
             if (process.Log is { } log)
                 Count(CoverageTargets.Log, log);
             if (process.Report is { } report)
@@ -81,6 +85,8 @@ internal sealed class CoverageProbe
         public RemotingCounters Remoting => remoting;
 
         public ReplicaCounters? Replica { get; set; }
+
+        public ColdCounters? Cold { get; set; }
 
         public LogCounters? Log { get; set; }
 

@@ -158,6 +158,7 @@ internal sealed class Invariants
         new DeadWaitersTakeNothing(view),
         .. view.Groups.Select(static group => new DigestsTellTheTruth(group)),
         new NoDefects(view),
+        new ColdValuesAreReadable(view),
         .. view.Groups.Select(static group => new Progress(group)),
         new SparesArePlaced(view),
         .. view.Groups.Select(static group => new OneLeader(group)),

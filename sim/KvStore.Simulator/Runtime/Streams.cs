@@ -74,6 +74,18 @@ internal sealed class Streams(long seed)
     /// <summary>When nodes are upgraded, and which go back.</summary>
     public Random Upgrades { get; } = Of(seed, 30);
 
+    /// <summary>The thresholds and the rates of faults in a run with cold values.</summary>
+    public Random ColdPlan { get; } = Of(seed, 91);
+
+    /// <summary>The memory for values at each start of a node.</summary>
+    public Random ColdLimits { get; } = Of(seed, 92);
+
+    /// <summary>The faults that aim at cold values.</summary>
+    public Random ColdFaults { get; } = Of(seed, 93);
+
+    /// <summary>Latencies and faults of a disk's reads of cold values.</summary>
+    public static Random ValueReads(long seed, int machine) => Of(seed, 1_000 + machine);
+
     /// <summary>Latencies of a disk, and what a crash leaves on it.</summary>
     public static Random Disk(long seed, int machine) => Of(seed, 100 + machine);
 

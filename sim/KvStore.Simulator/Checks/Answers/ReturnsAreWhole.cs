@@ -232,7 +232,8 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         bool Has(Written value, bool isCopy) =>
             keyspace.TryGet(Encoding.Latin1.GetBytes(value.Key), out var entry) && entry.Kind == EntryKind.Value
             && (entry.Version == value.Version || (isCopy && entry.Version > value.Version
-                && (TypeOf(value) == KeyType.Chunks || Encoding.UTF8.GetString(entry.Value) == value.Value)));
+                && (TypeOf(value) == KeyType.Chunks
+                    || Encoding.UTF8.GetString(StoredValues.Of(entry)) == value.Value)));
     }
 
     private List<Written> WritesOf(Written written) => _byKey[Covering.KeyOf(written.Key)];

@@ -117,7 +117,7 @@ internal sealed class MovesKeepKeys(RunView view) : Invariant(view)
             || (name.IsMember
                 && keyspace.TypeOfCollection(name.Owner.ToArray(), View.LatestClockMs) != name.Collection))
             return null;
-        return (entry.Version, (ContentHash.OfValue(entry.Value), entry.ExpiresAtMs, fieldMs));
+        return (entry.Version, (ContentHash.OfValue(StoredValues.Of(entry)), entry.ExpiresAtMs, fieldMs));
     }
 
     private void CheckReceiver(RunView receiver, Replica importer, SlotMove move, SlotMap map)

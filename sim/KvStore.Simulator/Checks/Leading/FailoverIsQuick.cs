@@ -24,6 +24,7 @@ internal sealed class FailoverIsQuick(RunView view) : Invariant(view)
     private readonly bool _hasFailoversOnly = LeaderPlan.HasFailoversAndMovesOnly(view.Plan);
 
     private readonly bool _hasSlowDisks = view.Plan.Disks.StallProbability > 0
+        || view.Plan.Cold is { SlowReads: > 0 } or { BadReads: > 0 } or { FaultInterval.Ticks: > 0 }
         || view.Plan.Liveness?.Faults.Any(
             static fault => fault.Kind is LastingKind.SlowDisk or LastingKind.HungDisk or LastingKind.FullDisk) == true
         || view.Plan.Schedule.Any(

@@ -58,7 +58,7 @@ internal sealed class DigestsTellTheTruth(RunView view) : Invariant(view)
                 entry.Version,
                 mayExpire ? EntryKind.Expired : entry.Kind,
                 entry.ExpiresAtMs,
-                entry.Kind == EntryKind.Value && !mayExpire ? Encoding.UTF8.GetString(entry.Value) : ""));
+                entry.Kind == EntryKind.Value && !mayExpire ? Encoding.UTF8.GetString(StoredValues.Of(entry)) : ""));
         }
     }
 }

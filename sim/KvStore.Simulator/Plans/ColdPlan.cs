@@ -1,0 +1,43 @@
+using KvStore.Node.Disk;
+using KvStore.Simulator.Runtime;
+
+namespace KvStore.Simulator.Plans;
+
+/// <summary>Values of a few bytes leave memory, and their reads meet faults.</summary>
+internal sealed record ColdPlan
+{
+    /// <summary>Each start of a node draws its <c>kv.limits.values-in-memory</c> from these; 0 is off.</summary>
+    public required IReadOnlyList<long> Limits { get; init; }
+
+    /// <summary>The probability that a read in the background takes up to a second.</summary>
+    public double SlowReads { get; init; }
+
+    /// <summary>The probability that a read fails, or returns wrong bytes.</summary>
+    public double BadReads { get; init; }
+
+    /// <summary>The mean time between spells of bad reads, flipped bits and failed snapshots; 0 for none.</summary>
+    public TimeSpan FaultInterval { get; init; }
+
+    /// <summary>The same plan with cold values, on durable nodes that take many snapshots.</summary>
+    public static RunPlan Of(RunPlan plan)
+    {
+        var random = new Streams(plan.Seed).ColdPlan;
+        var cold = new ColdPlan { Limits = [0, 1, 1, 1, 600, 5_000] };
+        var durability = plan.Durability ?? new() { Folder = "data", Fsync = FsyncPolicy.Always };
+        // The other runs promise answers in time.
+        var hasFaults = !plan.IsCalm && !(plan.Workload.UsesLeader && LeaderPlan.HasFailoversAndMovesOnly(plan));
+        return plan with
+        {
+            Replica = plan.Replica with { LeastColdBytes = Pick(1, 4, 8, 40) },
+            Durability = durability with { SegmentBytes = 32 * 1024, SnapshotAfterBytes = Pick(4, 16, 64) * 1024 },
+            Cold = !hasFaults ? cold : cold with
+            {
+                SlowReads = Pick(0, 0.002, 0.05),
+                BadReads = Pick(0, 0.002, 0.05),
+                FaultInterval = TimeSpan.FromSeconds(Pick(0, 1, 3, 8)),
+            },
+        };
+
+        T Pick<T>(params ReadOnlySpan<T> choices) => choices[random.Next(choices.Length)];
+    }
+}
