@@ -1,3 +1,4 @@
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Returning;
@@ -81,7 +82,7 @@ public sealed class Returns
 
     /// <summary>
     /// Holds the unreplicated writes if a registry says that the voters forgot this replica. False if that registry
-    /// must wait, because no status has told yet what the majority has.
+    /// must wait, because no status has told yet what the majority has, or because a cold value can't be read.
     /// </summary>
     internal bool Prepare(ReplicaRegistry registry)
     {
@@ -95,9 +96,7 @@ public sealed class Returns
         // A silent peer may have been on this replica's side, and may never return.
         var holders = _peers.All
             .Where(peer => peer.Complete && peer.Health.IsHeard && registry.IsCurrent(peer.Replica)).ToList();
-        if (holders.Count > 0)
-            Hold(Compare(holders, registry));
-        return holders.Count > 0 || Majority(registry).TrueForAll(HasLostData);
+        return holders.Count > 0 ? TryHold(Compare(holders, registry)) : Majority(registry).TrueForAll(HasLostData);
     }
 
     /// <summary>Drops the history of the renewals that no return can need.</summary>
@@ -208,6 +207,20 @@ public sealed class Returns
             registry,
             _stream.Backlog,
             _context.Watermark);
+    }
+
+    private bool TryHold(Cutoffs cutoffs)
+    {
+        try
+        {
+            Hold(cutoffs);
+            return true;
+        }
+        catch (UnreadableValueException)
+        {
+            // The rebuild would discard what may be its only copy.
+            return false;
+        }
     }
 
     private void Hold(Cutoffs cutoffs)
