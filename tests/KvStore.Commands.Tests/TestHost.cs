@@ -42,6 +42,9 @@ internal sealed class TestHost
     /// <summary>Whether large removals go on.</summary>
     public bool Removes { get; set; } = true;
 
+    /// <summary>Null unless its values may be cold.</summary>
+    public ColdFolder? Folder { get; set; }
+
     public void Tick()
     {
         Store.Parts.Blocked.Tick();
@@ -94,7 +97,8 @@ internal sealed class TestHost
 
     private bool RunWaiting()
     {
-        var hasRun = Store.Dispatcher.ServeWaiters();
+        var hasRun = Folder?.Settle() == true;
+        hasRun |= Store.Dispatcher.ServeWaiters();
         while (Removes && Store.Removals.HasWork && Replica.Writes.MayStamp)
             Store.Removals.RunSlice();
         Remote.Settle();

@@ -22,6 +22,9 @@ internal sealed class TestStore : IDisposable
 {
     public const long StartMs = 1_795_000_000_000;
 
+    /// <summary>KV_ALL_COLD=1 gives each lone store without settings of its own only cold values.</summary>
+    private static readonly bool AreAllCold = Environment.GetEnvironmentVariable("KV_ALL_COLD") == "1";
+
     private readonly RequestParser _parser;
     private readonly RequestParser _lineParser;
     private readonly CommandBatch _batch;
@@ -39,10 +42,12 @@ internal sealed class TestStore : IDisposable
     {
         table ??= StoreCommands.Table;
         Limits = limits ?? RequestLimits.Default;
-        Replica = replica
-            ?? new Replica(settings ?? new ReplicaSettings(), incarnation: new(7), hashSeed: 7, member: "node-1");
+        settings ??= AreAllCold ? ColdFolder.AllCold : new();
+        Replica = replica ?? new Replica(settings, incarnation: new(7), hashSeed: 7, member: "node-1");
         if (replica is null)
             Replica.Advance(StartMs);
+        if (replica is null && settings.ValuesInMemoryBytes > 0)
+            (Folder = new(Replica)).Drain();
         ServerInfo = new TestServerInfo();
         Channels = new TestChannels();
         Session = Connect(3);
@@ -79,6 +84,9 @@ internal sealed class TestStore : IDisposable
     }
 
     public RequestLimits Limits { get; }
+
+    /// <summary>Null unless it is a lone store with cold values.</summary>
+    public ColdFolder? Folder { get; }
 
     public TestTime Time { get; } = new();
 
@@ -148,7 +156,10 @@ internal sealed class TestStore : IDisposable
     {
         var batch = new CommandBatch(Limits);
         new RequestParser(Limits, StoreCommands.Table).Parse(Encoding.Latin1.GetBytes(input), batch);
-        Dispatcher.Run(batch, session).ShouldBe(closes ? BatchStatus.Close : BatchStatus.Done);
+        var status = Dispatcher.Run(batch, session);
+        while (session.Wait is not null && Folder?.Settle() == true)
+            status = Dispatcher.Run(batch, session);
+        status.ShouldBe(closes ? BatchStatus.Close : BatchStatus.Done);
         return Encoding.Latin1.GetString(batch.Output.Written);
     }
 
@@ -174,7 +185,7 @@ internal sealed class TestStore : IDisposable
     {
         var output = new StringBuilder();
         BatchStatus status;
-        bool hasRemoved;
+        bool hasRemoved, hasRead;
         do
         {
             status = Dispatcher.Run(_batch, Session);
@@ -184,8 +195,11 @@ internal sealed class TestStore : IDisposable
             hasRemoved = Removals.HasWork && Session is not { Wait: null, Continuation: null };
             while (hasRemoved && Removals.HasWork)
                 Removals.RunSlice();
+            Folder?.Drain();
+            for (hasRead = false; Folder?.Settle() == true;)
+                hasRead = Session.Wait is { IsOver: true };
         }
-        while (status == BatchStatus.OutputFull || hasRemoved);
+        while (status == BatchStatus.OutputFull || hasRemoved || hasRead);
         IsClosed = status == BatchStatus.Close;
         IsSuspended = status == BatchStatus.Suspended;
         if (!IsSuspended)

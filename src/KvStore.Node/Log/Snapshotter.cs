@@ -152,9 +152,8 @@ internal sealed class Snapshotter(
         }
         catch (UnreadableValueException error)
         {
-            // Unless it waits for the value now, the old files stay, with the only copies of the other cold values.
-            if (replica.Cold.Errors.Any() || replica.Cold.Damaged == 0)
-                file.Abandon(error);
+            // Without the value, the next start would show its key as absent.
+            file.Abandon(error);
         }
     }
 

@@ -5,12 +5,12 @@ namespace KvStore.Commands.Tests.Differential;
 
 /// <summary>One seeded sequence of commands, sent to Redis and to a store. Fails at the first difference.</summary>
 internal sealed class DifferentialRun(
-    RedisProcess redis, Type generator, int seed, string protocol, Interpreters lua) : IDisposable
+    RedisProcess redis, Type generator, int seed, string protocol, Interpreters lua, bool isCold = false) : IDisposable
 {
     private const int ShownCommands = 25;
     private const int StepsBetweenAudits = 20;
 
-    private readonly TestStore _store = new(scripts: lua.Create());
+    private readonly TestStore _store = new(settings: isCold ? ColdFolder.AllCold : null, scripts: lua.Create());
     private readonly Random _random = new(seed);
     private readonly List<string[]> _sent = [];
     private EventComparison? _events;
@@ -37,11 +37,13 @@ internal sealed class DifferentialRun(
                 _ => family.Next(),
             };
             Compare(step);
+            _store.Folder?.StepSnapshot();
             if (i % StepsBetweenAudits == 0)
                 Audit(family, CommandGenerator.Keys[_random.Next(CommandGenerator.Keys.Count)]);
         }
         foreach (var key in CommandGenerator.Keys)
             Audit(family, key);
+        _store.Replica.Cold.Counters.FailedReads.ShouldBe(0);
     }
 
     public void Dispose()

@@ -27,6 +27,7 @@ public sealed class DifferentialTests
     {
         await RunAsync(generator, seeds: 6);
         await RunAsync(generator, seeds: 1, comparesEvents: true);
+        await RunAsync(generator, seeds: 1, isCold: true);
         await Random_commands_get_the_replies_of_Redis_through_a_follower_at_linearizable(generator);
     }
 
@@ -42,6 +43,12 @@ public sealed class DifferentialTests
     [MemberData(nameof(GeneratorNames))]
     [Trait("Category", "Gate")]
     public Task Random_commands_get_the_replies_of_Redis(string generator) => RunAsync(generator, seeds: 2);
+
+    [ProgramsTheory(RedisProcess.Program)]
+    [MemberData(nameof(GeneratorNames))]
+    [Trait("Category", "Gate")]
+    public Task Random_commands_get_the_replies_of_Redis_with_every_value_cold(string generator) =>
+        RunAsync(generator, seeds: 1, isCold: true);
 
     [ProgramsTheory(RedisProcess.Program)]
     [MemberData(nameof(GeneratorNames))]
@@ -89,13 +96,14 @@ public sealed class DifferentialTests
     private static Task<RedisProcess> StartPeerAsync(string generator) => RedisProcess.StartAsync(
         ProgramOf(generator), generator == nameof(JsonGenerator) ? ["--loadmodule", JsonModuleFactAttribute.Path] : []);
 
-    private static async Task RunAsync(string generator, int seeds, bool comparesEvents = false)
+    private static async Task RunAsync(string generator, int seeds, bool comparesEvents = false, bool isCold = false)
     {
         using var redis = await StartPeerAsync(generator);
         for (var seed = TestSeed.Value; seed < TestSeed.Value + seeds; seed++)
         {
             using var lua = new Interpreters();
-            using var run = new DifferentialRun(redis, Generators[generator], seed, ProtocolOf(generator, seed), lua);
+            var protocol = ProtocolOf(generator, seed);
+            using var run = new DifferentialRun(redis, Generators[generator], seed, protocol, lua, isCold);
             run.Run(StepsPerRun, comparesEvents);
         }
     }

@@ -85,6 +85,14 @@ internal sealed class TestGroups : IDisposable
         return replica;
     }
 
+    /// <summary>Lets the values of the present nodes leave memory, as far as their settings say.</summary>
+    public void OpenColdFolders()
+    {
+        foreach (var host in Hosts)
+            host.Folder = new(host.Replica);
+        Net.Logged = (replica, item) => _hosts.GetValueOrDefault(replica)?.Folder?.Log(item);
+    }
+
     /// <summary>Opens a connection at the default levels.</summary>
     public TestClient Connect(string node) => new(this, this[node]);
 

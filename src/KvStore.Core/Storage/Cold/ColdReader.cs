@@ -151,10 +151,14 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
         Counters.Reads++;
         Counters.ReadTime += _time.GetElapsedTime(read.StartedAt);
         read.End();
-        if (file is null || error is not null || !read.Value.Describes(read.Bytes.Span))
+        if (file is null)
+            return NoteFailure(read, "its file is gone");
+        if (error is not null || !read.Value.Describes(read.Bytes.Span))
         {
-            var where = file is null ? "its file is gone" : $"{file.Name}, offset {ValueFiles.OffsetOf(read.Position)}";
-            return NoteFailure(read, file is null ? where : $"{where}: {error?.TrimEnd('.') ?? "it is damaged"}");
+            // A snapshot was opened before it had its name.
+            var name = file.Name.Replace(LogFormat.Unfinished, "", StringComparison.Ordinal);
+            var cause = error?.TrimEnd('.') ?? "it is damaged";
+            return NoteFailure(read, $"{name}, offset {ValueFiles.OffsetOf(read.Position)}: {cause}");
         }
         _recent.Add(read);
         if (read.WarmedName is not null)
