@@ -319,6 +319,16 @@ step_embedded() {
 step sockets 20m "the node's tests on the portable gateway transport"
 step_sockets() { KV__GATEWAY__TRANSPORT=sockets tests_of Node "FullyQualifiedName!~Polling"; }
 
+step cold 20m "the tests of commands with every value on disk"
+# The others measure memory or allocations, or look at a store's outbox, waits or lack of a log.
+step_cold() {
+  local others=(Tests.Execution. MemoryUsageTests NamedEventTests Transactions.TransactionTests Counting_watched_keys
+    A_small_change_writes_one_chunk A_conversion_is_one_message Digests_are_the_same In_a_cache_the_next_key
+    WAITAOF_without_a_log A_connection_has_the_level_of_its_user)
+  KV_ALL_COLD=1 tests_of Commands \
+    "Category!=Slow&Category!=Alone&Category!=OptIn$(printf '&FullyQualifiedName!~%s' "${others[@]}")"
+}
+
 step budget 20m "instructions, allocations and system calls for each command; KV_WRITE_BUDGET=1 rewrites their table"
 step_budget() {
   local scope
