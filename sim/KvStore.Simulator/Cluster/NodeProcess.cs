@@ -7,6 +7,7 @@ using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage.Cold;
 using KvStore.Node;
 using KvStore.Node.Clients;
 using KvStore.Node.Disk;
@@ -136,6 +137,9 @@ internal sealed class NodeProcess
 
     /// <summary>True when a part of it has failed.</summary>
     public bool HasFailed => _node.HasFailed;
+
+    /// <summary>True when its start has failed at a cold value, which the next start may be able to read.</summary>
+    public bool HasFailedToRead => Failure is DataFolderException { InnerException: UnreadableValueException };
 
     /// <summary>True once it has begun to drain its clients.</summary>
     public bool IsStopping => _node.Endpoints.IsStopping;

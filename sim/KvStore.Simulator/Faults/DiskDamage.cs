@@ -101,7 +101,7 @@ internal sealed class DiskDamage(SimulatedCluster cluster, FaultModel model, Cov
     /// <summary>Replaces a disk that its node has refused, or accepts the damage if its data is needed.</summary>
     public void RemedyRefusal(Machine machine)
     {
-        if (machine.Process?.Failure is not DataFolderException)
+        if (machine.Process?.Failure is not DataFolderException || machine.Process.HasFailedToRead)
             return;
         coverage.Hit("a damaged folder was refused");
         if (machine.AcceptsDamage || (model.MayLoseData(machine) && !model.IsAwaitedAsDonor(machine)))

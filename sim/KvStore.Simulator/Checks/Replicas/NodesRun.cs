@@ -28,6 +28,9 @@ internal sealed class NodesRun(RunView view) : Invariant(view)
                 continue;
             if (process.Failure is DataFolderException && machine.MayRefuseStart)
                 continue;
+            // A start fails at any read that fails, also that of a patch's base.
+            if (process.HasFailedToRead && machine.Reads!.Explains(process.Failure!.Message))
+                continue;
             // UpgradesAreSafe judges this.
             if (process.Failure is OutdatedBuildException)
                 continue;
