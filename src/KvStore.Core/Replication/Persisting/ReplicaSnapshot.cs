@@ -101,13 +101,13 @@ internal sealed class ReplicaSnapshot(
     public EntriesItem Next(ref ulong cursor, int maxBytes, Action<EntriesItem>? spill)
     {
         var writer = new ChunkWriter(this, spill);
+        // The log that has them may not be synced when the snapshot is.
+        foreach (var copy in contents.Renewals.Bases.TakeUnsaved(_number))
+            writer.Add(copy);
         var steps = 0;
         do
             cursor = contents.Keyspace.ScanSlots(cursor, LastPartition, SlotSet.All, EntriesPerStep, ref writer);
         while (cursor != 0 && writer.Length < maxBytes && !writer.HasSpilled && ++steps < MaxStepsPerChunk);
-        // The log that has them may not be synced when the snapshot is. They come last, since the walk may throw.
-        foreach (var copy in contents.Renewals.Bases.TakeUnsaved(_number))
-            writer.Add(copy);
         if (cursor == 0)
         {
             contents.RenewalHistory.CompleteSnapshot();
