@@ -12,6 +12,8 @@ safety_modes=(
   "--linearizable "{--mishaps,--resizes,"--resizes --calm"}
   --watch{," --linearizable"," --collections"," --groups"," --groups --pins --leader"}
   --modules{," --leader"," --linearizable"," --groups --linearizable"}
+  --cold{," --leader --bulk"," --linearizable --bulk"," --forgets"," --chunks"," --watch"," --leader --calm"}
+  "--cold --groups"{," --linearizable"}
   "--disasters "{--quorum,--linearizable}
   "--disasters --groups"{," --linearizable"," --collections"," --pins --leader"}
 )

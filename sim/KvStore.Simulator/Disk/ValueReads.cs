@@ -1,3 +1,5 @@
+using KvStore.Core.Log;
+
 namespace KvStore.Simulator.Disk;
 
 /// <summary>The times and faults of one disk's reads of cold values. They have a random of their own.</summary>
@@ -31,7 +33,7 @@ internal sealed class ValueReads(Random random)
         if (!isBad && file.Content.RotsIn(offset, bytes.Length).Count == 0)
             return;
         BadCount++;
-        _badPlaces.Add($"{file.Name}, offset {offset}:");
+        _badPlaces.Add($"{file.Name.Replace(LogFormat.Unfinished, "", StringComparison.Ordinal)}, offset {offset}:");
         if (!isBad)
             return;
         bytes[random.Next(bytes.Length)] ^= (byte)(1 << random.Next(8));
