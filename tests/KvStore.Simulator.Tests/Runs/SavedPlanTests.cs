@@ -58,6 +58,11 @@ public static class SavedPlanTests
         [Fact]
         public void A_loss_of_all_copies_is_noticed_before_the_next_reply_is_judged() =>
             ExcusesOf("all-nodes-lose-their-memory.plan").ShouldContain("a majority lost its data");
+
+        [Fact]
+        public void A_return_waits_for_a_cold_value_that_cannot_be_read() => Simulation
+            .Run(PlanFile.Read(Path.Combine(Folder, "a-return-waits-for-an-unreadable-value.plan")))
+            .Violation.ShouldBeNull();
     }
 
     [Trait("Category", "Slow")]

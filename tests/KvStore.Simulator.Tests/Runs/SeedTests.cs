@@ -60,8 +60,8 @@ public sealed class SeedTests
 
     [Theory]
     [Trait("Category", "Gate")]
-    [InlineData(1, false)]
-    [InlineData(2, true)]
+    [InlineData(9, false)]
+    [InlineData(24, true)]
     public void Cold_values_are_read_and_repaired_under_faults(long seed, bool isLinearizable)
     {
         var plan = PlanGenerator.Draw(seed);
