@@ -10,7 +10,7 @@ Part[] all =
     .. Throughput.Parts, .. Lifecycle.Parts, Growth.Part, .. Collections.Parts, Patterns.Part, Sharding.Part,
     Importing.Part, .. Footprint.Parts, .. Resting.Parts, Bitmaps.Part, HitRates.Part, Features.Part, Cliffs.Part,
     .. ThreeNodes.Parts, .. Searching.Parts, BloomFilters.Part, TimeSeries.Part,
-    .. Histories.Parts, Following.Part,
+    .. Histories.Parts, Following.Part, ColdValues.Part,
 ];
 var names = new Argument<string[]>("PART")
 {
@@ -60,6 +60,7 @@ var root = new RootCommand(
     The rows of job queues need sidekiq, and Node.js with npm for BullMQ.
     `search` runs all search parts. Vectors need Debian's dataset-fashion-mnist, and Redis 8 as redis8-server.
     The text rows of search-lucene need Debian's dict-gcide.
+    `cold` needs 40 GB on the disk of TMPDIR, and fio for the disk's own rate.
     """)
 {
     names, rounds, scale, rows, commands, sizes, levels, output, other, Budget.CreateCommand(),
@@ -134,7 +135,7 @@ async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
                 Levels = parsed.GetValue(levels)!,
             };
             if (await part.RunAsync(bench) is { Count: > 0 } figures)
-                Console.Write(await page.AddAsync(heading, figures));
+                Console.Write(await page.AddAsync(heading, bench.Notes, figures));
             await Console.Error.WriteLineAsync($"{part.Name} took {clock.Elapsed.TotalSeconds:0} s\n");
         }
         catch (Exception error) when (!interrupted.IsCancellationRequested)

@@ -32,6 +32,9 @@ internal sealed record Bench(Launcher Launcher, Noise Noise, int Rounds, double 
     /// <summary>Sizes samples by time; null for each load's own number of requests.</summary>
     public Pacing? Pacing { get; init; }
 
+    /// <summary>Paragraphs on the part's method, which are printed before its tables.</summary>
+    public List<string> Notes { get; } = [];
+
     /// <summary>Doubles the time of samples, if they are sized by time.</summary>
     public Bench WithLongSamples() =>
         Pacing is null ? this : this with { Pacing = Pacing with { SampleSeconds = 2 * Pacing.SampleSeconds } };

@@ -20,8 +20,8 @@ internal sealed class ResultsPage(string command, int rounds, Noise noise)
 
     private List<SummaryRow> SummaryRows => HasSummary ? Summary.RowsOf(_figures) : [];
 
-    /// <summary>Adds a part's tables, and returns them.</summary>
-    public async Task<string> AddAsync(string heading, IReadOnlyList<Figure> figures)
+    /// <summary>Adds a part's notes and tables, and returns them.</summary>
+    public async Task<string> AddAsync(string heading, IEnumerable<string> notes, IReadOnlyList<Figure> figures)
     {
         _figures.AddRange(figures);
         foreach (var peer in Peer.All.Where(p => figures.Any(f => p.Runs(f.Server) || p.Runs(f.Row))))
@@ -31,7 +31,7 @@ internal sealed class ResultsPage(string command, int rounds, Noise noise)
         }
         var tables = figures.GroupBy(static f => f.Unit, StringComparer.Ordinal)
             .Select(static f => Report.Table([.. f]));
-        return AddSection(heading, string.Join('\n', tables));
+        return AddSection(heading, string.Join('\n', notes.Select(static note => $"{note}\n").Concat(tables)));
     }
 
     /// <summary>Notes that a part has failed, and returns the note.</summary>

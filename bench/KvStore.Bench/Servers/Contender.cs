@@ -38,7 +38,6 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
             {
                 Replicas = others,
                 ReplicaPort = others.Append(first).First().Port,
-                AddReplicaAsync = async () => (await StartNodeAsync(launcher, program, name, settings, seed)).Node,
             };
         });
 
@@ -162,11 +161,13 @@ internal sealed record Contender(string Name, string Program, Func<Launcher, Tas
             awaited: "listening ");
         var port = int.Parse(WordAfter(line, "gateway=").Split(':')[^1]);
         await Resp.AwaitServingAsync(port);
+        var address = publicPort is null ? WordAfter(line, "remoting=") : $"127.0.0.1:{publicPort}";
         var server = new Server(name, port, [process])
         {
+            AddReplicaAsync = async () => (await StartNodeAsync(launcher, program, name, settings, address)).Node,
             RestartAsync = async () => (await StartNodeAsync(launcher, program, name, settings, seed, node)).Node,
         };
-        return (server, publicPort is null ? WordAfter(line, "remoting=") : $"127.0.0.1:{publicPort}");
+        return (server, address);
     }
 
     private static int CountPeers(string info) =>

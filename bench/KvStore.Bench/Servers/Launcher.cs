@@ -11,7 +11,8 @@ namespace KvStore.Bench.Servers;
 /// </summary>
 internal sealed class Launcher : IDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    /// <summary>The longest wait is for a node that joins with 4 GB.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("kv-bench-").FullName;
     private readonly List<Socket> _reservations = [];

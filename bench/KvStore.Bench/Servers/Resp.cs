@@ -19,8 +19,12 @@ internal static class Resp
         (await CallAsync(port, "INFO", section)).Value.ToString() ?? "";
 
     /// <summary>A numeric field of INFO.</summary>
-    public static async Task<long> NumberAsync(int port, string field) => long.Parse(
-        (await InfoAsync(port, "all")).Split($"\n{field}:")[1].Split('\r')[0], CultureInfo.InvariantCulture);
+    public static async Task<long> NumberAsync(int port, string field) =>
+        NumberOf(await InfoAsync(port, "all"), field);
+
+    /// <summary>As above, from a reply.</summary>
+    public static long NumberOf(string info, string field) =>
+        long.Parse(info.Split($"\n{field}:")[1].Split('\r')[0], CultureInfo.InvariantCulture);
 
     /// <summary>Sends SAVE, and waits for longer than KvClient would: ten million keys take many seconds.</summary>
     public static async Task<bool> TrySaveAsync(int port) => await ReadLineAsync(port, "SAVE") == "+OK";

@@ -20,11 +20,17 @@ internal sealed class RunningServers : IAsyncDisposable
         return started;
     }
 
-    /// <summary>Kills a server, and starts it again from its folder.</summary>
-    public async Task<Server> RestartAsync(Server server)
+    /// <summary>Kills one server, and leaves its folder.</summary>
+    public async Task StopAsync(Server server)
     {
         _servers.Remove(server);
         await server.DisposeAsync();
+    }
+
+    /// <summary>Kills a server, and starts it again from its folder.</summary>
+    public async Task<Server> RestartAsync(Server server)
+    {
+        await StopAsync(server);
         return Add(await server.RestartAsync!());
     }
 

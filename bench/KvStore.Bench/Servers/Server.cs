@@ -67,6 +67,13 @@ internal sealed record Server(string Name, int Port, IReadOnlyList<Process> Proc
     /// <summary>The most resident memory that a process has had, in bytes; 0 if it has ended.</summary>
     public static long PeakResidentBytes(Process process) => Field(process, "status", "VmHWM:") * 1024;
 
+    /// <summary>Lowers the peak of the first process to its present resident memory.</summary>
+    public void ResetPeak() => File.WriteAllText($"/proc/{Processes[0].Id}/clear_refs", "5");
+
+    /// <summary>What the first process has read from the device, and has caused to be written to it.</summary>
+    public (long Read, long Written) DiskBytes() =>
+        (Field(Processes[0], "io", "read_bytes:"), Field(Processes[0], "io", "write_bytes:"));
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
