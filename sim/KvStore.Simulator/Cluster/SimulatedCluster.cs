@@ -103,8 +103,7 @@ internal sealed class SimulatedCluster
             : new SimulatedDisk(
                 Streams.Disk(_plan.Seed, index), _plan.Disks, (delay, action) => _queue.After(delay, action))
             {
-                Reads = _plan.Cold is not { } cold ? null
-                    : new(Streams.ValueReads(_plan.Seed, index)) { Slow = cold.SlowReads, Bad = cold.BadReads },
+                Reads = _plan.Cold?.ReadsOf(_plan.Seed, index),
             };
         var machine = new Machine(index, new MachineClock(_queue), disk)
         {
@@ -275,8 +274,7 @@ internal sealed class SimulatedCluster
             replica = replica with { MachineMemoryBytes = MachineMemoryBytes };
         if (machine.IsSpare)
             replica = replica with { Group = replica.Group with { ReplicationFactor = _plan.GroupSize } };
-        if (_plan.Cold is { Limits: var limits } && machine.Disk is not null)
-            replica = replica with { ValuesInMemoryBytes = limits[_streams.ColdLimits.Next(limits.Count)] };
+        replica = machine.Disk is null ? replica : _plan.Cold?.WithLimit(replica, _streams.ColdLimits) ?? replica;
         var durability = machine.Disk is null ? null : _plan.Durability! with { AcceptDamage = machine.AcceptsDamage };
         return NodeProcess.Defaults with { Durability = durability, Replica = replica };
     }

@@ -94,6 +94,6 @@ internal sealed class SweepSummary
     private void WriteCold(TextWriter output) => output.WriteLine(string.Create(
         CultureInfo.InvariantCulture,
         $"cold        {Coverage.Of("cold value needed"):N0} commands, {Coverage.Of("cold value read"):N0} reads: "
-            + $"{Coverage.Of("cold read failed"):N0} failed, {Coverage.Of("cold value repaired"):N0} repaired by peers, "
+            + $"{Coverage.Of("cold read failed"):N0} failed, {Coverage.Of("cold value repaired"):N0} from peers, "
             + $"{Coverage.Of(ColdValuesAreReadable.Errors):N0} IOERR"));
 }

@@ -1,4 +1,6 @@
+using KvStore.Core.Replication.Context;
 using KvStore.Node.Disk;
+using KvStore.Simulator.Disk;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Plans;
@@ -17,6 +19,14 @@ internal sealed record ColdPlan
 
     /// <summary>The mean time between spells of bad reads, flipped bits and failed snapshots; 0 for none.</summary>
     public TimeSpan FaultInterval { get; init; }
+
+    /// <summary>The settings for one start of a node.</summary>
+    public ReplicaSettings WithLimit(ReplicaSettings settings, Random random) =>
+        settings with { ValuesInMemoryBytes = Limits[random.Next(Limits.Count)] };
+
+    /// <summary>The faults of one machine's reads.</summary>
+    public ValueReads ReadsOf(long seed, int machine) =>
+        new(Streams.ValueReads(seed, machine)) { Slow = SlowReads, Bad = BadReads };
 
     /// <summary>The same plan with cold values, on durable nodes that take many snapshots.</summary>
     public static RunPlan Of(RunPlan plan)

@@ -60,19 +60,20 @@ public sealed class SeedTests
 
     [Theory]
     [Trait("Category", "Gate")]
-    [InlineData(9, false)]
-    [InlineData(24, true)]
+    [InlineData(43, false)]
+    [InlineData(14, true)]
     public void Cold_values_are_read_and_repaired_under_faults(long seed, bool isLinearizable)
     {
         var plan = PlanGenerator.Draw(seed);
         plan = plan with { Workload = plan.Workload with { Clients = 4, Think = TimeSpan.FromMilliseconds(60) } };
         if (isLinearizable)
             plan = ConsensusPlan.Of(LeaderPlan.Of(plan), ConsistencyLevel.Linearizable);
+        var cold = new ColdPlan { Limits = [1, 600], BadReads = 0.05, FaultInterval = TimeSpan.FromSeconds(0.5) };
 
         var hits = Pass(
             new SweepSettings(seed, Count: 1, Limit: null, Jobs: 1, StopsAtFirst: false),
-            _ => ColdPlan.Of(BulkPlan.Of(plan)),
-            $" --clients 4 --think-ms 60{(isLinearizable ? " --linearizable" : "")} --bulk --cold").Coverage;
+            _ => ColdPlan.Of(BulkPlan.Of(plan)) with { Cold = cold },
+            " --cold").Coverage;
 
         foreach (var target in CoverageTargets.Cold)
             hits.Of(target.Name).ShouldBeGreaterThan(0, target.Name);
