@@ -1,4 +1,5 @@
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Storage;
@@ -27,11 +28,8 @@ internal sealed class KeptValues
         var watched = _watched.GetAlternateLookup<ReadOnlySpan<byte>>();
         if (!watched.Contains(name) && !watched.Contains(StorageKey.Parse(name).Owner.In(ref _owner)))
             return;
-        // No copy is better than a wrong one: the renewal then finds the value missing, and asks the peers.
-        if (!entry.IsReadable)
-            return;
         _copies ??= new(BytesComparer.Instance);
-        _copies[name.ToArray()] = new(entry.Version, entry.ExpiresAtMs, entry.Value.ToArray());
+        _copies[name.ToArray()] = new(entry.Version, entry.ExpiresAtMs, entry.Stored);
     }
 
     /// <summary>The value that an entry had before it expired, if that was kept; otherwise the entry itself.</summary>
@@ -40,7 +38,7 @@ internal sealed class KeptValues
         && _copies is not null
         && _copies.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var copy)
         && copy.Version == entry.Version
-            ? new(copy.Version, EntryKind.Value, copy.ExpiresAtMs, copy.Value)
+            ? new(copy.Version, EntryKind.Value, copy.ExpiresAtMs, copy.Load())
             : entry;
 
     public void Clear()
@@ -49,5 +47,28 @@ internal sealed class KeptValues
         _copies = null;
     }
 
-    private readonly record struct Copy(VersionStamp Version, long ExpiresAtMs, byte[] Value);
+    // Of a cold value that can't be read it keeps the position, and each use tries again. A snapshot is such a use,
+    // and fails without it, so the file stays.
+    private sealed class Copy
+    {
+        private byte[] _stored;
+        private ColdReader? _reader;
+
+        public Copy(VersionStamp version, long expiresAtMs, StoredValue value)
+        {
+            (Version, ExpiresAtMs, _stored, _reader) = (version, expiresAtMs, value.Raw.ToArray(), value.Reader);
+            Load();
+        }
+
+        public VersionStamp Version { get; }
+
+        public long ExpiresAtMs { get; }
+
+        public StoredValue Load()
+        {
+            if (_reader?.CanRead(ColdValue.In(_stored)) == true)
+                (_stored, _reader) = (_reader.Read(_stored).ToArray(), null);
+            return new(_stored, _reader);
+        }
+    }
 }

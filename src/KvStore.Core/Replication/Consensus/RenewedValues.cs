@@ -10,9 +10,13 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
     /// <summary>A request without a reply is repeated after this.</summary>
     private const long RepeatMs = 500;
 
+    /// <summary>So many requests for an entry wait for a cold value. After them it counts as not stored.</summary>
+    private const int MaxUnanswered = 32;
+
     // One for each peer, until the entry is decided.
     private readonly Dictionary<IncarnationId, Fetch> _fetches = [];
     private long _lastRequest;
+    private (long Number, int Count) _unanswered;
 
     private IncarnationId Self => context.Identity.Incarnation;
 
@@ -104,8 +108,16 @@ internal sealed class RenewedValues(ReplicaContext context, Peers peers, Content
         for (; answered < request.Names.Count; answered++)
         {
             var name = request.Names[answered].Span;
-            if (!contents.Renewals.TryGet(name, out var entry) || !entry.IsReadable)
+            if (!contents.Renewals.TryGet(name, out var entry))
                 continue;
+            if (!entry.IsReadable)
+            {
+                // The fault may pass, and the peer asks again.
+                _unanswered = (request.Number, _unanswered.Number == request.Number ? _unanswered.Count + 1 : 1);
+                if (_unanswered.Count <= MaxUnanswered)
+                    return;
+                continue;
+            }
             var bytes = records.Length + EntryRecord.MaxSize(name.Length, entry.Value.Length);
             if (records.Count > 0 && bytes > context.Settings.MessageBytes)
                 break;

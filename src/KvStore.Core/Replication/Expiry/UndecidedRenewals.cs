@@ -53,8 +53,8 @@ internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<En
         var written = new HashSet<byte[]>(BytesComparer.Instance);
         foreach (var record in new SingleRecords(entry.Records.Span, entry.Origin))
             written.Add(record.Key.ToArray());
-        dropped.RemoveAll(name =>
-            TryGet(name, out _) || written.Contains(name) || written.Contains(StorageKey.Parse(name).Owner.ToArray()));
+        dropped.RemoveAll(name => (TryGet(name, out var kept) && kept.IsReadable)
+            || written.Contains(name) || written.Contains(StorageKey.Parse(name).Owner.ToArray()));
         return dropped;
     }
 
@@ -95,7 +95,8 @@ internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<En
             return;
         foreach (var name in keyspace.Kept.Names.ToArray())
         {
-            if (keyspace.TryGet(name, out var own) && own.Kind == EntryKind.Missing && TryGet(name, out var value))
+            if (keyspace.TryGet(name, out var own) && own.Kind == EntryKind.Missing && TryGet(name, out var value)
+                && value.IsReadable)
                 restore(EntryRecord.Of(name, value));
         }
 
