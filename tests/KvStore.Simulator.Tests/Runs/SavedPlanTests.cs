@@ -59,10 +59,11 @@ public static class SavedPlanTests
         public void A_loss_of_all_copies_is_noticed_before_the_next_reply_is_judged() =>
             ExcusesOf("all-nodes-lose-their-memory.plan").ShouldContain("a majority lost its data");
 
-        [Fact]
-        public void A_return_waits_for_a_cold_value_that_cannot_be_read() => Simulation
-            .Run(PlanFile.Read(Path.Combine(Folder, "a-return-waits-for-an-unreadable-value.plan")))
-            .Violation.ShouldBeNull();
+        [Theory]
+        [InlineData("a-return-waits-for-an-unreadable-value.plan")]
+        [InlineData("a-late-renewal-keeps-a-value-whose-read-has-failed.plan")]
+        public void A_failed_read_of_a_cold_value_loses_nothing(string file) =>
+            Simulation.Run(PlanFile.Read(Path.Combine(Folder, file))).Violation.ShouldBeNull();
     }
 
     [Trait("Category", "Slow")]
