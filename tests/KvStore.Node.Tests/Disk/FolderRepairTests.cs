@@ -236,7 +236,7 @@ public sealed class FolderRepairTests : NodeSpec
         {
             Replica.Advance(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
             Replica.Persistence.IsRecovering = true;
-            using var reader = StartupRecovery.CreateReader(_disk, _settings, Replica);
+            using var reader = StartupRecovery.CreateReader(_disk, _settings, Replica, TimeProvider.System);
             while (reader.Tail is null)
                 StartupRecovery.Replay(reader, Replica);
             Damage = reader.Report.DeferredDamage;
