@@ -117,6 +117,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} found a damaged data file."
+      - alert: KvStoreColdValueDamaged
+        expr: kvstore_cold_damaged > 0 or increase(kvstore_cold_read_failures_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} could not read a cold value from its disk."
       - alert: KvStoreDataSetAside
         expr: kvstore_set_aside_backups > 0
         labels: {severity: critical}

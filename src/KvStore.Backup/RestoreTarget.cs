@@ -21,6 +21,9 @@ public sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
         MaxRequestBytes = (int)NumberOf(Node, "request-limit"),
     };
 
+    // Releases before 0.6.0 lack the field.
+    private readonly long _valuesInMemoryBytes = Node.Find("values-in-memory")?.Integer ?? 0;
+
     // A node checks its memory before a write, so the last entry may exceed the limit.
     private long _bytesBeforeLast;
 
@@ -29,9 +32,11 @@ public sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
 
     /// <summary>Says that the entries do not fit in memory; null if they do.</summary>
     public string? Excess => NumberOf(Node, "memory-limit") is > 0 and var limit && _bytesBeforeLast > limit
-        ? $"the backup needs {_memory.Bytes} bytes of memory{(Group is null ? "" : $" in group {Group}")}, "
+        ? $"the backup needs {NeededBytes} bytes of memory{(Group is null ? "" : $" in group {Group}")}, "
             + $"and kv.limits.memory or the ceiling is {limit}"
         : null;
+
+    private long NeededBytes => _memory.BytesWith(_valuesInMemoryBytes);
 
     /// <summary>The error with which the node would refuse an entry for its size, or null.</summary>
     public string? RefusalOf(ReadOnlySpan<byte> name, int valueLength) =>
@@ -42,7 +47,7 @@ public sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
     {
         if (RefusalOf(name, valueLength) is { } refusal)
             return refusal;
-        _bytesBeforeLast = _memory.Bytes;
+        _bytesBeforeLast = NeededBytes;
         _memory.Add(name, valueLength, hasExpiry);
         return null;
     }

@@ -93,6 +93,7 @@ internal static class EmbeddedPlan
             (nameof(options.ConsolePort), "kv.web.enabled", options.ConsolePort is null ? null : true),
             (nameof(options.MemoryLimitBytes), "kv.limits.memory", options.MemoryLimitBytes),
             (nameof(options.Eviction), "kv.limits.eviction", options.Eviction),
+            (nameof(options.ValuesInMemoryBytes), "kv.limits.values-in-memory", options.ValuesInMemoryBytes),
             (nameof(options.BackupFolder), "kv.backup.folder", options.BackupFolder),
         ];
         foreach (var (property, path, value) in properties.Where(static p => p.Value is not null))

@@ -70,6 +70,9 @@ public sealed class KvNodeOptions
     /// <summary>The policy at that limit, by its name in Redis, such as <c>allkeys-lru</c>.</summary>
     public string? Eviction { get; set; }
 
+    /// <summary>The memory for values of 1 KiB or more; the others are read from disk. By default all stay.</summary>
+    public long? ValuesInMemoryBytes { get; set; }
+
     /// <summary>Turns on daily backups into this folder.</summary>
     public string? BackupFolder { get; set; }
 

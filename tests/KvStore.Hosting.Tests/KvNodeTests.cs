@@ -34,6 +34,7 @@ public sealed class KvNodeTests : IDisposable
         (await RefusalAsync(new() { Hocon = "kv.gateway.prot = 1" })).ShouldContain("KvNodeOptions.Hocon:1:");
         (await RefusalAsync(new() { GatewayPort = -1 })).ShouldContain("kv.gateway.port is -1");
         (await RefusalAsync(new() { Eviction = "lru" })).ShouldContain("allkeys-lru");
+        (await RefusalAsync(new() { ValuesInMemoryBytes = 5 })).ShouldContain("kv.limits.values-in-memory is 5");
         (await RefusalAsync(new() { Secret = "short" })).ShouldContain("KvNodeOptions.Secret");
         (await RefusalAsync(new() { Name = "a", Seeds = ["127.0.0.1"] })).ShouldContain("write host:port");
         (await RefusalAsync(new() { Seeds = ["127.0.0.1:1"] })).ShouldContain("KvNodeOptions.Name");

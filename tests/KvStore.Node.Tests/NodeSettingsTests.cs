@@ -27,6 +27,8 @@ public sealed class NodeSettingsTests
     [InlineData("kv.limits.key = 2m", "kv.limits.key")]
     [InlineData("kv.scripts.time-limit = 0s", "kv.scripts.time-limit")]
     [InlineData("kv.limits.memory = 100k", "kv.limits.memory")]
+    [InlineData("kv.limits.values-in-memory = 100k", "kv.limits.values-in-memory is 102400; it must be 0")]
+    [InlineData("kv.limits.values-in-memory = 1m", "kv.limits.values-in-memory needs a data folder")]
     [InlineData("kv.gateway.redis-version = 7", "kv.gateway.redis-version")]
     [InlineData("kv.limits.eviction = volatile-newest", "kv.limits.eviction")]
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1m", "maximum-frame-size")]

@@ -114,7 +114,8 @@ def values(api, pods):
     for wrong, named in [("nodes=0", "nodes"), ("node=3", "node"), ("level=strong", "level"), ("memory=1Gi", "memory"),
                          ("backups.interval=soon", "interval"), (r"settings.kv\.group=g2", "controls kv.group"),
                          ("nodes=50,groups=3", "128"), ("monitoring.rules=ops/alerts.yml", "--set-file"),
-                         ("env[0].value=a", "name"), ("env[0].name=KV__GROUP", "use settings")]:
+                         ("env[0].value=a", "name"), ("env[0].name=KV__GROUP", "use settings"),
+                         ("valuesInMemory=5x", "valuesInMemory"), ("valuesInMemory=900g", "a part of memory")]:
         expect_in(release.set(wrong, fails=True), named)
     yield "wrong values are refused by name"
     for kind in ("PodMonitor", "PrometheusRule"):

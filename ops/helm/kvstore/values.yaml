@@ -16,6 +16,9 @@ groups: 1
 level: one
 # The limit for each node's data, in m or g. To change it later, run CONFIG SET maxmemory first.
 memory: 1g
+# The part of `memory` for values of 1 KiB or more, in m or g. The others are read from the volume, which then needs
+# four times the data. If empty, all values stay in memory.
+valuesInMemory: ""
 
 resources:
   cpu: 500m

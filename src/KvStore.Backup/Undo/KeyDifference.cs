@@ -166,7 +166,7 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
         {
             _writes.Add(record);
             Growth.Write(record, state.PresentBytes);
-            state.PresentBytes = 0;
+            state.PresentBytes = default;
         }
     }
 
@@ -201,7 +201,7 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
 
     /// <summary>The sums of the digests of a key's entries, which are 0 where it is absent.</summary>
     [StructLayout(LayoutKind.Auto)]
-    private record struct KeyState(UInt128 Then, UInt128 Now, long PresentBytes, bool IsCounted, bool IsUnfinished)
+    private record struct KeyState(UInt128 Then, UInt128 Now, MemoryUse PresentBytes, bool IsCounted, bool IsUnfinished)
     {
         public readonly bool IsMissing => Now == 0 || IsUnfinished;
     }

@@ -15,17 +15,18 @@ internal sealed class MemoryGrowth(PinTable pins, Func<int, string>? ownerOf)
     private readonly Dictionary<string, Usage> _groups = new(StringComparer.Ordinal);
 
     /// <summary>The bytes of a present entry. Call it once for each.</summary>
-    public long Measure(in EntryRecord record) => Add(_present, record);
+    public MemoryUse Measure(in EntryRecord record) => Add(_present, record);
 
     /// <summary>Counts a key that is deleted before all writes.</summary>
-    public void Delete(ReadOnlySpan<byte> name, long bytes) => UsageOf(name).DeletedBytes += bytes;
+    public void Delete(ReadOnlySpan<byte> name, MemoryUse present) => UsageOf(name).Deleted += present;
 
     /// <summary>Counts the next write, and the bytes that it replaces.</summary>
-    public void Write(in EntryRecord record, long replacedBytes)
+    public void Write(in EntryRecord record, MemoryUse replaced)
     {
         var usage = UsageOf(record.Key);
-        usage.Bytes += Add(_written, record) - replacedBytes;
-        usage.PeakBytes = Math.Max(usage.PeakBytes ?? long.MinValue, usage.Bytes);
+        var now = usage.Written += Add(_written, record) - replaced;
+        var peak = usage.Peak ?? now;
+        usage.Peak = new(Math.Max(peak.Bytes, now.Bytes), Math.Max(peak.LeastBytes, now.LeastBytes));
     }
 
     /// <summary>Says which group would evict keys or refuse a write; null if none would.</summary>
@@ -34,7 +35,11 @@ internal sealed class MemoryGrowth(PinTable pins, Func<int, string>? ownerOf)
         foreach (var (group, usage) in _groups)
         {
             var node = await cluster.AskAsync(ownerOf is null ? null : group, "KVDATA", "EXPORT", "0", "SOURCE");
-            var needed = node.Find("memory")?.Integer - usage.DeletedBytes + usage.PeakBytes;
+            if (usage.Peak - usage.Deleted is not { } growth || node.Find("memory")?.Integer is not { } memory)
+                continue;
+            var needed = memory + (node.Find("cold-bytes")?.Integer ?? 0) + growth.Bytes;
+            if (node.Find("values-in-memory")?.Integer is > 0 and var values)
+                needed = Math.Min(needed, Math.Max(memory, values) + growth.LeastBytes);
             if (node.Find("memory-limit")?.Integer is > 0 and var limit && needed > limit)
             {
                 return $"{node.Find("node")} would need about {needed} bytes of memory, and kv.limits.memory or the "
@@ -44,11 +49,11 @@ internal sealed class MemoryGrowth(PinTable pins, Func<int, string>? ownerOf)
         return null;
     }
 
-    private static long Add(MemoryEstimate estimate, in EntryRecord record)
+    private static MemoryUse Add(MemoryEstimate estimate, in EntryRecord record)
     {
-        var before = estimate.Bytes;
+        var before = MemoryUse.Of(estimate);
         estimate.Add(record.Key, record.Value.Length, record.ExpiresAtMs != 0);
-        return estimate.Bytes - before;
+        return MemoryUse.Of(estimate) - before;
     }
 
     private Usage UsageOf(ReadOnlySpan<byte> name)
@@ -62,10 +67,24 @@ internal sealed class MemoryGrowth(PinTable pins, Func<int, string>? ownerOf)
 
     private sealed class Usage
     {
-        public long DeletedBytes { get; set; }
+        public MemoryUse Deleted { get; set; }
 
-        public long Bytes { get; set; }
+        public MemoryUse Written { get; set; }
 
-        public long? PeakBytes { get; set; }
+        public MemoryUse? Peak { get; set; }
     }
+}
+
+/// <summary>The memory of some entries.</summary>
+/// <param name="Bytes">With all their values.</param>
+/// <param name="LeastBytes">If their long values are cold.</param>
+internal readonly record struct MemoryUse(long Bytes, long LeastBytes)
+{
+    public static MemoryUse Of(MemoryEstimate estimate) => new(estimate.Bytes, estimate.Bytes - estimate.ColdBytes);
+
+    public static MemoryUse operator +(MemoryUse left, MemoryUse right) =>
+        new(left.Bytes + right.Bytes, left.LeastBytes + right.LeastBytes);
+
+    public static MemoryUse operator -(MemoryUse left, MemoryUse right) =>
+        new(left.Bytes - right.Bytes, left.LeastBytes - right.LeastBytes);
 }

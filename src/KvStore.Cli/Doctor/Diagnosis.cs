@@ -8,6 +8,7 @@ internal sealed class Diagnosis
 {
     private readonly string[] _checked;
     private readonly int _members;
+    private readonly (string Node, string Summary)[] _cold;
     private readonly List<(Concern Concern, string[] Nodes)> _findings;
 
     /// <summary>Merges the reports with one concern for each member that gave none.</summary>
@@ -15,6 +16,7 @@ internal sealed class Diagnosis
     {
         NodeReport[] nodes = [.. reports.OrderBy(static n => n.Name, StringComparer.Ordinal)];
         _checked = [.. nodes.Where(static n => n.WallMs is not null).Select(static n => n.Name)];
+        _cold = [.. from node in nodes let line = node.Info["cold_values"] where line is not null select (node.Name, line)];
         _members = nodes.Length + failures.Count;
         _findings =
         [
@@ -40,6 +42,8 @@ internal sealed class Diagnosis
             yield return $" remedy: {concern.Remedy}";
             yield return "";
         }
+        foreach (var (node, summary) in _cold)
+            yield return $"{node}: {summary}";
         var part = _checked.Length < _members ? $"{_checked.Length} of " : "";
         var problems = Problems switch { 0 => "no problems", 1 => "1 problem", var count => $"{count} problems" };
         yield return $"checked {part}{_members} {(_members == 1 ? "node" : "nodes")}: {problems}";

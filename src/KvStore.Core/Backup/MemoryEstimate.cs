@@ -1,7 +1,9 @@
 using System.Numerics;
 using KvStore.Core.Memory;
+using KvStore.Core.Replication.Context;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Core.Backup;
 
@@ -17,6 +19,8 @@ public sealed class MemoryEstimate
     // The share of a page that a long member has: one byte in this many.
     private const int BytesPerPageByte = 8;
 
+    private static readonly int LeastColdBytes = new ReplicaSettings().LeastColdBytes;
+
     private readonly long[] _keys = new long[Keyspace.Partitions];
 
     // The collections seen in the current partition. A scan finishes one partition before it starts the next.
@@ -27,6 +31,13 @@ public sealed class MemoryEstimate
     /// <summary>The memory of a keyspace with the entries added so far, in bytes.</summary>
     public long Bytes { get; private set; } = Keyspace.DigestBytes + (Keyspace.Partitions * BucketBytes(0));
 
+    /// <summary>The part of <see cref="Bytes"/> that is freed if all long values are cold.</summary>
+    public long ColdBytes { get; private set; }
+
+    /// <summary>The memory on a node with a <c>kv.limits.values-in-memory</c>, where 0 is no limit.</summary>
+    public long BytesWith(long valuesInMemoryBytes) =>
+        valuesInMemoryBytes == 0 ? Bytes : Bytes - Math.Max(0, ColdBytes - valuesInMemoryBytes);
+
     /// <summary>Adds an entry by its storage key.</summary>
     public void Add(ReadOnlySpan<byte> name, int valueLength, bool hasExpiry)
     {
@@ -35,9 +46,14 @@ public sealed class MemoryEstimate
             _collections.Clear();
         _partition = partition;
         var parsed = StorageKey.Parse(name);
+        var leaving = valueLength >= LeastColdBytes && ColdEntries.MayBeCold(parsed.Collection)
+            ? valueLength - ColdValue.SizeBytes
+            : 0;
         if (!parsed.IsMember)
         {
-            AddRecord(Record.SizeOf(name.Length, valueLength, hasExpiry, RecordForm.Plain));
+            var size = Record.SizeOf(name.Length, valueLength, hasExpiry, RecordForm.Plain);
+            AddRecord(size);
+            ColdBytes += Arena.Capacity(size) - Arena.Capacity(size - leaving);
             return;
         }
         // The stamp in a position or an entry's name takes a few bytes.
@@ -47,6 +63,7 @@ public sealed class MemoryEstimate
         var bytes = (long)nameBytes + valueLength + (hasExpiry ? sizeof(long) : 0);
         var copies = parsed.Collection == KeyType.SortedSet ? 2 : 1;
         Bytes += copies * (bytes + (bytes / BytesPerPageByte) + BytesPerMember);
+        ColdBytes += leaving + (leaving / BytesPerPageByte);
         var key = parsed.Owner.In(ref _name);
         if (_collections.Add(ByteHash.Of(key, 0)))
             AddRecord(Record.SizeOf(key.Length, 0, hasExpiry: false, RecordForm.Headed));

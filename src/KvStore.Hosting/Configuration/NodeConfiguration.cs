@@ -72,7 +72,7 @@ internal static class NodeConfiguration
             "kv.limits.key", "kv.limits.value", "kv.limits.request", "kv.limits.line", "kv.limits.reply",
             "kv.replication.backlog", "kv.limits.subscriber", "kv.limits.subscriber-soft", "kv.limits.input",
             "kv.limits.buffers", "kv.replication.message", "kv.log.segment", "kv.log.snapshot-after",
-            "kv.history.max-size",
+            "kv.history.max-size", "kv.limits.values-in-memory",
             "akka.remote.dot-netty.tcp.maximum-frame-size", "akka.remote.dot-netty.tcp.maximum-message-size",
         ];
         string[] numbers =

@@ -22,6 +22,7 @@ internal sealed class NodeInstruments : IDisposable
         OfCommands();
         OfClients();
         OfData();
+        OfColdValues();
         OfLog();
         OfReplication();
         OfLeader();
@@ -105,6 +106,24 @@ internal sealed class NodeInstruments : IDisposable
         Gauge("search.size", "Memory of the indexes; it counts towards the limit.", static s => s.Search.Bytes, "By");
         Gauge("search.backlog", "Keys that the indexes have yet to read.", static s => s.Search.Backlog);
         Gauge("search.failures", "Values that the current indexes could not index.", static s => s.Search.Failures);
+    }
+
+    private void OfColdValues()
+    {
+        Gauge("cold.size", "Size of the values that are only on disk.", static s => s.Data.Cold.Bytes, "By");
+        Gauge("values.limit", "Memory for long values; 0 for no limit.", static s => s.Data.Cold.LimitBytes, "By");
+        Counters("cold.lookups", "Commands that had their values in memory (hit), or needed a cold one.", static s =>
+            [Labelled(s.Data.Cold.Hits, "result", "hit"), Labelled(s.Data.Cold.Misses, "result", "miss")]);
+        Counter("cold.reads", "Reads of cold values, also for snapshots and peers.", static s => s.Data.Cold.Reads);
+        Counter("cold.blocking.reads", "Reads for which all clients waited.", static s => s.Data.Cold.BlockingReads);
+        Meter.CreateObservableCounter<double>(
+            "kvstore.cold.read.time",
+            () => Status is { } s ? [new(s.Data.Cold.ReadMicroseconds / 1e6)] : [],
+            "s",
+            "Total time of the reads of cold values.");
+        Counter("cold.read.failures", "Cold values found unreadable.", static s => s.Data.Cold.FailedReads);
+        Counter("cold.repairs", "Unreadable cold values that a peer has supplied.", static s => s.Data.Cold.Repaired);
+        Gauge("cold.damaged", "Cold values that are still unreadable.", static s => s.Data.Cold.Damaged);
     }
 
     private void OfLog()

@@ -41,6 +41,7 @@ internal sealed class StartupRecovery(
     public static Recovery CreateReader(IDisk disk, DurabilitySettings settings, Replica replica, TimeProvider time)
     {
         replica.Cold.Open(disk, time);
+        var marked = disk is FileDisk folder && ColdMark.IsIn(folder) ? folder : null;
         return new(disk, replica.Persistence.Folder, settings.AcceptDamage)
         {
             DefersDamage = disk is IRepairableDisk,
@@ -48,6 +49,8 @@ internal sealed class StartupRecovery(
             {
                 replica.Cold.OnLogged(file, offset, items);
                 replica.Cold.Settle();
+                if (marked is not null)
+                    ColdMark.ThrowIfFull(marked, replica);
             },
         };
     }

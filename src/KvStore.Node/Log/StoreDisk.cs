@@ -26,6 +26,7 @@ internal sealed class StoreDisk : IStoreLog
     private readonly ArchiveLink _archive;
     private ITimerScheduler? _timers;
     private bool _isRepairStepQueued;
+    private bool _isColdMarkDue;
 
     // The completed syncs in the store's mailbox. Raised by the disk's thread, and lowered on the store's turn.
     private int _unreadSyncs;
@@ -153,6 +154,9 @@ internal sealed class StoreDisk : IStoreLog
         _setAside.Tick();
         Log.Writer?.Tick();
         _scrub?.Tick();
+        // A full disk has refused it, and may have room now.
+        if (_isColdMarkDue && !Log.IsBlocked)
+            SetColdMark();
         _retention?.Advance();
         _history?.ListSynced();
         if (Log.TakeReading() is { } reading)
@@ -257,6 +261,7 @@ internal sealed class StoreDisk : IStoreLog
     {
         var report = Recovery.Report!;
         _operatorLog.Recovered(report, Recovery.Duration, _settings.Folder, _disk is FileDisk { WasUsed: true });
+        SetColdMark();
         var writer = Log.Open(tail);
         var schedule = new SnapshotSchedule(_disk, _settings, _replica, writer, report.LogBytes);
         var file = new SnapshotWriter(_disk, writer, tail) { Stored = _replica.Cold.OnSnapshotBlock };
@@ -275,6 +280,9 @@ internal sealed class StoreDisk : IStoreLog
             OpenHistory(disk, writer);
         _replica.Persistence.IsRecovering = false;
     }
+
+    private void SetColdMark() =>
+        _isColdMarkDue = _disk is FileDisk disk && !ColdMark.TrySet(disk, isPresent: _replica.Cold.IsOpen);
 
     private void OpenHistory(IHistoryDisk disk, LogWriter writer)
     {

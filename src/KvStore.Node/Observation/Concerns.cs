@@ -30,7 +30,7 @@ public static class Concerns
         return
         [
             .. OfData(status), .. status.Shards is { } shards ? OfGroups(shards) : [], .. OfNodes(status),
-            .. OfLagging(status), .. UpkeepConcerns.All(status), .. OfLimits(status),
+            .. OfLagging(status), .. ColdConcerns.All(status), .. UpkeepConcerns.All(status), .. OfLimits(status),
         ];
     }
 
@@ -144,7 +144,8 @@ public static class Concerns
         else if (status.Log.Scrub.LastDamage is { } damage)
             yield return new("disk", $"a new snapshot has replaced a damaged file ({damage})",
                 "check the disk, and that no other program changes the data folder") { IsAdvice = true };
-        if (status.SnapshotFailure is { } failure)
+        // A damaged cold value explains the failure, and has another remedy.
+        if (status is { SnapshotFailure: { } failure, Data.Cold.Damaged: 0 })
             yield return new("disk", $"the last snapshot failed, and the log grows until one succeeds: {failure}",
                 "resolve that, and run BGSAVE", "snapshot");
         if (MachineMemory.Check(data.LimitBytes, status.Upkeep.MachineMemoryBytes) is { } excess)
@@ -153,7 +154,9 @@ public static class Concerns
             yield return new("memory",
                 $"the data uses {data.Bytes >> 20} MiB, and writes fail with OOM above the {ceiling >> 20} MiB "
                     + $"that {status.Upkeep.CeilingNode} has room for",
-                "delete keys, or restart that node with more memory", "keys");
+                "delete keys, or restart that node with more memory"
+                    + (data.Cold.LimitBytes > 0 ? " or a lower kv.limits.values-in-memory" : ""),
+                "keys");
         else if (data.LimitBytes == 0)
             yield return new("memory", "no memory limit is set, so the data can fill the machine",
                 "set kv.limits.memory to a third of the RAM, or half on a single node") { IsAdvice = true };
@@ -176,7 +179,9 @@ public static class Concerns
         status.Data.Tombstones > status.Data.Keys
         && status.Upkeep.Disks.FirstOrDefault(static d => d.IsFault) is { } disk
             ? $"repair the disk of {disk.Node}, since {status.Data.Tombstones} tombstones are kept until it has synced"
-            : "raise it with CONFIG SET maxmemory, or delete keys";
+            : status.Data.Cold.LimitBytes > 0
+                ? "raise it with CONFIG SET maxmemory, lower kv.limits.values-in-memory, or delete keys"
+                : "raise it with CONFIG SET maxmemory, or delete keys";
 
     private static IEnumerable<Concern> OfGroups(ShardStatus shards)
     {

@@ -185,7 +185,11 @@ public sealed record DataFigures(
     long LimitBytes,
     long BacklogBytes,
     long Expired,
-    long Evicted);
+    long Evicted)
+{
+    /// <summary>The values that are only on disk, which <see cref="Bytes"/> does not count.</summary>
+    public ColdFigures Cold { get; init; } = new();
+}
 
 /// <summary>How replication goes. Counts are since the start; INFO explains each.</summary>
 public sealed record ReplicationFigures

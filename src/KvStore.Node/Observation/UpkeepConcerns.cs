@@ -35,7 +35,7 @@ internal static class UpkeepConcerns
             };
         if ((upkeep.ClockFault ?? upkeep.ClockContradiction) is { } fault)
             yield return new("clock", $"the node does not trust its time: {fault}", "synchronize the clocks with NTP");
-        var neededBytes = Math.Max(LeastFreeBytes, CopiesOfRoom * status.Data.Bytes);
+        var neededBytes = Math.Max(LeastFreeBytes, CopiesOfRoom * (status.Data.Bytes + status.Data.Cold.Bytes));
         if (upkeep.FreeDiskBytes is { } free && free < neededBytes)
             yield return new("disk",
                 $"the data folder's disk has {free >> 20} MB free; a snapshot and the log may need {neededBytes >> 20} MB",

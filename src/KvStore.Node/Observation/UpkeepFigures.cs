@@ -38,6 +38,9 @@ public sealed record UpkeepFigures
     /// <summary>The possible loss that a damaged node asks an operator to accept; null for none.</summary>
     internal string? DamageQuestion { get; init; }
 
+    /// <summary>Some keys with a damaged cold value. Only INFO has them, since the status needs no login.</summary>
+    internal IReadOnlyList<string> DamagedKeys { get; init; } = [];
+
     /// <summary>The address that <c>kv --at</c> reaches this node by; empty if it has none.</summary>
     internal string Gateway { get; init; } = "";
 

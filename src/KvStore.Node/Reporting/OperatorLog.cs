@@ -31,6 +31,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private readonly ProtocolLog _protocol = new(log, replica);
     private readonly ClockLog _clock = new(log, replica);
     private readonly DiskLog _disk = new(log, replica);
+    private readonly ColdLog _cold = new(log, replica);
     private readonly HealthLog _health = new(log, replica);
     private readonly LeaderLog _leader = new(log, replica);
     private readonly RebalanceLog _rebalance = new(log, replica);
@@ -43,7 +44,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private bool _wasTransferring;
     private long _diverged;
     private long _mismatches;
-    private long _memoryLimitBytes;
+    private long _memoryLimitBytes = -1;
     private long _repaired;
     private long _shared;
     private bool _isShared;
@@ -178,7 +179,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         log.Error("the snapshot failed: {0}; the log cannot be compacted until a snapshot succeeds", why);
 
     public void FileDamaged(string damage) => log.Error(
-        "a data file is damaged ({0}): writing a new snapshot from memory; do not stop this node until then", damage);
+        "a data file is damaged ({0}): writing a new snapshot; do not stop this node until then", damage);
 
     public void FileReplaced() => log.Warning("a new snapshot has replaced the damaged file; check the disk");
 
@@ -243,6 +244,7 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
         _protocol.Observe();
         _clock.Observe();
         _disk.Observe();
+        _cold.Observe();
         _health.Observe();
         _leader.Observe();
         _rebalance.Observe();
@@ -251,8 +253,12 @@ internal sealed class OperatorLog(ILoggingAdapter log, Replica replica, TimeProv
     private void CheckMemoryLimit()
     {
         var limitBytes = replica.Status.MemoryLimit.Bytes;
-        if (limitBytes != _memoryLimitBytes && MachineMemory.Check(limitBytes, MachineMemory.Bytes) is { } excess)
+        if (limitBytes == _memoryLimitBytes)
+            return;
+        if (MachineMemory.Check(limitBytes, MachineMemory.Bytes) is { } excess)
             log.Warning("{0}", excess.Text);
+        if (ColdConcerns.OfLimit(replica.Cold.LimitBytes, limitBytes, MachineMemory.Bytes) is { } unreached)
+            log.Warning("{0}", unreached.Text);
         _memoryLimitBytes = limitBytes;
     }
 

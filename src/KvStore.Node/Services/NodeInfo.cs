@@ -8,6 +8,7 @@ using KvStore.Engine.Seam;
 using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Log;
+using KvStore.Node.Observation;
 using KvStore.Node.Reporting;
 using KvStore.Node.Shards;
 
@@ -135,6 +136,7 @@ internal sealed class NodeInfo(
                 info.Field("records_reserved_bytes", replica.Data.Memory.Reserved);
                 info.Field("backlog_bytes", replica.Status.BacklogBytes);
                 info.Field("dataset_ceiling_bytes", replica.Status.MemoryCeiling.Bytes);
+                ColdFigures.Of(replica.Cold).AppendInfo(info);
                 break;
             case "persistence":
                 log.AppendInfo(info, gate.AwaitingSync);

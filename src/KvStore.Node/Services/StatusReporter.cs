@@ -111,7 +111,10 @@ internal sealed class StatusReporter(
         replica.Administration.Settings.MemoryLimitBytes,
         replica.Status.BacklogBytes,
         replica.Status.Counters.Expired,
-        replica.Status.Counters.Evicted);
+        replica.Status.Counters.Evicted)
+    {
+        Cold = ColdFigures.Of(replica.Cold),
+    };
 
     private ReplicationFigures Replication()
     {

@@ -54,10 +54,20 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
         info.Field("kv.consistency.voters", settings.LeastVoters);
         info.Field("stored_voters", replica.Status.Registry.Floor.Voters);
         info.Field("kv.replication-factor", settings.Group.ReplicationFactor);
+        if (status.Data.Cold is { LimitBytes: > 0 } cold)
+            info.Field("cold_values", cold.Summary);
+        status = status with { Upkeep = status.Upkeep with { DamagedKeys = DamagedKeys() } };
         ConcernFields.Write(info, Concerns.OfReadiness(status).Concat(Concerns.All(status)));
     }
 
     private string Eviction => replica.Administration.Settings.Eviction.Name();
+
+    private string[] DamagedKeys() =>
+    [
+        .. replica.Cold.Errors
+            .Select(static error => $"'{error.Key}'{(error.Database == 0 ? "" : $" in database {error.Database}")}")
+            .Distinct(StringComparer.Ordinal).Take(ColdConcerns.MaxNamedKeys),
+    ];
 
     private VoterFigures Voters()
     {

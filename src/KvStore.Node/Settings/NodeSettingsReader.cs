@@ -72,7 +72,7 @@ internal static class NodeSettingsReader
                     : 0,
                 Name = Text(config, "kv.node.name"),
                 MemoryLimitBytes = MemoryLimit(config),
-                ValuesInMemoryBytes = config.ReadSize("kv.limits.values-in-memory"),
+                ValuesInMemoryBytes = ValuesInMemory(config, isDurable: durability is not null),
                 Eviction = ReadEviction(config),
                 AntiEntropyIntervalMs = Milliseconds(config, "kv.anti-entropy.interval", 0),
                 RepairPauseMs = Milliseconds(config, "kv.anti-entropy.pause", 0),
@@ -257,6 +257,16 @@ internal static class NodeSettingsReader
             : throw new NodeSettingsException(
                 $"kv.limits.memory is {limit}; it must be 0 (no limit) or at least {NodeSettings.LeastMemoryBytes}.");
     }
+
+    private static long ValuesInMemory(Config config, bool isDurable) =>
+        config.ReadSize("kv.limits.values-in-memory") switch
+        {
+            0 => 0,
+            < NodeSettings.LeastMemoryBytes and var limit => throw new NodeSettingsException(
+                $"kv.limits.values-in-memory is {limit}; it must be 0 (no limit) or at least 1m."),
+            var limit => isDurable ? limit : throw new NodeSettingsException(
+                "kv.limits.values-in-memory needs a data folder for the other values; set it to 0, or kv.durability to on."),
+        };
 
     // The higher one applies, so that a "read = one" left in a file does not defeat kv.consistency.level.
     private static ConsistencyLevel DefaultLevel(Config config, string path) =>

@@ -10,6 +10,9 @@ namespace KvStore.Protocol.Peer;
 internal static class GroupFormats
 {
     private const int HeartbeatBytes = 256;
+
+    /// <summary>Set in the stage of a heartbeat's move if cold:8 ends the heartbeat, which needs protocol 18.</summary>
+    private const int ColdTierBit = 0x80;
     private const int MapBytes = 128;
     private const int GroupBytes = 32;
 
@@ -70,11 +73,13 @@ internal static class GroupFormats
         to.Int64(heartbeat.MemoryLimitBytes);
         to.UInt64(heartbeat.Users);
         to.Int64(heartbeat.Move.Attempt);
-        to.Byte((byte)heartbeat.Move.Stage);
+        to.Byte((byte)((int)heartbeat.Move.Stage | (heartbeat.HasColdTier ? ColdTierBit : 0)));
         to.Int64(heartbeat.Move.Keys);
         to.Int64(heartbeat.Move.TotalKeys);
         to.UInt64(heartbeat.Move.Clock);
         to.Text(heartbeat.Move.Error);
+        if (heartbeat.HasColdTier)
+            to.Int64(heartbeat.ColdBytes);
     }
 
     private static NodeHeartbeat ReadHeartbeat(ref ByteReader from)
@@ -104,6 +109,11 @@ internal static class GroupFormats
             Users = from.UInt64(),
             Move = new(from.Number(), (MoveStage)from.Byte(), from.Number(), from.Number(), from.Clock(), from.Text()),
         };
+        if ((int)heartbeat.Move.Stage is >= ColdTierBit and var stage)
+        {
+            var move = heartbeat.Move with { Stage = (MoveStage)(stage - ColdTierBit) };
+            heartbeat = heartbeat with { Move = move, HasColdTier = true, ColdBytes = from.Number() };
+        }
         return Enum.IsDefined(heartbeat.Move.Stage) ? heartbeat : throw from.Malformed("an unknown stage of a move");
     }
 

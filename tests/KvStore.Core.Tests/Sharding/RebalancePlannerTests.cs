@@ -33,4 +33,14 @@ public sealed class RebalancePlannerTests
         RebalancePlanner.RefusalByMemory(groups, [donor, receiver with { MemoryLimitBytes = 599 }])
             .ShouldBe("group g2 would need about 600 bytes, and kv.limits.memory or the ceiling is 599 on b");
     }
+
+    [Fact]
+    public void Cold_values_count_in_a_plan_unless_the_receiver_keeps_them_on_disk_too()
+    {
+        var groups = RebalancePlanner.Balance([.. SlotMap.Initial.Groups, new("g2", RangeSet.None, RangeSet.None)]);
+        var donor = new NodeHeartbeat(new(1), 1, "", "a", "g1") { Keys = 10, MemoryBytes = 1_000, ColdBytes = 9_000 };
+        var receiver = new NodeHeartbeat(new(2), 1, "", "b", "g2") { MemoryLimitBytes = 600 };
+        RebalancePlanner.RefusalByMemory(groups, [donor, receiver])!.ShouldContain("about 5000 bytes");
+        RebalancePlanner.RefusalByMemory(groups, [donor, receiver with { HasColdTier = true }]).ShouldBeNull();
+    }
 }

@@ -71,7 +71,8 @@ public sealed class KvSettingTests
     private static string[] AnotherValue(string path) => (Defaults[path] as HoconScalar)?.Text switch
     {
         null => [],
-        _ when path is "kv.limits.memory" or "kv.limits.buffers" => Spellings.OfSize(3L << 29),
+        _ when path is "kv.limits.memory" or "kv.limits.buffers" or "kv.limits.values-in-memory" =>
+            Spellings.OfSize(3L << 29),
         _ when path is "kv.gateway.unix-socket-mode" => ["660", "0660", "\"660\""],
         _ when path is "kv.consistency.local" => ["reads", "READS", "\"reads\""],
         var text when HoconUnits.ParseBoolean(text) is { } isOn => Spellings.OfSwitch(!isOn),

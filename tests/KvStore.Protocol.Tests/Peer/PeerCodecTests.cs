@@ -198,6 +198,7 @@ public sealed class PeerCodecTests
             Lineage = 5, Epoch = 6, Registered = 7, Missing = "n2", Keys = 8, StrayKeys = 9, Generation = 10,
             NowMs = 11, WallMs = 12, MemoryBytes = 13, MemoryLimitBytes = 18, Users = 19,
         },
+        new NodeHeartbeat(new(1), 2, "m", "name", "g2") { HasColdTier = true, ColdBytes = 3 },
         new MapRequest(new(1)),
         new MapUpdate(new(1), Moving),
         new MapUpdate(new(1), Moving) { Definitions = DefinitionSet.Empty.With(DefinitionKind.User, 2, ("ann", "on")) },

@@ -35,6 +35,10 @@
   value: "on"
 - name: KV__LIMITS__MEMORY
   value: {{ .Values.memory }}
+{{- with .Values.valuesInMemory }}
+- name: KV__LIMITS__VALUES_IN_MEMORY
+  value: {{ . }}
+{{- end }}
 - name: KV__LIMITS__INPUT
   value: 128m
 {{- if and .Values.tls.secret .Values.tls.clients }}

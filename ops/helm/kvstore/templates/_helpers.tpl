@@ -17,8 +17,12 @@
 {{- if and .Values.tls.secret .Values.tls.clients }} --tls --cacert /tls/ca.crt{{ end }}
 {{- end }}
 
+{{- define "kvstore.megabytes" -}}
+{{ mul (regexFind "[0-9]+" .) (ternary 1024 1 (hasSuffix "g" .)) }}
+{{- end }}
+
 {{- define "kvstore.containerMemory" -}}
-{{- $data := mul (regexFind "[0-9]+" .Values.memory) (ternary 1024 1 (hasSuffix "g" .Values.memory)) }}
+{{- $data := int64 (include "kvstore.megabytes" .Values.memory) }}
 {{- $total := add $data (max $data 256) 1024 }}
 {{- if .Values.resources.memory }}{{ .Values.resources.memory }}
 {{- else if mod $total 1024 }}{{ $total }}Mi

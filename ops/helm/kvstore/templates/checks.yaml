@@ -8,9 +8,15 @@
   {{- fail "discovery finds at most 128 pods; lower nodes or groups" }}
 {{- end }}
 
+{{- with .Values.valuesInMemory }}
+  {{- if ge (int64 (include "kvstore.megabytes" .)) (int64 (include "kvstore.megabytes" $.Values.memory)) }}
+    {{- fail "valuesInMemory is a part of memory, which also has the keys; lower it, or raise memory" }}
+  {{- end }}
+{{- end }}
+
 {{- range list "kv.node.name" "kv.group" "kv.replication-factor" "kv.consistency.voters" "kv.consistency.level"
   "kv.discovery.name" "kv.discovery.founders" "kv.limits.memory" "kv.data-folder" "kv.durability" "kv.gateway.port"
-  "kv.web.port" "kv.web.enabled" "kv.clients.password" "kv.cluster.secret" }}
+  "kv.web.port" "kv.web.enabled" "kv.clients.password" "kv.cluster.secret" "kv.limits.values-in-memory" }}
   {{- if hasKey $.Values.settings . }}
     {{- fail (printf "the chart controls %s; remove it from settings, and see values.yaml" .) }}
   {{- end }}

@@ -115,7 +115,7 @@ public static class KvImportCommand
         // One line for a whole restore. Entries are never logged.
         context.Server.OnAdministered(context.Session, "KVDATA IMPORT CHECK");
         var (memoryBytes, eviction) = context.Replica.Status.MemoryLimit;
-        context.Reply.Map(7);
+        context.Reply.Map(8);
         context.Reply.Field("key-limit", context.Limits.MaxKeyBytes);
         context.Reply.Field("value-limit", context.Limits.MaxValueBytes);
         context.Reply.Field("request-limit", context.Limits.MaxRequestBytes);
@@ -124,6 +124,7 @@ public static class KvImportCommand
             "evicts", memoryBytes > 0 && eviction != EvictionPolicy.NoEviction && !eviction.IsVolatile());
         context.Reply.Field("backup-format", FormatOf(ref context));
         context.Reply.Field("time", context.Replica.Data.NowMs);
+        context.Reply.Field("values-in-memory", context.Replica.Cold.LimitBytes);
     }
 
     private static void Write(ref CommandContext context, VersionStamp? inBackup)

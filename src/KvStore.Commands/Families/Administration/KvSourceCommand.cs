@@ -12,7 +12,8 @@ namespace KvStore.Commands.Families.Administration;
 /// Describes the node to a backup. It is a form of KVDATA EXPORT so that it needs no other permission.
 /// <code>
 /// EXPORT 0 SOURCE = map: node, uptime-ms, majority-silent-ms (-1 without a majority), pins (PinFormat, or ""),
-///                   indexes (array of StoredCommands), backup-format (as in IMPORT CHECK), memory, memory-limit
+///                   indexes (array of StoredCommands), backup-format (as in IMPORT CHECK), memory, memory-limit,
+///                   cold-bytes, values-in-memory
 /// </code>
 /// </summary>
 internal static class KvSourceCommand
@@ -25,7 +26,7 @@ internal static class KvSourceCommand
         var kept = new PinTable(replica.Groups.Map.Pins.All.Where(static pin => pin.Group.Length > 0));
         if (!kept.IsEmpty)
             pins.Pins(kept);
-        reply.Map(8);
+        reply.Map(10);
         reply.Field("node", replica.Status.NameOf(replica.Incarnation));
         reply.Field("uptime-ms", replica.ElapsedMs);
         reply.Field("majority-silent-ms", MajoritySilentMs(replica) ?? -1);
@@ -39,6 +40,8 @@ internal static class KvSourceCommand
         reply.Field("backup-format", KvImportCommand.FormatOf(ref context));
         reply.Field("memory", replica.Data.MemoryBytes);
         reply.Field("memory-limit", replica.Status.EffectiveLimitBytes);
+        reply.Field("cold-bytes", replica.Cold.Bytes);
+        reply.Field("values-in-memory", replica.Cold.LimitBytes);
     }
 
     // The shortest past span in which a majority of the voters has sent a status; 0 only if that is this node.

@@ -38,6 +38,9 @@ public sealed record GroupStatus(GroupSlots Slots, IReadOnlyList<ShardNode> Node
     /// <summary>The memory that its data takes on one node.</summary>
     public long MemoryBytes => Sample?.MemoryBytes ?? 0;
 
+    /// <summary>The size of its data, with the cold values.</summary>
+    public long StoredBytes => Sample?.StoredBytes ?? 0;
+
     /// <summary>The lowest <c>kv.limits.memory</c> or ceiling of its nodes; 0 for neither.</summary>
     public long MemoryLimitBytes =>
         Nodes.Select(static n => n.Heartbeat.MemoryLimitBytes).Where(static limit => limit > 0).DefaultIfEmpty().Min();

@@ -44,6 +44,8 @@ internal sealed class Heartbeats(
                 WallMs = _context.Time.WallMs,
                 MemoryBytes = keyspace.MemoryBytes,
                 MemoryLimitBytes = parts.Contents.Ceiling.EffectiveLimitBytes,
+                ColdBytes = keyspace.ColdBytes,
+                HasColdTier = settings.ValuesInMemoryBytes > 0,
                 Users = definitions.Current.Hash,
                 Move = mover.Report,
                 Protocol = _context.Protocol(),
@@ -94,7 +96,7 @@ internal sealed class Heartbeats(
         // A node of an older build must be able to read it, to learn that it has to stop.
         var isReadable = _context.ActiveProtocol >= heartbeat.SinceProtocol
             && parts.Directory.Others.All(node => node.Protocol.Newest >= heartbeat.SinceProtocol);
-        _context.Outbox.Announce(isReadable ? heartbeat : heartbeat.WithFirstDatabasesOnly());
+        _context.Outbox.Announce(isReadable ? heartbeat : heartbeat.ForOlderNodes());
     }
 
     private long KeysOfPin(int pin) => parts.Contents.Keyspace.KeysIn(KeyRegion.Of(pin, parts.Store.Owned[pin]));

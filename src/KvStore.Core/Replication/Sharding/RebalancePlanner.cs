@@ -8,6 +8,9 @@ public static class RebalancePlanner
     /// <summary>A range counts as at least this large, so that pins do not skew the plan of an empty cluster.</summary>
     private const long MinRangeBytes = 256 * 1024;
 
+    /// <summary>About the least memory of a key whose value is cold.</summary>
+    private const long ColdKeyBytes = 90;
+
     /// <summary>The map with targets that spread the data evenly, pins included.</summary>
     /// <param name="map">The map with any new groups. At least one group must not be draining.</param>
     /// <param name="nodes">The heartbeats of the live nodes.</param>
@@ -69,11 +72,11 @@ public static class RebalancePlanner
     public static (long Keys, long Bytes) Estimate(GroupSlots group, KeyRegion region, IEnumerable<NodeHeartbeat> nodes)
     {
         ArgumentNullException.ThrowIfNull(group);
-        if (nodes.Where(n => n.Group == group.Name).MaxBy(static n => n.MemoryBytes) is not { } node)
+        if (nodes.Where(n => n.Group == group.Name).MaxBy(static n => n.StoredBytes) is not { } node)
             return default;
         var keys = node.PinnedKeys.Prepend(node.Keys - node.PinnedKeys.Sum())
             .Select((all, pin) => all * Part(pin)).Sum();
-        return ((long)keys, (long)(node.MemoryBytes * (node.Keys > 0 ? keys / node.Keys : Part(pin: 0))));
+        return ((long)keys, (long)(node.StoredBytes * (node.Keys > 0 ? keys / node.Keys : Part(pin: 0))));
 
         double Part(int pin) => region[pin].Count / (double)Math.Max(group.Owned[pin].Count, 1);
     }
@@ -83,12 +86,15 @@ public static class RebalancePlanner
     {
         foreach (var arriving in Moves(groups).GroupBy(static move => move.To.Name, StringComparer.Ordinal))
         {
-            var bytes = arriving.Sum(move => Estimate(move.From, move.Region, nodes).Bytes);
+            var sizes = arriving.Select(move => Estimate(move.From, move.Region, nodes)).ToList();
+            // Heartbeats do not say which values may be cold. The move still stops if the receiver's memory fills.
+            long NeededBy(NodeHeartbeat node) => node.MemoryBytes
+                + sizes.Sum(size => node.HasColdTier ? Math.Min(size.Bytes, size.Keys * ColdKeyBytes) : size.Bytes);
             var full = nodes.FirstOrDefault(
-                n => n.Group == arriving.Key && n.MemoryLimitBytes > 0 && n.MemoryBytes + bytes > n.MemoryLimitBytes);
+                n => n.Group == arriving.Key && n.MemoryLimitBytes > 0 && NeededBy(n) > n.MemoryLimitBytes);
             if (full is not null)
             {
-                return $"group {full.Group} would need about {full.MemoryBytes + bytes} bytes, "
+                return $"group {full.Group} would need about {NeededBy(full)} bytes, "
                     + $"and kv.limits.memory or the ceiling is {full.MemoryLimitBytes} on {full.Name}";
             }
         }

@@ -95,6 +95,7 @@ internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace
             return;
         context.Outbox.Persist(EntriesItem.Of(EntryRecord.Of(copy.Key, whole)));
         _reader.Counters.Repaired++;
+        _reader.Counters.LastRepairedKey = UnreadableValueException.KeyOf(copy.Key);
         Review();
     }
 

@@ -23,4 +23,10 @@ public sealed class ColdCounters
 
     /// <summary>Those that a peer has supplied.</summary>
     public long Repaired { get; internal set; }
+
+    /// <summary>The error of the last of the <see cref="FailedReads"/>.</summary>
+    public UnreadableValueException? LastFailure { get; internal set; }
+
+    /// <summary>The key of the last that was <see cref="Repaired"/>, as printable text.</summary>
+    public string? LastRepairedKey { get; internal set; }
 }

@@ -171,7 +171,8 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
         // Without a name, it was overwritten or copied elsewhere during the read.
         var name = keyspace.ColdEntries.NameOf(read.Value, read.Position);
         var damage = new DamagedValue(name ?? [], cause);
-        Counters.FailedReads += name is null ? 0 : 1;
+        if (name is not null)
+            (Counters.FailedReads, Counters.LastFailure) = (Counters.FailedReads + 1, damage.Error);
         if (name is not null && Damaged.Count < MaxDamaged)
             Damaged.Add(read.Position, damage);
         return damage;

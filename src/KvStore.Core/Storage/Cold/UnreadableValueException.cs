@@ -11,6 +11,12 @@ public sealed class UnreadableValueException(byte[] name, string cause)
     /// <summary>Enough to recognise a key in an error line.</summary>
     private const int MaxKeyBytes = 200;
 
+    /// <summary>The key, as <see cref="KeyOf"/> gives it.</summary>
+    public string Key { get; } = KeyOf(name);
+
+    /// <summary>The key's database.</summary>
+    public int Database { get; } = StorageKey.Parse(name).Database;
+
     /// <summary>The key of a storage key as printable ASCII, with the other bytes escaped.</summary>
     public static string KeyOf(ReadOnlySpan<byte> name)
     {

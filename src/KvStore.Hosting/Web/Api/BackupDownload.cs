@@ -32,7 +32,7 @@ internal sealed class BackupDownload(
     {
         var emptyBytes = new MemoryEstimate().Bytes;
         return BackupFormat.HeaderBytes + shards.Groups.Where(static group => !group.Slots.Owned.IsEmpty)
-            .Sum(group => Math.Max(group.MemoryBytes - emptyBytes, 0));
+            .Sum(group => Math.Max(group.StoredBytes - emptyBytes, 0));
     }
 
     /// <summary>Writes the response.</summary>

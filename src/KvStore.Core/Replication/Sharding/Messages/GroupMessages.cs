@@ -78,6 +78,15 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
     /// <summary>Its <c>kv.limits.memory</c>, or its ceiling without one; 0 for neither.</summary>
     public long MemoryLimitBytes { get; init; }
 
+    /// <summary>The size of its values that are only on disk.</summary>
+    public long ColdBytes { get; init; }
+
+    /// <summary>Whether its long values may leave memory.</summary>
+    public bool HasColdTier { get; init; }
+
+    /// <summary>The size of its data, in memory or not.</summary>
+    public long StoredBytes => MemoryBytes + ColdBytes;
+
     /// <summary>The hash of its users, settings and libraries.</summary>
     public ulong Users { get; init; }
 
@@ -92,13 +101,16 @@ public sealed record NodeHeartbeat(IncarnationId Replica, long Sequence, string 
 
     /// <inheritdoc/>
     public override byte SinceProtocol =>
-        Databases.Any(static d => d.Database >= StorageKey.FirstDatabases)
+        HasColdTier
+        || Databases.Any(static d => d.Database >= StorageKey.FirstDatabases)
         || Crossings.Any(static c => c.Database >= StorageKey.FirstDatabases)
             ? ProtocolVersion.OneRedis
             : base.SinceProtocol;
 
-    internal NodeHeartbeat WithFirstDatabasesOnly() => this with
+    internal NodeHeartbeat ForOlderNodes() => this with
     {
+        HasColdTier = false,
+        ColdBytes = 0,
         Databases = [.. Databases.Where(static d => d.Database < StorageKey.FirstDatabases)],
         Crossings = [.. Crossings.Where(static c => c.Database < StorageKey.FirstDatabases)],
     };

@@ -58,6 +58,16 @@ function figuresOf({ commandsPerSecond, processed, data, clients, conflicts, gro
       h("dd", { class: "value" }, value),
       h("dd", { class: "soft" }, note),
     );
+  const { cold } = data;
+  const coldFigures = () => [
+    figure("Cold values", size(cold.bytes), `hit rate ${(100 * cold.hitRate).toFixed(1)} %`),
+    figure(
+      "Cold read time",
+      latency(cold.meanReadMicroseconds),
+      `${whole(cold.reads)} reads: ${whole(cold.blockingReads)} blocking, ${whole(cold.failedReads)} failed, ` +
+        `${whole(cold.repaired)} repaired`,
+    ),
+  ];
   return [
     figure("Commands/s", whole(commandsPerSecond), `${whole(processed)} since the start`),
     figure(groups.length > 0 ? `Keys of ${group}` : "Keys", whole(data.keys), `${whole(data.expiring)} with an expiry`),
@@ -66,6 +76,7 @@ function figuresOf({ commandsPerSecond, processed, data, clients, conflicts, gro
       size(data.bytes),
       data.limitBytes ? `of at most ${size(data.limitBytes)}` : "no limit is set",
     ),
+    ...(cold?.limitBytes ? coldFigures() : []),
     figure("Clients", whole(clients.connected), `of at most ${whole(clients.limit)}`),
     figure("Conflicts", whole(conflicts), "concurrent writes lost"),
   ];
