@@ -28,7 +28,7 @@ public sealed partial class ErrorPageTests
             NotApplied + ", later or on another node"),
         ("INVALIDOBJ", "The string is a corrupt HyperLogLog.", Permanent),
         ("IOERR", "A [cold value](../guide/cold-values.md#damage) can't be read from this node's disk, and no peer has "
-            + "supplied it. The message names the key.", "Reads, on another node; see [below](#errors-after-a-write)"),
+            + "supplied it. The message names the key.", NotApplied + ", on another node"),
         ("LOADING", "The node is loading its data, waiting for its cluster, or stopping.",
             NotApplied + ", later or on another node"),
         ("MISCONF", "The node refuses writes: it cannot write its log, its clock or limits differ from its peers', "
@@ -95,7 +95,6 @@ public sealed partial class ErrorPageTests
             "The message says that it may have been applied. For example, the disk filled up or the node stopped "
             + "while the reply waited for the log.",
             "`ERR internal error` and `ERR reply exceeds ...` come after the command has started.",
-            "`IOERR` can come after the command has started, if it did not read the value in advance.",
             "A script fails, with any code. Its earlier writes stay, unless the message says that they were "
             + "undone. A script can also return codes of its own.",
             "The error is an element of EXEC's reply. The other commands of the transaction ran.",
