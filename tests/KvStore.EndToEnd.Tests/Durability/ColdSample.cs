@@ -30,10 +30,8 @@ internal static class ColdSample
         var chunked = ValueOf("chunked", ChunkedBytes);
         for (var at = 0; at < ChunkedBytes; at += ChunkedBytes / 10)
             await client.ExecuteAsync(["SETRANGE", "chunked", $"{at}", chunked.Substring(at, ChunkedBytes / 10)]);
-        foreach (var key in Names("hash", Hashes))
-            await client.ExecuteAsync(["HSET", key, "tag", "cold", "data", FieldOf(key)]);
-        foreach (var key in Names("string", Strings))
-            await client.ExecuteAsync(["SET", key, ValueOf(key)]);
+        await ForEachAsync("hash", Hashes, key => client.ExecuteAsync(["HSET", key, "n", "1", "data", FieldOf(key)]));
+        await ForEachAsync("string", Strings, key => client.ExecuteAsync(["SET", key, ValueOf(key)]));
         await ShouldBeColdAsync(node);
     }
 
@@ -42,10 +40,8 @@ internal static class ColdSample
         await using var client = new KvClient(OptionsOf(node));
         (await AskAsync("JSON.GET", "doc")).ShouldBe(Document(count: 2));
         (await AskAsync("GET", "chunked") == ValueOf("chunked", ChunkedBytes)).ShouldBeTrue();
-        foreach (var key in Names("hash", Hashes))
-            (await AskAsync("HGET", key, "data")).ShouldBe(FieldOf(key));
-        foreach (var key in Names("string", Strings))
-            (await AskAsync("GET", key)).ShouldBe(ValueOf(key));
+        await ForEachAsync("hash", Hashes, async key => (await AskAsync("HGET", key, "data")).ShouldBe(FieldOf(key)));
+        await ForEachAsync("string", Strings, async key => (await AskAsync("GET", key)).ShouldBe(ValueOf(key)));
 
         async Task<string> AskAsync(params KvValue[] command) => (await client.ExecuteAsync(command)).ToString();
     }
@@ -80,8 +76,11 @@ internal static class ColdSample
 
     private static string Document(int count) => $$"""{"count":{{count}},"text":"{{ValueOf("doc", 20_000)}}"}""";
 
-    private static IEnumerable<string> Names(string prefix, int count) =>
-        Enumerable.Range(0, count).Select(i => $"{prefix}:{i}");
+    private static async Task ForEachAsync(string prefix, int count, Func<string, Task> action)
+    {
+        foreach (var pipeline in Enumerable.Range(0, count).Chunk(50))
+            await Task.WhenAll(pipeline.Select(i => action($"{prefix}:{i}")));
+    }
 
     private static KvClientOptions OptionsOf(NodeUnderTest node) => new()
     {
