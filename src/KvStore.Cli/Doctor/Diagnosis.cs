@@ -16,7 +16,7 @@ internal sealed class Diagnosis
     {
         NodeReport[] nodes = [.. reports.OrderBy(static n => n.Name, StringComparer.Ordinal)];
         _checked = [.. nodes.Where(static n => n.WallMs is not null).Select(static n => n.Name)];
-        _cold = [.. from node in nodes let line = node.Info["cold_values"] where line is not null select (node.Name, line)];
+        _cold = [.. from n in nodes let line = n.Info["cold_values"] where line is not null select (n.Name, line)];
         _members = nodes.Length + failures.Count;
         _findings =
         [

@@ -41,7 +41,7 @@ internal static class ColdMark
             return;
         throw new DataFolderException(
             $"The data in {disk.Folder} does not fit in the {capacity >> 20} MiB that this machine has room for: "
-            + (replica.Cold.LimitBytes == 0 ? "set kv.limits.values-in-memory again" : "lower kv.limits.values-in-memory")
-            + $", or add memory. To load it regardless, delete the file '{Name}' there.");
+            + $"{(replica.Cold.LimitBytes == 0 ? "set" : "lower")} kv.limits.values-in-memory, or add memory. "
+            + $"To load it regardless, delete the file '{Name}' there.");
     }
 }

@@ -28,7 +28,7 @@ internal static class ColdConcerns
         var problem = limitBytes > 0 && valueBytes >= limitBytes
             ? $"{setting} and kv.limits.memory is {limitBytes >> 20} MiB, so the data reaches its limit first"
             : valueBytes > machineBytes / 2
-                ? $"{setting} and the machine or container has {machineBytes >> 20} MiB, which leaves little for the rest"
+                ? $"{setting} and the machine or container has {machineBytes >> 20} MiB, so little else fits"
                 : null;
         const string Remedy = "lower it to leave room for the keys and the small values, and restart the node";
         return problem is null ? null : new("memory", problem, Remedy) { IsAdvice = true };

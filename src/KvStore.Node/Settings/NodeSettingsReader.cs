@@ -265,7 +265,7 @@ internal static class NodeSettingsReader
             < NodeSettings.LeastMemoryBytes and var limit => throw new NodeSettingsException(
                 $"kv.limits.values-in-memory is {limit}; it must be 0 (no limit) or at least 1m."),
             var limit => isDurable ? limit : throw new NodeSettingsException(
-                "kv.limits.values-in-memory needs a data folder for the other values; set it to 0, or kv.durability to on."),
+                "kv.limits.values-in-memory needs a data folder; set it to 0, or kv.durability to on."),
         };
 
     // The higher one applies, so that a "read = one" left in a file does not defeat kv.consistency.level.

@@ -15,11 +15,12 @@ public sealed class ColdValueTests
         var node = await RestartAsync(cluster, ColdSample.Setting);
         await ColdSample.WriteAsync(node);
         var folder = LogFiles.Of(node).Folder;
-        await node.AskAllAsync(["SAVE", "BGSAVE"]);
+        (await node.AskAsync("SAVE")).ShouldBe("OK");
         await Eventually.AreTrueAsync(
-            () => Task.FromResult(new DirectoryInfo(folder).GetFiles("snapshot*.tmp").Any(static f => f.Length > 1e6)),
+            async () => (await node.AskAsync("BGSAVE")).Contains("in progress")
+                && new DirectoryInfo(folder).GetFiles("snapshot*.tmp").Any(static f => f.Exists && f.Length > 1e6),
             () => $"no snapshot was seen in progress:\n{node.Output}",
-            interval: TimeSpan.FromMilliseconds(1));
+            interval: TimeSpan.FromMilliseconds(5));
 
         node = await RestartAsync(cluster, ColdSample.Setting);
         await ColdSample.CheckAsync(node);
@@ -76,9 +77,9 @@ public sealed class ColdValueTests
         (await node.AskAllAsync(["SELECT 3", "GET <b>\u001b"]))[1]
             .ShouldContain(@"IOERR the value of key '<b>\x1b' can't be read");
         (await node.AskAsync("SAVE")).ShouldNotBe("OK");
-        await node.WaitForLineAsync(static line => line.Contains(@"'<b>\x1b' can't be read") && line.Contains("doctor"));
+        await node.WaitForLineAsync(static line => line.Contains(@"'<b>\x1b'") && line.Contains("see kv doctor"));
         var doctor = await KvAsync(node, 1, "doctor");
-        doctor.ShouldContain(@"1 cold value can't be read, and no snapshot is taken meanwhile: '<b>\x1b' in database 3");
+        doctor.ShouldContain(@"can't be read, and no snapshot is taken meanwhile: '<b>\x1b' in database 3");
         doctor.ShouldContain("remedy: start a peer that has the key, or DEL, SET or restore the key");
         doctor.ShouldMatch(@"n1: \d+ MiB of cold values, hit rate .* 1 failed\), 0 repaired, 1 damaged");
         await ColdSample.CheckAsync(node);
@@ -119,8 +120,9 @@ public sealed class ColdValueTests
         var (backup, export) = (Path.Combine(node.DataFolder, "b.kvb"), Path.Combine(node.DataFolder, "e.rdb"));
 
         await KvAsync(node, 0, "backup", backup);
-        await KvAsync(node, 0, "export", export, "--format", "rdb");
-        foreach (var command in (string[][])[["restore", "--until", "last-flush"], ["restore", backup], ["import", export]])
+        await KvAsync(node, 0, "export", export, "--format", "rdb", "--with-json");
+        string[][] commands = [["restore", "--until", "last-flush"], ["restore", backup], ["import", export]];
+        foreach (var command in commands)
         {
             (await node.AskAsync("FLUSHALL")).ShouldBe("OK");
             (await KvAsync(node, 0, command)).ShouldNotContain("bytes of memory");

@@ -25,12 +25,12 @@ public sealed class ColdMarkTests : NodeSpec
                     (await node.TalkAsync($"SET k{key} {new string('x', 50_000)}\n")).ShouldBe("OK\n");
             }
 
-            Should.Throw<DataFolderException>(() => Recover(folder, valuesInMemoryBytes: 0))
-                .Message.ShouldContain("does not fit in the 2 MiB that this machine has room for: set kv.limits.values");
+            Should.Throw<DataFolderException>(() => Recover(folder, limitBytes: 0))
+                .Message.ShouldContain("the 2 MiB that this machine has room for: set kv.limits.values-in-memory");
             Should.Throw<DataFolderException>(() => Recover(folder, 4 << 20)).Message.ShouldContain("lower kv.limits");
             Recover(folder, 1 << 20).ShouldBeLessThan(CapacityBytes);
             File.Delete(Path.Combine(folder, ColdMark.Name));
-            Recover(folder, valuesInMemoryBytes: 0).ShouldBeGreaterThan(2 * CapacityBytes);
+            Recover(folder, limitBytes: 0).ShouldBeGreaterThan(2 * CapacityBytes);
         }
         finally
         {
@@ -39,12 +39,12 @@ public sealed class ColdMarkTests : NodeSpec
     }
 
     // Returns the memory of the data.
-    private static long Recover(string folder, long valuesInMemoryBytes)
+    private static long Recover(string folder, long limitBytes)
     {
         using var disk = new FileDisk(folder);
         var settings = new NodeSettings
         {
-            Replica = new() { Durable = true, CapacityBytes = CapacityBytes, ValuesInMemoryBytes = valuesInMemoryBytes },
+            Replica = new() { Durable = true, CapacityBytes = CapacityBytes, ValuesInMemoryBytes = limitBytes },
         };
         using var replica = StoreParts.CreateReplica(settings, "g1", new(new(9), 1, new(7)), TimeProvider.System);
         using var reader = StartupRecovery.CreateReader(disk, new(), replica, TimeProvider.System);
