@@ -25,8 +25,8 @@ public static class ContentHash
         var value = entry.Kind switch
         {
             EntryKind.Deleted => 0UL,
-            EntryKind.Expired => BinaryPrimitives.ReadUInt64LittleEndian(entry.Value),
-            EntryKind.Missing => ~BinaryPrimitives.ReadUInt64LittleEndian(entry.Value),
+            EntryKind.Expired => BinaryPrimitives.ReadUInt64LittleEndian(entry.Stored.Raw),
+            EntryKind.Missing => ~BinaryPrimitives.ReadUInt64LittleEndian(entry.Stored.Raw),
             _ => entry.Stored.Hash,
         };
         return OfEntry(entry, value);

@@ -206,8 +206,10 @@ public sealed unsafe partial class Keyspace
     {
         UndoLog?.OnWriting(partition, key, place, entry.Kind);
         // The value may lie in a page that the write moves.
-        var isCopied = entry.Value.Length <= CopiedValueBytes;
-        var value = isCopied ? ShortCopy.Copy(entry.Value, _written) : entry.Value;
+        var value = entry.Value;
+        var isCopied = value.Length <= CopiedValueBytes;
+        if (isCopied)
+            value = ShortCopy.Copy(value, _written);
         stored = new(entry.Version, entry.Kind, entry.ExpiresAtMs, value);
         partition.Write(ref place, key, stored, new(UndoLog));
         if (!isCopied)

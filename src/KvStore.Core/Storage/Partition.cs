@@ -117,7 +117,10 @@ internal sealed unsafe partial class Partition
             return false;
         NoteClock(place.Hash, entry.Version.Clock);
         var key = ContentHash.OfKey(name);
-        var change = ContentHash.Term(key, entry) - ContentHash.Term(key, Record.View(record, Codec));
+        var body = Record.Body(record);
+        var old = new EntryView(Record.Version(record, _incarnations), EntryKind.Value, Record.ExpiresAtMs(record), body);
+        var change = ContentHash.Term(key, entry, entry.Stored.Hash)
+            - ContentHash.Term(key, old, ContentHash.OfValue(body));
         Digests.Add(place.Slot, place.Hash, change);
         Record.SetEntry(record, entry, _incarnations.IndexOf(entry.Version.Incarnation), RecordForm.Plain);
         return true;

@@ -86,8 +86,9 @@ internal unsafe struct Record
     /// Whether this plain record and an entry are both short values of one size class, with or without an expiry alike.
     /// </summary>
     public readonly bool HasShapeOf(in EntryView entry) =>
-        Kind == EntryKind.Value && entry.Kind == EntryKind.Value && HasExpiry == (entry.ExpiresAtMs != 0)
-        && _valueLength < LongValueBytes && entry.Stored.Raw.Length < LongValueBytes && !IsCold
+        (_startIndexAndFlags & (KindMask | ColdFlag)) == (uint)EntryKind.Value
+        && entry.Kind == EntryKind.Value && HasExpiry == (entry.ExpiresAtMs != 0)
+        && _valueLength < LongValueBytes && entry.Stored.Raw.Length < LongValueBytes
         && (_valueLength == entry.Stored.Raw.Length
             || Arena.Capacity(Size) == Arena.Capacity(Size - _valueLength + entry.Stored.Raw.Length));
 

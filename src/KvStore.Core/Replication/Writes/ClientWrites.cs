@@ -204,7 +204,9 @@ public sealed partial class ClientWrites
     {
         if (_peers.HasMembers && !Scope.IsDrafting)
             _contents.Conflicts.Remember(key, entry.Version, replaced);
-        Queue(new EntryRecord((RecordKind)entry.Kind, entry.Version, replaced, entry.ExpiresAtMs, key, entry.Value));
+        // What has just been written is not cold.
+        var value = entry.Stored.Raw;
+        Queue(new EntryRecord((RecordKind)entry.Kind, entry.Version, replaced, entry.ExpiresAtMs, key, value));
     }
 
     /// <summary>Begins a collection under an unused key; null if its members must be set one by one.</summary>

@@ -163,9 +163,7 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
             }
             if (page.HasSequences)
                 Varint.Write(ref at, sequence);
-            if (entry.Stored.IsCold)
-                at = ShortCopy.Copy(entry.Stored.Raw, at);
-            *head = (byte)(flags | (entry.Stored.IsCold ? FieldsValue : WriteValue(page, ref at, entry.Stored.Raw)));
+            *head = (byte)(flags | WriteValue(page, ref at, entry.Stored));
             var start = head - Varint.SizeOf((ulong)(at - head));
             var member = _encoded.AsSpan((int)(start - buffer), (int)(at - start));
             Varint.Write(ref start, (ulong)(at - head));
@@ -206,8 +204,15 @@ internal sealed unsafe class MemberCodec(IncarnationIds incarnations)
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int WriteValue(in PageView page, ref byte* at, ReadOnlySpan<byte> value)
+    private static int WriteValue(in PageView page, ref byte* at, in StoredValue stored)
     {
+        var value = stored.Raw;
+        if (stored.IsCold)
+        {
+            *(ColdValue*)at = stored.Cold;
+            at += ColdValue.SizeBytes;
+            return FieldsValue;
+        }
         if (page.Type == KeyType.SortedSet)
         {
             if (value.Length == sizeof(ulong))

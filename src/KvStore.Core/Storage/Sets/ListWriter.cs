@@ -41,8 +41,8 @@ internal sealed unsafe class ListWriter(Partition partition, PageStore store)
     {
         var page = place.Page;
         term = default;
-        if (entry.Kind != EntryKind.Value || !page->HasRoomFor(entry.Value.Length)
-            || entry.Value.Overlaps(new(page->Bytes, page->Length)))
+        if (entry.Kind != EntryKind.Value || !page->HasRoomFor(entry.Stored.Raw.Length)
+            || entry.Stored.Raw.Overlaps(new(page->Bytes, page->Length)))
             return false;
         var encoded = _codec.Encode(page->View, name[place.MemberAt..], entry, sequence: 0);
         if (!page->HasRoomFor(encoded.Length))
@@ -57,7 +57,7 @@ internal sealed unsafe class ListWriter(Partition partition, PageStore store)
     {
         var (view, old, mark) = (place.Page->View, place.Header, _codec.Scratch.Mark);
         term = default;
-        if (entry.Kind != EntryKind.Deleted || !entry.Value.IsEmpty || old.Kind != EntryKind.Value
+        if (entry.Kind != EntryKind.Deleted || !entry.Stored.Raw.IsEmpty || old.Kind != EntryKind.Value
             || old.ExpiresAtMs != 0)
             return false;
         term = ContentHash.OfDeleting(name, _codec.EntryOf(view, old), entry.Version);
