@@ -82,6 +82,19 @@ internal sealed class OpenFile(string name, SafeFileHandle handle, (long From, l
         return total;
     }
 
+    /// <summary>Has the system begin to read a range, without waiting for it.</summary>
+    public void BeginRead(long offset, long bytes)
+    {
+        try
+        {
+            SystemCalls.ReadAhead(handle, offset, bytes);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The read itself will fail.
+        }
+    }
+
     /// <inheritdoc/>
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {

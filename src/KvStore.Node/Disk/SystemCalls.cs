@@ -12,6 +12,7 @@ internal static partial class SystemCalls
     private const int LockExclusiveNow = 2 | 4; // LOCK_EX | LOCK_NB
     private const int NotSupported = 95;
     private const int RandomReads = 1; // POSIX_FADV_RANDOM
+    private const int Needed = 3; // POSIX_FADV_WILLNEED
     private const int NotNeeded = 4; // POSIX_FADV_DONTNEED
 
     /// <summary>See random(4).</summary>
@@ -78,6 +79,13 @@ internal static partial class SystemCalls
     {
         if (OperatingSystem.IsLinux())
             _ = posix_fadvise(file, 0, 0, RandomReads);
+    }
+
+    /// <summary>Asks Linux to begin reading a range into its cache.</summary>
+    public static void ReadAhead(SafeFileHandle file, long offset, long bytes)
+    {
+        if (OperatingSystem.IsLinux())
+            _ = posix_fadvise(file, offset, bytes, Needed);
     }
 
     /// <summary>Creates a hard link; false where the system cannot.</summary>
