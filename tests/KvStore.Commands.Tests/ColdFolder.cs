@@ -88,7 +88,8 @@ internal sealed class ColdFolder : IDisk
             EndSnapshot(isPublished: false);
             return;
         }
-        Append(Unfinished, _replica.Persistence.SnapshotChunk(ref cursor, maxBytes: 100), _replica.Cold.OnSnapshotBlock);
+        var chunk = _replica.Persistence.SnapshotChunk(ref cursor, maxBytes: 100);
+        Append(Unfinished, chunk, _replica.Cold.OnSnapshotBlock);
         _cursor = cursor;
         if (cursor == 0)
             EndSnapshot(isPublished: true);

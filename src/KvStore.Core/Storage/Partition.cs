@@ -118,7 +118,7 @@ internal sealed unsafe partial class Partition
         NoteClock(place.Hash, entry.Version.Clock);
         var key = ContentHash.OfKey(name);
         var body = Record.Body(record);
-        var old = new EntryView(Record.Version(record, _incarnations), EntryKind.Value, Record.ExpiresAtMs(record), body);
+        var old = new EntryView(Record.Version(record, _incarnations), entry.Kind, Record.ExpiresAtMs(record), body);
         var change = ContentHash.Term(key, entry, entry.Stored.Hash)
             - ContentHash.Term(key, old, ContentHash.OfValue(body));
         Digests.Add(place.Slot, place.Hash, change);

@@ -61,8 +61,8 @@ internal sealed class FileReaders(Action<DiskRequest> carryOut)
         for (var i = 0; i < batch.Count;)
         {
             var (first, end) = (batch[i], batch[i].Offset);
-            for (; i < batch.Count && batch[i].File == first.File && batch[i].Offset - end is >= 0 and <= MaxGapBytes; i++)
-                end = batch[i].Offset + batch[i].Destination.Length;
+            while (i < batch.Count && batch[i].File == first.File && batch[i].Offset - end is >= 0 and <= MaxGapBytes)
+                end = batch[i].Offset + batch[i++].Destination.Length;
             (first.File as OpenFile)?.BeginRead(first.Offset, end - first.Offset);
         }
     }

@@ -8,7 +8,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Waits;
 
-/// <summary>Has a command wait until its cold values are read, while other clients run. Used on the store's turn.</summary>
+/// <summary>Has a command wait for its cold values, while other clients run. Used on the store's turn.</summary>
 internal sealed class ColdKeys(ColdTier tier)
 {
     /// <summary>Half of what is kept of recent reads.</summary>
@@ -19,7 +19,7 @@ internal sealed class ColdKeys(ColdTier tier)
 
     private const int CommandsAhead = 32;
 
-    /// <summary>Other reads may displace a command's values before it has them all. Then it reads them itself.</summary>
+    /// <summary>Other reads may displace a command's values before it has all. Then it reads them itself.</summary>
     private const int MaxWaits = 16;
 
     private byte[] _name = [];
@@ -39,7 +39,7 @@ internal sealed class ColdKeys(ColdTier tier)
         return false;
     }
 
-    /// <summary>Fetches the values of the command that a batch has come to, and of those that follow if it waits.</summary>
+    /// <summary>Fetches the values of a batch's current command, and of those that follow if it waits.</summary>
     public ColdFetch Fetch(CommandSpec spec, in RequestArguments arguments, CommandBatch batch, ClientSession session)
     {
         var fetch = new ColdFetch(MaxBytes);
@@ -90,7 +90,8 @@ internal sealed class ColdKeys(ColdTier tier)
     {
         if (spec is { HasSubcommands: true } && arguments.Count > 1)
             spec = spec.FindSubcommand(arguments[1]);
-        if (spec is null || !spec.Accepts(arguments.Count) || UseOf(spec, arguments) is not (not ValueUse.None and var use))
+        var use = spec?.Accepts(arguments.Count) == true ? UseOf(spec, arguments) : ValueUse.None;
+        if (spec is null || use == ValueUse.None)
             return;
         if (spec.Role == TransactionRole.Executes && session.Transaction is { } transaction)
         {

@@ -5,7 +5,7 @@ using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Tiering;
 
-/// <summary>A long value in memory, as it was last logged. Its entry may have been overwritten or deleted since.</summary>
+/// <summary>A long value in memory, as it was last logged. It may have been overwritten or deleted since.</summary>
 internal sealed class Resident(byte[] name)
 {
     public byte[] Name => name;
@@ -51,7 +51,7 @@ internal sealed unsafe class ResidentValues(Keyspace keyspace)
         (resident.Version, resident.Value) = (version, value);
     }
 
-    /// <summary>Looks at the first in the queue. Returns it if it should leave memory next, and else passes it.</summary>
+    /// <summary>Returns the first in the queue if it should leave memory next, and otherwise passes it.</summary>
     public Resident? Step(out EntryPlace place, out EntryView entry)
     {
         var first = _queue.Peek();

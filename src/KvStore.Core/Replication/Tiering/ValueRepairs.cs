@@ -72,8 +72,9 @@ internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace
         _reader.Retry(value);
         if (context.ActiveProtocol < ProtocolVersion.LastingFaults)
             return;
+        var request = new ValuesRequest(Self, ValuesRequest.ForDamaged, Number: 0, [damage.Name]);
         foreach (var peer in live)
-            context.Outbox.SendAtOnce(peer.Replica, new ValuesRequest(Self, ValuesRequest.ForDamaged, 0, [damage.Name]));
+            context.Outbox.SendAtOnce(peer.Replica, request);
     }
 
     private void Answer(IncarnationId peer, ReadOnlySpan<byte> name)
@@ -81,7 +82,8 @@ internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace
         if (!keyspace.TryGet(name, out var entry) || entry.Kind != EntryKind.Value || !entry.IsReadable)
             return;
         var records = EntriesItem.Of(EntryRecord.Of(name, entry)).Records;
-        context.Outbox.SendAtOnce(peer, new ValuesReply(Self, ValuesRequest.ForDamaged, Answered: 1, Count: 1, records));
+        var reply = new ValuesReply(Self, ValuesRequest.ForDamaged, Answered: 1, Count: 1, records);
+        context.Outbox.SendAtOnce(peer, reply);
     }
 
     private void OnReply(ReadOnlySpan<byte> records)

@@ -13,7 +13,7 @@ internal sealed unsafe class ColdEntries(Keyspace keyspace)
 {
     private const int PartitionBits = 6;
 
-    /// <summary>Whether the entries of a type may be cold. No order or index in the keyspace uses their values.</summary>
+    /// <summary>Whether the entries of a type may be cold. No order in the keyspace uses their values.</summary>
     public static bool MayBeCold(KeyType type) =>
         type is KeyType.None or KeyType.Hash or KeyType.Json or KeyType.Chunks;
 
@@ -32,8 +32,8 @@ internal sealed unsafe class ColdEntries(Keyspace keyspace)
     /// <summary>Frees the bytes of a value. The place is invalid afterwards.</summary>
     public void Cool(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, ColdValue cold)
     {
-        var stored = MemoryMarshal.AsBytes(new ReadOnlySpan<ColdValue>(in cold));
-        Exchange(ref place, name, new(entry.Version, entry.Kind, entry.ExpiresAtMs, new StoredValue(stored, keyspace.Cold)));
+        var stored = new StoredValue(MemoryMarshal.AsBytes(new ReadOnlySpan<ColdValue>(in cold)), keyspace.Cold);
+        Exchange(ref place, name, new(entry.Version, entry.Kind, entry.ExpiresAtMs, stored));
     }
 
     /// <summary>Gives a cold value its bytes back. The place is invalid afterwards.</summary>

@@ -131,7 +131,8 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
 
     private void Submit()
     {
-        while (_inFlight is { Reads: < MaxReadsInFlight, Bytes: < MaxBytesInFlight } && _queued.TryDequeue(out var read))
+        while (_inFlight is { Reads: < MaxReadsInFlight, Bytes: < MaxBytesInFlight }
+            && _queued.TryDequeue(out var read))
         {
             if (Files?.FileAt(read.Position) is not { } file)
             {

@@ -14,7 +14,7 @@ internal struct ReadAhead : IEntryVisitor
     /// <summary>The last read that is not done; null if there is none.</summary>
     public Wait? Wait { get; private set; }
 
-    /// <summary>Looks ahead over all slots, from a cursor of a walk through all partitions; returns where it ended.</summary>
+    /// <summary>Looks ahead from a cursor of a walk through all partitions, and returns where it ended.</summary>
     public ulong Walk(Keyspace keyspace, ulong cursor, int maxBytes)
     {
         var (steps, untilBytes) = (0, Bytes + maxBytes);
