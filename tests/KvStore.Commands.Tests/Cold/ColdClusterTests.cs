@@ -10,7 +10,7 @@ public sealed class ColdClusterTests : RoundSpec
     public ColdClusterTests()
         : base(ColdFolder.AllCold)
     {
-        Nodes.OpenColdFolders();
+        Nodes.OpenColdFolders("n1", "n2", "n3");
         Client.Resp("SET k precious", "HSET h f first g precious", "JSON.SET j $ [\"precious\"]")
             .ShouldBe("+OK :2 +OK");
         Nodes.Run(500);

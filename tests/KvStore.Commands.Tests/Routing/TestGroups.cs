@@ -85,10 +85,10 @@ internal sealed class TestGroups : IDisposable
         return replica;
     }
 
-    /// <summary>Lets the values of the present nodes leave memory, as far as their settings say.</summary>
-    public void OpenColdFolders()
+    /// <summary>Lets the values of some nodes leave memory, as far as their settings say.</summary>
+    public void OpenColdFolders(params string[] nodes)
     {
-        foreach (var host in Hosts)
+        foreach (var host in nodes.Select(name => this[name]))
             host.Folder = new(host.Replica);
         Net.Logged = (replica, item) => _hosts.GetValueOrDefault(replica)?.Folder?.Log(item);
     }
