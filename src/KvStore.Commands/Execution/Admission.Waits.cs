@@ -47,7 +47,7 @@ internal sealed partial class Admission
         if (!session.IsInRounds && ColdKeys.Bounded(fetch.Wait, session) is { } wait)
             return context.Await(wait);
         // Otherwise a write could fail halfway. A transaction or script is rolled back instead.
-        return fetch.Error is { } error && spec.Writes ? Verdict.Refuse(Errors.Unreadable(error)) : null;
+        return fetch.Error is { } error && spec.Writes ? Verdict.Refuse(Errors.Unreadable(error, spec)) : null;
     }
 
     // A read that is itself running in slices must keep its state.

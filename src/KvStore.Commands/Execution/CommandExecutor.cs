@@ -155,7 +155,7 @@ public sealed partial class CommandExecutor
         }
         else if (error is UnreadableValueException unreadable)
         {
-            context.ExceedLimit(Errors.Unreadable(unreadable));
+            context.ExceedLimit(Errors.Unreadable(unreadable, context.Spec));
         }
         else if (error is ReplyTooLongException tooLong)
         {

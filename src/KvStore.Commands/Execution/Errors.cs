@@ -39,7 +39,8 @@ internal static class Errors
 
     public const string Internal = "ERR internal error";
 
-    public static string Unreadable(UnreadableValueException error) => $"IOERR {error.Message}; see kv doctor";
+    public static string Unreadable(UnreadableValueException error, CommandSpec? spec) =>
+        $"IOERR {(spec?.Has(CommandFlags.Admin) == true ? error.WithoutKey : error.Message)}; see kv doctor";
 
     public static ReadOnlySpan<byte> WrongPassword => "WRONGPASS invalid username-password pair or user is disabled."u8;
 

@@ -153,7 +153,7 @@ internal sealed class Snapshotter(
         catch (UnreadableValueException error)
         {
             // Without the value, the next start would show its key as absent.
-            file.Abandon(error);
+            file.Abandon(new IOException(error.WithoutKey));
         }
     }
 

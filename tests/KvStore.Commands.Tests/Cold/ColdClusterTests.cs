@@ -96,6 +96,15 @@ public sealed class ColdClusterTests : RoundSpec
     }
 
     [Fact]
+    public void The_error_of_a_backup_names_no_key_since_the_status_may_show_it()
+    {
+        foreach (var host in Nodes.Hosts)
+            host.Folder!.Damage("precious");
+
+        Connect("n1", "one").Lines("KVDATA EXPORT 0").ShouldContain("IOERR a cold value can't be read");
+    }
+
+    [Fact]
     public void A_fault_that_passes_heals_without_a_peer()
     {
         foreach (var host in Nodes.Hosts)

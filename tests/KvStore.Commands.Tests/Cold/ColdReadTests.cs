@@ -144,6 +144,18 @@ public sealed class ColdReadTests : IDisposable
     }
 
     [Fact]
+    public void A_hash_with_a_cold_field_keeps_one_page()
+    {
+        const int count = 500;
+        var before = _store.Replica.Data.Memory.Used;
+
+        for (var i = 0; i < count; i++)
+            Ask($"HSET entry{i} absexp -1 sldexp -1 data {Long}{Long}{Long}{Long}");
+
+        ((_store.Replica.Data.Memory.Used - before) / count).ShouldBeLessThan(700);
+    }
+
+    [Fact]
     public void No_value_depends_on_a_snapshot_until_that_is_published()
     {
         Fill("many", 100);

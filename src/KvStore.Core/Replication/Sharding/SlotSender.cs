@@ -130,7 +130,7 @@ internal sealed class SlotSender : MoveTask
         }
         catch (UnreadableValueException error)
         {
-            _reader.Changes.Lose(error.Message);
+            _reader.Changes.Lose(error.WithoutKey);
             return false;
         }
     }

@@ -33,7 +33,11 @@ internal sealed unsafe class ColdEntries(Keyspace keyspace)
     public void Cool(ref EntryPlace place, ReadOnlySpan<byte> name, in EntryView entry, ColdValue cold)
     {
         var stored = new StoredValue(MemoryMarshal.AsBytes(new ReadOnlySpan<ColdValue>(in cold)), keyspace.Cold);
-        Exchange(ref place, name, new(entry.Version, entry.Kind, entry.ExpiresAtMs, stored));
+        if (!Exchange(ref place, name, new(entry.Version, entry.Kind, entry.ExpiresAtMs, stored)))
+            return;
+        // A long member has a page to itself, which now fits into those on both sides.
+        for (var side = 0; side < 2 && place.Page != null; side++, place = keyspace.Find(name, out _))
+            keyspace.PartitionOf(place.Slot).Large.Tidy(place.Page, mayMerge: true);
     }
 
     /// <summary>Gives a cold value its bytes back. The place is invalid afterwards.</summary>

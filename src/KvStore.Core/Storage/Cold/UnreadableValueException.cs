@@ -11,6 +11,9 @@ public sealed class UnreadableValueException(byte[] name, string cause)
     /// <summary>Enough to recognise a key in an error line.</summary>
     private const int MaxKeyBytes = 200;
 
+    /// <summary>The message for the failure of a task, which the node's status may show without a login.</summary>
+    public string WithoutKey { get; } = $"a cold value can't be read: {cause}";
+
     /// <summary>The key, as <see cref="KeyOf"/> gives it.</summary>
     public string Key { get; } = KeyOf(name);
 
