@@ -10,7 +10,7 @@ public sealed class ColdClusterTests : RoundSpec
     public ColdClusterTests()
         : base(ColdFolder.AllCold)
     {
-        Nodes.OpenColdFolders();
+        Nodes.OpenColdFolders("n1", "n2", "n3");
         Client.Resp("SET k precious", "HSET h f first g precious", "JSON.SET j $ [\"precious\"]")
             .ShouldBe("+OK :2 +OK");
         Nodes.Run(500);
@@ -93,6 +93,15 @@ public sealed class ColdClusterTests : RoundSpec
         folder.Snapshot();
 
         (Leader.Damaged, Client.Lines("GET k")).ShouldBe((0, "new"));
+    }
+
+    [Fact]
+    public void The_error_of_a_backup_names_no_key_since_the_status_may_show_it()
+    {
+        foreach (var host in Nodes.Hosts)
+            host.Folder!.Damage("precious");
+
+        Connect("n1", "one").Lines("KVDATA EXPORT 0").ShouldContain("IOERR a cold value can't be read");
     }
 
     [Fact]

@@ -27,6 +27,8 @@ public sealed partial class ErrorPageTests
         ("INDEXING", "A query's time ran out while its [index](../guide/search.md) was being built or catching up.",
             NotApplied + ", later or on another node"),
         ("INVALIDOBJ", "The string is a corrupt HyperLogLog.", Permanent),
+        ("IOERR", "A [cold value](../guide/cold-values.md#damage) can't be read from this node's disk, and no peer has "
+            + "supplied it. The message names the key.", NotApplied + ", on another node"),
         ("LOADING", "The node is loading its data, waiting for its cluster, or stopping.",
             NotApplied + ", later or on another node"),
         ("MISCONF", "The node refuses writes: it cannot write its log, its clock or limits differ from its peers', "
