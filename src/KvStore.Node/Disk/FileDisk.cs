@@ -13,6 +13,9 @@ namespace KvStore.Node.Disk;
 /// </summary>
 public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
 {
+    /// <summary>From this size on, a read takes long enough to delay others, and queues apart from them.</summary>
+    private const int LongReadBytes = 128 * 1024;
+
     /// <summary>Up to this duration, syncing on the caller's thread costs less than switching threads.</summary>
     private static readonly TimeSpan QuickSync = TimeSpan.FromMicroseconds(300);
 
@@ -22,7 +25,8 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     private readonly Thread _thread;
     private readonly HistoryFolder _history;
     private readonly Doorbell _doorbell;
-    private readonly FileReaders _readers;
+    private readonly FileReaders _shortReads;
+    private readonly FileReaders _longReads;
 
     // Filled by the owner, emptied by the thread, both under its monitor. Bounded by its owner: LogWriter and
     // SnapshotWriter have at most one sync, creation and publication each under way, and one deletion for each file.
@@ -44,7 +48,7 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
         Folder = Path.GetFullPath(folder);
         _lock = FolderLock.Take(Folder);
         _history = new(Folder);
-        _readers = new(Complete);
+        (_shortReads, _longReads) = (new(Complete), new(Complete));
         WasUsed = File.Exists(PathOf(FolderIdentity.Name));
         try
         {
@@ -122,7 +126,7 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
         ArgumentNullException.ThrowIfNull(request);
         if (request is ReadFile read)
         {
-            _readers.Submit(read);
+            (read.Destination.Length < LongReadBytes ? _shortReads : _longReads).Submit(read);
             return;
         }
         if (request is SyncFile { File: OpenFile file })
@@ -150,7 +154,8 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     {
         lock (_requests)
             _closed = true;
-        _readers.Close();
+        _shortReads.Close();
+        _longReads.Close();
         _doorbell.Ring();
     }
 

@@ -7,7 +7,7 @@ namespace KvStore.Node.Disk;
 /// its full rate, and they must not queue behind a sync.
 /// </summary>
 /// <remarks>
-/// Waking a thread costs more than a read. So on Linux a thread takes all that wait, has the kernel begin them, and
+/// Waking a thread costs more than a read. So on Linux one thread takes all that wait, has the kernel begin them, and
 /// then collects them. Unlike io_uring, that needs no permission in a container. Elsewhere each read has a thread.
 /// </remarks>
 internal sealed class FileReaders(Action<DiskRequest> carryOut)
@@ -17,9 +17,7 @@ internal sealed class FileReaders(Action<DiskRequest> carryOut)
     /// <summary>Reads that are no further apart become one request of the disk.</summary>
     private const int MaxGapBytes = 4_096;
 
-    private static readonly (int Threads, int Batch) Limits = OperatingSystem.IsLinux()
-        ? (int.Parse(Environment.GetEnvironmentVariable("RT") ?? "2"), 64)
-        : (32, 1);
+    private static readonly (int Threads, int Batch) Limits = OperatingSystem.IsLinux() ? (1, 64) : (16, 1);
 
     // All are guarded by the queue's monitor. The owner bounds its reads.
     private readonly Queue<ReadFile> _reads = [];
