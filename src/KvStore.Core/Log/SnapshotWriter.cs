@@ -63,6 +63,9 @@ public sealed class SnapshotWriter : IDisposable
     /// </summary>
     public bool CanAppend => _file is not null && !_isWritten && _unsynced < _settings.SnapshotSyncBytes;
 
+    /// <summary>The size of the current or last snapshot's file.</summary>
+    public long WrittenBytes => _offset;
+
     /// <summary>Is shown each block that is written. If it throws an I/O error, the snapshot fails.</summary>
     public StoredItems? Stored { get; init; }
 

@@ -28,6 +28,9 @@ internal sealed class SnapshotSchedule(
     /// <summary>A shorter log is not worth a snapshot, however little room there is.</summary>
     private const long MinLogBytes = 1024 * 1024;
 
+    /// <summary>A burst of writes may outrun a snapshot by this many times <c>kv.log.snapshot-after</c>.</summary>
+    private const int BurstLogs = 4;
+
     // The writer's byte count when the last snapshot began, and when the last published one began.
     private long _bytesAtBegin = -recoveredLogBytes;
     private long _bytesCovered = -recoveredLogBytes;
@@ -69,6 +72,17 @@ internal sealed class SnapshotSchedule(
         var fits = free >= (log.Counters.LastSnapshotBytes is > 0 and var last ? Math.Min(last, bytes) : bytes);
         IsUrgent = fits && (isOverdue || (free < SnapshotsOfRoom * bytes && LogBytes >= maxLogBytes));
         return isLong || IsUrgent;
+    }
+
+    /// <summary>
+    /// By how much the log has outrun a snapshot that has written so many bytes. Writers wait for that, which keeps the
+    /// log within about twice the data. A log that is shorter than the data, as during a load, slows nobody.
+    /// </summary>
+    public long LeadOver(long snapshotBytes)
+    {
+        var excessBytes = log.Counters.BytesWritten - _bytesCovered - replica.Data.StoredBytes;
+        var lead = Math.Min(LogBytes, excessBytes) - snapshotBytes;
+        return lead / BurstLogs > settings.SnapshotAfterBytes ? lead - (BurstLogs * settings.SnapshotAfterBytes) : 0;
     }
 
     public void OnBegun() => _bytesAtBegin = log.Counters.BytesWritten;

@@ -51,6 +51,11 @@ internal sealed class Snapshotter(
     /// <inheritdoc cref="SnapshotSchedule.LogBytes"/>
     public long LogBytes => schedule.LogBytes;
 
+    /// <summary>The bytes by which a snapshot that has to read cold values is behind the log.</summary>
+    public long LagBytes => _running is { HasAllChunks: false } running && replica.Cold.IsInUse
+        ? schedule.LeadOver(Math.Max(running.Chunks * ChunkBytes, file.WrittenBytes))
+        : 0;
+
     /// <summary>How long the last snapshot took; null before the first.</summary>
     public TimeSpan? LastDuration { get; private set; }
 

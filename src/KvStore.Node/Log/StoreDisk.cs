@@ -137,6 +137,7 @@ internal sealed class StoreDisk : IStoreLog
 
     public bool Write(IReadOnlyList<LogItem> items)
     {
+        Log.SnapshotLagBytes = _snapshots?.LagBytes ?? 0;
         var isWritten = Log.Write(items);
         _replica.Cold.Settle();
         return isWritten;

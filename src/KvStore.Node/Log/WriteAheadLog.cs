@@ -70,6 +70,9 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     /// <summary>The synced log has every item up to this Unix time.</summary>
     public long CompleteUntilMs => Writer!.ItemsSynced == Writer.ItemsAppended ? replica.NowMs - 1 : _syncedUntilMs;
 
+    /// <summary>Writers wait for these bytes as for unsynced ones; see <see cref="Snapshotter.LagBytes"/>.</summary>
+    public long SnapshotLagBytes { get; set; }
+
     public DiskCalls Calls { get; } = new(time);
 
     /// <summary>Is told how long each takes.</summary>
@@ -156,7 +159,8 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             writer.Write();
             Calls.End();
         }
-        replica.Window.Log.Report(PacesWriters(writer) ? UnsyncedBytes(writer) + writer.BufferedBytes : 0);
+        var unsyncedBytes = PacesWriters(writer) ? UnsyncedBytes(writer) + writer.BufferedBytes : 0;
+        replica.Window.Log.Report(unsyncedBytes + SnapshotLagBytes);
         return MayPublish;
     }
 

@@ -1,3 +1,4 @@
+using System.Reflection;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Node.Disk;
@@ -52,6 +53,33 @@ public sealed class StoreDiskTests : NodeSpec
     }
 
     [Fact]
+    public async Task Writers_wait_for_a_snapshot_of_cold_values_that_the_log_has_outrun()
+    {
+        using var disk = new FileDisk(_folder);
+        var settings = new ReplicaSettings { Durable = true, WriteWindowBytes = 4_096, ValuesInMemoryBytes = 1 };
+        using var replica = new Replica(settings, new(7), 1, "member");
+        var log = await OpenAsync(disk, replica, new() { Fsync = FsyncPolicy.Never, SnapshotAfterBytes = 1 });
+        var value = new byte[8_192];
+        replica.Writes.Set("key"u8, value);
+        await RunUntilAsync(log, replica, () => replica.Cold.IsInUse);
+        log.StartSnapshot().ShouldBeNull();
+        log.SnapshotIfDue();
+
+        for (var i = 0; i < 500; i++)
+        {
+            replica.Writes.Set("key"u8, value);
+            Write(log, replica);
+        }
+        replica.Window.Credit.Awaited.ShouldBe(["(log)"]);
+
+        await RunUntilAsync(log, replica, () => log.Receive(SnapshotStep.Instance) && !log.IsSnapshotting);
+        log.SnapshotError.ShouldBeNull();
+        Write(log, replica);
+        replica.Window.IsFull.ShouldBeFalse();
+        log.Stop(isInOrder: true);
+    }
+
+    [Fact]
     public async Task The_log_line_of_a_failed_command_leaves_out_the_message_of_the_exception()
     {
         using var replica = new Replica(new ReplicaSettings(), new(7), 1, "member");
@@ -77,7 +105,7 @@ public sealed class StoreDiskTests : NodeSpec
         var time = TimeProvider.System;
         var operatorLog = new OperatorLog(Logging.GetLogger(Sys, "store"), replica, time);
         var log = StoreDisk.Open(disk, settings, replica, operatorLog, time, TestActor, static _ => { });
-        log.Start(timers: null!);
+        log.Start(DispatchProxy.Create<ITimerScheduler, SilentTimers>());
         await RunUntilAsync(log, replica, () => !replica.Persistence.IsRecovering);
         replica.Advance(1_795_000_000_000);
         replica.Persistence.ExtendClockReservation();
@@ -92,5 +120,10 @@ public sealed class StoreDiskTests : NodeSpec
             log.SyncIfDue(mayBlock: false);
             log.Receive(await ExpectMsgAsync<object>(NodeFixture.Patience));
         }
+    }
+
+    public class SilentTimers : DispatchProxy
+    {
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => null;
     }
 }
