@@ -1,6 +1,5 @@
 using System.Numerics;
 using KvStore.Core.Memory;
-using KvStore.Core.Replication.Context;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Cold;

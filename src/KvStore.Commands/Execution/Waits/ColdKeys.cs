@@ -1,6 +1,5 @@
 using System.Text;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Values;
 using KvStore.Core.Flow;
 using KvStore.Core.Replication.Tiering;
 using KvStore.Core.Storage;

@@ -38,7 +38,7 @@ internal sealed unsafe class ResidentValues(Keyspace keyspace)
 
     public Resident? Find(ReadOnlySpan<byte> name) => _byName.TryGetValue(name, out var resident) ? resident : null;
 
-    public void Set(ReadOnlySpan<byte> name, in EntryPlace place, VersionStamp version, in ColdValue value)
+    public void Set(ReadOnlySpan<byte> name, EntryPlace place, VersionStamp version, in ColdValue value)
     {
         if (Find(name) is not { } resident)
         {

@@ -26,7 +26,7 @@ internal sealed unsafe class ColdEntries(Keyspace keyspace)
     }
 
     /// <summary>Describes the value at a place, which has no position yet.</summary>
-    public static ColdValue Describe(in EntryPlace place, ulong hash, int length) => new(
+    public static ColdValue Describe(EntryPlace place, ulong hash, int length) => new(
         hash, length, (uint)(place.Hash << PartitionBits) | (uint)(place.Slot / Keyspace.SlotsPerPartition), 0, 0);
 
     /// <summary>Frees the bytes of a value. The place is invalid afterwards.</summary>
@@ -45,7 +45,7 @@ internal sealed unsafe class ColdEntries(Keyspace keyspace)
         Exchange(ref place, name, new(entry.Version, entry.Kind, entry.ExpiresAtMs, value));
 
     /// <summary>Changes the positions of a cold value. Nothing moves, so a walk's visitor may call this.</summary>
-    public static void Update(in EntryPlace place, ColdValue cold)
+    public static void Update(EntryPlace place, ColdValue cold)
     {
         var page = place.Page;
         var before = page == null ? 0 : page->ChecksumOf(page->View.MemberAt(place.Offset));
@@ -115,7 +115,7 @@ internal sealed unsafe class ColdEntries(Keyspace keyspace)
     }
 
     // Not by Partition.NameOf, whose buffer the reader of a value may be using.
-    private static byte[] NameAt(Partition partition, in EntryPlace place)
+    private static byte[] NameAt(Partition partition, EntryPlace place)
     {
         if (!place.IsMember)
             return Record.Key(place.Key).ToArray();

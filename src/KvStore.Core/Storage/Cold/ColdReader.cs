@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using KvStore.Core.Flow;
 using KvStore.Core.Log;
 
 namespace KvStore.Core.Storage.Cold;

@@ -1,5 +1,3 @@
-using KvStore.Core.Flow;
-
 namespace KvStore.Core.Storage.Cold;
 
 /// <summary>Begins to read the cold values that a walk is about to visit, so that it will not block on them.</summary>

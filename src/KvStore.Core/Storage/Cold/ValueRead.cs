@@ -1,5 +1,4 @@
 using System.Buffers;
-using KvStore.Core.Flow;
 
 namespace KvStore.Core.Storage.Cold;
 
