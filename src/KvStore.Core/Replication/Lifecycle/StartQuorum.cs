@@ -64,8 +64,9 @@ internal sealed class StartQuorum(ReplicaContext context, Registrations registra
             .ToLookup(static e => e.Name, static e => e.Votes, StringComparer.Ordinal);
         var voters = Math.Max(context.LeastVoters, votes.Count(static node => node.Contains(true)));
         string[] names = [context.Identity.Name, .. others.Select(static p => p.Name)];
-        // Nodes without a vote count only when nobody is missing: some may have stopped before they could take it.
-        var present = votes.All(node => names.Contains(node.Key, StringComparer.Ordinal))
+        // A node may have stopped before it could take its vote. It counts if that cannot make a second majority:
+        // when there are no more nodes than votes, or nobody is missing.
+        var present = votes.Count <= voters || votes.All(node => names.Contains(node.Key, StringComparer.Ordinal))
             ? names.Length
             : names.Count(name => !votes.Contains(name) || votes[name].Contains(true));
         if (present <= voters / 2)

@@ -132,6 +132,23 @@ public sealed class WaitForMajorityTests
     }
 
     [Fact]
+    public void Two_of_three_nodes_start_although_one_had_not_taken_its_vote_yet()
+    {
+        using var cluster = CollectionTests.Started(2, Waiting, durable: true);
+        cluster.Told = static settings => settings with { TakesVote = false };
+        var learner = cluster.Start();
+        cluster.Run(3_000);
+        var (voter, withoutVote) = (cluster.Replicas[0].Incarnation, learner.Incarnation);
+        cluster.StopAll();
+
+        cluster.Restart(voter);
+        cluster.Restart(withoutVote);
+        cluster.Run(60_000);
+
+        cluster.Replicas.Select(static r => r.Ready).ShouldBe([true, true]);
+    }
+
+    [Fact]
     public void A_node_on_a_replaced_disk_waits_and_then_loads_the_database()
     {
         using var cluster = CollectionTests.Started(3, Waiting, durable: true);
