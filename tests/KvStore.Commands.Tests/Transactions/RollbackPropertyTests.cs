@@ -15,7 +15,8 @@ public sealed class RollbackPropertyTests
     private static readonly ReplicaSettings Settings =
         new() { Durable = true, MessageBytes = 200, LongestMessageBytes = 400 };
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(TestSeed.Value, 4)];
+    // In the last one, a transaction replaces its own write without naming it, which is no conflict.
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(TestSeed.Value, 4).Union([1045796156])];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -35,7 +35,8 @@ internal sealed class ConflictDetector(ReplicaContext context, Keyspace keyspace
             NoteTypeConflict(record, isPossible: false);
         if (record.Replaced == record.Version && record.Kind == RecordKind.Value)
             NoteRestored(record);
-        if (previous <= record.Replaced || IsTime(record.Key))
+        // A process has seen all of its own writes.
+        if (previous <= record.Replaced || previous.Incarnation == record.Version.Incarnation || IsTime(record.Key))
             return;
         context.Counters.Conflicts++;
         AddOverwrite(record, previous, isPossible: false);
