@@ -108,7 +108,8 @@ internal sealed class WatchesMissNothing : Invariant
             && r.Data.NewestVersion(name).Clock == version) is not { } replica)
             return long.MaxValue;
         (var lastMs, replica.Data.IgnoresUses) = (0L, true);
-        foreach (var field in NodeInspection.KeyspaceOf(replica).Members(name, nowMs: 0, out _))
+        // Only the names, because reading a cold value may fail.
+        for (var field = NodeInspection.KeyspaceOf(replica).Members(name, 0, out _).GetEnumerator(); field.MoveNext();)
         {
             var member = new StorageKey(0, key, KeyType.Hash, field.Name).ToArray();
             var deadlineMs = replica.Data.Live.FieldDeadlineOf(member);
