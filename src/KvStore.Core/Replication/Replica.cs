@@ -76,7 +76,8 @@ public sealed partial class Replica : IDisposable
         Quorum = new(_context, _peers, _contents, _stream, Data, Leadership);
         _collector = new(_context, _peers, _contents, _stream.Origins, Quorum.Tail);
         _status = new(_context, Definitions, _peers, _contents, _stream.Origins, Quorum.Tail, _collector.Closer);
-        var moves = new MoveParts(_context, _peers, _contents, _stream, Data.Writes, _repairs.Scheduler, Quorum.Tail);
+        var moves = new MoveParts(
+            _context, _peers, _contents, _stream, Data.Writes, _repairs.Scheduler, Quorum.Tail, Cold);
         Groups = new(Definitions, _status, moves);
         var rebuild = new Rebuild(_context, _peers, _contents, Quorum.Tail, _stream, _collector, Definitions);
         Returns = new(_context, _peers, _contents, _stream, Data.Writes, rebuild);

@@ -46,6 +46,9 @@ internal sealed class DocumentReader
 
     public KeyType Type => _schema.IsJson ? KeyType.Json : KeyType.Hash;
 
+    /// <summary>The fields that it reads of a hash; null for documents.</summary>
+    public IReadOnlyCollection<byte[]>? HashFields => _schema.IsJson ? null : _paths.Set;
+
     /// <summary>Whether an attribute, the filter, the score or the language depends on a field of a hash.</summary>
     public bool ReadsField(ReadOnlySpan<byte> field) => _schema.IsJson || _paths.Contains(field);
 

@@ -1,4 +1,5 @@
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Tiering;
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Search.Documents;
@@ -11,13 +12,14 @@ namespace KvStore.Search.Live;
 /// The keys that an index must read. Those that have changed or expired have a queue of their own, so that they do not
 /// wait behind those that a scan finds. Used on the store's turn.
 /// </summary>
-internal sealed class Backlog(DocumentReader reader, ReplicaData data, IKeyspace keyspace, Action wake)
+internal sealed class Backlog(DocumentReader reader, ReplicaData data, ColdTier cold, IKeyspace keyspace, Action wake)
 {
     /// <summary>A millisecond or two of reading.</summary>
     private const int StepsPerBatch = 100_000;
 
     private readonly ExpiringKeys _expiring = new();
     private ChangedKeys? _scanned;
+    private KeyFetches _fetches = new(cold);
 
     public DocumentReader Reader { get; set; } = reader;
 
@@ -34,7 +36,10 @@ internal sealed class Backlog(DocumentReader reader, ReplicaData data, IKeyspace
         + (RunningScan is { HasEnded: false } scan ? Math.Max(1, keyspace.Count - scan.Passed) : 0);
 
     /// <summary>True if a batch would read scanned keys, or complete the scan.</summary>
-    public bool HasScanned => _scanned?.Count > 0 || RunningScan is { HasEnded: true };
+    public bool HasScanned => !AwaitsDisk && (_scanned?.Count > 0 || RunningScan is { HasEnded: true });
+
+    /// <summary>True while the cold values of the next scanned keys are read.</summary>
+    public bool AwaitsDisk => _fetches.IsWaiting;
 
     public long Bytes => Changed.Bytes + _expiring.Bytes;
 
@@ -52,6 +57,7 @@ internal sealed class Backlog(DocumentReader reader, ReplicaData data, IKeyspace
     public void BeginScan(KeyScans scans)
     {
         EndScan();
+        _fetches = new(cold);
         (RunningScan = scans.Next()).Add(this);
     }
 
@@ -99,17 +105,19 @@ internal sealed class Backlog(DocumentReader reader, ReplicaData data, IKeyspace
     public List<Document> ReadBatch(int count, DocumentIndex indexed, Budget budget)
     {
         var documents = new List<Document>(Math.Min(count, Changed.Count + (_scanned?.Count ?? 0)));
-        Read(Changed);
-        RunningScan?.Unread -= _scanned is null ? 0 : Read(_scanned);
+        Read(Changed, fetched: null);
+        RunningScan?.Unread -= _scanned is null ? 0 : Read(_scanned, _scanned.Names);
         if (Unscanned == 0)
             EndScan();
         return documents;
 
-        int Read(ChangedKeys keys)
+        int Read(ChangedKeys keys, IEnumerable<byte[]>? fetched)
         {
             var (taken, endSteps) = (0, budget.Steps + StepsPerBatch);
             for (; taken < count && keys.Count > 0 && budget.Steps < endSteps; taken++)
             {
+                if (fetched is not null && !_fetches.MayTake(fetched, Reader.HashFields))
+                    break;
                 if (taken % Keyspace.MaxAhead == 0)
                     keys.FetchAhead(keyspace);
                 if (ReadNext(keys, indexed, budget) is { } document)

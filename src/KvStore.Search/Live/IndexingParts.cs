@@ -1,4 +1,5 @@
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Tiering;
 using KvStore.Core.Replication.Writes;
 using KvStore.Search.Catalog;
 using KvStore.Search.Jobs;
@@ -9,6 +10,8 @@ namespace KvStore.Search.Live;
 internal sealed class IndexingParts(IndexCatalog catalog, CommandViews views, ISearchHost host)
 {
     public ReplicaData Data { get; } = views.Replica.Data;
+
+    public ColdTier Cold { get; } = views.Replica.Cold;
 
     public IKeyspace Keyspace { get; } = views.Databases[0];
 

@@ -29,7 +29,7 @@ internal sealed class LiveIndex
     public LiveIndex(IndexSchema schema, IndexingParts parts)
     {
         (Schema, KnownFields, _parts, Documents) = (schema, schema.Fields.Count, parts, new(schema));
-        Backlog = new(new(schema), parts.Data, Keyspace, Wake);
+        Backlog = new(new(schema), parts.Data, parts.Cold, Keyspace, Wake);
         Backlog.BeginScan(parts.Scans);
     }
 
@@ -108,7 +108,7 @@ internal sealed class LiveIndex
         }
 
         if (!isUnindexed && name.Collection == Reader.Type)
-            Pending.AddValue(change.Entry.Value.Length);
+            Pending.AddValue(change.Entry.Length);
         Wake();
         return Pending.IndexBytes - before;
     }
@@ -249,7 +249,9 @@ internal sealed class LiveIndex
     /// <summary>Stops being busy if a turn has nothing to do for it.</summary>
     public bool TryRest()
     {
-        IsBusy = !IsRetired && (!IsReadable || HasReaders || _watches.Count + Backlog.Changed.Count > 0 || HasWork);
+        IsBusy = !IsRetired
+            && (!IsReadable || HasReaders || _watches.Count + Backlog.Changed.Count > 0
+                || Backlog.AwaitsDisk || HasWork);
         return !IsBusy;
     }
 

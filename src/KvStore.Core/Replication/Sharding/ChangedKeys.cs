@@ -47,7 +47,7 @@ internal sealed class ChangedKeys(Contents contents, KeyRegion region, DeferredD
         if (change.Kind == ChangeKind.Flushed)
             Lose("the donor was flushed");
         else if (change.Kind == ChangeKind.Written)
-            Add(change.Name, change.Entry.Value.Length);
+            Add(change.Name, change.Entry.Length);
         // A copy without its deadline does not expire by itself.
         else if (change.Kind == ChangeKind.Expired && deferred.Contains(OwnerOf(change.Name)))
             Add(change.Name);

@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Tiering;
 using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Sharding;
@@ -10,7 +11,8 @@ internal sealed record MoveParts(
     MutationStream Stream,
     ClientWrites Writes,
     SyncScheduler Syncs,
-    Tail Tail)
+    Tail Tail,
+    ColdTier Cold)
 {
     public Causality Causality => Stream.Causality;
 

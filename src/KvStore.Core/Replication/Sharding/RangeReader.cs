@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Tiering;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 
@@ -13,15 +14,18 @@ internal sealed class RangeReader
     private const int FewChunks = 16;
 
     private readonly RangeWalk _walk;
+    private readonly KeyFetches _fetches;
     private readonly DeferredDeadlines _deferred;
     private KeyTransfer? _bulk;
     private KeyTransfer? _small;
 
-    public RangeReader(ReplicaContext context, Contents contents, KeyRegion region, int chunkBytes)
+    public RangeReader(MoveParts parts, KeyRegion region, int chunkBytes)
     {
+        var contents = parts.Contents;
         FewBytes = (long)FewChunks * chunkBytes;
         _walk = new(contents.Keyspace, region, liveAtMs: 0);
-        _deferred = new(context, contents);
+        _fetches = new(parts.Cold);
+        _deferred = new(parts.Context, contents);
         Changes = new(contents, region, _deferred, FewBytes);
         Encoder = new(contents, Changes, _deferred, chunkBytes);
     }
@@ -41,6 +45,9 @@ internal sealed class RangeReader
 
     /// <summary>True once every key has been read, or queued as a change.</summary>
     public bool HasWalked { get; private set; }
+
+    /// <summary>True while the cold values of the walk's next keys are read.</summary>
+    public bool AwaitsDisk => _fetches.IsWaiting;
 
     /// <summary>The changes that are queued or being read, and the chunks that wait.</summary>
     public long BacklogBytes => Changes.Bytes + (_bulk?.Bytes ?? 0) + (_small?.Bytes ?? 0)
@@ -86,8 +93,9 @@ internal sealed class RangeReader
 
     private KeyTransfer? NextOfWalk()
     {
-        if (_walk.Next() is not { } key)
+        if (_walk.Search() is not { Count: > 0 } found || !_fetches.MayTake(found))
             return null;
+        var key = _walk.Next()!;
         Keys++;
         Changes.Remove(key);
         var transfer = new KeyTransfer(key);

@@ -21,7 +21,10 @@ internal sealed class RangeWalk(Keyspace keyspace, KeyRegion region, long liveAt
     public bool IsOver => _found.Count == 0 && _hasScannedAll;
 
     /// <summary>The storage key of the next key; null if a step over thousands of buckets found none.</summary>
-    public byte[]? Next()
+    public byte[]? Next() => Search().Count > 0 ? _found.Dequeue() : null;
+
+    /// <summary>The keys that <see cref="Next"/> will return first. This takes a step if none are left.</summary>
+    public IReadOnlyCollection<byte[]> Search()
     {
         if (_found.Count == 0 && !_hasScannedAll)
         {
@@ -29,7 +32,7 @@ internal sealed class RangeWalk(Keyspace keyspace, KeyRegion region, long liveAt
             _cursor = keyspace.ScanKeys(_cursor, KeysPerStep, Keyspace.AllDatabases, liveAtMs, ref names, region);
             _hasScannedAll = _cursor == 0;
         }
-        return _found.TryDequeue(out var name) ? name : null;
+        return _found;
     }
 
     private readonly struct Names(Queue<byte[]> found) : IKeyVisitor

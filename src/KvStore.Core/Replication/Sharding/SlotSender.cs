@@ -34,7 +34,7 @@ internal sealed class SlotSender : MoveTask
         CorruptStateException.ThrowUnless(!parts.Contents.IsSendingKeys, "Two moves would send keys at once.");
         _parts = parts;
         var chunkBytes = Math.Min(ChunkBytes, parts.Context.Settings.MessageBytes);
-        _reader = new(parts.Context, parts.Contents, move.Region, chunkBytes);
+        _reader = new(parts, move.Region, chunkBytes);
         _convergence = new(move, parts, _reader);
         parts.Contents.IsSendingKeys = true;
         parts.Contents.Keyspace.Changes.Subscribe(_reader.Changes);
@@ -60,9 +60,10 @@ internal sealed class SlotSender : MoveTask
     private Queue<byte[]> Chunks => _reader.Encoder.Chunks;
 
     // Only the first copy is throttled. Changes must be sent as fast as they come, or the move would never end.
-    private bool IsThrottled =>
-        !_reader.HasWalked
-        && _parts.Store.Map.Plan.EntriesPerSecond is > 0 and var rate
+    private bool IsThrottled => !_reader.HasWalked && (_reader.AwaitsDisk || IsAheadOfRate);
+
+    private bool IsAheadOfRate =>
+        _parts.Store.Map.Plan.EntriesPerSecond is > 0 and var rate
         && _reader.Entries * 1000 > (_parts.Context.ElapsedMs - _startedMs) * rate;
 
     // A value that is being fetched from a peer must not be left behind.

@@ -9,6 +9,9 @@ public struct ColdFetch(long maxBytes)
     /// <summary>How much more may be fetched.</summary>
     public long BytesLeft { get; internal set; } = maxBytes;
 
+    /// <summary>True if they should not return to memory.</summary>
+    public bool IsScan { get; init; }
+
     /// <summary>True if there was any.</summary>
     public bool HasColdValues { get; internal set; }
 

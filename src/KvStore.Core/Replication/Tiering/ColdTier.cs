@@ -126,7 +126,8 @@ public sealed unsafe class ColdTier
             || !entry.Stored.IsCold)
             return;
         var value = entry.Stored.Cold;
-        var isWarmed = !_keyspace.Uses.IsSuspended && DeservesMemory(_keyspace.Uses.IdleMs(place.Key), value.Length);
+        var isWarmed = !fetch.IsScan && !_keyspace.Uses.IsSuspended
+            && DeservesMemory(_keyspace.Uses.IdleMs(place.Key), value.Length);
         fetch.BytesLeft -= value.Length;
         fetch.HasColdValues = true;
         if (Reader.Fetch(value, isWarmed ? name.ToArray() : null) is { } wait)
