@@ -132,7 +132,7 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
     // A peer that has only begun to lose messages still counts as healthy, as all do while this replica loads.
     private void Hedge(IncarnationId origin, OriginProgress progress, Backfill backfill)
     {
-        var isNew = SourceOf(origin) is { } source && IsWaiting(source, origin) && IsNewMember(source);
+        var isNew = SourceOf(origin) is { } source && IsNewMember(source);
         if ((context.ElapsedMs < backfill.HedgeAtMs && !(isNew && backfill.HedgedFrom <= progress.Applied))
             || peers.All.Where(peer => peer != (peers.Find(backfill.Donor) ?? SourceOf(origin)))
                 .Where(peer => IsWaiting(peer, origin)
