@@ -28,7 +28,7 @@ internal sealed class StampsGrow(RunView view) : Invariant(view)
             return;
         if (written is { IsCommitted: true, Number: > 1 }
             && View.Ledger.Of(written.Origin).ElementAtOrDefault((int)written.Number - 2) is { } last
-            && written.Version.Clock <= last.Version.Clock)
+            && written.WrittenClock <= last.WrittenClock)
             Fail($"{written} is committed after {last}");
         if (!_machines.TryGetValue(written.Origin, out var machine)
             || machine.Disk is null
