@@ -104,14 +104,21 @@ internal sealed partial class ColdValues
         {
             await LongValues.GetAsync(server, ProbedKeys, SampleTime / 4, Clients);
             var idle = await LongValues.GetAsync(server, ProbedKeys, SampleTime, clients: 1);
-            var others = SampleAsync(server, Keys, 1);
-            var busy = await LongValues.GetAsync(server, ProbedKeys, SampleTime, clients: 1);
-            return (Idle: (Own: idle, Others: default(Sample)), Busy: (Own: busy, Others: await others));
+            return (Idle: (Own: idle, Others: default(Sample)), Hot: await BesideAsync(server, ProbedKeys),
+                Cold: await BesideAsync(server, Keys));
         });
         foreach (var (server, own) in servers.Zip(samples))
         {
             AddProbe(server, "idle", own.ConvertAll(static s => s.Idle));
-            AddProbe(server, "beside uniform GET", own.ConvertAll(static s => s.Busy));
+            // This shows how much of the delay comes from busy cores rather than from the disk.
+            AddProbe(server, "beside GET of hot keys", own.ConvertAll(static s => s.Hot));
+            AddProbe(server, "beside uniform GET", own.ConvertAll(static s => s.Cold));
+        }
+
+        async Task<(LoadResult, Sample)> BesideAsync(Server server, int keys)
+        {
+            var others = SampleAsync(server, keys, 1);
+            return (await LongValues.GetAsync(server, ProbedKeys, SampleTime, clients: 1), await others);
         }
     }
 
