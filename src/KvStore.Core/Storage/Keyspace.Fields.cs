@@ -128,7 +128,7 @@ public sealed unsafe partial class Keyspace
             partition.Fields.Review(Find(key, out _), _nowMs);
             // The review may have moved the record, in which a long value lies.
             place = Find(key, out _);
-            return stored.Value.Length > CopiedValueBytes ? place.Read(_codec) : stored;
+            return stored.Stored.Raw.Length > CopiedValueBytes ? place.Read(_codec) : stored;
         }
         return stored;
     }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Cold;
 using KvStore.Core.Storage.Sets;
 using KvStore.Core.Storage.Sweeps;
 using KvStore.Core.Versioning;
@@ -206,11 +207,11 @@ public sealed unsafe partial class Keyspace
     {
         UndoLog?.OnWriting(partition, key, place, entry.Kind);
         // The value may lie in a page that the write moves.
-        var value = entry.Value;
+        var value = entry.Stored.Raw;
         var isCopied = value.Length <= CopiedValueBytes;
         if (isCopied)
             value = ShortCopy.Copy(value, _written);
-        stored = new(entry.Version, entry.Kind, entry.ExpiresAtMs, value);
+        stored = new(entry.Version, entry.Kind, entry.ExpiresAtMs, new StoredValue(value, entry.Stored.Reader));
         partition.Write(ref place, key, stored, new(UndoLog));
         if (!isCopied)
             TryGet(key, out stored);
@@ -228,7 +229,7 @@ public sealed unsafe partial class Keyspace
         if (place.Type == KeyType.None && place.Key != null)
         {
             // The value may lie in the record, which moves when it loses its head or its members.
-            if (entry.Value.Overlaps(new ReadOnlySpan<byte>(place.Key, place.Key->Size)))
+            if (entry.Stored.Raw.Overlaps(new ReadOnlySpan<byte>(place.Key, place.Key->Size)))
                 entry = new(entry.Version, entry.Kind, entry.ExpiresAtMs, entry.Value.ToArray());
             var newest = partition.DropUpTo(ref place, entry.Version, UndoLog);
             (place, previous) = (place.Own, newest > previous ? newest : previous);

@@ -104,6 +104,28 @@ public sealed class ColdClusterTests : RoundSpec
         Connect("n1", "one").Lines("KVDATA EXPORT 0").ShouldContain("IOERR a cold value can't be read");
     }
 
+    [Theory]
+    [InlineData("PEXPIRE k 1000", "PERSIST k", "GET k")]
+    [InlineData("PEXPIRE h 1000", "PERSIST h", "HGET h g")]
+    [InlineData("HPEXPIRE h 99000 FIELDS 1 f; PEXPIRE h 1000", "PERSIST h", "HGET h g")]
+    public void A_value_that_cannot_be_read_when_its_late_renewal_commits_does_not_look_absent(
+        string expiry, string renewal, string read)
+    {
+        Client.Lines(expiry.Split("; ")).ShouldEndWith("1");
+        foreach (var host in Nodes.Hosts)
+            host.Folder!.Damage("precious");
+        ProposeOnly(Client, renewal);
+        Nodes.Run(1_500);
+        Heal();
+        Client.AwaitLines().ShouldEndWith("1");
+
+        Client.Lines(read).ShouldContain("IOERR");
+
+        Nodes["n2"].Folder!.Damage("qrecious");
+        Nodes.Run(1_000);
+        Client.Lines(read).ShouldBe("precious");
+    }
+
     [Fact]
     public void A_fault_that_passes_heals_without_a_peer()
     {

@@ -89,6 +89,8 @@ public sealed class Copies : IChangeListener
     {
         if (change.Kind == ChangeKind.Discarded)
             CloseWhere(static _ => true);
+        else if (change.Kind == ChangeKind.Written && !change.Entry.IsReadable)
+            CloseWhere(static _ => true);
         for (var i = 0; i < _open.Count && change.Kind == ChangeKind.Written; i++)
             _open[i].Add(change.Name, change.Entry);
     }

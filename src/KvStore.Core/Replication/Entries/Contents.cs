@@ -33,7 +33,7 @@ internal sealed class Contents : IDisposable
         Keyspace = new(context.HashSeed);
         Expiry = new(context, Keyspace);
         Live = Expiry.Live;
-        Renewals = new(context.Outbox, Keyspace, record => Apply(record, out _));
+        Renewals = new(context.Outbox, Keyspace);
         RenewalHistory = new(context, Keyspace, Live);
         Conflicts = new(context, Keyspace, Displaced);
         Patches = new(context.Outbox, this);

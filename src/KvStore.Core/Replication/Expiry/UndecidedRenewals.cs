@@ -8,7 +8,7 @@ namespace KvStore.Core.Replication.Expiry;
 /// Keeps the values that an undecided entry renews, because it may be committed at any time after they have expired.
 /// They stay until its number is decided, even if another entry replaces it.
 /// </summary>
-internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<EntryRecord> restore)
+internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace)
 {
     // The keys and fields that the entry renews. Members below the clock belong to an earlier collection.
     private readonly List<(byte[] Name, ulong FromClock)> _renewed = [];
@@ -95,9 +95,9 @@ internal sealed class UndecidedRenewals(Outbox log, Keyspace keyspace, Action<En
             return;
         foreach (var name in keyspace.Kept.Names.ToArray())
         {
-            if (keyspace.TryGet(name, out var own) && own.Kind == EntryKind.Missing && TryGet(name, out var value)
-                && value.IsReadable)
-                restore(EntryRecord.Of(name, value));
+            // One that can't be read returns as a cold value, so that it is repaired and does not look absent.
+            if (keyspace.TryGet(name, out var own) && own.Kind == EntryKind.Missing && TryGet(name, out var value))
+                keyspace.Apply(name, value, out _, out _);
         }
 
         Clear();
