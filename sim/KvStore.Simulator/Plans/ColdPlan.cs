@@ -39,7 +39,13 @@ internal sealed record ColdPlan
         return plan with
         {
             Replica = plan.Replica with { LeastColdBytes = Pick(1, 4, 8, 40) },
-            Durability = durability with { SegmentBytes = 32 * 1024, SnapshotAfterBytes = Pick(4, 16, 64) * 1024 },
+            Durability = durability with
+            {
+                SegmentBytes = 32 * 1024,
+                SnapshotAfterBytes = Pick(4, 16, 64) * 1024,
+                // Only the scrubber finds the damage of a value that nobody reads.
+                ScrubInterval = TimeSpan.FromSeconds(5),
+            },
             Cold = !hasFaults ? cold : cold with
             {
                 SlowReads = Pick(0, 0.002, 0.05),
