@@ -6,12 +6,13 @@ const require = createRequire(process.env.CLIENT_MODULES ? process.env.CLIENT_MO
 const [library, ...ports] = process.argv.slice(2);
 const sentinels = ports.map(port => ({ host: "127.0.0.1", port: Number(port) }));
 
-// Otherwise node-redis waits for a dead master that a sentinel has named before noticing its death.
-const nodeClientOptions = { socket: { reconnectStrategy: false } };
+// Otherwise node-redis hangs if a node dies during its handshake, or waits for a dead master that a sentinel has named.
+const options = { disableClientInfo: true, socket: { reconnectStrategy: false } };
+const safeOptions = { nodeClientOptions: options, sentinelClientOptions: options };
 const client =
   library === "ioredis"
     ? new (require("ioredis"))({ sentinels, name: "mymaster" })
-    : require("redis").createSentinel({ sentinelRootNodes: sentinels, name: "mymaster", nodeClientOptions });
+    : require("redis").createSentinel({ sentinelRootNodes: sentinels, name: "mymaster", ...safeOptions });
 client.on("error", () => {});
 if (library !== "ioredis") await client.connect();
 
