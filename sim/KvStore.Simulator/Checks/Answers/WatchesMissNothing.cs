@@ -3,9 +3,11 @@ using System.Text;
 using KvStore.Client;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Watching;
 using KvStore.Core.Storage;
 using KvStore.Simulator.Cluster;
+using KvStore.Simulator.Ledgers;
 
 namespace KvStore.Simulator.Checks.Answers;
 
@@ -18,6 +20,7 @@ internal sealed class WatchesMissNothing : Invariant
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private readonly List<Mirror> _mirrors = [];
+    private readonly HashSet<(string Key, ulong Clock)> _memberDeletions = [];
     private readonly Random _random;
 
     public WatchesMissNothing(RunView view)
@@ -46,6 +49,14 @@ internal sealed class WatchesMissNothing : Invariant
 
     private IEnumerable<Replica> Replicas =>
         View.Recovered.Select(static m => m.Process!.Replica!).Where(static r => r.Ready);
+
+    /// <inheritdoc/>
+    public override void OnAccepted(Written written)
+    {
+        var name = StorageKey.Parse(Encoding.Latin1.GetBytes(written.Key));
+        if (name.IsMember && written.Kind == RecordKind.Deleted)
+            _memberDeletions.Add((Encoding.Latin1.GetString(name.Key), written.Version.Clock));
+    }
 
     /// <inheritdoc/>
     public override string? WhatIsUnsettled()
@@ -92,8 +103,11 @@ internal sealed class WatchesMissNothing : Invariant
     {
         foreach (var (key, stored) in database)
         {
+            // A string's last write may be the deletion of a member, by a node that still had a collection there.
             if (!mirror.Keys.TryGetValue(key, out var copy) || copy.ExpiresAtMs != stored.ExpiresAtMs
-                || (stored.IsString ? copy.Version != stored.Version : copy.Version < stored.Version))
+                || copy.Version < stored.Version
+                || (stored.IsString && copy.Version > stored.Version
+                    && !_memberDeletions.Contains((key, copy.Version))))
                 return $"a watch's mirror has {key} as {copy?.ToString() ?? "absent"}, not {stored}; {mirror.Last}";
         }
         return mirror.Keys.Where(key => !database.ContainsKey(key.Key) && key.Value.IsLiveAt(View.LatestClockMs))
