@@ -5,7 +5,7 @@ import { eventually, startCluster } from "../support/nodes.mjs";
 import { answer, button, cell, dialog, link, openConsole, openKey, region, see, select } from "../support/pages.mjs";
 
 test("Two replicas show a key's versions and a conflict's values, and are repaired", async t => {
-  const nodes = await startCluster(t, ["g1", "g1"]);
+  const nodes = await startCluster(t, ["g1", "g1"], { "kv.consistency.local": "all" });
   const [first, second] = nodes;
   // Writes are concurrent only if both are made before either arrives.
   await eventually(async () => {
