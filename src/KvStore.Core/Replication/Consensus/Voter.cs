@@ -58,6 +58,9 @@ internal sealed class Voter(
         else if (last.Term == question.Term && last.Round == question.Round)
             _waiting = (question, _waiting.Value.SinceMs);
         Settle();
+        // Mutations behind a known gap are overdue already.
+        if (_waiting is not null && stream.Backfills.IsRequesting)
+            stream.Causality.Fetch(question.Position, question.Replica);
     }
 
     /// <summary>Answers the waiting question once this replica has all that its leader had.</summary>

@@ -13,6 +13,10 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
 
     private readonly Dictionary<IncarnationId, Backfill> _underWay = [];
 
+    /// <summary>True while a donor has been asked for mutations that are still missing.</summary>
+    public bool IsRequesting =>
+        _underWay.Count > 0 && _underWay.Values.Any(static backfill => backfill.Donor != IncarnationId.None);
+
     /// <summary>Asks for what is missing of every origin.</summary>
     public void RequestAll()
     {
@@ -132,7 +136,7 @@ internal sealed class Backfills(ReplicaContext context, Registrations registrati
     // A peer that has only begun to lose messages still counts as healthy, as all do while this replica loads.
     private void Hedge(IncarnationId origin, OriginProgress progress, Backfill backfill)
     {
-        var isNew = SourceOf(origin) is { } source && IsNewMember(source);
+        var isNew = SourceOf(origin) is { } source && IsWaiting(source, origin) && IsNewMember(source);
         if ((context.ElapsedMs < backfill.HedgeAtMs && !(isNew && backfill.HedgedFrom <= progress.Applied))
             || peers.All.Where(peer => peer != (peers.Find(backfill.Donor) ?? SourceOf(origin)))
                 .Where(peer => IsWaiting(peer, origin)
