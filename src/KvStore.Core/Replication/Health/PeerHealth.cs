@@ -81,7 +81,10 @@ public sealed class PeerHealth
     internal bool HasSymptom => Cause is not (HealthCause.None or HealthCause.Recovering);
 
     /// <summary>Orders nodes by how soon they are likely to send data. 0 for a silent one.</summary>
-    internal int Promptness => !IsHeard ? 0 : IsStuck ? 1 : !Answers ? 2 : State == HealthState.Lagging ? 3 : 4;
+    /// <remarks>One that has not completed a round trip yet may not hear a request.</remarks>
+    internal int Promptness => !IsHeard ? 0 : IsStuck ? 1
+        : !IsPresent || Trips is { IsConfirmed: false } ? 2
+        : State == HealthState.Lagging ? 3 : 4;
 
     internal IncarnationId Node { get; }
 

@@ -102,6 +102,22 @@ public sealed class BackfillsTests
     }
 
     [Fact]
+    public void A_peer_that_has_completed_a_round_trip_is_asked_before_one_that_has_not_yet()
+    {
+        var context = _bench.Context;
+        context.StoredProtocol.Activate(context.StoredProtocol.Cluster, ProtocolVersion.PeerHealth);
+        foreach (var holder in (int[])[2, 3, 4])
+            _bench.Hear(PartBench.StatusOf(holder, All) with { Protocol = context.Protocol() });
+        _backfills.RequestAll();
+        AskedName().ShouldBe("n2");
+
+        _bench.Peers.Health.Receive(new ReachReport(new(4), new(1), Sequence: 1, SentMs: 1, EchoMs: 1, default, []));
+        _backfills.RequestAll();
+
+        AskedName().ShouldBe("n4", "the origin may not hear this replica");
+    }
+
+    [Fact]
     public void One_that_receives_a_whole_keyspace_asks_for_nothing()
     {
         _bench.Lifecycle.Rebuild();
