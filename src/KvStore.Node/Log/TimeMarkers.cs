@@ -45,10 +45,15 @@ internal sealed class TimeMarkers(Replica replica, bool isEnabled)
         var isFlush = flush != (_flush ??= flush) && item is MutationsItem or FlushVersionItem;
         if (isFlush)
             _flush = flush;
-        while (replica.Writes.FlushMarkers.TryTake(out var marker))
+        if (item is MutationsItem { Message: var message })
         {
-            writer.AppendUncounted(marker);
-            isFlush = true;
+            // One turn may have several flushes.
+            isFlush |= message.BeginsWithFlush;
+            while (replica.Writes.FlushMarkers.TryTake(message, out var marker))
+            {
+                writer.AppendUncounted(marker);
+                isFlush = true;
+            }
         }
         if (nowMs == _clockMs && !isFlush)
             return;

@@ -81,8 +81,11 @@ public sealed class MomentPropertyTests : IDisposable
         Replica.Persistence.ExtendClockReservation();
         Replica.Tick();
         Replica.Flush();
-        while (Replica.Writes.FlushMarkers.TryTake(out var marker))
-            _history.At(Replica.NowMs, marker);
+        foreach (var item in Replica.Outbox.Items.OfType<MutationsItem>())
+        {
+            while (Replica.Writes.FlushMarkers.TryTake(item.Message, out var marker))
+                _history.At(Replica.NowMs, marker);
+        }
         _history.At(Replica.NowMs, Replica.Outbox.Items);
         Replica.Outbox.Clear();
         Replica.Persistence.SyncStarting();

@@ -143,6 +143,23 @@ public sealed class KeptFilesTests : NodeSpec
         writes.Times.Distinct().Count(static time => time > 0).ShouldBe(protocol == 17 ? 21 : 0);
     }
 
+    [Theory]
+    [InlineData("FLUSHALL")]
+    [InlineData("FLUSHDB")]
+    public async Task Each_flush_of_a_pipeline_has_a_moment_with_the_writes_before_it(string flush)
+    {
+        await using var node = await StartAsync();
+        await node.TalkAsync("SET a 1\n");
+        await node.TalkAsync($"{flush}\nMSET a 1 b 1\n{flush}\nMSET a 1 b 1 c 1\n{flush}\nKVHISTORY FILES\n");
+
+        var source = new FolderHistory(_folder);
+        List<long> keys = [];
+        foreach (var listed in (await Timeline.ReadAsync([source])).Flushes)
+            keys.Add(await MomentBackup.WriteAsync([source], listed.At, Path.Combine(_folder, $"{keys.Count}.kvb")));
+
+        keys.ShouldBe([1, 2, 3]);
+    }
+
     private static async Task<byte[]> ReadAsync(IHistorySource source, HistoryFile file)
     {
         var bytes = new byte[file.Length];

@@ -193,9 +193,17 @@ public sealed partial class ClientWrites
     /// <summary>Removes everything, by raising the flush version above every version this replica has seen.</summary>
     public void FlushAll()
     {
+        EndMessageBeforeFlush();
         var version = NextStamp();
         _contents.RaiseFlushVersion(version);
         Queue(new EntryRecord(RecordKind.Flush, version, VersionStamp.None, 0, [], []));
+    }
+
+    /// <summary>An undo cuts the log between messages, and should keep the writes that came just before.</summary>
+    internal void EndMessageBeforeFlush()
+    {
+        if (!Scope.IsOpen)
+            _stream.PublishPending();
     }
 
     /// <summary>Queues the mutation of an entry that was written here.</summary>

@@ -18,6 +18,17 @@ public sealed class FlushMarkers
             _waiting.Enqueue(new(first, database));
     }
 
-    /// <summary>Removes the oldest.</summary>
-    public bool TryTake([NotNullWhen(true)] out FlushMarkerItem? marker) => _waiting.TryDequeue(out marker);
+    /// <summary>Removes the oldest, if its flush is in a message that is about to be logged, or was before it.</summary>
+    public bool TryTake(Mutations message, [NotNullWhen(true)] out FlushMarkerItem? marker) =>
+        _waiting.TryPeek(out marker) && Reaches(message, marker.First.Clock) && _waiting.TryDequeue(out marker);
+
+    private static bool Reaches(Mutations message, ulong clock)
+    {
+        for (var rest = message.Records.Span; !rest.IsEmpty;)
+        {
+            if (EntryRecord.Read(ref rest, message.Origin).WrittenClock >= clock)
+                return true;
+        }
+        return false;
+    }
 }

@@ -32,6 +32,8 @@ public sealed class FlushWalk
     /// <summary>Deletes about so many keys. Those outside the region stay.</summary>
     public void Step(int budget, KeyRegion region)
     {
+        if (!_isMarked)
+            _writes.EndMessageBeforeFlush();
         var (keys, owned) = (new KeyNames(_only), region.Within(_contents.Owned));
         _cursor = _contents.Keyspace.ScanKeys(
             _cursor, budget, _only ?? Keyspace.AllDatabases, Keyspace.Everything, ref keys, owned);

@@ -190,6 +190,9 @@ public readonly ref struct EntryRecord
     internal static RecordKind Skip(scoped ref ReadOnlySpan<byte> source, out ReadOnlySpan<byte> key) =>
         (RecordKind)(Split(ref source, out _, out key, out _) & KindMask);
 
+    /// <summary>The kind of the first record.</summary>
+    internal static RecordKind KindOf(ReadOnlySpan<byte> records) => (RecordKind)(records[0] & KindMask);
+
     /// <summary>Checks that <paramref name="source"/> is exactly <paramref name="count"/> records.</summary>
     /// <param name="source">The bytes.</param>
     /// <param name="count">How many are announced.</param>

@@ -14,6 +14,9 @@ public sealed record Mutations(IncarnationId Origin, long First, int Count, Read
     /// <summary>Number of the last one.</summary>
     public long Last => First + Count - 1;
 
+    /// <summary>True if the first one removes everything.</summary>
+    public bool BeginsWithFlush => !Records.IsEmpty && EntryRecord.KindOf(Records.Span) == RecordKind.Flush;
+
     /// <summary>The writes of other groups that the sender knew of. They are sent, but not logged.</summary>
     public VersionVector Dependencies { get; init; } = VersionVector.Empty;
 
