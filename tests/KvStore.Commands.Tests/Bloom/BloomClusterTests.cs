@@ -6,10 +6,14 @@ namespace KvStore.Commands.Tests.Bloom;
 
 public sealed class BloomClusterTests : RoundSpec
 {
-    [Fact]
-    public void At_the_default_levels_a_follower_that_lags_gives_no_false_negative()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void At_the_default_levels_a_follower_that_lags_gives_no_false_negative(bool readsLocally)
     {
         var (writer, reader) = (Nodes.Connect("n1"), Nodes.Connect("n2"));
+        if (readsLocally)
+            reader.Lines("CONSISTENCY READ one").ShouldBe("OK");
         const string script = "\"BF.EXISTS $1 $2\"";
         var digest = reader.Lines($"SCRIPT LOAD {script}");
         (string, string)[] lookups =
@@ -17,7 +21,8 @@ public sealed class BloomClusterTests : RoundSpec
             ("a", "BF.EXISTS k a"), ("b", "MULTI\nBF.EXISTS k b\nEXEC"), ("c", $"EVAL_RO {script} 1 k c"),
             ("d", $"EVALSHA_RO {digest} 1 k d"),
         ];
-        foreach (var (item, lookup) in lookups)
+        // A read-only script is a plain read.
+        foreach (var (item, lookup) in readsLocally ? lookups[..2] : lookups)
         {
             Nodes.Delays = static (_, message) => message is Mutations;
             writer.Lines($"BF.ADD k {item}").ShouldBe("1");

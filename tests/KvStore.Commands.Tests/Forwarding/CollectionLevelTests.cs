@@ -11,6 +11,7 @@ public sealed class CollectionLevelTests : IDisposable
     [Theory]
     [InlineData("CONDITIONAL leader", "SADD s m", 1)]
     [InlineData("CONDITIONAL linearizable", "SADD s m", 1)]
+    [InlineData("WRITE one CONDITIONAL leader", "SADD s m", 1)]
     [InlineData("CONDITIONAL one", "SADD s m", 0)]
     [InlineData("CONDITIONAL leader", "LMPOP 1 q LEFT", 1)]
     public void A_write_to_a_collection_runs_on_the_leader_unless_the_client_chooses_level_one(

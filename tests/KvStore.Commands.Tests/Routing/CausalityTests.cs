@@ -86,7 +86,7 @@ public sealed class CausalityTests : IDisposable
     private string Named(string command) => command
         .Replace("{data}", _data, StringComparison.Ordinal).Replace("{guard}", _guard, StringComparison.Ordinal);
 
-    // Two connections of a pool read, which another group spreads over its two nodes.
+    // Two connections of a pool read from any replica, so another group spreads them over its two nodes.
     private string[] ReadAfter(string node, string acquire)
     {
         var (taker, other) = (_groups.Connect(node).Begin(acquire), _groups.Connect(node));
@@ -95,7 +95,11 @@ public sealed class CausalityTests : IDisposable
         if (!isTaken)
             _groups.Delays = static (_, _) => false;
         taker.AwaitLines().ShouldBeOneOf("OK", "job");
-        TestClient[] readers = [taker.Begin($"GET {_data}"), other.Begin($"GET {_data}")];
+        TestClient[] readers = [taker, other, _groups.Connect(node)];
+        foreach (var local in readers[..2])
+            local.Lines("CONSISTENCY READ one").ShouldBe("OK");
+        foreach (var reader in readers)
+            reader.Begin($"GET {_data}");
         _groups.Run(300);
         _groups.Delays = static (_, _) => false;
         return Array.ConvertAll(readers, static reader => reader.AwaitLines());

@@ -53,12 +53,13 @@ public sealed class PartialPartitionTests
     public void A_lost_lease_is_granted_again_with_the_next_tick()
     {
         using var nodes = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+        nodes.Run(100);
         var (client, sinceMs) = (nodes.Connect("n3"), nodes.Net.NowMs);
         nodes.Net.Loses = (_, _, message) => message is LinkSegment { Number: 0, Address.IsFromCaller: true }
-            && nodes.Net.NowMs - sinceMs < 200;
+            && nodes.Net.NowMs == sinceMs;
 
         client.Lines("INCR n").ShouldBe("1");
-        (nodes.Net.NowMs - sinceMs).ShouldBeInRange(200, 300);
+        (nodes.Net.NowMs - sinceMs).ShouldBe(100);
     }
 
     [Fact]

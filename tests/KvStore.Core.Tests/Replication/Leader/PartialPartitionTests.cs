@@ -256,7 +256,28 @@ public sealed class PartialPartitionTests
     }
 
     [Fact]
-    public void A_leader_whose_handover_has_failed_tries_again_at_once() => RunRandom(nodes: 5, seed: 9).ShouldBeNull();
+    public void A_leader_whose_handover_has_failed_tries_again_at_once()
+    {
+        using var net = new FaultyNetwork(3);
+        net.Cut(1, 3);
+        net.OneWay(1, 2, static message => message is ReplicaStatus { Leader.Term: 0 } ? Lost : 0);
+        RunUntilClaiming(isClaiming: false);
+        net.Run(100);
+        net[2].Leadership.Declines = true;
+        RunUntilClaiming(isClaiming: true);
+
+        net[2].Leadership.Declines = false;
+
+        RunUntilClaiming(isClaiming: false).ShouldBeLessThan(500);
+
+        long RunUntilClaiming(bool isClaiming)
+        {
+            var sinceMs = net.NowMs;
+            for (; net[1].Leadership.IsClaiming != isClaiming; net.Run(100))
+                (net.NowMs - sinceMs).ShouldBeLessThan(PromisedMs);
+            return net.NowMs - sinceMs;
+        }
+    }
 
     [Fact]
     public void A_leader_on_lossy_links_hands_over_in_time_for_a_node_that_it_cannot_reach() =>
