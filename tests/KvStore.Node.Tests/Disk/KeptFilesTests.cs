@@ -149,15 +149,16 @@ public sealed class KeptFilesTests : NodeSpec
     public async Task Each_flush_of_a_pipeline_has_a_moment_with_the_writes_before_it(string flush)
     {
         await using var node = await StartAsync();
-        await node.TalkAsync("SET a 1\n");
-        await node.TalkAsync($"{flush}\nMSET a 1 b 1\n{flush}\nMSET a 1 b 1 c 1\n{flush}\nKVHISTORY FILES\n");
+        int[] counts = [.. Enumerable.Range(1, 12)];
+        var writes = counts.Select(n => string.Concat(counts[..n].Select(static key => $"SET {key} v\n")));
+        await node.TalkAsync(string.Concat(writes.Select(some => $"{some}{flush}\n")) + "KVHISTORY FILES\n");
 
         var source = new FolderHistory(_folder);
         List<long> keys = [];
         foreach (var listed in (await Timeline.ReadAsync([source])).Flushes)
             keys.Add(await MomentBackup.WriteAsync([source], listed.At, Path.Combine(_folder, $"{keys.Count}.kvb")));
 
-        keys.ShouldBe([1, 2, 3]);
+        keys.ShouldBe(counts.Select(static n => (long)n));
     }
 
     private static async Task<byte[]> ReadAsync(IHistorySource source, HistoryFile file)

@@ -1,0 +1,81 @@
+using static KvStore.Core.Tests.Replication.Leader.FaultyNetwork;
+
+namespace KvStore.Core.Tests.Replication.Leader;
+
+/// <summary>A connected majority is served while the other links have random faults.</summary>
+public sealed class RandomLinkFaultTests
+{
+    private const long PromisedMs = 5_000;
+
+    [Fact]
+    public void A_leader_on_lossy_links_hands_over_in_time_for_a_node_that_it_cannot_reach() =>
+        RunRandom(nodes: 5, seed: 311).ShouldBeNull();
+
+    [Theory]
+    [InlineData(3, 4)]
+    [InlineData(5, 5)]
+    [Trait("Category", "Gate")]
+    public void A_connected_majority_is_served_under_random_faults_of_the_other_links(int nodes, int seeds)
+    {
+        var failures = Enumerable.Range(0, seeds).Select(seed => RunRandom(nodes, seed)).OfType<string>();
+
+        string.Join('\n', failures).ShouldBeEmpty();
+    }
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void A_connected_majority_is_served_under_many_more_of_them(int nodes) =>
+        A_connected_majority_is_served_under_random_faults_of_the_other_links(nodes, seeds: 60);
+
+    // The second set of faults begins from whatever the first has left. Even seeds have only permanent cuts.
+    private static string? RunRandom(int nodes, int seed)
+    {
+        using var net = new FaultyNetwork(nodes);
+        var random = new Random(seed);
+        for (var phase = 0; phase < 2; phase++)
+        {
+            int[] all = [.. Enumerable.Range(1, nodes)];
+            random.Shuffle(all);
+            var (healthy, faults) = (all[(nodes / 2)..], $"seed {seed} at {net.NowMs}:");
+            net.Heal();
+            for (var sick = 0; sick < nodes / 2; sick++)
+            {
+                foreach (var other in all[(sick + 1)..])
+                    faults += $" {all[sick]}-{other} {Harm(net, all[sick], other, random, seed % 2 == 0 ? 6 : 11)},";
+            }
+            var moves = net.Moves(healthy[0]);
+            net.Run(10_000);
+            var (pauseMs, views) = (net.LongestPauseMs(healthy), net.History.Count);
+            net.Run(8_000);
+            (pauseMs, moves) = (Math.Max(pauseMs, net.LongestPauseMs(healthy)), net.Moves(healthy[0]) - moves);
+            // A flapping link that completes a majority may move the role each time that it has been up for 3 s.
+            if (pauseMs > PromisedMs || moves > 18 / 3 || (seed % 2 == 0 && net.History.Count > views))
+                return $"{faults} paused {pauseMs} ms, {moves} moves: {string.Join(' ', net.History)}";
+        }
+        return null;
+    }
+
+    private static string Harm(FaultyNetwork net, int one, int other, Random random, int kinds)
+    {
+        var (kind, ms) = (random.Next(kinds), 100 * random.Next(4, 40));
+        var name = kind switch
+        {
+            < 3 => "whole", 3 => "cut", 4 => "mute", 5 => "deaf",
+            6 or 7 => "lossy", 8 => $"slow {ms}", _ => $"flap {ms}",
+        };
+        int DelayMs(bool isOutward) => kind switch
+        {
+            < 3 => 0,
+            3 => Lost,
+            4 or 5 => isOutward == (kind == 4) ? Lost : 0,
+            6 or 7 => random.Next(100) < 40 ? Lost : 0,
+            8 => ms,
+            _ => net.NowMs / ms % 2 == 0 ? Lost : 0,
+        };
+        net.OneWay(one, other, _ => DelayMs(isOutward: true));
+        net.OneWay(other, one, _ => DelayMs(isOutward: false));
+        return name;
+    }
+}
