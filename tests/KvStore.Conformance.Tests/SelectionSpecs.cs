@@ -18,7 +18,7 @@ public sealed class SelectionSpecs : Spec
         var parent = Start();
         StartChild(parent, "left");
         var right = StartChild(parent, "right");
-        Have(right, static self => self.Ctx.ActorSelection("../left").Tell("to the left", self.Me));
+        right.Tell(new Do(static self => self.Ctx.ActorSelection("../left").Tell("to the left", self.Me)));
         ExpectMsg("to the left");
         LastSender.ShouldBe(right);
     }
