@@ -31,6 +31,20 @@ public sealed class FieldExpiryTests
         nodes.Net.CheckIdentical();
     }
 
+    [Theory]
+    [InlineData("HGETEX h PERSIST FIELDS 1", "wrong number of arguments")]
+    [InlineData("HGETEX h PERSIST FIELDS 0", "invalid number of fields")]
+    [InlineData("HGETEX h EX 1 FIELDS", "wrong number of arguments for 'hgetex' command")]
+    [InlineData("HSETEX h FNX KEEPTTL FIELDS 1", "wrong number of arguments")]
+    [InlineData("HSETEX h FNX KEEPTTL FIELDS x", "invalid number of fields")]
+    [InlineData("HSETEX h FNX EX 1 FIELDS", "wrong number of arguments for 'hsetex' command")]
+    public void A_command_that_ends_before_its_first_field_gets_the_error_of_Redis(string command, string error)
+    {
+        using var store = new TestStore();
+
+        store.Resp(command.Split(' ')).ShouldBe($"-ERR {error}\r\n");
+    }
+
     [Fact]
     public void A_command_expires_only_the_due_fields_of_a_large_hash()
     {

@@ -160,7 +160,7 @@ internal struct FieldArguments
         if (First != 0)
             return context.Refuse("ERR FIELDS keyword specified multiple times"u8);
         First = index + 2;
-        if (First >= context.Count)
+        if (First > context.Count)
             return context.Refuse(Errors.WrongArity(context.Spec));
         if (!AsciiInteger.TryParse(context[index + 1], out var count) || count is < 1 or > int.MaxValue)
             return context.Refuse("ERR invalid number of fields"u8);
