@@ -23,7 +23,8 @@ public sealed class UpgradeTests : FixtureSpec
         var data = Path.Combine(await ExtractAsync(release), "data");
         foreach (var name in (string[])[first, second])
             await StartAsync(name, data);
-        await Nodes[0].WaitUntilReadyAsync(members: 2);
+        foreach (var node in Nodes)
+            await node.WaitUntilReadyAsync(members: 2);
 
         var replies = await Nodes[0].AskAllAsync(
             ["CONSISTENCY linearizable", "GET register", "EXISTS deleted", "HGET hash field", "INCR counter"]);
