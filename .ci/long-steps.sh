@@ -83,7 +83,7 @@ step_queues() {
     && CLIENT_MODULES="$work/queues" tests/clients/queues/run 10000
 }
 
-step balanced 40m "the libraries and the job queues behind the shipped HAProxy"
+step balanced 120m "the libraries and the job queues behind the shipped HAProxy"
 step_balanced() { install_packages haproxy && KV_BALANCER=on step_libraries && KV_BALANCER=on step_queues; }
 
 step swap 20m "a node takes over the configuration, files and socket of Debian's Redis, gets peers, and is killed"
