@@ -96,7 +96,11 @@ internal sealed class NodeServices : IDisposable
     /// <summary>Shares subscriptions, scripts and the notification setting with peers.</summary>
     public PeerLinks Links => _links.Links;
 
-    public bool IsStopping => _node.Endpoints.IsStopping;
+    /// <summary>
+    /// Includes the wait for workers. A leader hands over during that, so that a load balancer knows its successor
+    /// before the clients reconnect, and does not spread the connections of one worker over several nodes.
+    /// </summary>
+    public bool IsStopping => _node.Endpoints.IsStopping || _node.Endpoints.IsDraining;
 
     /// <summary>Passes the gateway's address, which is known only once it is bound, to the replica's status.</summary>
     public void AnnounceGateway() => _replica.Administration.Gateway =
