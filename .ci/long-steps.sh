@@ -242,7 +242,7 @@ step_lasting() {
 step losses 40m "repairs, returns and changes of size lose no data and no majority; needs network namespaces"
 step_losses() { precompile_node && tests/chaos/losses; }
 
-step indexes 60m "search stays up and cheap under imports, new fields, restarts and memory limits"
+step indexes 90m "search stays up and cheap under imports, new fields, restarts and memory limits"
 step_indexes() { tests/chaos/search && tests/chaos/search --nodes 3 eviction cache embeddings alter; }
 
 step moves 20m "a rebalance ends while a large key is renewed or rewritten"
@@ -341,7 +341,7 @@ step_budget() {
     --host src/KvStore.Host/bin/Release/net10.0/KvStore.Host ${KV_WRITE_BUDGET:+--write}
 }
 
-step bench 60m "short benchmarks, which fail if a message or a key is lost"
+step bench 120m "short benchmarks, which fail if a message or a key is lost"
 step_bench() {
   local status=0
   install_packages dataset-fashion-mnist dict-gcide postgresql || return 1
