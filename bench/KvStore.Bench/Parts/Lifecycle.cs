@@ -42,10 +42,12 @@ internal static class Lifecycle
     private static async Task<List<Figure>> LagAsync(Bench bench)
     {
         var load = new LagLoad(new RedisLoad("set") { Requests = bench.Scaled(150_000) });
+        // By default, a follower's read waits for the leader, and shows no lag. An older build lacks the setting.
+        var nodes = Contender.KvStore("KvStore × 3", 3, NoLog, "kv.consistency.local=reads") with { OnBuild = null };
         // Probes are sent one at a time, and a p99 needs about a thousand.
         var figures = await bench.WithLongSamples().CompareAsync(
             "lag",
-            [.. Contender.RedisAndValkey(" and 2 replicas", 2), Contender.KvStore("KvStore × 3", 3, NoLog)],
+            [.. Contender.RedisAndValkey(" and 2 replicas", 2), nodes],
             ("p99", _ => load));
         return
         [

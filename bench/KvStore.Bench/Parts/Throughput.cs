@@ -37,8 +37,8 @@ internal static class Throughput
                 Contender.KvStore("epoll", 1, "kv.gateway.transport=epoll"),
             ],
             [.. AtDepths("set"), .. AtDepths("get")])),
-        // Each sample begins with 50 handshakes, which must be a small share of it.
-        new("tls", "Encrypted, without a log", static bench => bench.WithLongSamples().CompareAsync(
+        // Each run begins with 50 handshakes. They would fill the short runs by which pacing sizes a sample.
+        new("tls", "Encrypted, without a log", static bench => (bench with { Pacing = null }).CompareAsync(
             "tls",
             Encryption.Contenders,
             [.. AtDepths("set"), .. AtDepths("get")])),
