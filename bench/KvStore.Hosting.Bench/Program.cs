@@ -40,9 +40,10 @@ static async Task StartClustersAsync(int count)
         GC.Collect();
         GC.WaitForPendingFinalizers();
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        var heap = GC.GetGCMemoryInfo();
         using var process = Process.GetCurrentProcess();
         Console.WriteLine(
-            $"after {i} clusters: heap {GC.GetTotalMemory(forceFullCollection: false) >> 20} MB, resident "
+            $"after {i} clusters: heap {(heap.HeapSizeBytes - heap.FragmentedBytes) >> 20} MB, resident "
                 + $"{process.WorkingSet64 >> 20} MB, {process.Threads.Count} threads, {process.HandleCount} handles");
     }
     seconds.Sort();

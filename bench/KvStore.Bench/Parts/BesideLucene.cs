@@ -105,10 +105,19 @@ internal sealed class BesideLucene(Bench bench, string data, Entry[] entries)
     {
         // The first document loads each library's static tables.
         index.Apply(entries.Take(1));
-        var before = GC.GetTotalMemory(forceFullCollection: true);
+        var before = LiveBytes();
         var microseconds = Time(() => index.Apply(entries.Skip(1)), 0);
-        double bytes = GC.GetTotalMemory(forceFullCollection: true) - before;
+        double bytes = LiveBytes() - before;
         return (bytes / entries.Length, microseconds / entries.Length);
+    }
+
+    private static long LiveBytes()
+    {
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+        GC.Collect();
+        var report = GC.GetGCMemoryInfo();
+        return report.HeapSizeBytes - report.FragmentedBytes;
     }
 
     private IEnumerable<Figure> FiguresOf(string row, string unit, List<double>[] samples) =>

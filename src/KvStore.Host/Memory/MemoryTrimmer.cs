@@ -81,7 +81,7 @@ internal sealed class MemoryTrimmer : IDisposable
 
     private void Trim()
     {
-        var isSmall = GC.GetTotalMemory(forceFullCollection: false) <= MaxCompactedBytes;
+        var isSmall = ProcessHeap.Current.SizeBytes <= MaxCompactedBytes;
         Empty(ArrayPool<byte>.Shared);
         if (!isSmall && !_hasCollectedInBackground)
         {

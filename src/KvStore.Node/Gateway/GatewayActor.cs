@@ -140,8 +140,7 @@ internal sealed class GatewayActor : UntypedActor, IWithTimers
             TellAll(CheckProgress.Instance);
         // Gives the system back what a burst of large requests has taken.
         if (_environment.Settings.CollectsAfterBursts
-            && _burst.HasEnded(
-                _environment.Clients.TakePeakInputBytes(), GC.GetTotalMemory(forceFullCollection: false)))
+            && _burst.HasEnded(_environment.Clients.TakePeakInputBytes(), ProcessHeap.Current.SizeBytes))
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
     }
 
