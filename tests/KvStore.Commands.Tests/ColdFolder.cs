@@ -20,7 +20,7 @@ internal sealed class ColdFolder : IDisk
     public ColdFolder(Replica replica)
     {
         _replica = replica;
-        replica.Cold.Open(this, new TestTime());
+        replica.Cold.Open(this, Time);
     }
 
     /// <summary>Makes each value of a byte or more cold as soon as it is logged.</summary>
@@ -28,6 +28,9 @@ internal sealed class ColdFolder : IDisk
         new() { Durable = true, ValuesInMemoryBytes = 1, LeastColdBytes = 1 };
 
     public IReadOnlyList<string> Files => [.. _files.Keys];
+
+    /// <summary>The clock by which values that were read are dropped again.</summary>
+    public TestTime Time { get; } = new();
 
     public ulong Boot => 1;
 

@@ -1,3 +1,4 @@
+using System.Text;
 using KvStore.Commands.Values.Json;
 using KvStore.Commands.Views;
 using KvStore.Search.Model;
@@ -38,7 +39,13 @@ internal sealed class ValueLoader
             if (path.IsKey || (isPath && !isInWhole))
                 _wanted.Add((path, name));
         }
+        HashFields = schema.IsJson || load.IsWhole ? null : [
+            .. _wanted.Select(static wanted => wanted.Path.Bytes),
+            .. load.Distances.Select(static distance => Encoding.Latin1.GetBytes(distance.Range.Field.Path))];
     }
+
+    /// <summary>The fields that it reads of a hash; null for documents and whole hashes.</summary>
+    public IReadOnlyCollection<byte[]>? HashFields { get; }
 
     /// <summary>The values that are present; null if the key is gone.</summary>
     /// <exception cref="SearchException">They are too large.</exception>

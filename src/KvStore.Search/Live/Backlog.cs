@@ -12,14 +12,16 @@ namespace KvStore.Search.Live;
 /// The keys that an index must read. Those that have changed or expired have a queue of their own, so that they do not
 /// wait behind those that a scan finds. Used on the store's turn.
 /// </summary>
-internal sealed class Backlog(DocumentReader reader, ReplicaData data, ColdTier cold, IKeyspace keyspace, Action wake)
+internal sealed class Backlog(
+    DocumentReader reader, ReplicaData data, Func<KeyFetches> newFetches, IKeyspace keyspace, Action wake)
 {
     /// <summary>A millisecond or two of reading.</summary>
     private const int StepsPerBatch = 100_000;
 
     private readonly ExpiringKeys _expiring = new();
+    private readonly KeyFetches _changedFetches = newFetches();
     private ChangedKeys? _scanned;
-    private KeyFetches _fetches = new(cold);
+    private KeyFetches _scanFetches = newFetches();
 
     public DocumentReader Reader { get; set; } = reader;
 
@@ -36,10 +38,13 @@ internal sealed class Backlog(DocumentReader reader, ReplicaData data, ColdTier 
         + (RunningScan is { HasEnded: false } scan ? Math.Max(1, keyspace.Count - scan.Passed) : 0);
 
     /// <summary>True if a batch would read scanned keys, or complete the scan.</summary>
-    public bool HasScanned => !AwaitsDisk && (_scanned?.Count > 0 || RunningScan is { HasEnded: true });
+    public bool HasScanned => !ScanAwaitsDisk && (_scanned?.Count > 0 || RunningScan is { HasEnded: true });
 
     /// <summary>True while the cold values of the next scanned keys are read.</summary>
-    public bool AwaitsDisk => _fetches.IsWaiting;
+    public bool ScanAwaitsDisk => _scanFetches.IsWaiting;
+
+    /// <summary>True while those of the next changed keys are read.</summary>
+    public bool ChangesAwaitDisk => _changedFetches.IsWaiting;
 
     public long Bytes => Changed.Bytes + _expiring.Bytes;
 
@@ -57,7 +62,7 @@ internal sealed class Backlog(DocumentReader reader, ReplicaData data, ColdTier 
     public void BeginScan(KeyScans scans)
     {
         EndScan();
-        _fetches = new(cold);
+        _scanFetches = newFetches();
         (RunningScan = scans.Next()).Add(this);
     }
 
@@ -105,18 +110,18 @@ internal sealed class Backlog(DocumentReader reader, ReplicaData data, ColdTier 
     public List<Document> ReadBatch(int count, DocumentIndex indexed, Budget budget)
     {
         var documents = new List<Document>(Math.Min(count, Changed.Count + (_scanned?.Count ?? 0)));
-        Read(Changed, fetched: null);
-        RunningScan?.Unread -= _scanned is null ? 0 : Read(_scanned, _scanned.Names);
+        Read(Changed, _changedFetches);
+        RunningScan?.Unread -= _scanned is null ? 0 : Read(_scanned, _scanFetches);
         if (Unscanned == 0)
             EndScan();
         return documents;
 
-        int Read(ChangedKeys keys, IEnumerable<byte[]>? fetched)
+        int Read(ChangedKeys keys, KeyFetches fetches)
         {
-            var (taken, endSteps) = (0, budget.Steps + StepsPerBatch);
+            var (taken, endSteps, names) = (0, budget.Steps + StepsPerBatch, keys.Names);
             for (; taken < count && keys.Count > 0 && budget.Steps < endSteps; taken++)
             {
-                if (fetched is not null && !_fetches.MayTake(fetched, Reader.HashFields))
+                if (!fetches.MayTake(names, Reader.HashFields))
                     break;
                 if (taken % Keyspace.MaxAhead == 0)
                     keys.FetchAhead(keyspace);

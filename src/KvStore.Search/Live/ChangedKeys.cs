@@ -36,8 +36,9 @@ internal sealed class ChangedKeys
 
     public IEnumerable<string> All => _order.Select(key => Encoding.Latin1.GetString(_blocks.BytesOf(key)));
 
-    /// <summary>Their storage keys, as of each enumeration.</summary>
-    public IEnumerable<byte[]> Names => _order.Select(key => new StorageKey(0, _blocks.BytesOf(key)).ToArray());
+    /// <summary>Their storage keys as of each enumeration, with null where no indexed field has changed.</summary>
+    public IEnumerable<byte[]?> Names =>
+        _order.Select(key => _keys[key] ? null : new StorageKey(0, _blocks.BytesOf(key)).ToArray());
 
     public bool Contains(string key) => Count > 0 && Contains(Encoding.Latin1.GetBytes(key));
 

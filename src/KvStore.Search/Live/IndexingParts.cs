@@ -11,8 +11,6 @@ internal sealed class IndexingParts(IndexCatalog catalog, CommandViews views, IS
 {
     public ReplicaData Data { get; } = views.Replica.Data;
 
-    public ColdTier Cold { get; } = views.Replica.Cold;
-
     public IKeyspace Keyspace { get; } = views.Databases[0];
 
     public KeyScans Scans { get; } = new(views.Replica.Data);
@@ -23,4 +21,7 @@ internal sealed class IndexingParts(IndexCatalog catalog, CommandViews views, IS
 
     /// <summary>The indexes that have keys to read or jobs to collect. Each adds itself.</summary>
     public List<LiveIndex> Busy { get; } = [];
+
+    /// <summary>Reads cold values ahead for one queue of keys, and asks for a turn when they have arrived.</summary>
+    public KeyFetches NewFetches() => new(views.Replica.Cold, host.RequestTurn);
 }

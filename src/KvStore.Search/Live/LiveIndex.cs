@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Tiering;
 using KvStore.Core.Storage;
 using KvStore.Search.Documents;
 using KvStore.Search.Indexing;
@@ -29,7 +30,7 @@ internal sealed class LiveIndex
     public LiveIndex(IndexSchema schema, IndexingParts parts)
     {
         (Schema, KnownFields, _parts, Documents) = (schema, schema.Fields.Count, parts, new(schema));
-        Backlog = new(new(schema), parts.Data, parts.Cold, Keyspace, Wake);
+        Backlog = new(new(schema), parts.Data, parts.NewFetches, Keyspace, Wake);
         Backlog.BeginScan(parts.Scans);
     }
 
@@ -85,15 +86,20 @@ internal sealed class LiveIndex
     public double Progress => Lag == 0 ? 1 : (double)Figures.Documents / (Figures.Documents + Lag);
 
     /// <summary>True if <see cref="TakeTurn"/> would start a batch.</summary>
-    public bool HasWork => !IsRetired && IsReadable && !HasReaders
-        && (Applied < _wanted || Backlog.Changed.Count >= KeysPerBatch || Backlog.HasExpired() || HasBuildWork);
+    public bool HasWork => !IsRetired && IsReadable && !HasReaders && (HasDueChanges || HasBuildWork);
 
     /// <summary>True if the next batch would advance its build.</summary>
     public bool HasBuildWork => Backlog.HasScanned || KnownFields < Schema.Fields.Count;
 
+    private bool HasDueChanges => !Backlog.ChangesAwaitDisk
+        && (Applied < _wanted || Backlog.Changed.Count >= KeysPerBatch || Backlog.HasExpired());
+
     /// <summary>About how many keys its first fields are behind the data.</summary>
     public long LagOf(int fields) =>
         Backlog.Changed.Added - Applied + (fields > BuiltFields ? Math.Max(Backlog.Unscanned, 1) : 0);
+
+    /// <inheritdoc cref="IndexingParts.NewFetches"/>
+    public KeyFetches NewFetches() => _parts.NewFetches();
 
     /// <summary>Queues a changed key. Returns by about how much more the index will change.</summary>
     public long Note(in StorageKey name, in Change change)
@@ -251,7 +257,7 @@ internal sealed class LiveIndex
     {
         IsBusy = !IsRetired
             && (!IsReadable || HasReaders || _watches.Count + Backlog.Changed.Count > 0
-                || Backlog.AwaitsDisk || HasWork);
+                || Backlog.ScanAwaitsDisk || HasWork);
         return !IsBusy;
     }
 

@@ -1,3 +1,6 @@
+using System.Text;
+using KvStore.Core.Replication.Tiering;
+using KvStore.Core.Storage;
 using KvStore.Search.Documents;
 using KvStore.Search.Model;
 
@@ -23,6 +26,9 @@ internal sealed class HitFinder(IndexView view, Selection selection, string? aft
     private const int StepsPerSortedHit = 30;
 
     private readonly ValueLoader _loader = new(view.Index.Schema, selection.Load);
+
+    // A transaction or script cannot wait, and reads cold values at once.
+    private readonly KeyFetches? _fetches = view.Run.MayWait && !selection.Load.IsEmpty ? view.Index.NewFetches() : null;
 
     // The order that decides which matches are hits, and how many.
     private readonly Order _rank = selection.Nearest is null ? selection.Order : Order.ByDistance;
@@ -88,7 +94,7 @@ internal sealed class HitFinder(IndexView view, Selection selection, string? aft
             Hit? last = end == 0 || end < count ? null : selection.Nearest is null ? items[end - 1] : items.Max(_rank);
             _loaded = new(Math.Max(0, end - selection.Offset));
             for (var next = selection.Offset; (next = LoadSlice(items, next, end, last)) < end;)
-                yield return view.Run.NextTurn();
+                yield return NextSlice();
             if (last is null || selection.Offset + _loaded.Count >= _wanted)
                 results.Add(new(_total, _loaded));
             else
@@ -110,7 +116,7 @@ internal sealed class HitFinder(IndexView view, Selection selection, string? aft
             (var items, next) = pages[0];
             run.Keep((long)items.Count * BytesPerHit);
             for (var at = 0; (at = LoadSlice(items, at, items.Count, last: null)) < items.Count;)
-                yield return run.NextTurn();
+                yield return NextSlice();
             count = (int)Math.Clamp(maxBytes * (_loaded.Count + 1) / (run.Bytes - before + 1), 1, run.HitsPerPage);
         }
 
@@ -132,12 +138,18 @@ internal sealed class HitFinder(IndexView view, Selection selection, string? aft
     private Selection WithCount(int count) =>
         selection with { Limit = count, Nearest = selection.Nearest is { } knn ? knn with { Count = count } : null };
 
+    private Until NextSlice() =>
+        _fetches is { IsWaiting: true } fetches ? () => !fetches.IsWaiting : view.Run.NextTurn();
+
     // Returns the position of the next hit.
     private int LoadSlice(List<Hit> items, int next, int end, Hit? last)
     {
         var (budget, bytes) = (view.Run.NewBudget(), 0L);
+        var unloaded = Unloaded();
         for (; next < end && budget.Steps < view.Run.StepsPerSlice; next++)
         {
+            if (_fetches?.MayTake(unloaded, _loader.HashFields) == false)
+                break;
             budget.Spend(5);
             if (Load(items[next], budget) is not { } hit)
             {
@@ -152,6 +164,12 @@ internal sealed class HitFinder(IndexView view, Selection selection, string? aft
 
         view.Run.Keep(bytes);
         return next;
+
+        IEnumerable<byte[]> Unloaded()
+        {
+            for (var at = next; at < end; at++)
+                yield return new StorageKey(0, Encoding.Latin1.GetBytes(items[at].Key)).ToArray();
+        }
     }
 
     // Null if the key no longer matches.
