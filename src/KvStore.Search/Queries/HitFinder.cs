@@ -28,7 +28,8 @@ internal sealed class HitFinder(IndexView view, Selection selection, string? aft
     private readonly ValueLoader _loader = new(view.Index.Schema, selection.Load);
 
     // A transaction or script cannot wait, and reads cold values at once.
-    private readonly KeyFetches? _fetches = view.Run.MayWait && !selection.Load.IsEmpty ? view.Index.NewFetches() : null;
+    private readonly KeyFetches? _fetches =
+        view.Run.MayWait && !selection.Load.IsEmpty ? view.Index.NewFetches() : null;
 
     // The order that decides which matches are hits, and how many.
     private readonly Order _rank = selection.Nearest is null ? selection.Order : Order.ByDistance;
