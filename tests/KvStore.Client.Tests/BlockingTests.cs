@@ -82,8 +82,16 @@ public sealed class BlockingTests
     {
         var time = new VirtualTime();
         using var node = new FakeNode(static _ => "");
-        using var connection = await KvConnection.OpenAsync(node.Endpoint, new KvClientOptions { Time = time });
+        var pushed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var connection = await KvConnection.OpenAsync(node.Endpoint, new KvClientOptions { Time = time }, _ =>
+        {
+            pushed.SetResult();
+            return default;
+        });
         await connection.CheckAsync();
+        // A caller resumes before its request leaves the queue, where PING would time out. The push is read after that.
+        node.Push(">1\r\n+done\r\n");
+        await pushed.Task;
         _ = connection.ExecuteAsync("BLPOP", "q", timeout);
         await node.ReceivesAsync(1);
 
