@@ -20,6 +20,7 @@ internal sealed class PeerAssociation(
     private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile PeerConnection? _data;
+    private volatile bool _hasHeard;
     private long _receivedAt;
 
     /// <summary>Completes when the peer's first PDU has been passed to Akka.</summary>
@@ -43,7 +44,7 @@ internal sealed class PeerAssociation(
     /// <summary>Sends a Direct frame after the store's earlier messages; false until the peer has answered.</summary>
     public bool TrySendDirect(byte[] content)
     {
-        if (_data is not { } data || !Answered.IsCompleted || _closing.Task.IsCompleted)
+        if (_data is not { } data || !_hasHeard || _closing.Task.IsCompleted)
             return false;
         data.Sender.Send(content, LoopTurns.Current, FrameKind.Direct);
         return true;
@@ -136,6 +137,8 @@ internal sealed class PeerAssociation(
         var isFirst = !Answered.IsCompleted;
         if (isFirst && isInbound)
             AssociatePdu.RequireOrigin(pdu, RemoteAddress);
+        // Akka may deliver messages before Notify returns, and a Direct frame must be able to follow them.
+        _hasHeard = true;
         listener.Notify(new InboundPayload(pdu));
         if (isFirst)
             _answered.TrySetResult();

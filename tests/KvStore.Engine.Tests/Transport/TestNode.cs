@@ -25,6 +25,7 @@ internal sealed class TestNode : IAsyncDisposable
         _config = ConfigurationFactory.ParseString($"akka.remote.dot-netty.tcp {{\n{tcp}\n}}\n{root}").WithFallback("""
             akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote }
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0, maximum-frame-size = 16m }
+            akka.remote.dot-netty.tcp.connection-timeout = 60s
             """).WithFallback(EngineSettings.OfNode);
         var context = new TransportContext(_config, SystemName, _log);
         var loop = PollLoop.IsSupported ? new PollLoop("test", TimeProvider.System, e => _log.Warning("{0}", e)) : null;
