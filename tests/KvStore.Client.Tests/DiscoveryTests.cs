@@ -88,12 +88,9 @@ public sealed class DiscoveryTests : IDisposable
         await using var client = await DiscoverAsync(time);
 
         _slots = "*2\r\n" + Run(0, 255, _lower) + Run(256, 16383, _upper);
-        await Eventually.Holds(() =>
-        {
-            if (!_upper.Received.Contains("SESSION lower 1000"))
-                time.Advance(TimeSpan.FromMilliseconds(50));
-            return _upper.Received.Contains("SESSION lower 1000");
-        });
+        await Eventually.Holds(() => time.HasDelay(NodeDiscovery.Interval));
+        time.Advance(NodeDiscovery.Interval);
+        await Eventually.Holds(() => _upper.Received.Contains("SESSION lower 1000"));
         await client.SetAsync(Low, 1);
 
         TakeLog().TakeLast(2).ShouldBe(["upper: SESSION lower 1000", "upper: SET b 1"]);
