@@ -15,7 +15,7 @@ internal sealed class NodeFixture : IAsyncDisposable
     /// <summary>For every system that hosts a probe. Only a failing spec waits this long.</summary>
     public const string TestKitSettings = """
         akka.loglevel = WARNING
-        akka.test { single-expect-default = 30s, default-timeout = 30s }
+        akka.test { single-expect-default = 30s, default-timeout = 30s, filter-leeway = 30s }
         """;
 
     // A node waits for a few leader actions when it starts, and again when it stops.

@@ -17,6 +17,7 @@ internal sealed class FaultyDisk(string folder) : IDisk
     // Set by the test, read by the disk's thread.
     private volatile string? _failingKey;
     private volatile bool _holdsSyncs;
+    private volatile string? _firstHeldText;
     private volatile string? _lastKey;
     private int _syncsOfKey;
     private readonly ManualResetEventSlim _answers = new(initialState: true);
@@ -50,12 +51,15 @@ internal sealed class FaultyDisk(string folder) : IDisk
     /// </summary>
     public void HoldSyncs() => _holdsSyncs = true;
 
+    /// <summary>Holds syncs once the text is in the log. Before that, its write may need a sync to start.</summary>
+    public void HoldSyncsFrom(string text) => _firstHeldText = text;
+
     /// <summary>Says that what was held back is done.</summary>
     public void ReleaseSyncs()
     {
         lock (_held)
         {
-            (_holdsSyncs, _lastKey) = (false, null);
+            (_holdsSyncs, _firstHeldText, _lastKey) = (false, null, null);
             foreach (var done in _held)
                 Completed!(done);
             _held.Clear();
@@ -107,6 +111,8 @@ internal sealed class FaultyDisk(string folder) : IDisk
         }
         lock (_held)
         {
+            if (_firstHeldText is { } text && done.Request is SyncFile synced && Has(synced.File, text))
+                HoldSyncs();
             if (_holdsSyncs && done.Request is (SyncFile or PublishFile))
             {
                 _held.Add(done);

@@ -175,10 +175,16 @@ public sealed class GatewayTests : NodeSpec
     [Fact]
     public async Task A_client_that_is_idle_for_too_long_is_closed()
     {
-        await using var fixture = await StartNodeAsync("kv.gateway.idle-timeout = 1s");
+        var clock = new HeldClock();
+        await using var fixture = await StartNodeAsync("kv.gateway.idle-timeout = 1s", time: clock);
+        clock.Stop();
         using var client = await fixture.ConnectAsync();
         await client.GetStream().WriteAsync("PING\n"u8.ToArray());
-        (await NodeFixture.ReadToEndAsync(client)).ShouldBe("PONG\n");
+        (await NodeFixture.ReadAsync(client, 5)).ShouldBe("PONG\n");
+
+        clock.Resume();
+
+        (await NodeFixture.ReadToEndAsync(client)).ShouldBeEmpty();
     }
 
     [Fact]

@@ -164,10 +164,12 @@ public sealed class SubscriberTests : NodeSpec
         await using var fixture = await StartNodeAsync();
         using var idle = await fixture.ConnectAsync();
         using var client = await SubscribeAsync(fixture, "SUBSCRIBE news\n", "subscribe news 1\n");
-        // Not before, or either could be closed before it has said anything.
+        using var publisher = await SubscribeResp3Async(fixture);
+        // Not before, or one of them could be closed before it has said anything.
         await SendAsync(idle, "CONFIG SET timeout 1\n");
         (await NodeFixture.ReadToEndAsync(idle)).ShouldBe("OK\n");
-        (await fixture.TalkAsync("PUBLISH news hello\n")).ShouldBe("1\n");
+        await SendAsync(publisher, "*3\r\n$7\r\nPUBLISH\r\n$4\r\nnews\r\n$5\r\nhello\r\n");
+        await ExpectAsync(publisher, ":1\r\n");
         await ExpectAsync(client, "message news hello\n");
         await SendAsync(client, "UNSUBSCRIBE\n");
         (await NodeFixture.ReadToEndAsync(client)).ShouldBe("unsubscribe news 0\n");

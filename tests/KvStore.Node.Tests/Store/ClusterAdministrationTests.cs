@@ -11,7 +11,7 @@ public sealed class ClusterAdministrationTests : NodeSpec
     [Fact]
     public async Task A_node_alone_shows_itself_and_what_happened_to_it()
     {
-        await using var fixture = await StartNodeAsync("akka.cluster.roles = [web, cache]");
+        await using var fixture = await StartMemberAsync("akka.cluster.roles = [web, cache]");
         var self = fixture.Node.Cluster.SelfAddress.ToString();
         var shown = (await fixture.TalkAsync("KVCLUSTER SHOW\n")).Split('\n');
         shown[0].ShouldStartWith($"node | {self} | [cache,web] | up | reachable");
@@ -37,7 +37,7 @@ public sealed class ClusterAdministrationTests : NodeSpec
         "ERR this node is already a member (up); to make a node wait for JOIN, start it without seeds and with kv.cluster.start-alone = false\n")]
     public async Task A_request_that_cannot_be_is_one_line_and_the_connection_goes_on(string line, string error)
     {
-        await using var fixture = await StartNodeAsync();
+        await using var fixture = await StartMemberAsync();
         (await fixture.TalkAsync(line + "\nPING\n")).ShouldBe(error + "PONG\n");
     }
 
@@ -84,7 +84,7 @@ public sealed class ClusterAdministrationTests : NodeSpec
     [Fact]
     public async Task A_node_that_is_told_to_leave_answers_and_goes()
     {
-        var fixture = await StartNodeAsync();
+        var fixture = await StartMemberAsync();
         (await fixture.TalkAsync($"KVCLUSTER LEAVE {fixture.Node.Endpoints.Remoting}\n")).ShouldBe("OK\n");
         await fixture.Node.System.WhenTerminated.WaitAsync(NodeFixture.Patience);
     }
@@ -92,7 +92,7 @@ public sealed class ClusterAdministrationTests : NodeSpec
     [Fact]
     public async Task The_log_of_events_keeps_the_last_ones_in_order()
     {
-        await using var fixture = await StartNodeAsync();
+        await using var fixture = await StartMemberAsync();
         var member = fixture.Node.Cluster.SelfMember;
         var log = new ClusterEventLog();
         log.Since(0).ShouldBeEmpty();
@@ -107,5 +107,15 @@ public sealed class ClusterAdministrationTests : NodeSpec
             .ShouldSatisfyAllConditions(c => c.Event.ShouldBe("reachable"), c => c.AtMs.ShouldBe(log.Last));
         log.Since(log.Last).ShouldBeEmpty();
         log.Since(long.MaxValue).ShouldBeEmpty();
+    }
+
+    // KVCLUSTER reads Akka.NET's view of the cluster, which may be updated after the store's own.
+    private async Task<NodeFixture> StartMemberAsync(string overrides = "")
+    {
+        var fixture = await StartNodeAsync(overrides);
+        var cluster = fixture.Node.Cluster;
+        await AwaitAssertAsync(() =>
+            (cluster.SelfMember.Status, cluster.State.Leader).ShouldBe((MemberStatus.Up, cluster.SelfAddress)));
+        return fixture;
     }
 }

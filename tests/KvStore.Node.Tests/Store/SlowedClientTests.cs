@@ -46,24 +46,4 @@ public sealed class SlowedClientTests : NodeSpec
 
     private static string Request(string command, int bytes) =>
         $"*3\r\n${command.Length}\r\n{command}\r\n$1\r\nk\r\n${bytes}\r\n{new string('v', bytes)}\r\n";
-
-    private sealed class HeldClock : TimeProvider
-    {
-        private volatile bool _isBlocked;
-        private volatile Tuple<long, DateTimeOffset>? _stoppedAt;
-
-        public void Stop() => _stoppedAt = new(base.GetTimestamp(), base.GetUtcNow());
-
-        public void Resume() => _stoppedAt = null;
-
-        public void Block(bool isBlocked) => _isBlocked = isBlocked;
-
-        public override long GetTimestamp() => _stoppedAt?.Item1 ?? base.GetTimestamp();
-
-        public override DateTimeOffset GetUtcNow()
-        {
-            SpinWait.SpinUntil(() => !_isBlocked);
-            return _stoppedAt?.Item2 ?? base.GetUtcNow();
-        }
-    }
 }

@@ -23,10 +23,9 @@ public sealed class SyncedReplyTests : NodeSpec
         using var writer = await node.ConnectAsync();
         using var reader = await node.ConnectAsync();
 
-        disk.HoldSyncs();
+        disk.HoldSyncsFrom("value");
         await writer.GetStream().WriteAsync("SET key value\n"u8.ToArray());
         await disk.SyncHeld.WaitAsync(NodeFixture.Patience);
-        // That may be a sync of something else, as of the node's vote, and the read must not overtake the write.
         await AwaitAssertAsync(() => node.Node.Endpoints.Status!.Data.Keys.ShouldBe(2));
         await reader.GetStream().WriteAsync("GET key\n"u8.ToArray());
         // The store has taken its turn: what it wanted to answer, it has answered.
@@ -54,7 +53,7 @@ public sealed class SyncedReplyTests : NodeSpec
         await waiter.GetStream().WriteAsync("BLMOVE q taken LEFT LEFT 0\n"u8.ToArray());
         await AwaitAssertAsync(async () => (await node.TalkAsync("INFO clients\n")).ShouldContain("blocked_clients:1"));
 
-        disk.HoldSyncs();
+        disk.HoldSyncsFrom("taken");
         await producer.GetStream().WriteAsync("RPUSH q a b\n"u8.ToArray());
         await disk.SyncHeld.WaitAsync(NodeFixture.Patience);
         await AwaitAssertAsync(() => node.Node.Endpoints.Status!.Data.Keys.ShouldBe(3));

@@ -19,14 +19,20 @@ public sealed class VoteSyncTests : NodeSpec
     [InlineData("never")]
     public async Task A_vote_waits_for_one_sync_and_follows_a_claim_of_it(string fsync)
     {
-        var disk = new FaultyDisk(_folder);
+        var (disk, clock) = (new FaultyDisk(_folder), new HeldClock());
         await using var node = await StartNodeAsync(
-            $"kv.durability = on, kv.data-folder = \"{_folder}\", kv.log.fsync = {fsync}", disk: (disk, disk.Replica));
+            $"kv.durability = on, kv.data-folder = \"{_folder}\", kv.log.fsync = {fsync}",
+            disk: (disk, disk.Replica),
+            time: clock);
+        (await node.TalkAsync("CONSISTENCY linearizable\nSET before 1\n")).ShouldBe("OK\nOK\n");
+        // A clock reservation that ran out would need a sync of its own.
+        clock.Stop();
         disk.HoldSyncsAfterThatOf("voted");
 
         var replies = await node.TalkAsync("CONSISTENCY linearizable\nSET voted 1\n");
         var records = RecordsOf(disk);
         disk.ReleaseSyncs();
+        clock.Resume();
 
         replies.ShouldBe("OK\nOK\n");
         var tail = records.First(static record => record.Bytes.AsSpan().IndexOf("voted"u8) >= 0);
