@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
@@ -148,7 +149,11 @@ public sealed class KvCommandTests
     [IPv6Fact]
     public async Task Localhost_finds_a_server_that_listens_on_IPv6_only()
     {
-        using var server = new ScriptedServer(IPAddress.IPv6Loopback, [Hello + "+PONG\r\n"]);
+        // IPv4 is tried first, so no other test may listen there at the same port.
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var endpoint = new IPEndPoint(IPAddress.IPv6Loopback, ((IPEndPoint)closed.LocalEndPoint!).Port);
+        using var server = new ScriptedServer(endpoint, [Hello + "+PONG\r\n"]);
         (await RunAsync([server.Port, "PING"])).ShouldBe(ExitCode.Ok);
         Output.ShouldBe("PONG\n");
     }

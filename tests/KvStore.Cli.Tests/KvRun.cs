@@ -21,6 +21,9 @@ internal sealed class KvRun
     /// <summary>Called instead of each wait.</summary>
     public Action OnPause { get; set; } = static () => { };
 
+    /// <summary>Lengthens each pause on the clock, since <c>--timeout</c> also limits real waits for replies.</summary>
+    public int PauseFactor { get; set; } = 1;
+
     /// <summary>What a person types at the prompt; null where no person is there.</summary>
     public string? Typed { get; set; }
 
@@ -35,9 +38,10 @@ internal sealed class KvRun
         {
             Prompt = Typed is { } typed ? _ => new TypedLine(typed) : null,
             Time = _clock,
+            ProbeTimeout = TimeSpan.FromMinutes(1),
             Pause = pause =>
             {
-                Pass(pause);
+                Pass(pause * PauseFactor);
                 OnPause();
                 return Task.CompletedTask;
             },

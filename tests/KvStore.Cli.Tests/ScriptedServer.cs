@@ -15,14 +15,14 @@ internal sealed class ScriptedServer : IDisposable
     private readonly StringBuilder _received = new();
 
     public ScriptedServer(params string?[][] connections)
-        : this(IPAddress.Loopback, connections)
+        : this(new IPEndPoint(IPAddress.Loopback, 0), connections)
     {
     }
 
-    public ScriptedServer(IPAddress address, params string?[][] connections)
+    public ScriptedServer(IPEndPoint endpoint, params string?[][] connections)
     {
         _connections = connections;
-        _listener = new TcpListener(address, 0);
+        _listener = new TcpListener(endpoint);
         _listener.Start();
         Completion = ServeAsync();
     }

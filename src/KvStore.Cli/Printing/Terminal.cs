@@ -29,6 +29,9 @@ internal sealed class Terminal(Stream input, Stream output, Stream error)
     /// <summary>Measures how long something has been retried.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>How long a watch waits for another node. Its events wait meanwhile, so this is short.</summary>
+    public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
     /// <summary>Runs an action before Ctrl-C ends the process, until the result is disposed.</summary>
     public Func<Action, IDisposable?> OnInterrupt { get; init; } = static _ => null;
 

@@ -17,7 +17,7 @@ internal sealed class WatchCommand(CommandLine line, Terminal terminal)
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     private readonly DataArguments _data = line.Data!;
-    private readonly WatchNodes _nodes = new(line.Endpoint!);
+    private readonly WatchNodes _nodes = new(line.Endpoint!, terminal.ProbeTimeout);
     private string _cursor = "";
 
     private string Prefix => _data.Words.Count > 0 ? _data.Words[0] : "";

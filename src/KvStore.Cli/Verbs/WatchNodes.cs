@@ -7,13 +7,11 @@ namespace KvStore.Cli.Verbs;
 
 /// <summary>The nodes at which <c>kv watch</c> can go on. A cut-off node lists none, so it asks early.</summary>
 /// <param name="given">The node of the command line.</param>
-internal sealed class WatchNodes(Endpoint given)
+/// <param name="probeTimeout">When a silent node is given up.</param>
+internal sealed class WatchNodes(Endpoint given, TimeSpan probeTimeout)
 {
     /// <summary>Of the addresses that a long watch has seen, the oldest are dropped beyond this many.</summary>
     private const int MaxNodes = 64;
-
-    /// <summary>The events of the present node wait for a search, so silent nodes are soon given up.</summary>
-    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
     // The given node is first, and its id is not checked.
     private readonly List<(Endpoint Endpoint, string? Id)> _nodes = [(given, null)];
@@ -56,11 +54,11 @@ internal sealed class WatchNodes(Endpoint given)
         return true;
     }
 
-    private static async Task<bool> AnswersAsync(Endpoint endpoint, string? id, string[] call)
+    private async Task<bool> AnswersAsync(Endpoint endpoint, string? id, string[] call)
     {
         try
         {
-            using var node = await NodeConnection.OpenAsync(endpoint, ProbeTimeout);
+            using var node = await NodeConnection.OpenAsync(endpoint, probeTimeout);
             if (id is not null && (await node.SendAsync("KVCLUSTER", "MYID")).ToString() != id)
                 return false;
             var reply = await node.SendAsync(call);

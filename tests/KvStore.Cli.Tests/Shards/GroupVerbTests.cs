@@ -137,9 +137,10 @@ public sealed class GroupVerbTests : IDisposable
         for (var i = 0; i < 4; i++)
             _cluster["g1-1"].Replica.Copies.Read(0, 1, out _);
 
-        (await RunAsync($"backup {_folder} --exact --timeout 2")).ShouldBe(ExitCode.ErrorReply);
+        _kv.PauseFactor = 30;
+        (await RunAsync($"backup {_folder} --exact --timeout 60")).ShouldBe(ExitCode.ErrorReply);
         _kv.Error.ShouldBe("kv: no exact backup can be made now: the node is serving too many backups\n");
-        (await RunAsync($"backup {_folder} --timeout 2 --json")).ShouldBe(ExitCode.Ok, _kv.Error);
+        (await RunAsync($"backup {_folder} --timeout 60 --json")).ShouldBe(ExitCode.Ok, _kv.Error);
 
         _kv.Error.ShouldStartWith("kv: warning: the backup is not exact");
         _kv.Output.ShouldMatch("""^{"keys":100,"bytes":[0-9]+,"exact":false}$""");
@@ -151,7 +152,8 @@ public sealed class GroupVerbTests : IDisposable
         await SplitAsync(100);
         _cluster.Kill("g2-1");
         _cluster.Kill("g2-2");
-        (await RunAsync($"backup {_folder} --timeout 1")).ShouldBe(ExitCode.NoConnection);
+        _kv.PauseFactor = 60;
+        (await RunAsync($"backup {_folder} --timeout 60")).ShouldBe(ExitCode.NoConnection);
         _kv.Error.ShouldStartWith("kv: no backup was made: no connection to group g2");
         _folder.EnumerateFiles().ShouldBeEmpty();
     }
@@ -183,7 +185,8 @@ public sealed class GroupVerbTests : IDisposable
         _cluster.Pass(600);
         var problem = $"g1-1 is expected at {stranger.Gateway}, but another node answers: set kv.gateway.advertised-";
 
-        (await RunAsync($"backup {_folder} --timeout 1")).ShouldBe(ExitCode.NoConnection);
+        _kv.PauseFactor = 60;
+        (await RunAsync($"backup {_folder} --timeout 60")).ShouldBe(ExitCode.NoConnection);
         _kv.Error.ShouldContain(problem);
         _folder.EnumerateFiles().ShouldBeEmpty();
     }
@@ -219,10 +222,10 @@ public sealed class GroupVerbTests : IDisposable
         _kv.OnPause = () =>
         {
             attempts++;
-            _kv.Pass(TimeSpan.FromSeconds(3));
+            _kv.Pass(TimeSpan.FromSeconds(36));
         };
 
-        (await RunAsync($"backup {_folder} --timeout 5")).ShouldBe(ExitCode.NoConnection);
+        (await RunAsync($"backup {_folder} --timeout 60")).ShouldBe(ExitCode.NoConnection);
 
         attempts.ShouldBe(2);
     }

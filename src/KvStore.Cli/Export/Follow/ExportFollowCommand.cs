@@ -20,7 +20,7 @@ internal sealed class ExportFollowCommand(CommandLine line, Endpoint endpoint, F
     /// <summary>Once it has caught up, it gathers changes for this long, so a busy key is copied less often.</summary>
     private static readonly TimeSpan RoundPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly WatchNodes _nodes = new(line.Endpoint!);
+    private readonly WatchNodes _nodes = new(line.Endpoint!, output.Terminal.ProbeTimeout);
     private readonly string _process = $"{Guid.NewGuid():N}";
     private long _connections;
     private bool _hasStarted;
