@@ -143,9 +143,9 @@ public sealed partial class KvClientTests : IAsyncLifetime
     [Fact]
     public async Task A_walk_sees_every_key_that_fits()
     {
-        await Task.WhenAll(Enumerable.Range(0, 2000).Select(i => _one.SetAsync($"walk:{i}", i)));
+        await Task.WhenAll(Enumerable.Range(0, 2000).Select(i => _one.SetAsync($"own:walk:{i}", i)));
         var seen = new HashSet<KvValue>();
-        await foreach (var key in _one.ScanAsync("walk:*", pageSize: 100))
+        await foreach (var key in _one.ScanAsync("own:walk:*", pageSize: 100))
             seen.Add(key);
         seen.Count.ShouldBe(2000);
     }

@@ -50,7 +50,7 @@ public sealed class SharedCluster : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await ClusterUnderTest.StartAsync(3);
+        _cluster = await ClusterUnderTest.StartSteadyAsync(3);
         _balancer = Balancer.IsWanted ? await Balancer.StartAsync(_cluster.Nodes) : null;
         Endpoints = [.. _cluster.Nodes.Select(n => $"127.0.0.1:{_balancer?.Port ?? n.GatewayPort}")];
         foreach (var endpoint in Endpoints)

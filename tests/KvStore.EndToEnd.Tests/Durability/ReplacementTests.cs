@@ -29,7 +29,7 @@ public sealed class ReplacementTests
 
         await UntilVotersAsync(leader);
         await cluster.WaitUntilIdenticalAsync(keys: 0);
-        leader.Output.ShouldContain($"the voters have forgotten the absent replica {dead.Name}");
+        await leader.UntilLoggedAsync($"the voters have forgotten the absent replica {dead.Name}");
     }
 
     [Theory]

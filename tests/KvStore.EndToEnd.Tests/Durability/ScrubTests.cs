@@ -23,7 +23,7 @@ public sealed class ScrubTests
         await UntilReplacedAsync(node, findings: "2");
         await node.AskAsync("SET c v");
 
-        node.Output.ShouldContain($"a data file is damaged ({Path.GetFileName(snapshot)}, offset");
+        await node.UntilLoggedAsync($"a data file is damaged ({Path.GetFileName(snapshot)}, offset");
         await node.KillAsync();
         await using var restarted = await NodeUnderTest.StartAsync("n1", dataFolder: node.DataFolder);
         await restarted.WaitUntilWritableAsync();

@@ -23,7 +23,7 @@ public sealed class SetAsideTests
         await cluster.WaitUntilIdenticalAsync(keys: 100);
 
         var backup = (await emptied.InfoAsync())["set_aside_backup0"];
-        emptied.Output.ShouldContain($"kv restore --newer {backup}");
+        await emptied.UntilLoggedAsync($"kv restore --newer {backup}");
         await UntilWebSaysAsync(emptied, "/metrics", "\nkvstore_set_aside_backups 1");
         await UntilWebSaysAsync(emptied, "/status.json", "data was set aside");
         await KvAsync(emptied, "restore", "--newer", backup);

@@ -33,7 +33,7 @@ public sealed class ShortenedLogTests
         await cluster.RestartAsFirstSeedAsync(cluster.Nodes[2], emptied: false);
         await cluster.RestartAsync(cluster.Nodes[1]);
 
-        await UntilLoggedAsync(cluster.Nodes[1], "Intact voters: 1 of 3");
+        await cluster.Nodes[1].UntilLoggedAsync("Intact voters: 1 of 3");
         await ShouldLoseNothingAsync(cluster);
         (await KvAsync(cluster.Nodes[2], exitCode: 1, "doctor")).ShouldContain("damaged-1");
     }
@@ -54,7 +54,7 @@ public sealed class ShortenedLogTests
 
         foreach (var damaged in cluster.Nodes.Take(2))
         {
-            await UntilLoggedAsync(damaged, "Intact voters: 1 of 3");
+            await damaged.UntilLoggedAsync("Intact voters: 1 of 3");
             (await third.AskAsync("GET n")).ShouldContain("NOQUORUM");
             (await KvAsync(third, exitCode: 1, "doctor")).ShouldMatch($@"kv doctor --at \S+:{damaged.GatewayPort}");
             (await KvAsync(damaged, exitCode: 1, "doctor")).ShouldMatch($@"kv keep --at \S+:{damaged.GatewayPort}");
@@ -76,7 +76,7 @@ public sealed class ShortenedLogTests
 
         await StartSecondAndThirdAsync(cluster);
 
-        await UntilLoggedAsync(cluster.Nodes[1], "has an identity but no log");
+        await cluster.Nodes[1].UntilLoggedAsync("has an identity but no log");
         await ShouldLoseNothingAsync(cluster);
     }
 
@@ -97,7 +97,7 @@ public sealed class ShortenedLogTests
 
         var first = await cluster.RestartAsync(cluster.Nodes[0]);
 
-        await UntilLoggedAsync(first, "histories have diverged");
+        await first.UntilLoggedAsync("histories have diverged");
         (await first.InfoAsync())["discards"].ShouldBe("0");
         (await KvAsync(first, exitCode: 1, "doctor"))
             .ShouldContain($"kv keep --at 127.0.0.1:{cluster.Nodes[1].GatewayPort}");
@@ -129,7 +129,7 @@ public sealed class ShortenedLogTests
     {
         await using var cluster = await ClusterUnderTest.StartAsync(2, Linearizable);
 
-        await UntilLoggedAsync(cluster.Nodes[1], "kv.consistency.voters is 1");
+        await cluster.Nodes[1].UntilLoggedAsync("kv.consistency.voters is 1");
     }
 
     private static async Task<ClusterUnderTest> StartAsync()
@@ -162,7 +162,7 @@ public sealed class ShortenedLogTests
     {
         Cut(killed);
         await using var node = NodeUnderTest.Launch(killed.Name, dataFolder: killed.DataFolder);
-        await UntilLoggedAsync(node, "is damaged");
+        await node.UntilLoggedAsync("is damaged");
         (await node.WaitForExitAsync()).ShouldBe(DataExitCode, node.Output);
         node.Output.ShouldContain("the file was truncated");
     }
@@ -194,9 +194,6 @@ public sealed class ShortenedLogTests
 
     private static Task UntilCounterIsAsync(NodeUnderTest node, int value) =>
         Eventually.AreTrueAsync(async () => await node.AskAsync("GET n") == $"{value}", () => node.Output);
-
-    private static async Task UntilLoggedAsync(NodeUnderTest node, string text) =>
-        await node.WaitForLineAsync(line => line.Contains(text, StringComparison.Ordinal));
 
     private static async Task<string> KvAsync(NodeUnderTest node, int exitCode, params string[] arguments)
     {

@@ -95,7 +95,7 @@ public sealed class FollowTests(ITestOutputHelper output)
             await follower.WaitForLineAsync(static line => line.Contains("caught up", StringComparison.Ordinal));
             await Task.WhenAll(writes.Select(source.SayAsync));
             await CatchUpAsync(source, target, follower);
-            follower.Output.ShouldContain(expected);
+            await follower.UntilLoggedAsync(expected);
         }
     }
 
@@ -121,7 +121,7 @@ public sealed class FollowTests(ITestOutputHelper output)
         follower.Output.ShouldContain($"name its primary, 127.0.0.1:{second.Port}");
         await using var next = cluster.StartKv("import", "--follow", UrlOf(second));
         await CatchUpAsync(replica, target, next);
-        next.Output.ShouldContain("resumed at offset");
+        await next.UntilLoggedAsync("resumed at offset");
         var shutdown = Record.ExceptionAsync(() => replica.SayAsync("SHUTDOWN"));
         await Eventually.Holds(() => second.HasExited);
         (await shutdown).ShouldNotBeNull();

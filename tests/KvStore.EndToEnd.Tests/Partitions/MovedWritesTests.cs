@@ -33,7 +33,7 @@ public sealed class MovedWritesTests
         cluster.Network.Heal(3);
         await alone.UntilInfoAsync("set_aside_backups:1", "loading:0");
 
-        alone.Output.ShouldContain("need --merge");
+        await alone.UntilLoggedAsync("need --merge");
         (await majority.AskAsync("HEXISTS h old")).ShouldBe("1");
         await SetAsideRemedy.RunAsync(6100, launcher: cluster.Network.LauncherOf(1));
         (await majority.AskAsync("HEXISTS h old\nHGET h new\nHLEN s\nEXISTS gone rewritten")).ShouldBe("0\nv\n1\n0");

@@ -59,6 +59,7 @@ public sealed class TwoClustersTests
 
         await cluster.UntilWholeAsync();
         await alone.UntilInfoAsync("set_aside_backups:1");
+        await alone.UntilLoggedAsync("the FLUSHALL of");
         alone.Output.ShouldMatch(@"the FLUSHALL of \d{4}-\d\d-\d\d [\d:]+Z");
     }
 

@@ -14,6 +14,10 @@ internal sealed class ClusterUnderTest : IAsyncDisposable
     public static Task<ClusterUnderTest> StartAsync(int nodes, params string[] more) =>
         StartOfAsync(build: null, nodes, more);
 
+    /// <summary>For tests without faults, in which a pause of a busy machine must not replace the leader.</summary>
+    public static Task<ClusterUnderTest> StartSteadyAsync(int nodes) =>
+        StartAsync(nodes, "--set", "kv.consistency.leader-timeout=10s", "--set", "kv.consistency.timeout=60s");
+
     public static async Task<ClusterUnderTest> StartOfAsync(string? build, int nodes, params string[] more)
     {
         var cluster = new ClusterUnderTest { _more = more, Build = build };

@@ -77,6 +77,10 @@ internal class ProductProcess : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits for a line with the text. Output can arrive after a reply that was sent later.</summary>
+    public Task UntilLoggedAsync(string text) =>
+        WaitForLineAsync(line => line.Contains(text, StringComparison.Ordinal));
+
     public async Task<int> WaitForExitAsync()
     {
         await _process.WaitForExitAsync().WaitAsync(Patience);

@@ -47,7 +47,7 @@ public sealed class SeedProjectTests(SharedCluster shared)
     [Trait("Category", "Gate")]
     public async Task What_a_node_got_from_a_peer_it_does_not_send_on()
     {
-        await using var cluster = await ClusterUnderTest.StartAsync(3);
+        await using var cluster = await ClusterUnderTest.StartSteadyAsync(3);
         for (var i = 0; i < 30; i++)
             (await cluster.Nodes[0].AskAsync($"SET key{i} value{i}")).ShouldBe("OK");
         await cluster.WaitUntilIdenticalAsync(keys: 30);

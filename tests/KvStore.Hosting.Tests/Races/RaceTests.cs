@@ -171,8 +171,12 @@ public sealed class RaceTests(RaceTests.ThreeNodes nodes) : IClassFixture<RaceTe
     {
         public KvTestCluster Cluster { get; private set; } = null!;
 
-        public async Task InitializeAsync() =>
-            Cluster = await KvTestCluster.StartAsync(3, static node => node.ConsolePort = 0);
+        public async Task InitializeAsync() => Cluster = await KvTestCluster.StartAsync(3, static node =>
+        {
+            node.ConsolePort = 0;
+            // The proxies between the nodes share the thread pool, and a stall there must not look like a dead leader.
+            node.Hocon = "kv.consistency.leader-timeout = 10s";
+        });
 
         public async Task DisposeAsync() => await Cluster.DisposeAsync();
     }
