@@ -80,7 +80,7 @@ public sealed class PolledStream : NetworkStream
     /// <remarks>
     /// Waits only for the previous write: bytes that the socket does not take are copied, and sent by the loop. A
     /// writer on another thread awaits <see cref="Drained"/> in between. Its writes then complete at once, so TLS above
-    /// this stream has no continuation that .NET could queue to the thread pool.
+    /// this stream has no continuation that .NET could queue to the thread pool, if each write fits in one TLS record.
     /// </remarks>
     public override async ValueTask WriteAsync(
         ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)

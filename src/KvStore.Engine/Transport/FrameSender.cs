@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net.Security;
 using System.Net.Sockets;
 using KvStore.Engine.Dispatch;
 using KvStore.Engine.Wire;
@@ -21,9 +22,13 @@ internal sealed class FrameSender(
     /// <summary>Larger writes save no time; a larger message is written in slices.</summary>
     private const int MaxWriteBytes = 256 * 1024;
 
+    /// <summary>TLS splits a larger write, and would wait between the parts; see <see cref="PolledStream"/>.</summary>
+    private const int TlsRecordBytes = 16 * 1024;
+
     /// <summary>A larger write is worth a wake-up of its own.</summary>
     private const int MaxCorkedBytes = 1024;
 
+    private readonly int _sliceBytes = stream is SslStream ? TlsRecordBytes : MaxWriteBytes;
     private readonly Lock _gate = new();
     private readonly Queue<(FrameKind Kind, ReadOnlyMemory<byte> Content)> _queue = new();
     private readonly List<(FrameKind Kind, ReadOnlyMemory<byte> Content)> _batch = [];
@@ -102,9 +107,9 @@ internal sealed class FrameSender(
                 Frame(buffer);
                 if (mayWait)
                     cork.Hold();
-                for (var at = 0; at < bytes; at += MaxWriteBytes)
+                for (var at = 0; at < bytes; at += _sliceBytes)
                 {
-                    var slice = buffer.AsMemory(at, Math.Min(MaxWriteBytes, bytes - at));
+                    var slice = buffer.AsMemory(at, Math.Min(_sliceBytes, bytes - at));
                     await stream.WriteAsync(slice);
                     if (network?.Drained is { IsCompletedSuccessfully: false } drained)
                     {
