@@ -104,7 +104,6 @@ public sealed class ReturningNodeTests
             "RPUSH todo job%\nSET draft% text%\nHSET h% old v\n"
             + $"SET long% {new string('x', 4096)}\nSADD a a%\nSADD b b%"));
         await cluster.UntilIdenticalAsync(Keys - Count);
-        await alone.UntilInfoAsync($"protocol_active:{Core.Replication.Messages.ProtocolVersion.Newest}");
         cluster.Network.Cut(3);
         await alone.WaitForLineAsync(static line => line.Contains("out of its cluster", StringComparison.Ordinal));
         await Eventually.AreTrueAsync(

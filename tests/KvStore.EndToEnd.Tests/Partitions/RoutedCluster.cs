@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using KvStore.Core.Replication.Messages;
 using KvStore.EndToEnd.Tests.Processes;
 
 namespace KvStore.EndToEnd.Tests.Partitions;
@@ -32,6 +33,8 @@ internal sealed class RoutedCluster : IAsyncDisposable
         foreach (var node in _nodes)
             await UntilServingAsync(node);
         await UntilWholeAsync();
+        foreach (var node in _nodes)
+            await UntilFormedAsync(node);
     }
 
     /// <summary>Kills a node, and starts it again on its folder.</summary>
@@ -75,6 +78,15 @@ internal sealed class RoutedCluster : IAsyncDisposable
         foreach (var node in _nodes)
             await node.DisposeAsync();
         Network.Dispose();
+    }
+
+    // A new cluster serves before its votes and its protocol are on every disk, and needs all nodes for those.
+    private static async Task UntilFormedAsync(RoutedNode node)
+    {
+        await node.UntilInfoAsync($"protocol_active:{ProtocolVersion.Newest}");
+        await Eventually.AreTrueAsync(
+            async () => await node.AskAsync("KVDATA VOTERS\nKVDATA VOTERS PENDING") == "n1\nn2\nn3\n\n(nil)",
+            () => $"not all nodes vote:\n{node.Output}");
     }
 
     private static async Task UntilServingAsync(RoutedNode node)
