@@ -15,10 +15,15 @@ internal sealed record ExpectedContents(
     string? Index = null,
     string? Moment = null)
 {
-    private const int Databases = 16;
+    private const int DefaultDatabases = 16;
+
+    private static readonly string[] SeriesFields = ["labels", "rules", "sourceKey", "retentionTime"];
 
     private static readonly JsonSerializerOptions Json =
         new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+
+    /// <summary>The <c>--set</c> flags that the fixture's nodes had.</summary>
+    public string[] Flags { get; init; } = [];
 
     public static ExpectedContents Read(string file)
     {
@@ -39,7 +44,8 @@ internal sealed record ExpectedContents(
             var found = await connection.ExecuteAsync("FT.SEARCH", Index, "run @price:[5 5]", "NOCONTENT");
             (found.Find("total_results") ?? found.Items[0]).Integer.ShouldBe(3);
         }
-        for (var db = 0; db < Databases; db++)
+        var databases = Math.Max(DefaultDatabases, Keys.Max(static entry => entry.Db) + 1);
+        for (var db = 0; db < databases; db++)
         {
             await connection.ExecuteAsync("SELECT", db);
             var expected = Keys.Where(entry => entry.Db == db).ToList();
@@ -81,6 +87,11 @@ internal sealed record ExpectedContents(
         (await connection.ExecuteAsync("PEXPIRETIME", key)).Integer.ShouldBe(entry.ExpiresAtMs, where);
         if (entry.Groups is not null)
             (await ReadGroupsAsync(connection, key)).ShouldBe(entry.Groups, where);
+        if (entry.Series is not null)
+        {
+            var info = await connection.ExecuteAsync("TS.INFO", key);
+            SeriesFields.SelectMany(field => Flatten(info.Find(field)!)).ShouldBe(entry.Series, where);
+        }
         if (entry.Reads is not null)
         {
             foreach (var read in entry.Reads)
@@ -132,6 +143,7 @@ internal sealed record ExpectedContents(
     /// <summary>
     /// A string, whose value is repeated <c>Repeat</c> times, a hash, or another type, which <c>Reads</c> describes.
     /// An expiry of -1 is none. <c>Groups</c> lists a stream's groups, each followed by its pending entries.
+    /// <c>Series</c> lists a time series' labels, rules, source and retention.
     /// </summary>
     internal sealed record Entry(
         int Db,
@@ -143,7 +155,8 @@ internal sealed record ExpectedContents(
         IReadOnlyDictionary<string, string>? Fields = null,
         IReadOnlyList<ExpectedRead>? Reads = null,
         IReadOnlyList<string>? Groups = null,
-        IReadOnlyList<string>? FieldDeadlines = null);
+        IReadOnlyList<string>? FieldDeadlines = null,
+        IReadOnlyList<string>? Series = null);
 
     /// <summary>A command and its reply, with nested arrays flattened.</summary>
     internal sealed record ExpectedRead(IReadOnlyList<string> Command, IReadOnlyList<string> Reply);

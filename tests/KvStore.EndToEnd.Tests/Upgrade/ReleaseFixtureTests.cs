@@ -6,12 +6,12 @@ namespace KvStore.EndToEnd.Tests.Upgrade;
 /// <summary>This build reads the data folders and backups of released builds.</summary>
 public sealed class ReleaseFixtureTests : FixtureSpec
 {
-    private const string Last = "cf0850d0";
+    private const string Last = "87bdfa80";
 
     public static TheoryData<string> Others =>
     [
         "9f5f7db", "934514a", "format3", "format4", "307deecd", "307deecd-groups", "2706f0e6", "2706f0e6-groups",
-        "c8c52c8c", "c8c52c8c-groups", "cf0850d0-groups",
+        "c8c52c8c", "c8c52c8c-groups", "cf0850d0", "cf0850d0-groups", "87bdfa80-groups",
     ];
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed class ReleaseFixtureTests : FixtureSpec
         (await Nodes[2].AskAsync("DEL tail:hash")).ShouldBe("1");
         await KillAllAsync();
 
-        await StartAllAsync(Path.Combine(folder, "data"));
+        await StartAllAsync(Path.Combine(folder, "data"), expected.Flags);
         await ShouldAllMatchAsync(expected with
         {
             Keys =
@@ -59,7 +59,7 @@ public sealed class ReleaseFixtureTests : FixtureSpec
     public async Task A_backup_of_a_release_is_restored_into_an_empty_node(string release)
     {
         var (folder, expected) = await UnpackAsync(release);
-        await using var node = await NodeUnderTest.StartAsync("n1");
+        await using var node = await NodeUnderTest.StartAsync("n1", more: expected.Flags);
         await node.WaitUntilWritableAsync();
 
         await using var kv = ProductProcess.Start(
@@ -72,11 +72,13 @@ public sealed class ReleaseFixtureTests : FixtureSpec
     [Theory]
     [InlineData("cf0850d0")]
     [InlineData("cf0850d0-groups")]
+    [InlineData("87bdfa80")]
+    [InlineData("87bdfa80-groups")]
     [Trait("Category", "Gate")]
     public async Task The_history_in_the_folders_of_a_release_restores_a_past_moment(string release)
     {
         var (folder, expected) = await UnpackAsync(release);
-        await using var node = await NodeUnderTest.StartAsync("n1");
+        await using var node = await NodeUnderTest.StartAsync("n1", more: expected.Flags);
         await node.WaitUntilWritableAsync();
         var folders = Directory.GetDirectories(Path.Combine(folder, "data"));
 
@@ -92,9 +94,9 @@ public sealed class ReleaseFixtureTests : FixtureSpec
     private async Task<(string Folder, ExpectedContents Expected)> ShouldOpenAsync(string release)
     {
         var (folder, expected) = await UnpackAsync(release);
-        await StartAllAsync(Path.Combine(folder, "data"));
+        await StartAllAsync(Path.Combine(folder, "data"), expected.Flags);
         await ShouldAllMatchAsync(expected);
-        if (release is "2706f0e6-groups" or "c8c52c8c-groups" or "cf0850d0-groups")
+        if (release is "2706f0e6-groups" or "c8c52c8c-groups" or "cf0850d0-groups" or "87bdfa80-groups")
             await ShouldHaveSettingsAndPinsAsync();
         return (folder, expected);
     }
@@ -107,13 +109,13 @@ public sealed class ReleaseFixtureTests : FixtureSpec
         kv.Output.ShouldContain("also:");
     }
 
-    private async Task StartAllAsync(string data)
+    private async Task StartAllAsync(string data, string[] flags)
     {
         var count = Directory.GetDirectories(data).Length;
         for (var i = 0; i < count; i++)
         {
             string[] group = count > GroupSize ? ["--group", $"g{(i / GroupSize) + 1}"] : [];
-            await StartAsync($"n{i + 1}", data, group);
+            await StartAsync($"n{i + 1}", data, [.. group, .. flags]);
         }
         foreach (var node in Nodes)
             await node.WaitUntilReadyAsync(count);
