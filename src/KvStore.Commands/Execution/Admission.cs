@@ -159,7 +159,9 @@ internal sealed partial class Admission(
 
     /// <summary>Why a staged command, which no parser has seen, may not run; null if it may.</summary>
     public string? RefusalInStage(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        RefusalInTransaction(spec, arguments, session) ?? RefusalBySize(spec, arguments);
+        Denial(spec, arguments, session, CommandOrigin.Connection)
+        ?? Exceeding(CommandLevels.RefusalOf(spec, arguments, session.Levels))
+        ?? RefusalBySize(spec, arguments);
 
     /// <summary>Why a blocking command whose key is ready may no longer run; null if it may.</summary>
     public string? RefusalOfWaiter(CommandSpec spec, RequestArguments arguments, ClientSession session) =>

@@ -13,7 +13,18 @@ internal sealed class Stage(byte[] id, int length)
     public int Filled { get; set; }
 
     public long UsedAtMs { get; set; }
+
+    /// <summary>The name of the user who began it.</summary>
+    public required string User { get; init; }
+
+    public required bool IsOfOperator { get; init; }
 }
+
+/// <summary>The limits on a user's stages.</summary>
+/// <param name="NodeBytes">The most for all stages of the node.</param>
+/// <param name="UserBytes">The most for all stages of this user.</param>
+/// <param name="IsForOperator">True if the user may restore backups, and so may displace others.</param>
+internal readonly record struct StageRoom(long NodeBytes, long UserBytes, bool IsForOperator);
 
 /// <summary>
 /// The stages of a node's connections. They are neither logged nor replicated: a client whose stage is gone sends it
@@ -30,14 +41,17 @@ internal sealed class Stages
     public long Bytes { get; private set; }
 
     /// <summary>Replaces a connection's stage by an empty one. False if the others leave no room.</summary>
-    public bool TryBegin(ClientSession session, ReadOnlySpan<byte> id, int length, long limitBytes, long nowMs)
+    public bool TryBegin(ClientSession session, ReadOnlySpan<byte> id, int length, StageRoom room, long nowMs)
     {
+        var user = session.User.Name;
         Drop(session);
-        if (Bytes + length > limitBytes)
-            _owners.Where(owner => nowMs - owner.Stage!.UsedAtMs > PatienceMs).ToList().ForEach(Drop);
-        if (Bytes + length > limitBytes)
+        if (!Fits(length, user, room))
+            DropAll(stage => nowMs - stage.UsedAtMs > PatienceMs);
+        if (!Fits(length, user, room) && room.IsForOperator)
+            DropAll(static stage => !stage.IsOfOperator);
+        if (!Fits(length, user, room))
             return false;
-        session.Stage = new(id.ToArray(), length);
+        session.Stage = new(id.ToArray(), length) { User = user, IsOfOperator = room.IsForOperator };
         _owners.Add(session);
         Bytes += length;
         return true;
@@ -52,4 +66,14 @@ internal sealed class Stages
         _owners.Remove(session);
         session.Stage = null;
     }
+
+    private bool Fits(int length, string user, StageRoom room)
+    {
+        var own = _owners.Select(static owner => owner.Stage!).Where(stage => stage.User == user);
+        return Bytes + length <= room.NodeBytes
+            && own.Sum(static stage => (long)stage.Bytes.Length) + length <= room.UserBytes;
+    }
+
+    private void DropAll(Func<Stage, bool> matches) =>
+        _owners.Where(owner => matches(owner.Stage!)).ToList().ForEach(Drop);
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -37,6 +38,25 @@ internal static class DatabaseAccess
             _ when spec.Group == "search" => Numbered(0, allowed),
             _ => UsesAll(spec, arguments.Count) ? Encoding.ASCII.GetBytes(spec.Name) : null,
         };
+
+    /// <summary>
+    /// Why a command may not select a database by itself; null if it may. That needs what a client would need: SELECT
+    /// under its own name, and the permission for it.
+    /// </summary>
+    public static string? RefusalToSelect(ref readonly CommandContext context, int database)
+    {
+        // Every connection starts in database 0.
+        if (database == 0)
+            return null;
+        var (arguments, number) = (new ArgumentList(), Encoding.ASCII.GetBytes($"{database}"));
+        arguments.Add("select"u8);
+        arguments.Add(number);
+        if (context.Names.Find("select"u8) is { Name: "select" } select
+            && context.Users.FindRefusal(select, arguments.Take(0, 2), context.Session.User, database) is null)
+            return null;
+        context.Users.OnRefused(context.Session, new(RefusalKind.Database, number));
+        return $"NOPERM No permissions to access database {database}: this connection may not SELECT it";
+    }
 
     private static bool UsesAll(CommandSpec spec, int argumentCount) => spec.Name switch
     {

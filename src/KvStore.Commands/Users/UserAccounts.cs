@@ -177,6 +177,13 @@ public sealed class UserAccounts : IUsers
     }
 
     /// <inheritdoc/>
+    public void OnRefused(ClientSession session, Refusal refusal)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        Note(refusal, session, session.User.Name, "toplevel");
+    }
+
+    /// <inheritdoc/>
     public Refusal? FindRefusal(CommandShape command, RequestArguments arguments, User user, int database)
     {
         ArgumentNullException.ThrowIfNull(user);

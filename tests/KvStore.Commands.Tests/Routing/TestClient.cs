@@ -89,6 +89,8 @@ internal sealed class TestClient
         _output.Append(Encoding.Latin1.GetString(_batch.Output.Written));
         _batch.Output.Clear();
         IsWaiting = status == BatchStatus.OutputFull;
+        if (Session.Continuation is IOutsideWork { IsOver: false } work)
+            work.Run();
         if (IsWaiting)
             _host.Execute(_batch, Session, OnExecuted);
     }

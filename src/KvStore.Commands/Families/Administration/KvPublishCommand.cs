@@ -1,5 +1,6 @@
 using System.Text;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Users;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -14,7 +15,8 @@ namespace KvStore.Commands.Families.Administration;
 ///   = [digits, the group's mark afterwards]
 /// </code>
 /// A command's digit is 0 if it replied with 0 or less, nil or an empty array, and otherwise 1.
-/// The name is a <see cref="StorageKey"/>, so it selects the database. <see cref="PublishCondition"/> has the options.
+/// The name is a <see cref="StorageKey"/>, so it selects the database, and needs the permission for that.
+/// <see cref="PublishCondition"/> has the options.
 /// </summary>
 internal static class KvPublishCommand
 {
@@ -40,7 +42,7 @@ internal static class KvPublishCommand
         context.Select(key.Database);
         try
         {
-            Publish(ref context, key, stage is null ? context[4] : stage.Bytes, condition);
+            Publish(ref context, key, stage is null ? context[4] : stage.Bytes, condition, database);
         }
         finally
         {
@@ -53,10 +55,10 @@ internal static class KvPublishCommand
 
     private static void Publish(
         ref CommandContext context, scoped StorageKey key, scoped ReadOnlySpan<byte> commands,
-        PublishCondition condition)
+        PublishCondition condition, int selected)
     {
         var words = new ArgumentList();
-        if (Check(in context, key, commands, words, out var count, out var needsRoom) is { } refusal)
+        if (Check(in context, key, commands, words, selected, out var count, out var needsRoom) is { } refusal)
         {
             context.Reply.Error(refusal);
             return;
@@ -96,9 +98,10 @@ internal static class KvPublishCommand
     // Before the condition, which would tell a user without permission whether the key exists.
     private static string? Check(
         ref readonly CommandContext context, scoped StorageKey key, scoped ReadOnlySpan<byte> commands,
-        ArgumentList words, out int count, out bool needsRoom)
+        ArgumentList words, int selected, out int count, out bool needsRoom)
     {
         (count, needsRoom) = (0, false);
+        var needsSelect = false;
         do
         {
             if (!StagedCommands.TryRead(ref commands, words))
@@ -110,10 +113,12 @@ internal static class KvPublishCommand
             if (context.Admission.RefusalInStage(spec, arguments, context.Session) is { } refusal)
                 return refusal;
             count++;
+            // The permission for KVDATA IMPORT, which has no keys, is one for all databases.
+            needsSelect |= spec.HasKeys && key.Database != selected;
             needsRoom |= spec.NeedsRoom || (!spec.HasKeys && KvImportCommand.AlwaysStores(arguments));
         }
         while (!commands.IsEmpty);
-        return null;
+        return needsSelect ? DatabaseAccess.RefusalToSelect(in context, key.Database) : null;
     }
 
     private static bool UsesOnly(scoped StorageKey key, CommandSpec spec, RequestArguments arguments, Reach reach)

@@ -35,7 +35,7 @@ internal static class KvStageCommands
         context.Reply.Array(1);
         context.Reply.Array(3);
         context.Reply.Bulk(MarkOf(in context));
-        context.Reply.Integer(LimitOf(in context));
+        context.Reply.Integer(RoomOf(in context).UserBytes);
         context.Reply.Integer(
             Math.Min(MaxPieceBytes, Math.Min(context.Limits.MaxValueBytes, context.Limits.MaxRequestBytes / 4)));
     }
@@ -44,18 +44,20 @@ internal static class KvStageCommands
     {
         if (!context.TryInteger(4, out var length) || !context.TryInteger(5, out var offset))
             return;
-        var (limit, nowMs) = (LimitOf(in context), context.Replica.Data.NowMs);
+        var (room, nowMs) = (RoomOf(in context), context.Replica.Data.NowMs);
         var piece = context[6];
         if (length < 0 || offset < 0 || offset > length - piece.Length)
         {
             context.Reply.Error("ERR the piece lies outside the stage"u8);
         }
-        else if (length > limit)
+        else if (length > room.UserBytes)
         {
-            context.Reply.Error($"ERR a stage of {length} bytes exceeds this node's limit of {limit}");
+            context.Reply.Error(
+                $"ERR a stage of {length} bytes exceeds this node's limit of {room.UserBytes}"
+                + (room.IsForOperator ? "" : " for a user without KVDATA IMPORT"));
         }
         else if (offset == 0
-            && !context.Connections.Stages.TryBegin(context.Session, context[3], (int)length, limit, nowMs))
+            && !context.Connections.Stages.TryBegin(context.Session, context[3], (int)length, room, nowMs))
         {
             context.Reply.Error("TRYAGAIN other connections' stages leave no room for this one"u8);
         }
@@ -81,7 +83,12 @@ internal static class KvStageCommands
         context.Session.Stage is { } stage && context[idAt].SequenceEqual(stage.Id) ? stage : null;
 
     // The writes of a stage must fit in one log item, and a deletion with any one entry in a stage.
-    private static long LimitOf(ref readonly CommandContext context) => Math.Max(
-        Math.Min(context.Replica.Data.LongestAtomicBytes / 4L * 3, context.Memory.StageBytes),
-        (long)context.Limits.MaxValueBytes + (4L * context.Limits.MaxKeyBytes) + RequestLimits.LargeRequestBytes);
+    private static StageRoom RoomOf(ref readonly CommandContext context)
+    {
+        var (limits, import) = (context.Limits, context.Table.FindFull("kvdata|import"u8)!);
+        var least = (long)limits.MaxValueBytes + (4L * limits.MaxKeyBytes) + RequestLimits.LargeRequestBytes;
+        var all = Math.Min(context.Replica.Data.LongestAtomicBytes / 4L * 3, context.Memory.StageBytes);
+        var isOperator = context.Users.FindRefusal(import, context.Arguments, context.Session.User, 0) is null;
+        return new(Math.Max(least, all), Math.Max(least, isOperator ? all : all / 2), isOperator);
+    }
 }

@@ -31,7 +31,7 @@ internal static class FunctionCommands
         var error = LibraryHeader.Read(code, out var name);
         if (error is null && context.Count == 3 && Names(in context).Contains(name))
             error = $"ERR Library '{name}' already exists";
-        if (Completes(in context, error ?? context.Libraries.Put([(name, code)], deletesOthers: false)))
+        if (Completes(in context, error ?? Put(in context, [(name, code)], deletesOthers: false)))
             context.Reply.Bulk(name);
     }
 
@@ -75,7 +75,7 @@ internal static class FunctionCommands
             : !appends && !flushes && !context.Is(3, "REPLACE"u8)
                 ? "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE."
             : Read(context[2], appends ? Names(in context) : new(StringComparer.Ordinal), added);
-        if (Completes(in context, error ?? context.Libraries.Put(added, deletesOthers: flushes)))
+        if (Completes(in context, error ?? Put(in context, added, deletesOthers: flushes)))
             context.Reply.Ok();
     }
 
@@ -108,9 +108,15 @@ internal static class FunctionCommands
     private static HashSet<string> Names(ref readonly CommandContext context) =>
         context.Replica.Definitions.Current.Libraries.Select(static l => l.Name).ToHashSet(StringComparer.Ordinal);
 
+    private static string? Put(
+        ref readonly CommandContext context, IReadOnlyList<(string Name, string Code)> added, bool deletesOthers) =>
+        LibraryAccess.RefusalToPut(in context, added, deletesOthers) ?? context.Libraries.Put(added, deletesOthers);
+
     private static void Delete(ref readonly CommandContext context, IEnumerable<string> names)
     {
-        if (Completes(in context, context.Replica.Definitions.PutLibraries([.. names.Select(static n => (n, ""))])))
+        var error = LibraryAccess.RefusalToChange(in context)
+            ?? context.Replica.Definitions.PutLibraries([.. names.Select(static n => (n, ""))]);
+        if (Completes(in context, error))
             context.Reply.Ok();
     }
 
