@@ -21,11 +21,14 @@ public static class ProtocolVersion
     /// <summary>Adds <see cref="ClientLoad"/>, and messages of links without the envelopes of Akka.Remote.</summary>
     public const byte OneRedis = 18;
 
+    /// <summary>Adds the stored items and messages of release 0.7.0.</summary>
+    public const byte SafeTogether = 19;
+
     /// <summary>The oldest version that this build speaks. It is active until a cluster agrees on another.</summary>
     public const byte Oldest = RollingUpgrades;
 
     /// <summary>The newest version that this build speaks.</summary>
-    public const byte Newest = OneRedis;
+    public const byte Newest = SafeTogether;
 }
 
 /// <summary>The protocol versions of one node. Each is at least the one before it.</summary>
