@@ -9,7 +9,9 @@ RUN dotnet publish src/KvStore.Host -c Release -a "$TARGETARCH" -p:PublishReadyT
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /app /app
-RUN mkdir /data && chown app /data
+COPY --chmod=755 ops/image-entrypoint.sh /app/entrypoint
+RUN mkdir /data && chown app /data \
+ && ln -s /app/entrypoint /usr/local/bin/redis-server && ln -s /app/entrypoint /usr/local/bin/valkey-server
 VOLUME /data
 USER app
 EXPOSE 6100 4053 8080
@@ -20,5 +22,7 @@ EXPOSE 6100 4053 8080
 ENV KV__GATEWAY__HOST=0.0.0.0
 ENV KV__WEB__HOST=0.0.0.0
 ENV AKKA__REMOTE__DOT_NETTY__TCP__HOSTNAME=0.0.0.0
-# A command for Redis's image, such as "redis-server --appendonly yes", works too: docs/reference/redis-conf.md.
-ENTRYPOINT ["/app/KvStore.Host", "node", "--set", "kv.data-folder=/data"]
+# Commands and variables for the images of Redis, such as "redis-server --appendonly yes" or REDIS_PASSWORD, work too:
+# docs/reference/redis-conf.md.
+ENV KVSTORE_IN_IMAGE=yes
+ENTRYPOINT ["/app/entrypoint"]

@@ -326,6 +326,7 @@ def make_images(work):
     images = {tag: work / tag for tag, folder in nodes.items() if folder}
     for tag, image in images.items():
         shutil.copytree(nodes[tag], image)
+        shutil.copy(ROOT / "ops/image-entrypoint.sh", image / "entrypoint")
     shutil.copytree(CLI_FOLDER, images["latest"], dirs_exist_ok=True)
     return images
 

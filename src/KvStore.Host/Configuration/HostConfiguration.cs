@@ -55,13 +55,18 @@ internal static partial class HostConfiguration
     // What the file, the environment and the command line say.
     private static UserSettings Choose(NodeArguments arguments, IDictionary environment)
     {
-        var volume = arguments.IsRedisServer ? FindVolume(arguments, environment) : null;
-        var directives = new DirectiveReader(volume);
+        var image = ImageVariables.Of(environment) is { } variables ? new ImageDirectives(variables) : null;
+        var replacesServer = arguments.IsRedisServer
+            || (image is not null && !ConfiguresClients(arguments, environment) && image.IsUsed);
+        var volume = replacesServer ? FindVolume(arguments, environment) : null;
+        var directives = new DirectiveReader(volume)
+        {
+            IsOpenImage = volume is not null && (image?.AllowsEmptyPassword ?? arguments.IsRedisServer),
+        };
         var hocon = arguments.ConfigFile is { } path
             ? ReadFile(Path.Combine(volume ?? "", path), arguments, directives)
             : null;
-        foreach (var flag in arguments.RedisFlags)
-            directives.Add(flag);
+        AddFlags(directives, arguments, image, replacesServer);
         var outside = HoconOverrides.FromEnvironment(Variables(environment), Reference)
             .WithFallback(hocon ?? HoconObject.Empty);
         var isTls = FromArguments(arguments.Set)
@@ -69,7 +74,7 @@ internal static partial class HostConfiguration
             .GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false);
         var line = FromArguments(arguments.Overrides(isTls ? "akka.ssl.tcp" : "akka.tcp"));
         var isRedis = hocon is null
-            && (arguments.ConfigFile is not null || arguments.RedisFlags.Count > 0 || arguments.IsRedisServer);
+            && (arguments.ConfigFile is not null || arguments.RedisFlags.Count > 0 || replacesServer);
         if (isRedis)
         {
             var isLone = PeerAdmission.IsLone(line.WithFallback(outside).WithNumberedLists());
@@ -77,8 +82,36 @@ internal static partial class HostConfiguration
                 Variables(environment).Where(v => !IsUnwantedWildcard(v, directives, isLone)), Reference);
         }
         var redis = RedisConfiguration.Translate(directives, line.WithFallback(outside).WithNumberedLists(), isRedis);
+        redis.CheckRestrictions(line);
         var all = line.WithFallback(redis.OfFlags).WithFallback(outside).WithFallback(redis.OfFile);
         return new UserSettings(all.WithNumberedLists(), redis.Warnings, isRedis);
+    }
+
+    private static void AddFlags(
+        DirectiveReader directives, NodeArguments arguments, ImageDirectives? image, bool replacesServer)
+    {
+        if (image is null)
+        {
+            foreach (var flag in arguments.RedisFlags)
+                directives.Add(flag);
+            return;
+        }
+        image.AddTo(directives, new(arguments.RedisFlags, directives.Folder)
+        {
+            HasFile = arguments.ConfigFile is not null,
+            NamesServer = arguments.IsRedisServer,
+            ReplacesServer = replacesServer,
+        });
+    }
+
+    // Whether the container is set up for KvStore. Without any of these, the image refuses to open its client port.
+    private static bool ConfiguresClients(NodeArguments arguments, IDictionary environment)
+    {
+        var own = FromArguments(arguments.Set)
+            .WithFallback(HoconOverrides.FromEnvironment(Variables(environment), Reference));
+        string[] paths = ["kv.clients", "kv.protected-mode", "kv.gateway.protected-mode", "kv.gateway.tls"];
+        return arguments.ConfigFile is not null || paths.Any(own.Has)
+            || own.GetString("kv.gateway.host", "") is not ("0.0.0.0" or "::");
     }
 
     // The data folder that the image's entry point names; null outside the image.

@@ -18,6 +18,14 @@ internal sealed class Directive(string name, IReadOnlyList<string> values, Sourc
 
     public bool IsFlag { get; init; }
 
+    /// <summary>True if it comes from one of the <see cref="ImageVariables"/>, which count as flags.</summary>
+    public bool IsVariable { get; init; }
+
+    /// <summary>True if such a variable restricts access with it, so nothing may override it.</summary>
+    public bool IsImageRestriction => IsVariable
+        && (Name is "requirepass" or "aclfile" or "user" or "rename-command" or "bind" or "protected-mode"
+            || Name.StartsWith("tls-", StringComparison.Ordinal) || (Name == "port" && values is ["0"]));
+
     /// <summary>The only value.</summary>
     public string Text => values is [var only]
         ? only
@@ -38,6 +46,9 @@ internal sealed class Directive(string name, IReadOnlyList<string> values, Sourc
             ? [.. words.Select(static word => Encoding.UTF8.GetString(word))]
             : throw new HoconException(position, "a value is not UTF-8 text; give a binary password as a user's #hash");
     }
+
+    public bool IsLike(Directive other) =>
+        Name == other.Name && values.SequenceEqual(other.Values, StringComparer.Ordinal);
 
     public int Number(int max = int.MaxValue) =>
         int.TryParse(Text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= max

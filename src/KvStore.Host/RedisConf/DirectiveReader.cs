@@ -24,8 +24,8 @@ internal sealed class DirectiveReader(string? imageFolder = null)
     /// <summary>Redis's working directory, against which it resolves every relative path.</summary>
     public string Folder { get; private set; } = imageFolder ?? Environment.CurrentDirectory;
 
-    /// <summary>True if the node stands in for Redis's container image, which has its own defaults.</summary>
-    public bool IsImage => imageFolder is not null;
+    /// <summary>True if the node replaces an image in which protected mode is off by default.</summary>
+    public bool IsOpenImage { get; init; }
 
     /// <summary>The lines that are neither blank nor comments, with their numbers.</summary>
     public static IEnumerable<(string Text, int Number)> Statements(string text) => text

@@ -42,7 +42,7 @@ internal static class NetworkDirectives
         var isProtected = protection?.IsYes
             ?? (conf.Native.GetBoolean("kv.protected-mode", true) && conf.Native.GetBoolean(Protection, true));
         conf.Map("protected-mode", Protection, static d => d.IsYes);
-        if (conf is { IsImage: true, HasRedisDefaults: true } && login == LoginSource.None && protection is null
+        if (conf is { IsOpenImage: true, HasRedisDefaults: true } && login == LoginSource.None && protection is null
             && !conf.Native.Has("kv.protected-mode") && !conf.Native.Has(Protection))
         {
             isProtected = false;

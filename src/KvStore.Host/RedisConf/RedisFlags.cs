@@ -16,7 +16,7 @@ internal static class RedisFlags
     public const string ServerOption = "--as-redis-server";
 
     /// <summary>Separates them from the other arguments of <c>node</c> and <c>check</c>.</summary>
-    /// <exception cref="HoconException">A flag has unbalanced quotes.</exception>
+    /// <exception cref="HoconException">A flag has unbalanced quotes, or the command is not split.</exception>
     public static (string[] Others, IReadOnlyList<Directive> Flags) Extract(string[] arguments)
     {
         if (arguments is not ["node" or "check", ..])
@@ -42,12 +42,18 @@ internal static class RedisFlags
     {
         if (word is ['-' or '@', ..] or "/?" or "/h")
             return null;
-        if (Path.GetFileName(word) is "redis-server" or "valkey-server")
+        if (IsServer(word))
             return [];
+        // Any later error would quote the word, and with it a password.
+        if (word.Split(' ') is [var first, _, ..] && IsServer(first))
+            throw new HoconException(new(first, 1, 1), "the command is a single argument; split it, or use sh -c");
         var isPath = word.EndsWith(".conf", StringComparison.OrdinalIgnoreCase) || Path.GetFileName(word) != word
             || File.Exists(word);
         return isPath ? ["--config", word] : null;
     }
+
+    private static bool IsServer(string word) =>
+        Path.GetFileName(word) is "redis-server" or "valkey-server" or "redis-stack-server";
 
     private static bool TakesValue(string previous) =>
         IsFlag(previous) && previous != ServerOption && !previous.AsSpan().ContainsAny('=', ':');

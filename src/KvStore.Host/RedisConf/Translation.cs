@@ -12,13 +12,14 @@ internal sealed class Translation(DirectiveReader source, HoconObject native, bo
     public const string RedisDefault = "Redis's default";
 
     private readonly HashSet<string> _taken = new(StringComparer.Ordinal);
+    private readonly List<(string Path, Directive Cause)> _restrictions = [];
 
     public HoconObject Native => native;
 
     public bool HasRedisDefaults => hasRedisDefaults;
 
-    /// <inheritdoc cref="DirectiveReader.IsImage"/>
-    public bool IsImage => source.IsImage;
+    /// <inheritdoc cref="DirectiveReader.IsOpenImage"/>
+    public bool IsOpenImage => source.IsOpenImage;
 
     /// <summary>The settings from flags, which override the environment.</summary>
     public HoconObject OfFlags { get; private set; } = HoconObject.Empty;
@@ -51,10 +52,23 @@ internal sealed class Translation(DirectiveReader source, HoconObject native, bo
     public void Set(string path, object value, Directive? cause)
     {
         var setting = HoconOverrides.FromValue(path, value, cause?.Position ?? new(RedisDefault, 1, 1));
+        // Another port restricts nothing less.
+        if (cause is { IsImageRestriction: true } && !path.EndsWith(".port", StringComparison.Ordinal))
+            _restrictions.Add((path, cause));
         if (cause is { IsFlag: true })
             OfFlags = setting.WithFallback(OfFlags);
         else if (cause is not null || hasRedisDefaults)
             OfFile = setting.WithFallback(OfFile);
+    }
+
+    /// <summary>Refuses KvStore's own flags if they would override a variable's restriction.</summary>
+    public void CheckRestrictions(HoconObject ownFlags)
+    {
+        foreach (var (path, cause) in _restrictions)
+        {
+            if (ownFlags.Find(path) is { } other && !other.Equals(OfFlags.Find(path)))
+                throw cause.Error($"would be overridden by {path}; remove one of them");
+        }
     }
 
     public void Warn(Directive cause, string predicate) => Warnings.Add(cause.Error(predicate).Message);

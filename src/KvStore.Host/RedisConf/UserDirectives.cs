@@ -8,6 +8,8 @@ namespace KvStore.Host.RedisConf;
 /// <summary>Translates <c>requirepass</c>, <c>user</c> and <c>aclfile</c>.</summary>
 internal static class UserDirectives
 {
+    private const string Password = "kv.clients.password";
+    private const string PasswordFile = "kv.clients.password-file";
     private const string Users = "kv.clients.users";
 
     /// <summary>Returns why clients must log in. The node checks that again before it opens a port.</summary>
@@ -18,7 +20,7 @@ internal static class UserDirectives
         var rules = DefaultRules([.. lines, .. ReadAclFile(conf)]);
         var required = conf.Take("requirepass");
         var password = required?.Text ?? "";
-        if (required is { IsFlag: true } && password != "")
+        if (required is { IsFlag: true, IsVariable: false } && password != "")
             conf.Warn(required, "is visible to every user of this machine; prefer kv.clients.password-file");
 
         // CONFIG REWRITE repeats requirepass as a user. Only a password also protects a lone node's peer port.
@@ -27,6 +29,8 @@ internal static class UserDirectives
             && password != ""
             && lines.RemoveAll(static line => DefaultRules([line]) is not null) > 0)
             rules = null;
+        if (required is { IsVariable: true } && IsAlreadySet(conf, required, rules))
+            required = null;
         if (required is not null && rules is not null)
         {
             conf.Warn(required, "is ignored, as in Redis, because the user default is defined too");
@@ -39,7 +43,7 @@ internal static class UserDirectives
         }
         else if (required is not null)
         {
-            conf.Set("kv.clients.password", password, required);
+            conf.Set(Password, password, required);
         }
         if (lines.Count > 0 && conf.Native.GetStringList(Users, []).Count > 0)
             throw users[^1].Error($"and {Users} would replace each other; define all users in one of them");
@@ -48,10 +52,24 @@ internal static class UserDirectives
 
         if (rules is null ? password != "" : !IsOpen(rules))
             return LoginSource.Directive;
-        var hasSetting = conf.Native.GetString("kv.clients.password", "") != ""
-            || conf.Native.GetString("kv.clients.password-file", "") != ""
+        var hasSetting = conf.Native.GetString(Password, "") != ""
+            || conf.Native.GetString(PasswordFile, "") != ""
             || (DefaultRules(conf.Native.GetStringList(Users, [])) is { } native && !IsOpen(native));
         return hasSetting ? LoginSource.Setting : LoginSource.None;
+    }
+
+    // A variable's password may repeat that of the settings, but neither replaces the other.
+    private static bool IsAlreadySet(Translation conf, Directive variable, string[]? defaultRules)
+    {
+        if (defaultRules is not null && IsOpen(defaultRules))
+            throw variable.Error("would be ignored, because the user default is defined with nopass; remove one");
+        var path = conf.Native.GetString(PasswordFile, "")!;
+        var own = path == ""
+            ? conf.Native.GetString(Password, "")
+            : ImageVariables.ReadSecret(path, conf.Native.Find(PasswordFile)!.Position);
+        if (own != "" && own != variable.Text)
+            throw variable.Error($"differs from {(path == "" ? Password : PasswordFile)}; remove one of them");
+        return own != "";
     }
 
     private static IEnumerable<string> ReadAclFile(Translation conf)

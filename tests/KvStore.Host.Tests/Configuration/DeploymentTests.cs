@@ -107,11 +107,9 @@ public sealed partial class DeploymentTests
 
     private static NodeArguments ImageArguments()
     {
-        var line = File.ReadLines(Path.Combine(Repository.Root, "Dockerfile"))
-            .Single(static l => l.StartsWith("ENTRYPOINT ", StringComparison.Ordinal));
-        var words = JsonSerializer.Deserialize<string[]>(line["ENTRYPOINT ".Length..])!;
-        words[1..].Where(static (_, i) => i % 2 == 1).ShouldAllBe(static word => word == "--set");
-        return new NodeArguments(null, null, null, null, [], [.. words[2..].Where(static (_, i) => i % 2 == 1)]);
+        var words = ImageContainer.EntryArguments;
+        words.Where(static (_, i) => i % 2 == 1).ShouldAllBe(static word => word == "--set");
+        return new NodeArguments(null, null, null, null, [], [.. words[1..].Where(static (_, i) => i % 2 == 1)]);
     }
 
     // A key of the ConfigMap, or a variable of the container.
