@@ -18,7 +18,7 @@ internal sealed class LeaderSearch(KvClientOptions options, Endpoints endpoints)
     /// <summary>The time between two searches for the same leaders, which may be at none of the endpoints.</summary>
     public static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(30);
 
-    /// <summary>After a refusal, as from Redis or an ACL. Each further one would be an entry in the ACL log.</summary>
+    /// <summary>After a refusal, as from Redis or an ACL. Each further one may be an entry in the ACL log.</summary>
     public static readonly TimeSpan RefusedInterval = TimeSpan.FromHours(1);
 
     /// <summary>How long a node keeps an idle cursor of an aggregation, which no other node can continue.</summary>

@@ -114,6 +114,9 @@ public sealed class CommandSpec : CommandShape
     /// <summary>True if no other node ever runs it, so only ACL rules wait for <see cref="SinceProtocol"/>.</summary>
     public bool IsNeverForwarded { get; init; }
 
+    /// <summary>True if KvStore.Client sends it unasked, so a denial is no incident and is not recorded.</summary>
+    internal bool IsProbe { get; init; }
+
     /// <summary>Room for what its type adds to a member, such as a list position, a stream id or a score.</summary>
     internal int MemberOverheadBytes { get; init; } = 32;
 

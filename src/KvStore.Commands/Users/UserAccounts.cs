@@ -214,7 +214,8 @@ public sealed class UserAccounts : IUsers
             CommandOrigin.Script => "lua",
             _ => session.Transaction is null ? "toplevel" : "multi",
         };
-        Note(refusal, session, session.User.Name, context);
+        if (!spec.IsProbe)
+            Note(refusal, session, session.User.Name, context);
         return RefusalText.Of(refusal.Kind, spec, origin, session.User.Name);
     }
 

@@ -36,6 +36,19 @@ public sealed class UserTests : IDisposable
         _store.Resp("ACL", "LOG").ShouldContain("context\r\n$5\r\nmulti\r\n");
     }
 
+    [Theory]
+    [InlineData("MYID", false)]
+    [InlineData("SLOTS", false)]
+    [InlineData("SHOW", true)]
+    public void A_client_s_search_for_the_leader_is_refused_without_an_entry_in_the_log(string step, bool isLogged)
+    {
+        var client = Enter("ACL SETUSER alice on nopass ~* +@read +@write +@connection\n", "alice");
+
+        _store.SendAs(client, $"KVCLUSTER {step}\n").ShouldContain("NOPERM");
+
+        _store.Resp("ACL", "LOG").Contains("kvcluster", StringComparison.Ordinal).ShouldBe(isLogged);
+    }
+
     [Fact]
     public void The_log_is_cut_to_acllog_max_len_with_the_next_refusal()
     {

@@ -71,11 +71,13 @@ internal static class ClusterTable
         {
             Summary = "Return the reply of CLUSTER SLOTS, also without cluster mode",
             Since = "0.1.0",
+            IsProbe = true,
         },
         new(Group, "kvcluster|myid", 2, NoScript | Stale | Extension, NoKey, TopologyCommands.MyId)
         {
             Summary = "Return the reply of CLUSTER MYID, also without cluster mode",
             Since = "0.1.0",
+            IsProbe = true,
         },
         new(Group, "kvcluster|forward", 2, NoScript | NoMulti | NoAuth | Always | Extension, NoKey,
             ClusterCommands.Forward)
