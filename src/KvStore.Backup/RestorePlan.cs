@@ -64,6 +64,10 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
             keys.Add(record.Key);
             counter.Add(record.Key);
             needed = Math.Max(needed, BackupFormat.VersionNeededBy(record.Key));
+            // An older cluster drops active times, but refuses exact numbers.
+            if (version >= BackupFormat.ExactNumbersVersion
+                && BackupFormat.VersionNeededBy(record) == BackupFormat.ExactNumbersVersion)
+                needed = Math.Max(needed, BackupFormat.ExactNumbersVersion);
             ends[RangeOf(record.Key)] = ++entries;
             if (entries % KeysPerUpdate == 0)
                 report(counter.Count);
@@ -103,6 +107,7 @@ public sealed record RestorePlan(BackupReader File, long Keys, KeyEncoding Encod
             BackupFormat.SketchesVersion => "values of modules; upgrade all nodes first, and lift protocol-limit",
             BackupFormat.DatabasesVersion =>
                 "databases above 15, or values of modules; upgrade all nodes first, and lift protocol-limit",
+            BackupFormat.ExactNumbersVersion => "exact numbers in JSON; upgrade all nodes first, and lift protocol-limit",
             BackupFormat.Version => "strings in chunks; upgrade the node first",
             _ => "sets, sorted sets, lists or streams; upgrade the node first",
         });

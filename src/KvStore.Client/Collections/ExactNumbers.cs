@@ -7,13 +7,16 @@ using System.Text.RegularExpressions;
 namespace KvStore.Client;
 
 /// <summary>
-/// Keeps the numbers that a node would round, since it has only doubles and integers of 64 bits. Such a number is
-/// stored as a string that ends in <c>E-0</c>, which leaves its value the same for any reader of decimal text. A real
-/// string of that form gets the suffix once more. This works on JSON text, so it covers every type and converter.
+/// Keeps the numbers that a node would round to a double. Such a number is sent as a string that ends in <c>E-0</c>,
+/// with the letter escaped. By that mark a node stores a number with all its digits, from protocol 19 on. Any other
+/// server stores the string, which is read as the number. A real string of that form gets the suffix once more.
+/// This works on JSON text, so it covers every type and converter.
 /// </summary>
 internal static partial class ExactNumbers
 {
     private const string Suffix = "E-0";
+
+    private const string EscapedSuffix = @"\u0045-0";
 
     /// <summary>A double keeps 15 digits.</summary>
     private const int SafeLength = 15;
@@ -23,10 +26,10 @@ internal static partial class ExactNumbers
 
     private static readonly JsonReaderOptions AnyDepth = new() { MaxDepth = int.MaxValue };
 
-    /// <summary>Returns the JSON to store.</summary>
+    /// <summary>Returns the JSON to send.</summary>
     public static ReadOnlyMemory<byte> Encode(ReadOnlyMemory<byte> json) => Replace(
         json,
-        static number => IsRounded(number) ? $"\"{WithoutSuffix(number)}{Suffix}\"" : null,
+        static number => IsRounded(number) ? Mark(WithoutSuffix(number)) : null,
         static text => $"\"{text}{Suffix}\"");
 
     /// <summary>Returns the JSON to deserialize.</summary>
@@ -34,6 +37,10 @@ internal static partial class ExactNumbers
         json,
         Expand,
         static text => text[..^Suffix.Length] is var rest && rest == WithoutSuffix(rest) ? rest : $"\"{rest}\"");
+
+    // A capital letter keeps Expand, also that of release 0.6.0, from taking the number for a node's double.
+    private static string Mark(string number) =>
+        $"\"{(Expand(number) is null ? number : number.ToUpperInvariant())}{EscapedSuffix}\"";
 
     // Only long numbers, those with an exponent, and strings in our form are offered. Null keeps a token.
     private static ReadOnlyMemory<byte> Replace(

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Documents;
 
 namespace KvStore.Core.Backup;
 
@@ -47,8 +48,11 @@ public static class BackupFormat
     /// <summary>The format of a file that may have databases after the first 16, and modules of any kind.</summary>
     public const uint DatabasesVersion = 9;
 
+    /// <summary>The format of a file whose documents may have an <see cref="ExactNumber"/>.</summary>
+    public const uint ExactNumbersVersion = 10;
+
     /// <summary>The newest format that is read.</summary>
-    public const uint NewestVersion = DatabasesVersion;
+    public const uint NewestVersion = ExactNumbersVersion;
 
     /// <summary>The last format without chunked strings and JSON. It has the same layout.</summary>
     public const uint CollectionsVersion = 3;
@@ -101,6 +105,8 @@ public static class BackupFormat
     public static uint VersionNeededBy(scoped in EntryRecord record)
     {
         var name = StorageKey.Parse(record.Key);
+        if (name.Collection == KeyType.Json && ExactNumber.IsIn(record.Value))
+            return ExactNumbersVersion;
         return Math.Max(VersionNeededBy(name), StreamParts.HasActiveTime(name, record.Value) ? SketchesVersion : 0);
     }
 
@@ -111,7 +117,8 @@ public static class BackupFormat
     /// <summary>The newest format that the entries of a cluster with this protocol can need.</summary>
     public static uint VersionOfProtocol(byte protocol) => protocol switch
     {
-        >= ProtocolVersion.OneRedis => DatabasesVersion,
+        >= ProtocolVersion.SafeTogether => ExactNumbersVersion,
+        ProtocolVersion.OneRedis => DatabasesVersion,
         ProtocolVersion.PeerHealth => SketchesVersion,
         _ => Version,
     };

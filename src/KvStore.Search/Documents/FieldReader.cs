@@ -51,7 +51,7 @@ internal sealed class FieldReader(Field field, ValuePath path, StoredKey stored)
         var array = NewArray(items.Count);
         for (var i = 0; i < items.Count; i++)
         {
-            // KvClient stores a number that a double would round as a string with this ending.
+            // Before protocol 19, KvClient's exact numbers were stored as strings with this ending.
             var isExact = kind == JsonKind.Number && items[i].Text.Span.EndsWith("E-0\""u8);
             var failure = items[i].Kind != kind && !isExact ? $"Invalid JSON type: expected {expected} or nulls"
                 : kind == JsonKind.Array ? ConvertVector(items[i].Text.Span, out ((byte[][])array)[i])

@@ -26,7 +26,7 @@ internal static class VectorBlob
         var (index, width) = (0, blob.Length / count);
         foreach (var element in elements.Split((byte)','))
         {
-            // KvClient stores a number that a double would round as a string with this ending.
+            // Before protocol 19, KvClient's exact numbers were stored as strings with this ending.
             var text = elements[element] is [(byte)'"', ..] quoted && quoted.EndsWith("E-0\""u8)
                 ? quoted[1..^1]
                 : elements[element];

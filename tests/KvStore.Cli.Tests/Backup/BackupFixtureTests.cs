@@ -91,6 +91,26 @@ public sealed class BackupFixtureTests : IDisposable
     }
 
     [Fact]
+    public async Task Exact_numbers_wait_for_protocol_19_and_are_backed_up_and_exported_with_all_their_digits()
+    {
+        const string document = """{"Share":33.333333333333333333333333333}""";
+        _node.Replica.Upgrades.Limit = ProtocolVersion.OneRedis;
+        await _kv.RunAsync(["restore", PathOf(10), "--at", _node.Port]);
+        _kv.Error.ShouldContain("nothing was changed: the backup has exact numbers");
+        _node.Replica.Persistence.Restore(
+            new ProtocolItem(ProtocolVersion.Newest, _node.Replica.Upgrades.Own.Cluster, ProtocolVersion.Newest));
+        var folder = Directory.CreateTempSubdirectory();
+
+        await RunAsync("restore", PathOf(10));
+        await RunAsync("backup", folder.FullName);
+
+        var file = await File.ReadAllBytesAsync(folder.GetFiles().Single().FullName);
+        folder.Delete(recursive: true);
+        file[BackupFormat.Magic.Length].ShouldBe((byte)10);
+        (await RunAsync("export")).ShouldContain(document);
+    }
+
+    [Fact]
     public async Task A_merge_replaces_a_string_whole_although_the_backup_has_it_in_chunks()
     {
         await AskAsync("SET", "long", new string('x', 9_000));

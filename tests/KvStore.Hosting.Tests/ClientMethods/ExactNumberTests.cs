@@ -41,6 +41,7 @@ public sealed partial class ExactNumberTests(ProtectedNode node)
     [Theory]
     [InlineData("1.00000000000000000000000000000000000001")]
     [InlineData("1.00000000000000000001e5")]
+    [InlineData("1.0000000000000000000001E20")]
     [InlineData("1e400")]
     [InlineData("\"1.000000000000000001\"")]
     [InlineData("\"1.000000000000000001E-0\"")]
@@ -63,12 +64,39 @@ public sealed partial class ExactNumberTests(ProtectedNode node)
     [InlineData("19.9000000000000000000000", "19.9")]
     [InlineData("18446744073709551615", "18446744073709551615")]
     [InlineData("100000000000000000000", "1e20")]
-    [InlineData("99999999999999.99", "\"99999999999999.99E-0\"")]
-    public async Task Only_a_number_that_the_node_would_change_is_stored_as_a_string(string number, string stored)
+    [InlineData("99999999999999.99", "99999999999999.99")]
+    public async Task A_decimal_is_stored_as_a_number(string number, string stored)
     {
         await _kv.JsonSetValueAsync(_key, "$", decimal.Parse(number, CultureInfo.InvariantCulture));
 
         $"{await _kv.JsonGetAsync(_key)}".ShouldBe(stored);
+    }
+
+    [Fact]
+    public async Task An_exact_number_is_a_number_for_filters_arithmetic_and_readers_of_the_text()
+    {
+        await _kv.JsonSetValueAsync(_key, "$", new[] { 100m / 3, 20, 5 });
+
+        (await _kv.JsonGetMatchesAsync<decimal>(_key, "$[?(@>10)]")).ShouldBe([100m / 3, 20]);
+        JsonSerializer.Deserialize<decimal[]>($"{await _kv.JsonGetAsync(_key)}").ShouldBe([100m / 3, 20, 5]);
+        await _kv.ExecuteAsync("JSON.NUMINCRBY", _key, "$[0]", 1);
+        (await _kv.JsonGetValueAsync<decimal>(_key, "$[0]")).ShouldBe(34.333333333333336m);
+    }
+
+    [Fact]
+    public async Task A_long_number_with_an_exponent_is_not_taken_for_a_double_of_the_node()
+    {
+        await _kv.JsonSetValueAsync(_key, "$", JsonNode.Parse("1.0000000000000000000001e20"));
+
+        (await _kv.JsonGetValueAsync<decimal>(_key)).ShouldBe(100000000000000000000.01m);
+    }
+
+    [Fact]
+    public async Task A_number_that_release_0_6_stored_as_a_string_is_still_read()
+    {
+        await _kv.JsonSetAsync(_key, "$", "\"33.333333333333333333333333333E-0\"");
+
+        (await _kv.JsonGetValueAsync<decimal>(_key)).ShouldBe(100m / 3);
     }
 
     [Fact]
@@ -80,16 +108,17 @@ public sealed partial class ExactNumberTests(ProtectedNode node)
     }
 
     [Fact]
-    public async Task Search_finds_a_number_that_is_stored_as_a_string()
+    public async Task Search_finds_an_exact_number_in_both_its_forms()
     {
         await _kv.ExecuteAsync(
             "FT.CREATE", _key, "ON", "JSON", "PREFIX", 1, _key, "SCHEMA", "$.Price", "AS", "price", "NUMERIC");
         await _kv.JsonSetValueAsync($"{_key}:third", "$", new { Price = 100m / 3 });
+        await _kv.JsonSetAsync($"{_key}:old-third", "$", """{"Price":"33.333333333333333333333333333E-0"}""");
         await _kv.JsonSetValueAsync($"{_key}:text", "$", new { Price = "33.5" });
 
         var found = await _kv.SearchAsync(_key, new("@price:[33 34]"));
 
-        $"{found.Hits.ShouldHaveSingleItem().Key}".ShouldEndWith("third");
+        found.Hits.Select(static hit => $"{hit.Key}".Split(':')[1]).ShouldBe(["third", "old-third"], ignoreOrder: true);
     }
 
     private sealed record Numbers(decimal[] Decimals, Int128[] Integers, UInt128 Wide);

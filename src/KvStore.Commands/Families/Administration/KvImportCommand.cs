@@ -140,7 +140,7 @@ public static class KvImportCommand
             WritePart(ref context, inBackup, expiresAtMs);
         }
         else if (StorageKey.Parse(context[2]) is { Collection: KeyType.Json } name
-            && !JsonType.IsValid(name.Member, context[3]))
+            && !JsonType.IsValid(name.Member, context[3], context.Replica))
         {
             context.Reply.Error("ERR the JSON document is malformed"u8);
         }

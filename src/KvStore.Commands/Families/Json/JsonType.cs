@@ -3,6 +3,8 @@ using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Types;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
 using KvStore.Protocol.Resp;
@@ -31,9 +33,13 @@ internal sealed class JsonType : CollectionType
         let written = spec.Name == "json.forget" ? MemberRemoved : new(KeyspaceEventClasses.Modules, spec.Name)
         select (spec.Name, new CommandEvents(written, MemberRemoved));
 
+    /// <summary>Whether a document may get an <see cref="ExactNumber"/>, which older nodes cannot restore.</summary>
+    public static bool StoresExactNumbers(Replica replica) => replica.Upgrades.Active >= ProtocolVersion.SafeTogether;
+
     /// <summary>Whether an entry from outside may be stored as a document.</summary>
-    public static bool IsValid(ReadOnlySpan<byte> member, ReadOnlySpan<byte> value) =>
-        member.SequenceEqual(Member) && CompactJson.IsValid(value);
+    public static bool IsValid(ReadOnlySpan<byte> member, ReadOnlySpan<byte> value, Replica replica) =>
+        member.SequenceEqual(Member)
+        && CompactJson.IsValid(value, StoresExactNumbers(replica) ? KeptDigits.All : KeptDigits.None);
 
     public override ReadOnlySpan<byte> EncodingOf(MemberList members, EncodingLimits limits) => "raw"u8;
 
@@ -51,7 +57,8 @@ internal sealed class JsonType : CollectionType
         try
         {
             var saved = JsonDump.Read(RdbText.ReadLength(ref input), ref input, budget);
-            var text = CompactJson.Parse(saved, new JsonBudget()).Text;
+            var kept = budget.AllowsExactNumbers ? KeptDigits.All : KeptDigits.None;
+            var text = CompactJson.Parse(saved, new JsonBudget(), kept).Text;
             budget.Allows((ulong)text.Length + JsonDump.OverheadBytes);
             return new([(Member.ToArray(), text.ToArray())]);
         }

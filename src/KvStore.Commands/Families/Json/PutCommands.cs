@@ -110,7 +110,9 @@ internal static class PutCommands
 
     private static void PutOne(ref CommandContext context, JsonBudget budget, Mode mode)
     {
-        var root = Put(context.Load(budget), context.PathAt(2, budget), CompactJson.Parse(context[3], budget), mode);
+        var kept = JsonType.StoresExactNumbers(context.Replica) ? KeptDigits.Marked : KeptDigits.None;
+        var root = Put(
+            context.Load(budget), context.PathAt(2, budget), CompactJson.Parse(context[3], budget, kept), mode);
         if (root is not null)
             context.Save(root);
         Acknowledge(ref context, root is not null);

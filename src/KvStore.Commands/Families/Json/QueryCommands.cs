@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values.Json;
+using KvStore.Core.Storage.Documents;
 using KvStore.Protocol.Resp;
 using static KvStore.Commands.Families.Json.Documents;
 
@@ -59,12 +60,15 @@ internal static class QueryCommands
         var value = CompactJson.Parse(context[3], budget);
         if (context.StoredText(1).IsEmpty)
             throw new JsonRefusedException(NoPath);
+        // The value has been rounded, so an element is too.
+        bool IsMatch(JsonItem element) => value.IsEqualTo(
+            ExactNumber.IsIn(element.Text.Span) ? CompactJson.Parse(element.Text.Span, budget) : element);
         Describe(ref context, budget, new(JsonKind.Array, WrongKind("array"), NoMatch: NoPath), (reply, item) =>
         {
             var count = item.Children.Count;
             var first = ArrayCommands.Nearest(start, count);
             var end = stop == 0 ? count : PathSegment.Slice.Clamp(stop, count);
-            reply.Integer(first < end ? item.Children.FindIndex(first, end - first, value.IsEqualTo) : -1);
+            reply.Integer(first < end ? item.Children.FindIndex(first, end - first, IsMatch) : -1);
         });
     }
 

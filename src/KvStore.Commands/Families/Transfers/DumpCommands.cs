@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Families.Json;
 using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Types;
@@ -54,7 +55,10 @@ internal static class DumpCommands
             return;
         }
         var budget =
-            new DumpBudget(context[3].Length, context.Limits.MaxValueBytes, context.InitialLimits.MaxValueBytes);
+            new DumpBudget(context[3].Length, context.Limits.MaxValueBytes, context.InitialLimits.MaxValueBytes)
+            {
+                AllowsExactNumbers = JsonType.StoresExactNumbers(context.Replica),
+            };
         var value = new DumpedValue(context[3], context.Table.Types, budget);
         if (!MayStore(ref context, value, budget))
             return;

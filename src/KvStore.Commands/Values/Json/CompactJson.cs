@@ -3,18 +3,36 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Documents;
 
 namespace KvStore.Commands.Values.Json;
+
+/// <summary>Which numbers of a text keep the digits that a double would round (<see cref="ExactNumber"/>).</summary>
+internal enum KeptDigits
+{
+    /// <summary>None, as in RedisJSON.</summary>
+    None,
+
+    /// <summary>Those that KvStore.Client has marked.</summary>
+    Marked,
+
+    /// <summary>All, because the text is a stored document.</summary>
+    All,
+}
 
 /// <summary>
 /// The form in which documents are stored and replied, so it never changes. It has no white space and no repeated
 /// names, only the escapes that JSON requires, and numbers as <see cref="JsonNumber"/> prints them. Equal strings
-/// therefore have equal bytes.
+/// therefore have equal bytes. Only an <see cref="ExactNumber"/> stays as it was given.
 /// </summary>
 internal static class CompactJson
 {
     /// <summary>The limit of valkey-json. It also bounds every recursion over a document.</summary>
     public const int MaxDepth = 128;
+
+    // KvStore.Client sends an exact number as a string with this ending. No serializer escapes a letter but not the
+    // digits, so other clients' strings are safe. A server that does not know the mark keeps the digits in a string.
+    private static ReadOnlySpan<byte> ExactMark => @"\u0045-0"u8;
 
     // One more level, so that a document that is too deep is told from a malformed one.
     public static Utf8JsonReader ReaderOf(ReadOnlySpan<byte> text) =>
@@ -22,7 +40,7 @@ internal static class CompactJson
 
     /// <summary>Converts any JSON text.</summary>
     /// <exception cref="JsonRefusedException">It is malformed or too deep.</exception>
-    public static JsonItem Parse(ReadOnlySpan<byte> text, JsonBudget budget)
+    public static JsonItem Parse(ReadOnlySpan<byte> text, JsonBudget budget, KeptDigits kept = KeptDigits.None)
     {
         if (!Utf8.IsValid(text))
             throw new JsonRefusedException("ERR invalid JSON: it is not UTF-8");
@@ -32,7 +50,7 @@ internal static class CompactJson
         try
         {
             reader.Read();
-            mayRepeat = Copy(ref reader, output, names: []);
+            mayRepeat = Copy(ref reader, output, names: [], kept);
             // Throws if anything follows the value.
             reader.Read();
         }
@@ -53,11 +71,11 @@ internal static class CompactJson
     }
 
     /// <summary>Whether a text already has this form.</summary>
-    public static bool IsValid(ReadOnlySpan<byte> text)
+    public static bool IsValid(ReadOnlySpan<byte> text, KeptDigits kept)
     {
         try
         {
-            return Parse(text, new JsonBudget()).Text.Span.SequenceEqual(text);
+            return Parse(text, new JsonBudget(), kept).Text.Span.SequenceEqual(text);
         }
         catch (JsonRefusedException)
         {
@@ -115,10 +133,14 @@ internal static class CompactJson
     }
 
     // Returns true if an object may repeat a name. The set has a hash of each name with the position of its object.
-    private static bool Copy(ref Utf8JsonReader reader, ArrayBufferWriter<byte> output, HashSet<(int, ulong)> names)
+    private static bool Copy(
+        ref Utf8JsonReader reader, ArrayBufferWriter<byte> output, HashSet<(int, ulong)> names, KeptDigits kept)
     {
         CheckDepth(ref reader);
-        CopyToken(ref reader, output);
+        if (FindExactNumber(ref reader, kept) is { IsEmpty: false } exact)
+            output.Write(exact);
+        else
+            CopyToken(ref reader, output);
         if (reader.TokenType is not (JsonTokenType.StartArray or JsonTokenType.StartObject))
             return false;
         var (start, mayRepeat) = (output.WrittenCount, false);
@@ -134,10 +156,34 @@ internal static class CompactJson
                 output.Write(":"u8);
                 reader.Read();
             }
-            mayRepeat |= Copy(ref reader, output, names);
+            mayRepeat |= Copy(ref reader, output, names, kept);
         }
         output.Write(reader.TokenType == JsonTokenType.EndArray ? "]"u8 : "}"u8);
         return mayRepeat;
+    }
+
+    private static ReadOnlySpan<byte> FindExactNumber(scoped ref Utf8JsonReader reader, KeptDigits kept)
+    {
+        var token = reader.ValueSpan;
+        if (kept == KeptDigits.All)
+            return reader.TokenType == JsonTokenType.Number && ExactNumber.Is(token) ? token : default;
+        if (kept == KeptDigits.None || !reader.ValueIsEscaped || !token.EndsWith(ExactMark))
+            return default;
+        var number = token[..^ExactMark.Length];
+        return ExactNumber.Is(number) && IsNumber(number) ? number : default;
+    }
+
+    private static bool IsNumber(ReadOnlySpan<byte> text)
+    {
+        try
+        {
+            var reader = ReaderOf(text);
+            return reader.Read() && reader.TokenType == JsonTokenType.Number && reader.ValueSpan.Length == text.Length;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
     }
 
     private static void CopyToken(ref Utf8JsonReader reader, ArrayBufferWriter<byte> output)

@@ -35,6 +35,9 @@ internal sealed class DumpBudget
 
     public long MaxBytes { get; }
 
+    /// <summary>Whether a JSON document keeps the digits that a double would round.</summary>
+    public bool AllowsExactNumbers { get; init; }
+
     /// <summary>Whether a string or member was longer than <see cref="MaxLength"/>, and so left out.</summary>
     public bool IsTooLong { get; private set; }
 
