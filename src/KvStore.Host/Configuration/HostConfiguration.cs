@@ -55,7 +55,7 @@ internal static partial class HostConfiguration
     // What the file, the environment and the command line say.
     private static UserSettings Choose(NodeArguments arguments, IDictionary environment)
     {
-        var image = ImageVariables.Of(environment) is { } variables ? new ImageDirectives(variables) : null;
+        var image = ReadsImageVariables(arguments, environment) ? new ImageDirectives(new(environment)) : null;
         var replacesServer = arguments.IsRedisServer
             || (image is not null && !ConfiguresClients(arguments, environment) && image.IsUsed);
         var volume = replacesServer ? FindVolume(arguments, environment) : null;
@@ -102,6 +102,15 @@ internal static partial class HostConfiguration
             NamesServer = arguments.IsRedisServer,
             ReplacesServer = replacesServer,
         });
+    }
+
+    // An image without the marker gets Redis's open defaults too, so it must not drop a password either.
+    private static bool ReadsImageVariables(NodeArguments arguments, IDictionary environment)
+    {
+        if (ImageVariables.AreInImage(environment))
+            return true;
+        var startsLikeImage = FindVolume(arguments, environment) is not null;
+        return startsLikeImage && (arguments.IsRedisServer || !ConfiguresClients(arguments, environment));
     }
 
     // Whether the container is set up for KvStore. Without any of these, the image refuses to open its client port.

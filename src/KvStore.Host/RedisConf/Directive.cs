@@ -21,6 +21,9 @@ internal sealed class Directive(string name, IReadOnlyList<string> values, Sourc
     /// <summary>True if it comes from one of the <see cref="ImageVariables"/>, which count as flags.</summary>
     public bool IsVariable { get; init; }
 
+    /// <summary>True if it comes from <c>REDIS_PASSWORD</c> or one of its other forms.</summary>
+    public bool IsPasswordVariable => IsVariable && Position.Source.Contains("_PASSWORD", StringComparison.Ordinal);
+
     /// <summary>True if such a variable restricts access with it, so nothing may override it.</summary>
     public bool IsImageRestriction => IsVariable
         && (Name is "requirepass" or "aclfile" or "user" or "rename-command" or "bind" or "protected-mode"

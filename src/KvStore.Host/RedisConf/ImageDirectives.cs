@@ -45,7 +45,9 @@ internal sealed class ImageDirectives(ImageVariables variables, string root = "/
         foreach (var restriction in reader.Directives.Where(static d => d.IsImageRestriction))
         {
             var last = reader.Directives.Last(d => d.Name == restriction.Name);
-            if (restriction.Name is not ("user" or "rename-command") && !last.IsLike(restriction))
+            var accumulates = restriction.Name is "user" or "rename-command";
+            var keepsLogin = last is { Name: "requirepass", Text: not "" };
+            if (!accumulates && !keepsLogin && !last.IsLike(restriction))
                 throw restriction.Error($"would be overridden by {last.Position.Source}; remove one of them");
         }
     }

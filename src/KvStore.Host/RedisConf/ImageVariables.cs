@@ -12,8 +12,8 @@ internal sealed class ImageVariables(IDictionary environment)
     /// <summary>The Dockerfile sets it to <c>yes</c>.</summary>
     private const string Marker = "KVSTORE_IN_IMAGE";
 
-    /// <summary>Returns null outside the image.</summary>
-    public static ImageVariables? Of(IDictionary environment) => environment[Marker] is "yes" ? new(environment) : null;
+    /// <summary>Whether this is the environment of the image that the Dockerfile builds.</summary>
+    public static bool AreInImage(IDictionary environment) => environment[Marker] is "yes";
 
     /// <summary>The variable with this name, if it is set.</summary>
     public ImageVariable? Find(string name)

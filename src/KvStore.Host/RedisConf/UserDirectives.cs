@@ -18,7 +18,7 @@ internal static class UserDirectives
         var users = conf.TakeAll("user").ToList();
         var lines = users.ConvertAll(LineOf);
         var rules = DefaultRules([.. lines, .. ReadAclFile(conf)]);
-        var required = conf.Take("requirepass");
+        var required = TakePassword(conf);
         var password = required?.Text ?? "";
         if (required is { IsFlag: true, IsVariable: false } && password != "")
             conf.Warn(required, "is visible to every user of this machine; prefer kv.clients.password-file");
@@ -58,7 +58,18 @@ internal static class UserDirectives
         return hasSetting ? LoginSource.Setting : LoginSource.None;
     }
 
-    // A variable's password may repeat that of the settings, but neither replaces the other.
+    // REDIS_PASSWORD may be meant for a client, so any other password takes precedence.
+    private static Directive? TakePassword(Translation conf)
+    {
+        var all = conf.TakeAll("requirepass");
+        var other = all.LastOrDefault(static d => !d.IsPasswordVariable);
+        var chosen = other is { Text: not "" } || all.Count == 0 ? other : all[^1];
+        foreach (var variable in all.Where(d => d.IsVariable && !d.IsLike(chosen!)))
+            conf.Warn(variable, $"is ignored, because {chosen!.Position.Source} sets another password");
+        return chosen;
+    }
+
+    // A password in the settings takes precedence too.
     private static bool IsAlreadySet(Translation conf, Directive variable, string[]? defaultRules)
     {
         if (defaultRules is not null && IsOpen(defaultRules))
@@ -68,7 +79,7 @@ internal static class UserDirectives
             ? conf.Native.GetString(Password, "")
             : ImageVariables.ReadSecret(path, conf.Native.Find(PasswordFile)!.Position);
         if (own != "" && own != variable.Text)
-            throw variable.Error($"differs from {(path == "" ? Password : PasswordFile)}; remove one of them");
+            conf.Warn(variable, $"is ignored, because {(path == "" ? Password : PasswordFile)} sets another password");
         return own != "";
     }
 

@@ -87,7 +87,6 @@ public sealed class ImageVariableTests : IDisposable
     [InlineData("REDIS_PASSWORD=s3cret;VALKEY_PASSWORD=other", "", "differs from VALKEY_PASSWORD")]
     [InlineData("REDIS_PASSWORD=s3cret", "redis-server --requirepass=", "overridden by --requirepass")]
     [InlineData("REDIS_PASSWORD=s3cret", "redis-server --set kv.clients.password=\"\"", "overridden by kv.clients")]
-    [InlineData("REDIS_PASSWORD=s3cret;KV__CLIENTS__PASSWORD=other;" + Cluster, "", "differs from kv.clients.password")]
     [InlineData("REDIS_PASSWORD=s3cret;REDIS_ACLFILE=~/open.acl", "", "nopass")]
     [InlineData("REDIS_ALLOW_REMOTE_CONNECTIONS=no", "--set kv.gateway.host=0.0.0.0", "overridden")]
     [InlineData("REDIS_REPLICATION_MODE=slave", "", "not supported")]
@@ -126,11 +125,34 @@ public sealed class ImageVariableTests : IDisposable
     }
 
     [Theory]
-    [InlineData("redis-server")]
-    [InlineData("--set kv.protected-mode=off")]
-    public void Outside_the_image_the_variables_change_nothing(string command)
+    [InlineData("KV__CLIENTS__PASSWORD=s3cret;" + Cluster, "")]
+    [InlineData("A=b", "redis-server --requirepass s3cret")]
+    [InlineData("A=b", "redis-server overrides.conf")]
+    [InlineData("REDIS_ARGS=--requirepass s3cret", "")]
+    public void Another_password_takes_precedence_with_a_warning(string variables, string command)
+    {
+        Load("REDIS_PASSWORD=other;" + variables, command).GetString("kv.clients.password").ShouldBe(Secret);
+
+        _image.Warnings.ShouldContain(static text => text.StartsWith("REDIS_PASSWORD:", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("valkey-server")]
+    [InlineData("")]
+    public void An_image_without_the_marker_keeps_the_password_too(string command)
     {
         _image.Variables.Remove("KVSTORE_IN_IMAGE");
+
+        Load("VALKEY_EXTRA_FLAGS=--requirepass s3cret", command).GetString("kv.clients.password").ShouldBe(Secret);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", "redis-server")]
+    [InlineData("0.0.0.0", "--set kv.protected-mode=off")]
+    public void Outside_the_image_the_variables_change_nothing(string host, string command)
+    {
+        _image.Variables.Remove("KVSTORE_IN_IMAGE");
+        _image.Variables["KV__GATEWAY__HOST"] = host;
         var before = Load("A=b", command).Root.ToString();
 
         Load("REDIS_PASSWORD=s3cret;REDIS_ARGS=stray;" + Tls, command).Root.ToString().ShouldBe(before);
