@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using KvStore.Client;
 using KvStore.Commands.Families.Administration;
+using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Backup.Publishing;
 
@@ -33,6 +34,7 @@ public sealed class KeyPublisher
     private readonly Action<string> _warn;
     private byte[][] _marks = [];
     private int _pieceBytes;
+    private bool _hasAllConditions;
 
     private KeyPublisher(SendPipeline send, TimeProvider time, Action<string> warn) =>
         (Send, _time, _warn) = (send, time, warn);
@@ -79,6 +81,8 @@ public sealed class KeyPublisher
         _marks = [.. reply.Items.Select(static group => group.Items[0].Bytes.ToArray())];
         StageBytes = reply.Items.Min(static group => group.Items[1].Integer);
         _pieceBytes = (int)Math.Clamp(reply.Items.Min(static group => group.Items[2].Integer), 1, BytesAtOnce);
+        _hasAllConditions = reply.Items.All(
+            static group => group.Items is [_, _, _, { Integer: >= ProtocolVersion.SafeTogether }, ..]);
     }
 
     /// <summary>Publishes keys of different names, and returns each once it is done or kept.</summary>
@@ -224,12 +228,20 @@ public sealed class KeyPublisher
             words.AddRange(Word("PXAT"), Word(key.HasCommands ? unfinishedMs : finalMs));
         if (key is { Parts: > 0, DeadlineMs: not null })
             words.AddRange(Word("AFTER"), Word(unfinishedMs - 1));
-        else if (key.Condition == PublishIf.Absent)
-            words.Add(Word("ABSENT"));
-        else if (key.Condition == PublishIf.Unchanged)
-            words.AddRange([Word("UNCHANGED"), .. key.Mark is { } afterPart ? [afterPart] : _marks]);
+        else
+            words.AddRange(WordsOf(key.Condition, key.Mark is { } afterPart ? [afterPart] : _marks));
         return [.. words];
     }
+
+    // Before protocol 19, a mark goes only with UNCHANGED alone.
+    private byte[][] WordsOf(PublishIf condition, byte[][] marks) => condition switch
+    {
+        PublishIf.Unchanged => [Word("UNCHANGED"), .. marks],
+        PublishIf.AbsentAndUnchanged when _hasAllConditions => [Word("ABSENT"), Word("UNCHANGED"), .. marks],
+        PublishIf.Uncollected when _hasAllConditions => [Word("UNCOLLECTED"), .. marks],
+        PublishIf.Absent or PublishIf.AbsentAndUnchanged => [Word("ABSENT")],
+        _ => [],
+    };
 
     // A repeat is safe after any outcome: it replaces or merges the same key, or its condition has become false.
     private async Task<Reply> RepeatAsync(Func<Task<Reply>> ask)

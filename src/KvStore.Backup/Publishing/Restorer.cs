@@ -51,9 +51,12 @@ public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
     /// <summary>The keys so far.</summary>
     public long Done => Math.Min(Restored + Skipped + Kept.Count + Expired, plan.Keys);
 
-    private PublishIf Condition => Overwrites || mode == RestoreMode.Newer ? PublishIf.Always
-        : mode == RestoreMode.Merge ? PublishIf.Unchanged
-        : PublishIf.Absent;
+    private PublishIf Condition => Overwrites ? PublishIf.Always : mode switch
+    {
+        RestoreMode.Missing => PublishIf.AbsentAndUnchanged,
+        RestoreMode.Merge => PublishIf.Unchanged,
+        _ => PublishIf.Uncollected,
+    };
 
     private EntryUse Use => mode switch
     {

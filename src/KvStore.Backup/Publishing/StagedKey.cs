@@ -13,6 +13,12 @@ public enum PublishIf
     /// <summary>Nobody has written the key since the <see cref="KeyPublisher"/> was opened.</summary>
     Unchanged,
 
+    /// <summary>Both: the key does not exist, and not because a client has deleted it since.</summary>
+    AbsentAndUnchanged,
+
+    /// <summary>No tombstone since then has been collected, so the commands can compare versions themselves.</summary>
+    Uncollected,
+
     /// <summary>In any case.</summary>
     Always,
 }

@@ -83,7 +83,7 @@ public sealed class UndoPlan : IDisposable
     {
         ArgumentNullException.ThrowIfNull(publisher);
         ArgumentNullException.ThrowIfNull(report);
-        var condition = _mode == UndoMode.Missing ? PublishIf.Absent
+        var condition = _mode == UndoMode.Missing ? PublishIf.AbsentAndUnchanged
             : overwrites ? PublishIf.Always
             : PublishIf.Unchanged;
         var done = 0L;

@@ -51,6 +51,8 @@ internal sealed class RestoreCommand(CommandLine line, Terminal terminal)
                 await connection.SendAsync("KVCLUSTER", "FORWARD");
                 if (await connection.FlushKeysAsync() is { IsError: true } refusal)
                     throw new RefusedException(refusal);
+                // Or the flush would count as a client's deletion of every key.
+                await publisher.MarkAsync();
             }
             // Pins come first, so that no restored key has to move. But a move gives new versions to the present
             // keys, which --newer would then prefer.

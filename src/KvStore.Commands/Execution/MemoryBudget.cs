@@ -87,6 +87,9 @@ public sealed class MemoryBudget
     /// <summary>The heap for stages. Publishing one takes some more copies of it, for the log and the peers.</summary>
     internal long StageBytes => _heapLimitBytes / 8;
 
+    /// <summary>The room for the keys that are deleted during a restore.</summary>
+    internal long CollectedKeysBytes => _heapLimitBytes / 16;
+
     internal long PushBytes => Volatile.Read(ref _pushBytes);
 
     private long ConnectionBytes =>

@@ -163,7 +163,7 @@ public sealed unsafe partial class Keyspace
     /// <param name="budget">Members. Each page that is passed also counts as one.</param>
     public int CollectOldestMembers(ulong upToClock, int budget)
     {
-        var sweep = new CollectionSweep(upToClock, expired: default) { IsOfPagesOnly = true };
+        var sweep = new CollectionSweep(upToClock, expired: default, Collected) { IsOfPagesOnly = true };
         var isResumed = _collectedCursor != 0;
         _collectedCursor = Run(_collectedCursor, ref budget, ref sweep);
         if (isResumed && _collectedCursor == 0)
@@ -211,7 +211,7 @@ public sealed unsafe partial class Keyspace
         ref int collected,
         ulong expiredUpToClock = ulong.MaxValue)
     {
-        var sweep = new CollectionSweep(upToClock, new(expiredByMs, expiredUpToClock));
+        var sweep = new CollectionSweep(upToClock, new(expiredByMs, expiredUpToClock), Collected);
         cursor = Run(cursor, buckets, ref sweep);
         collected += sweep.Collected;
         return cursor;

@@ -55,6 +55,7 @@ public sealed unsafe partial class Keyspace : IDisposable
         _random = hashSeed;
         Uses = new(hashSeed);
         Documents = new(this);
+        Collected = new(hashSeed);
         CreatePartitions();
     }
 
@@ -79,6 +80,8 @@ public sealed unsafe partial class Keyspace : IDisposable
     internal VersionStamp Newest => _newest;
 
     internal KeptValues Kept { get; } = new();
+
+    internal CollectedKeys Collected { get; }
 
     internal DocumentStore Documents { get; }
 

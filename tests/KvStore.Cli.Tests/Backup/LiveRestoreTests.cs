@@ -119,6 +119,34 @@ public sealed class LiveRestoreTests : IAsyncLifetime
         (marked > 0, _warnings.Count > 0).ShouldBe((stageBytes < int.MaxValue, stageBytes < int.MaxValue));
     }
 
+    [Theory]
+    [InlineData("undo --missing")]
+    [InlineData("undo --merge")]
+    [InlineData("undo --replace")]
+    [InlineData("backup --missing")]
+    [InlineData("backup --merge")]
+    [InlineData("backup --newer")]
+    public async Task A_key_that_is_deleted_during_the_restore_stays_deleted_after_its_tombstone_is_gone(string form)
+    {
+        _node.Replica.MemberUp(_node.Replica.Member);
+        await AskAsync("DEL k0");
+        _beforePipeline = async () =>
+        {
+            await AskAsync("SET k0 mine", "DEL k0");
+            for (var ticks = 0; _node.Replica.Data.Tombstones > 0; ticks++)
+            {
+                ticks.ShouldBeLessThan(1_000);
+                _node.Replica.Advance(_node.Replica.Data.NowMs + 100);
+                _node.Replica.Tick();
+            }
+            _beforePipeline = static () => Task.CompletedTask;
+        };
+
+        await RestoreAsync(form);
+
+        (await AskAsync("EXISTS k0")).ShouldBe(["0"]);
+    }
+
     [Fact]
     public async Task A_merge_in_parts_does_not_take_its_own_writes_for_a_clients()
     {
@@ -239,9 +267,9 @@ public sealed class LiveRestoreTests : IAsyncLifetime
         if (!isMark)
             return replies;
         // Lower limits, so that small keys take the ways of large ones.
-        var reader = new ReplyReader();
+        var (reader, group) = (new ReplyReader(), replies[0].Items[0].Items);
         reader.Append(Encoding.ASCII.GetBytes(
-            $"*1\r\n*3\r\n+{replies[0].Items[0].Items[0]}\r\n:{_stageBytes}\r\n:{PieceBytes}\r\n"));
+            $"*1\r\n*4\r\n+{group[0]}\r\n:{_stageBytes}\r\n:{PieceBytes}\r\n:{group[3]}\r\n"));
         reader.TryRead(out var lowered).ShouldBeTrue();
         return [lowered];
     }

@@ -161,7 +161,8 @@ internal static class AdministrationTable
         },
         new(Group, "kvdata|publish", -5, Write | NoScript | NoMulti | Extension, NoKey, KvPublishCommand.Publish)
         {
-            Syntax = "name <COMMANDS bytes | STAGE id> [PXAT ms] [ABSENT | AFTER ms | UNCHANGED mark [mark ...]]",
+            Syntax = "name <COMMANDS bytes | STAGE id> [PXAT ms] "
+                + "[AFTER ms | [ABSENT] [<UNCHANGED | UNCOLLECTED> mark [mark ...]]]",
             Summary = "Run the commands for one key atomically, if a condition holds",
             Since = "0.6.0",
             SinceProtocol = ProtocolVersion.OneRedis,

@@ -10,7 +10,7 @@ namespace KvStore.Commands.Families.Administration;
 /// KVDATA PUBLISH, for restores and imports: a transaction on one key, which may be far larger than EXEC allows. The
 /// leader tests its condition, and then runs all of its <see cref="StagedCommands"/> or, after an error, none.
 /// <code>
-/// PUBLISH name (COMMANDS bytes | STAGE id) [PXAT ms] [ABSENT | AFTER ms | UNCHANGED mark ...]
+/// PUBLISH name (COMMANDS bytes | STAGE id) [PXAT ms] [AFTER ms | [ABSENT] [(UNCHANGED | UNCOLLECTED) mark ...]]
 ///   = nil if the condition is false
 ///   = [digits, the group's mark afterwards]
 /// </code>
@@ -65,8 +65,10 @@ internal static class KvPublishCommand
         }
         // Making room may evict this key, so the condition is tested again. A key that is kept evicts nothing.
         var holds = condition.Holds(in context, key);
+        if (holds && condition.IsInDoubt(in context, key))
+            context.Reply.Error(PublishCondition.InDoubt);
         // A transaction that has deleted the old value is not stopped any more, so it must ask first.
-        if (holds && needsRoom && !context.Keyspace.MakeRoom())
+        else if (holds && needsRoom && !context.Keyspace.MakeRoom())
             context.Reply.Error(Errors.OutOfMemory);
         else if (!holds || (needsRoom && !condition.Holds(in context, key)))
             context.Reply.Null();

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Families.Administration;
 /// <summary>
 /// The commands that prepare <see cref="KvPublishCommand"/>.
 /// <code>
-/// MARK                               = for each group: [mark, stage-bytes, piece-bytes]
+/// MARK                               = for each group: [mark, stage-bytes, piece-bytes, protocol]
 /// STAGE name id length offset bytes  = OK
 /// </code>
 /// A mark is <c>GROUP=CLOCK</c>. Offset 0 replaces the connection's stage. The name only selects the group.
@@ -33,11 +33,13 @@ internal static class KvStageCommands
             return;
         }
         context.Reply.Array(1);
-        context.Reply.Array(3);
+        context.Reply.Array(4);
         context.Reply.Bulk(MarkOf(in context));
         context.Reply.Integer(RoomOf(in context).UserBytes);
         context.Reply.Integer(
             Math.Min(MaxPieceBytes, Math.Min(context.Limits.MaxValueBytes, context.Limits.MaxRequestBytes / 4)));
+        context.Reply.Integer(context.Replica.Upgrades.Active);
+        PublishCondition.KeepDeletions(in context);
     }
 
     public static void Stage(ref CommandContext context)
@@ -76,7 +78,7 @@ internal static class KvStageCommands
 
     /// <summary>The mark of this node's group now.</summary>
     public static string MarkOf(ref readonly CommandContext context) =>
-        $"{context.Replica.Groups.Name}={context.Replica.Data.NewestClock}";
+        $"{context.Replica.Groups.Name}={context.Replica.Data.MarkClock}";
 
     /// <summary>The connection's stage, if an argument names it.</summary>
     public static Stage? Find(ref readonly CommandContext context, int idAt) =>

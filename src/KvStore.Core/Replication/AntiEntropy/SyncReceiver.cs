@@ -201,8 +201,7 @@ internal sealed partial class SyncReceiver(
     {
         if (context.Stage.Source is not { Clock: > 0 } source)
             return;
-        context.Watermark.Adopt(source.Collected, source.Clock);
-        context.Watermark.PersistedClock = context.Watermark.Clock;
+        contents.InheritWatermark(source.Collected, source.Clock);
         context.Outbox.Persist(new CollectedItem(context.Watermark.Collected, context.Watermark.Clock));
     }
 

@@ -198,6 +198,14 @@ internal sealed class Contents : IDisposable
     public VersionStamp OrAbsent(VersionStamp replaced) =>
         Absent is var absent && replaced < absent ? absent : replaced;
 
+    /// <summary>Adopts the watermark under which an earlier process, or a donor, has collected these contents.</summary>
+    public void InheritWatermark(VersionVector collected, ulong clock)
+    {
+        _context.Watermark.Adopt(collected, clock);
+        _context.Watermark.PersistedClock = _context.Watermark.Clock;
+        Keyspace.Collected.RaiseHorizon(RangeSet.All, clock);
+    }
+
     /// <summary>Frees a slice of the memory of deleted collections.</summary>
     public void Reclaim() => Keyspace.Reclaim(MembersFreedPerTick);
 

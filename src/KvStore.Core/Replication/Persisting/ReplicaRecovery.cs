@@ -62,8 +62,7 @@ internal sealed class ReplicaRecovery(
                 maps.Restore(map);
                 break;
             case CollectedItem collected:
-                context.Watermark.Adopt(collected.Vector, collected.Clock);
-                context.Watermark.PersistedClock = context.Watermark.Clock;
+                contents.InheritWatermark(collected.Vector, collected.Clock);
                 break;
             default:
                 RestoreLife(item);

@@ -1,4 +1,5 @@
 using KvStore.Core.Slots;
+using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Sharding;
 
@@ -90,12 +91,20 @@ internal sealed class MapStore(ReplicaContext context, Contents contents)
 
     private void Use(SlotMap map, MapVote vote)
     {
+        // A move carries no tombstones.
+        if (map.Clock < HybridClock.Limit)
+            contents.Keyspace.Collected.RaiseHorizon(RangesGainedBy(map), map.Clock);
         (context.Map, Vote) = (map, vote);
         context.StoredMapEpoch.Written = map.Epoch;
         Owned = Show(contents, map, context.Settings.Group.Name);
         if (contents.IsPossible(map.Clock))
             context.Clock.Observe(map.Clock);
     }
+
+    // The first map that a process sees does not say which ranges have moved.
+    private RangeSet RangesGainedBy(SlotMap map) => map.Lineage == Map.Lineage
+        ? map[context.Settings.Group.Name].Owned.Without(map.Pins.Translate(Owned, Map.Pins)).Ranges
+        : RangeSet.All;
 
     private void Persist()
     {

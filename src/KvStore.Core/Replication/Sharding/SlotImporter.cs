@@ -38,8 +38,9 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
             Start();
         if (HasNextChunk)
             parts.Context.Reservation.MayStampOrExtend();
+        // The clock is above every earlier mark of a restore, even if the move has written nothing.
         if (Report.Stage == MoveStage.Working && _delivered is not null && parts.Barrier.IsOnEveryDisk(_delivered))
-            Report = Report with { Stage = MoveStage.Delivered, Clock = parts.Context.Clock.Last };
+            Report = Report with { Stage = MoveStage.Delivered, Clock = parts.Context.Clock.Last + 1 };
     }
 
     public override void Work()

@@ -68,6 +68,7 @@ internal sealed class TombstoneCollector(
     /// <summary>Draws the watermark anew where that is due, and walks on over the keyspace.</summary>
     public void Collect(ExpiryBound limit)
     {
+        contents.Keyspace.Collected.Tick(context.ElapsedMs);
         if (!context.Stage.IsServing)
             return;
         if (contents.Tombstones == 0)

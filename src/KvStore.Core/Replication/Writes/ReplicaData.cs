@@ -96,6 +96,17 @@ public sealed class ReplicaData
     /// <summary>The clock of the latest write or flush here. Every later write of this replica is above it.</summary>
     public ulong NewestClock => Math.Max(_contents.Keyspace.Newest.Clock, FlushVersion.Clock);
 
+    /// <summary>
+    /// The clock from which a restore counts writes. Every later write of this replica is above it. It covers the
+    /// horizons of <see cref="Collected"/>, also those of peers, which may be above the latest write of an idle group.
+    /// </summary>
+    public ulong MarkClock => Math.Min(
+        new[] { NewestClock, Collected.Horizon, _context.Watermark.Clock, _context.Map.Clock }.Max(),
+        _context.Clock.Last);
+
+    /// <inheritdoc cref="CollectedKeys"/>
+    public CollectedKeys Collected => _contents.Keyspace.Collected;
+
     /// <summary>The most that one log item may have.</summary>
     public int LongestAtomicBytes => _context.LongestAtomicBytes;
 

@@ -9,7 +9,8 @@ namespace KvStore.Core.Storage.Sweeps;
 /// <param name="expired">
 /// Those of expired values stay unless they are within this too, and so does an expiry entry that applies to nothing.
 /// </param>
-internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : ISweep
+/// <param name="log">Records their keys.</param>
+internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired, CollectedKeys log) : ISweep
 {
     public int Collected { get; private set; }
 
@@ -61,15 +62,17 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
 
     private void Remove(Partition partition, ref EntryPlace place)
     {
+        log.Add(place.Hash, place.Read(partition.Codec).WrittenClock);
         partition.Remove(ref place);
         Collected++;
     }
 
     private int CollectMembers(Partition partition, ref EntryPlace member)
     {
-        var (before, oldest) = (Collected, ulong.MaxValue);
-        if (member.Page != null && HasOnlyDueDeletions(member.Page))
+        var (before, oldest, newest) = (Collected, ulong.MaxValue, 0UL);
+        if (member.Page != null && HasOnlyDueDeletions(member.Page, out var newestOfPage))
         {
+            newest = newestOfPage;
             Collected += member.Page->Count;
             partition.Members.TakeDeletions(member);
         }
@@ -78,6 +81,7 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
             var header = member.Header;
             if (IsCollectable(partition, member, header.Kind, header.WrittenClock))
             {
+                newest = Math.Max(newest, header.WrittenClock);
                 partition.Members.Take(ref member);
                 Collected++;
                 continue;
@@ -85,19 +89,25 @@ internal unsafe struct CollectionSweep(ulong upToClock, ExpiryBound expired) : I
             oldest = header.Kind == EntryKind.Deleted ? Math.Min(oldest, header.WrittenClock) : oldest;
             member.Skip();
         }
+        if (Collected > before)
+            log.Add(member.Hash, newest);
         if (member.Page != null)
             member.Page->OldestDeletion = oldest;
         partition.Members.Tidy(ref member, mayMerge: true);
         return Collected - before;
     }
 
-    private readonly bool HasOnlyDueDeletions(Page* page)
+    private readonly bool HasOnlyDueDeletions(Page* page, out ulong newestClock)
     {
         var view = page->View;
         var at = view.Start;
+        newestClock = 0;
         while (at < view.End && MemberCodec.HeaderOf(view, at) is { Kind: EntryKind.Deleted } header
             && header.WrittenClock <= upToClock)
+        {
+            newestClock = Math.Max(newestClock, header.WrittenClock);
             at = header.Value + header.ValueLength;
+        }
         return at == view.End && page->Live == 0;
     }
 
