@@ -84,7 +84,7 @@ internal static class Commands
         };
         var consistency = new Option<string?>("--consistency")
         {
-            Description = "The default level of all commands (kv.consistency.level): one, leader, quorum, all or "
+            Description = "The level of all commands (kv.consistency.level): default, leader, quorum, all or "
                 + "linearizable.",
             HelpName = "LEVEL",
         };

@@ -46,7 +46,7 @@ public sealed class KvNodeOptions
     /// <summary>True makes the start, and so the application's, wait until the node is ready.</summary>
     public bool WaitUntilReady { get; set; }
 
-    /// <summary>The default level of all commands.</summary>
+    /// <summary>The node's level of all commands. Here, <c>One</c> means the same as <c>Default</c>.</summary>
     public KvConsistency? Consistency { get; set; }
 
     /// <summary>False to open no port for Redis clients and <c>kv</c>. The node's own client still works.</summary>

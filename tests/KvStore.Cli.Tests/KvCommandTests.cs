@@ -58,13 +58,15 @@ public sealed class KvCommandTests
         Error.ShouldBe("ERR unknown command 'FOO'\n");
     }
 
-    [Fact]
-    public async Task A_level_is_asked_for_before_the_command()
+    [Theory]
+    [InlineData("Linearizable")]
+    [InlineData("Default")]
+    public async Task A_level_is_asked_for_before_the_command(string level)
     {
         using var server = new ScriptedServer([Hello + "+OK\r\n", ":1\r\n"]);
-        (await RunAsync(["--consistency", "linearizable", server.Port, "INCR", "a"])).ShouldBe(ExitCode.Ok);
+        (await RunAsync(["--consistency", level.ToLowerInvariant(), server.Port, "INCR", "a"])).ShouldBe(ExitCode.Ok);
         Output.ShouldBe("1\n");
-        server.Received.ShouldEndWith("CONSISTENCY\r\n$12\r\nLinearizable\r\n*2\r\n$4\r\nINCR\r\n$1\r\na\r\n");
+        server.Received.ShouldEndWith($"CONSISTENCY\r\n${level.Length}\r\n{level}\r\n*2\r\n$4\r\nINCR\r\n$1\r\na\r\n");
     }
 
     [Fact]
@@ -78,8 +80,8 @@ public sealed class KvCommandTests
     }
 
     [Theory]
-    [InlineData("--consistency 2 GET a", "takes one, leader, quorum, all or linearizable, not '2'")]
-    [InlineData("--consistency", "takes one, leader, quorum, all or linearizable, not ''")]
+    [InlineData("--consistency 2 GET a", "takes default, one, leader, quorum, all or linearizable, not '2'")]
+    [InlineData("--consistency", "takes default, one, leader, quorum, all or linearizable, not ''")]
     [InlineData("backup here --consistency quorum", "is an option of commands")]
     public async Task A_level_that_is_none_or_would_be_passed_over_is_a_mistake(string words, string said)
     {

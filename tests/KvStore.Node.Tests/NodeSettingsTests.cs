@@ -13,6 +13,13 @@ public sealed class NodeSettingsTests
     }
 
     [Theory]
+    [InlineData("level = default, read = Default, write = default, conditional = default")]
+    [InlineData("level = one, read = one, write = one")]
+    public void The_default_level_has_its_name_in_the_settings_and_one_still_means_it(string set) =>
+        NodeSettings.From(NodeFixture.Configuration($"kv.consistency {{ {set} }}")).Gateway!.Levels
+            .ShouldBe(new GatewaySettings().Levels);
+
+    [Theory]
     [InlineData("value = 512m", 514, 1024)]
     [InlineData("value = 512m, request = 1m, reply = 2m", 1, 2)]
     public void Requests_and_replies_have_room_for_a_value_unless_they_are_lowered(string set, int request, int reply)
@@ -34,9 +41,9 @@ public sealed class NodeSettingsTests
     [InlineData("akka.remote.dot-netty.tcp.maximum-frame-size = 1m", "maximum-frame-size")]
     [InlineData("kv.limits.value = 513m", "kv.limits.value")]
     [InlineData("kv.limits.subscriber = 1k", "kv.limits.subscriber")]
-    [InlineData("kv.consistency.write = two", "kv.consistency.write is 'two'; it may be one, leader, quorum, all")]
+    [InlineData("kv.consistency.write = two", "kv.consistency.write is 'two'; it may be default, one, leader, quorum, all")]
     [InlineData("kv.consistency.local = on", "kv.consistency.local is 'on'; it may be off, reads or all")]
-    [InlineData("kv.consistency.level = safe", "kv.consistency.level is 'safe'; it may be one, leader, quorum, all")]
+    [InlineData("kv.consistency.level = safe", "kv.consistency.level is 'safe'; it may be default, one, leader, quorum, all")]
     [InlineData("kv.consistency.voters = 0", "kv.consistency.voters")]
     [InlineData("kv.notify-keyspace-events = KEq", "kv.notify-keyspace-events: Invalid event class character")]
     [InlineData("kv.gateway.host = 0.0.0.0", "kv.protected-mode = off")]

@@ -12,7 +12,7 @@ image:
 nodes: 3
 # The number of groups, which divide the keys among them.
 groups: 1
-# The default consistency level: one, leader, quorum, all or linearizable.
+# The consistency level: default, leader, quorum, all or linearizable. one means default, also to older images.
 level: one
 # The limit for each node's data, in m or g. To change it later, run CONFIG SET maxmemory first.
 memory: 1g

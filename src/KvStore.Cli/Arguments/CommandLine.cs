@@ -222,7 +222,8 @@ internal sealed record CommandLine
     private static KvConsistency LevelOf(string text) =>
         text.All(char.IsAsciiLetter) && Enum.TryParse<KvConsistency>(text, ignoreCase: true, out var level)
             ? level
-            : throw new UsageException($"--consistency takes one, leader, quorum, all or linearizable, not '{text}'");
+            : throw new UsageException(
+                $"--consistency takes default, one, leader, quorum, all or linearizable, not '{text}'");
 
     private static TimeSpan Seconds(string text) =>
         double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)

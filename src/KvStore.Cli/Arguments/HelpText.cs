@@ -146,7 +146,7 @@ internal static class HelpText
                                            (created if missing), or show when certificates expire
 
           --at ENDPOINT      the node for cluster and data verbs: PORT, HOST:PORT or SOCKET (default: localhost:6100)
-          --consistency L    one, leader, quorum, all or linearizable (default: the user's or the node's level)
+          --consistency L    default, one, leader, quorum, all or linearizable (without it: the user's or the node's)
           --user NAME        authenticate as this user (default: "default")
           --password-file F  read the password from this file (default: the variable REDISCLI_AUTH)
           --tls              use TLS; --cacert FILE trusts the authorities in FILE (PEM) instead of the system's

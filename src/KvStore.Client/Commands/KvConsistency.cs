@@ -3,7 +3,7 @@ namespace KvStore.Client;
 /// <summary>How many nodes stand behind an answer.</summary>
 public enum KvConsistency
 {
-    /// <summary>The one that is asked, without the leader. This is weaker than choosing no level.</summary>
+    /// <summary>The one that is asked, without the leader. This is weaker than <see cref="Default"/>.</summary>
     One,
 
     /// <summary>The same as <see cref="Linearizable"/>.</summary>
@@ -23,6 +23,12 @@ public enum KvConsistency
     /// between <see cref="One"/> and <see cref="Quorum"/>: a failover or a partition can lose writes.
     /// </summary>
     Leader,
+
+    /// <summary>
+    /// Like <see cref="Leader"/>, but a node runs reads and plain writes itself while no leader answers. It is a node's
+    /// level unless its settings name another, and this overrides those. Nodes know the name since release 0.7.0.
+    /// </summary>
+    Default,
 }
 
 /// <summary>A value as it was at one moment.</summary>

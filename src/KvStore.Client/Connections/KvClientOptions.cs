@@ -65,9 +65,8 @@ public sealed class KvClientOptions
     }
 
     /// <summary>
-    /// The level of every command; null for the defaults of the user or node. Unless an operator has changed them,
-    /// commands go through the leader, and plain reads and writes fall back to a replica while there is none.
-    /// <see cref="KvConsistency.One"/> is not that default: with it, the node that is asked answers alone.
+    /// The level of every command; null for the level of the user or node. Unless an operator has changed it, that is
+    /// <see cref="KvConsistency.Default"/>.
     /// </summary>
     public KvConsistency? Consistency { get; set; }
 

@@ -104,8 +104,8 @@ internal sealed class NamedOptions(Mistakes mistakes)
         return Integer(text) is int number and >= 0 ? number : otherwise;
     }
 
-    private KvConsistency? TakeLevel(string name) => Level(
-        Take(name, static t => t.Length == 0 || Level(t) is not null, "one, leader, quorum, all or linearizable"));
+    private KvConsistency? TakeLevel(string name) => Level(Take(
+        name, static t => t.Length == 0 || Level(t) is not null, "default, one, leader, quorum, all or linearizable"));
 
     private sealed record Option(string Name, string Value, string Label)
     {

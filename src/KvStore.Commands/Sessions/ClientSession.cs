@@ -274,8 +274,7 @@ public sealed partial class ClientSession
     /// <summary>Takes the levels that its client has chosen, else that of its user, else those of the node.</summary>
     internal void UpdateLevels()
     {
-        var levels = Chosen.Over(
-            User.Rules.Level is { } level ? new(level, level) { Local = LocalCommands.All } : DefaultLevels);
+        var levels = (User.Rules.NamedLevel is { } level ? Chosen.Or(level) : Chosen).Over(DefaultLevels);
         if (levels != Levels)
             (Levels, PreferredLevels) = (levels, levels.Preferred);
     }

@@ -44,23 +44,29 @@ public readonly record struct ConsistencyLevels(
 }
 
 /// <summary>The levels that a client has asked for; null where it leaves one to its user, or to the node.</summary>
-internal readonly record struct ChosenLevels(
-    ConsistencyLevel? Read, ConsistencyLevel? Write, ConsistencyLevel? Conditional)
+internal readonly record struct ChosenLevels(NamedLevel? Read, NamedLevel? Write, ConsistencyLevel? Conditional)
 {
     /// <summary>Set by READONLY. Unlike a level, it cannot lower a guarantee.</summary>
     public bool ReadsLocally { get; init; }
 
+    /// <summary>Takes one level for the commands for which none is chosen.</summary>
+    public ChosenLevels Or(NamedLevel level) =>
+        this with { Read = Read ?? level, Write = Write ?? level, Conditional = Conditional ?? ConsistencyLevel.One };
+
+    public ConsistencyLevels Over(ConsistencyLevels defaults) =>
+        new(Read?.Level ?? defaults.Read, Write?.Level ?? defaults.Write, ConditionalOver(defaults.Conditional))
+        {
+            Local = Write == NamedLevel.One ? LocalCommands.All
+                : defaults.Local != LocalCommands.Off ? defaults.Local
+                : Read == NamedLevel.One || ReadsLocally ? LocalCommands.Reads
+                : LocalCommands.Off,
+        };
+
     // A client that chooses its write level chooses it for all writes, so the default of leader does not raise it.
-    public ConsistencyLevels Over(ConsistencyLevels defaults) => new(
-        Read ?? defaults.Read,
-        Write ?? defaults.Write,
-        Conditional ?? (Write is not null && defaults.Conditional == ConsistencyLevel.Leader
-            ? ConsistencyLevel.One
-            : defaults.Conditional))
+    private ConsistencyLevel ConditionalOver(ConsistencyLevel ofNode)
     {
-        Local = Write == ConsistencyLevel.One ? LocalCommands.All
-            : defaults.Local != LocalCommands.Off ? defaults.Local
-            : Read == ConsistencyLevel.One || ReadsLocally ? LocalCommands.Reads
-            : LocalCommands.Off,
-    };
+        var isReplaced = Write is not null && ofNode == ConsistencyLevel.Leader;
+        var level = Conditional ?? (isReplaced ? ConsistencyLevel.One : ofNode);
+        return Write == NamedLevel.Default ? ConsistencyLevels.Stronger(level, ConsistencyLevel.Leader) : level;
+    }
 }

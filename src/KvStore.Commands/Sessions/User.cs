@@ -45,7 +45,10 @@ public sealed class User
     /// <summary>Its name and its rules without passwords, as they are sent to the leader.</summary>
     internal (byte[] Name, byte[] Permissions) Forwarded => _forwarded ??= (
         Encoding.Latin1.GetBytes(IsJob ? Name + JobMark : Name),
-        Encoding.Latin1.GetBytes((Rules.Selectable is null ? "" : NotForOlder) + (Rules with { Credentials = [] })));
+        Encoding.Latin1.GetBytes((Rules.Selectable is null ? "" : NotForOlder) + ForwardedRules));
+
+    // Each request has its own levels, and a node of 0.6.0 would deny everything after consistency=default.
+    private UserRules ForwardedRules => Rules with { Credentials = [], Level = null };
 
     /// <summary>
     /// A configured name, as the store knows it: clients send UTF-8, of which the store sees the bytes.

@@ -36,7 +36,17 @@ public sealed record UserRules
     public IReadOnlyList<Credential> Credentials { get; init; } = [];
 
     /// <summary>The level of its connections that have not chosen one; null for the levels of the node.</summary>
-    public ConsistencyLevel? Level { get; init; }
+    public ConsistencyLevel? Level
+    {
+        get => NamedLevel?.Level;
+        init => NamedLevel = value is { } level ? new(level) : null;
+    }
+
+    /// <summary>The same, but it tells level default from level one.</summary>
+    internal NamedLevel? NamedLevel { get; init; }
+
+    /// <summary>The level as ACL writes it; empty if it has none.</summary>
+    internal string LevelText => NamedLevel is { } level ? LevelRule + level : "";
 
     /// <summary>The keys that it may use.</summary>
     public IReadOnlyList<KeyPattern> Keys { get; init; } = [];
@@ -135,8 +145,8 @@ public sealed record UserRules
             text.Append(" nopass");
         foreach (var credential in Credentials)
             text.Append(" #").Append(credential.Text);
-        if (Level is { } level)
-            text.Append(' ').Append(LevelRule).Append(LevelNames.Of(level));
+        if (Level is not null)
+            text.Append(' ').Append(LevelText);
         AppendPermissions(text.Append(' '));
         foreach (var selector in Selectors)
         {

@@ -163,9 +163,9 @@ internal sealed class RuleBuilder(CommandTable table, UserRules rules)
 
     private string? ApplyLevel(string name)
     {
-        if (LevelNames.Find(name) is not { } level)
-            return "The consistency level must be one, leader, quorum, all or linearizable";
-        Rules = Rules with { Level = level };
+        if (NamedLevel.Find(name) is not { } level)
+            return "The consistency level must be " + LevelNames.Choices;
+        Rules = Rules with { NamedLevel = level };
         return null;
     }
 

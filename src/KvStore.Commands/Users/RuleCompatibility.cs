@@ -16,6 +16,9 @@ internal static class RuleCompatibility
     {
         if (rules.Unreadable is not null)
             return "ERR the user has a rule that this build does not know; use a newer node, or begin with 'reset'";
+        // A node of 0.6.0 locks such a user out.
+        if (rules.NamedLevel == NamedLevel.Default && protocol < ProtocolVersion.SafeTogether)
+            return Needs($"the rule '{rules.LevelText}'", ProtocolVersion.SafeTogether, protocol);
         foreach (var part in rules.Selectors.Prepend(rules))
         {
             // A node of 0.5.0 locks such a user out, drops such a selector, and ignores a first argument.

@@ -272,9 +272,15 @@ internal static class NodeSettingsReader
     private static ConsistencyLevel DefaultLevel(Config config, string path) =>
         ConsistencyLevels.Stronger(Level(config, "kv.consistency.level"), Level(config, path));
 
-    public static ConsistencyLevel Level(Config config, string path) =>
-        LevelNames.Find(Text(config, path)) ?? throw new NodeSettingsException(
-            $"{path} is '{Text(config, path)}'; it may be one, leader, quorum, all or linearizable.");
+    // For plain commands, one means the same as default here: only kv.consistency.local makes them local.
+    public static ConsistencyLevel Level(Config config, string path)
+    {
+        var name = Text(config, path);
+        if (LevelNames.IsDefault(name))
+            return path == "kv.consistency.conditional" ? ConsistencyLevel.Leader : ConsistencyLevel.One;
+        return LevelNames.Find(name)
+            ?? throw new NodeSettingsException($"{path} is '{name}'; it may be {LevelNames.Choices}.");
+    }
 
     private static LocalCommands Local(Config config, string path) => Text(config, path).ToLowerInvariant() switch
     {

@@ -1,8 +1,10 @@
+using KvStore.Commands.Tests.Routing;
+
 namespace KvStore.Commands.Tests.Connection;
 
 public sealed class ConsistencyTests
 {
-    private const string Levels = "one, leader, quorum, all or linearizable";
+    private const string Levels = "default, one, leader, quorum, all or linearizable";
 
     [Fact]
     public void A_connection_says_how_many_nodes_stand_behind_what_it_reads_and_writes()
@@ -38,7 +40,7 @@ public sealed class ConsistencyTests
     {
         using var nodes = new TestNodes(scripts: static () => new TestScripts());
         nodes.Send(nodes.Follower, "CONSISTENCY CONDITIONAL linearizable\nCONSISTENCY\n")
-            .ShouldBe("OK\n" + Shown("one", "one", "linearizable"));
+            .ShouldBe("OK\n" + Shown("default", "default", "linearizable"));
         nodes.Lines(nodes.Follower, line).ShouldNotStartWith("ERR");
         nodes.Leader.Parts.Statistics.Counters.Linearizable.ShouldBe(asksVoters ? 1 : 0);
     }
@@ -59,6 +61,19 @@ public sealed class ConsistencyTests
         store.Send("ACL SETUSER bank resetconsistency\n");
         store.Send("CONSISTENCY\n").ShouldBe(Shown("one", "one"));
         store.Send("ACL SETUSER bank consistency=two\n").ShouldEndWith($"level must be {Levels}\n");
+    }
+
+    [Fact]
+    public void After_sending_the_report_back_two_followers_still_agree_on_who_added_a_field()
+    {
+        using var groups = TestGroups.OfDefaultGroup("n1", "n2", "n3");
+        TestClient[] clients = [groups.Connect("n2"), groups.Connect("n3")];
+        foreach (var client in clients)
+            client.Lines($"CONSISTENCY {client.Lines("CONSISTENCY")}").ShouldBe("OK");
+
+        Array.ForEach(clients, static client => client.Begin("HSET h f v"));
+
+        clients.Select(static client => client.AwaitLines()).ShouldBe(["1", "0"], ignoreOrder: true);
     }
 
     private static string Shown(string read, string write, string? conditional = null) =>

@@ -29,7 +29,7 @@ public sealed class AdmissionShortcutTests
             var (store, session) = (random.Next(2) == 0 ? nodes.Leader : nodes.Follower, TestStore.Connect(10 + round));
             store.Parts.Pause.End();
             store.SendAs(session, Obstacles.ElementAtOrDefault(random.Next(2 * Obstacles.Length)) ?? "PING\n");
-            session.Chosen = new(Level(), Level(), Level());
+            session.Chosen = new(new(Level()), new(Level()), Level());
             session.UpdateLevels();
             var state = new NodeState(random.Next(6) == 0 ? Errors.Loading : null, random.Next(6) == 0 ? "ERR" : null);
             admitted += CountAdmitted(store, session, state, random);

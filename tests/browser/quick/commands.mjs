@@ -51,6 +51,8 @@ test("Commands run at the chosen consistency level and in the chosen database", 
   assert.equal(await enter(page, "CONSISTENCY linearizable"), "OK");
   assert.equal(await select(page, "Consistency").inputValue(), "linearizable");
   assert.equal(await enter(page, "INCR n"), "(integer) 1");
+  assert.equal(await enter(page, "CONSISTENCY read default write default conditional leader"), "OK");
+  assert.match(await enter(page, "CONSISTENCY"), /default.*default.*leader/s);
 
   assert.equal(await enter(page, "SELECT 2"), "OK");
   assert.equal(await page.getByRole("spinbutton", { name: "Database" }).inputValue(), "2");

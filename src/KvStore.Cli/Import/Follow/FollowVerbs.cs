@@ -35,7 +35,7 @@ internal static class FollowVerbs
         var allowed = compares ? [.. Flags, "--replace"] : Flags;
         var other = data.Flags.Except(allowed, StringComparer.Ordinal).FirstOrDefault()
             ?? data.Options.FirstOrDefault()?.Key
-            ?? (line.Json ? "--json" : line.Consistency == KvConsistency.One ? "--consistency one" : null);
+            ?? (line.Json ? "--json" : LocalLevelOf(line));
         if (other is not null)
             throw new UsageException($"{verb}{(finishes && !compares ? " --force" : "")} does not take {other}");
         if (data.Words is not [var word])
@@ -45,4 +45,12 @@ internal static class FollowVerbs
             ? url.Endpoint
             : throw new UsageException($"{verb} covers all databases; remove /{url.Database} from the URL");
     }
+
+    // At these levels a lagging node may answer.
+    private static string? LocalLevelOf(CommandLine line) => line.Consistency switch
+    {
+        KvConsistency.One => "--consistency one",
+        KvConsistency.Default => "--consistency default",
+        _ => null,
+    };
 }

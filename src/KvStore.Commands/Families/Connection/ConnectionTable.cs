@@ -60,7 +60,7 @@ internal static class ConnectionTable
             ConsistencyCommand.Consistency)
         {
             Syntax = "[level] [READ level] [WRITE level] [CONDITIONAL level]",
-            Summary = "Get or set the connection's consistency level: one, leader, quorum, all, linearizable",
+            Summary = "Get or set the connection's consistency level: default, one, leader, quorum, all, linearizable",
         },
         new(Group, "session", -1, NoScript | NoMulti | Extension, NoKey, SessionCommand.Session)
         {

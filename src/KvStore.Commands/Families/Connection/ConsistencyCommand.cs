@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 
 namespace KvStore.Commands.Families.Connection;
@@ -13,10 +14,10 @@ internal static class ConsistencyCommand
     {
         if (context.Count == 1)
         {
-            var levels = context.Session.Levels;
+            var (levels, preferred) = (context.Session.Levels, context.Session.PreferredLevels);
             context.Reply.Map(3);
-            context.Reply.Field("read", LevelNames.Of(levels.Read));
-            context.Reply.Field("write", LevelNames.Of(levels.Write));
+            context.Reply.Field("read", NameOf(levels.Read, preferred.Read));
+            context.Reply.Field("write", NameOf(levels.Write, preferred.Write));
             context.Reply.Field("conditional", LevelNames.Of(levels.OfConditionals));
             return;
         }
@@ -40,21 +41,24 @@ internal static class ConsistencyCommand
                 return;
             chosen = isRead ? chosen with { Read = level }
                 : isWrite ? chosen with { Write = level }
-                : chosen with { Conditional = level };
+                : chosen with { Conditional = level.OfConditionals };
         }
         context.Session.Chosen = chosen;
         context.Session.UpdateLevels();
         context.Reply.Ok();
     }
 
-    private static bool TryLevel(ref CommandContext context, int index, out ConsistencyLevel level)
+    // Only what runs locally is reported as one, so a client can send the report back.
+    private static string NameOf(ConsistencyLevel level, ConsistencyLevel preferred) =>
+        level == preferred ? LevelNames.Of(level) : LevelNames.Default;
+
+    private static bool TryLevel(ref CommandContext context, int index, out NamedLevel level)
     {
-        var found = LevelNames.Find(context.Text(index));
+        var found = NamedLevel.Find(context.Text(index));
         level = found.GetValueOrDefault();
         if (found is not null)
             return true;
-        context.Reply.Error(
-            $"ERR '{context.Text(index)}' is not a consistency level; use one, leader, quorum, all or linearizable");
+        context.Reply.Error($"ERR '{context.Text(index)}' is not a consistency level; use {LevelNames.Choices}");
         return false;
     }
 }

@@ -38,7 +38,7 @@ internal static class AclCommands
             reply.Null();
             return;
         }
-        reply.Map(rules.Databases is null ? 6 : 7);
+        reply.Map((rules.Databases is null ? 6 : 7) + (rules.Level is null ? 0 : 1));
         reply.Bulk("flags"u8);
         reply.Set(rules.TakesAnyPassword ? 2 : 1);
         reply.Bulk(rules.IsOn ? "on"u8 : "off"u8);
@@ -56,6 +56,9 @@ internal static class AclCommands
             reply.Map(selector.Databases is null ? 3 : 4);
             WritePermissions(reply, selector);
         }
+        // Redis has no such field.
+        if (rules.Level is not null)
+            reply.Field("consistency", rules.LevelText);
     }
 
     /// <summary><c>ACL CAT [category]</c>: the categories, or the commands of one.</summary>

@@ -185,7 +185,7 @@ public sealed class RemoteSession : IRemoteSession
     internal void RunAfterRound()
     {
         Request = Request!.Value with { Level = ConsistencyLevel.One };
-        Session.Chosen = Session.Chosen with { Read = ConsistencyLevel.One };
+        Session.Chosen = Session.Chosen with { Read = NamedLevel.One };
         _link.Continue(this);
     }
 

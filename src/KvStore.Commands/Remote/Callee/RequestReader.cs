@@ -68,7 +68,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
             || session.Remote.Databases > StorageKey.MaxDatabases)
             throw from.Malformed("an unknown database");
         session.RespVersion = flags.HasFlag(RequestFlags.Resp3) ? 3 : 2;
-        session.Chosen = new ChosenLevels(ReadLevel(ref from), ReadLevel(ref from), ReadLevel(ref from));
+        session.Chosen = new ChosenLevels(new(ReadLevel(ref from)), new(ReadLevel(ref from)), ReadLevel(ref from));
         var (number, watch) = (from.Number(), from.Number());
         if (session.Tracking is { Mode: not TrackingMode.Broadcast } options)
             options.Mode = flags.HasFlag(RequestFlags.TracksReads) ? TrackingMode.Default : TrackingMode.OptIn;

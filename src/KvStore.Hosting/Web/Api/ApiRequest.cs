@@ -37,8 +37,8 @@ internal sealed class ApiRequest(HttpContext http, ApiAccess access) : IAsyncDis
         var store = await ConnectAsync();
         if (Number("db", 0) is not 0 and var database)
             await store.AskAsync("SELECT", database);
-        if (Text("consistency") is { } level)
-            await store.AskAsync("CONSISTENCY", level);
+        if (Text("consistency") is { } levels)
+            await store.AskAsync(["CONSISTENCY", .. levels.Split(' ')]);
         return store;
     }
 

@@ -147,6 +147,12 @@ public sealed class KeyRouteTests(SharedNode shared)
     public async Task A_wrong_parameter_is_a_client_error(string path, string outcome) =>
         (await Api.GetAsync(path)).Outcome.ShouldBe(outcome);
 
+    [Theory]
+    [InlineData("default")]
+    [InlineData("read+default+write+default+conditional+leader")]
+    public async Task A_request_takes_a_level_or_the_report_of_CONSISTENCY(string levels) =>
+        (await Api.GetAsync($"keys?consistency={levels}")).Outcome.ShouldBe("200");
+
     [Fact]
     public async Task A_body_over_the_limit_is_refused_before_it_is_read() =>
         (await shared.Node.SendRawAsync(

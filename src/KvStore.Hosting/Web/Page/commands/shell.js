@@ -1,6 +1,6 @@
 import { pipeline } from "../lib/api.js";
 
-export const levels = ["one", "leader", "quorum", "all", "linearizable"];
+export const levels = ["default", "one", "leader", "quorum", "all", "linearizable"];
 
 /** The API's limit, less MULTI and EXEC. */
 const maxQueued = 998;
@@ -21,12 +21,19 @@ export class Shell {
     if (name === "WATCH" || (name === "SESSION" && words.length > 1))
       return refusal(`${name} needs a connection that stays open; use kv`);
     if (this.queued !== null) return this.#runInTransaction(name, words, signal);
-    if (name === "CONSISTENCY" && words.length > 2) return refusal("here CONSISTENCY takes one level for all commands");
+    if (name === "CONSISTENCY" && words.length > 2) return this.#chooseLevels(words, signal);
     const [reply] = await this.#send([words], signal);
     if (reply?.error !== undefined) return reply;
     if (name === "MULTI") this.queued = [];
     else if (name === "SELECT") this.db = `${Number(words[1])}`;
     else if (name === "CONSISTENCY" && words.length === 2) this.consistency = words[1].toLowerCase();
+    return reply;
+  }
+
+  /** The node's report combines these levels with the earlier ones. */
+  async #chooseLevels(words, signal) {
+    const [reply, report] = await this.#send([words, ["CONSISTENCY"]], signal);
+    if (reply?.error === undefined) this.consistency = report.map.flat().join(" ");
     return reply;
   }
 

@@ -21,7 +21,7 @@ let previous = Promise.resolve();
 export function commandsView() {
   const db = databaseInput(shell.db);
   db.onchange = () => (shell.db = db.value);
-  const level = select([["", "default"], ...levels], shell.consistency, {
+  const level = select([["", "not set"], ...levels], shell.consistency, {
     onchange: () => (shell.consistency = level.value),
   });
   const prompt = new Prompt(() => shell.db);
