@@ -198,7 +198,7 @@ internal sealed class Contents : IDisposable
     public VersionStamp OrAbsent(VersionStamp replaced) =>
         Absent is var absent && replaced < absent ? absent : replaced;
 
-    /// <summary>Adopts the watermark under which an earlier process, or a donor, has collected these contents.</summary>
+    /// <summary>Adopts the watermark under which an earlier process or a donor has collected.</summary>
     public void InheritWatermark(VersionVector collected, ulong clock)
     {
         _context.Watermark.Adopt(collected, clock);
