@@ -94,7 +94,7 @@ public sealed class ReportedLevelTests : IDisposable
     public void A_user_that_is_rebuilt_from_ACL_LIST_or_GETUSER_has_the_same_level(string rule)
     {
         Ask(_store.Session, $"ACL SETUSER u on nopass +@all {rule}").ShouldBe("OK");
-        var listed = _store.Send("ACL LIST\n").Split('\n').Single(static line => line.StartsWith("user u "))[7..];
+        var listed = _store.Send("ACL LIST\n").Split("user u ")[1].Split('\n')[0];
         var field = _store.Send("ACL GETUSER u\n").Split('\n').SkipWhile(static line => line != "consistency");
 
         Ask(_store.Session, $"ACL SETUSER listed {listed}").ShouldBe("OK");
