@@ -6,12 +6,12 @@ namespace KvStore.Commands.Tests.Forwarding;
 public sealed class DefaultLevelTests
 {
     [Theory]
-    [InlineData("PING", "one one leader")]
+    [InlineData("PING", "default default leader")]
     [InlineData("CONSISTENCY one", "one one one")]
     [InlineData("CONSISTENCY WRITE one", "one one one")]
     [InlineData("CONSISTENCY CONDITIONAL one", "one one one")]
     [InlineData("CONSISTENCY quorum", "quorum quorum quorum")]
-    [InlineData("CONSISTENCY READ quorum", "quorum one leader")]
+    [InlineData("CONSISTENCY READ quorum", "quorum default leader")]
     [InlineData("CONSISTENCY leader", "leader leader leader")]
     [InlineData("ACL SETUSER default consistency=one", "one one one")]
     public void A_chosen_write_level_replaces_the_default_of_leader(string choice, string expected)
