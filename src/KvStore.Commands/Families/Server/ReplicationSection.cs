@@ -141,6 +141,8 @@ internal static class ReplicationSection
 
     private static void WritePeers(Status status, InfoText info)
     {
+        var states = status.SyncStates.Select(static node => $"{node.Key}={node.Value.ToString().ToLowerInvariant()}");
+        info.Field("replica_states", string.Join(',', states));
         var index = 0;
         foreach (var peer in status.Peers)
         {

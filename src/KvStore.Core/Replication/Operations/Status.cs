@@ -122,6 +122,10 @@ public sealed class Status
     /// <summary>The registered replicas, this one included, ordered by name. Superseded ones are left out.</summary>
     public IReadOnlyList<RegisteredView> Replicas => _directory.Replicas;
 
+    /// <inheritdoc cref="Operations.SyncStates.ByName"/>
+    public IReadOnlyDictionary<string, SyncState> SyncStates =>
+        new SyncStates(_context, _peers, _stream.Origins, _closer).ByName();
+
     /// <summary>The peers, ordered by member.</summary>
     public IReadOnlyList<PeerView> Peers => _directory.Peers;
 
