@@ -130,6 +130,42 @@ public sealed class ExportFollowTests(ITestOutputHelper output)
     }
 
     [ProgramsFact("redis-server")]
+    public async Task A_large_key_that_goes_while_it_is_copied_does_not_come_back()
+    {
+        // As much as SWAPDB accepts.
+        const string fill = "for i = 1, 45000 do redis.call('SADD', 'set', string.rep('x', 200) .. i) end";
+        await using var way = await WayBack.StartAsync(program: 0, groupSize: 1);
+        way.Follow();
+        foreach (var removal in (string[])["FLUSHALL", "FLUSHDB", "SWAPDB 0 5", "DEL set", "PEXPIRE set 1"])
+        {
+            await way.Source.ExecuteAsync(["EVAL", fill, 0]);
+
+            await WriteDuringCopyAsync(way, "SADD set more", last: removal);
+
+            (await way.Target.SayAsync("EXISTS set")).Integer.ShouldBe(0, removal);
+        }
+        await way.ShouldFinishEqualAsync();
+    }
+
+    [ProgramsTheory("redis-server")]
+    [InlineData("--replace")]
+    [InlineData("--force")]
+    public async Task A_finish_restores_the_deadlines_that_the_target_no_longer_lists(string flag)
+    {
+        await using var way = await WayBack.StartAsync(program: 0, groupSize: 1);
+        await SayAllAsync(way.Source, "SET a 1 EX 3600", "SELECT 3", "HSET h f 1 g 2", "EXPIRE h 7200");
+        if (way.HasFieldDeadlines)
+            await way.Source.SayAsync("HEXPIRE h 3600 FIELDS 1 f");
+        way.Follow();
+        await way.CatchUpAsync();
+        (await way.Target.SayAsync("DEL kv-export:due")).Integer.ShouldBe(1);
+
+        await way.RunAsync(0, "--finish", flag);
+
+        await way.Target.ShouldHaveAsync(await way.Source.ContentsAsync(way.HasFieldDeadlines), way.HasFieldDeadlines);
+    }
+
+    [ProgramsFact("redis-server")]
     public async Task All_that_the_target_cannot_store_is_named_before_anything_is_written()
     {
         string[] options = ["--databases", "4", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"];

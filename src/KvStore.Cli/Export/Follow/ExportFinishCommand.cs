@@ -2,18 +2,22 @@ using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Follow;
 using KvStore.Client;
+using KvStore.Core.Replication.Operations;
 
 namespace KvStore.Cli.Export.Follow;
 
 /// <summary>
-/// Runs <c>kv export --finish</c>: checks that the cluster is quiet and the target has the same contents, stops the
-/// follower, releases the deadlines, and removes the export's own keys.
+/// Runs <c>kv export --finish</c>: checks that the cluster is quiet, and that all its nodes and the target have the
+/// same contents. It then stops the follower, releases the deadlines, and removes the export's own keys.
 /// </summary>
 internal sealed class ExportFinishCommand(CommandLine line, Endpoint endpoint, FollowOutput output)
 {
     /// <summary>The source must take no write for this long.</summary>
     private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Nodes hear of each other's progress twice a second.</summary>
+    private static readonly TimeSpan SurveyInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Finishes the export and returns the exit code.</summary>
     public async Task<int> RunAsync()
@@ -24,9 +28,12 @@ internal sealed class ExportFinishCommand(CommandLine line, Endpoint endpoint, F
             return await ForceAsync(target);
         // A node that is cut off must not vouch for its old data.
         using var source = await Servers.OpenSourceAsync(line, readLevel: "linearizable");
+        // First, because a read without a majority fails without naming a node.
+        RequirePresence(await ReplicaSurvey.OfGroupsAsync(source, stored.Generations));
         var quiet = await QuietCluster.StartAsync(source);
         Follower.RequireSameCluster(stored.Generations, quiet.Position);
         await output.Terminal.Pause(QuietTime);
+        await AwaitNodesAsync(quiet);
         await AwaitFollowerAsync(quiet, target);
         if (await CompareAsync(quiet, target, line.Data.Flags.Contains("--replace")) is (> 0 and var count, var first))
         {
@@ -34,11 +41,15 @@ internal sealed class ExportFinishCommand(CommandLine line, Endpoint endpoint, F
             await CompareAsync(quiet, target, replaces: false);
             output.Say($"{count} {(count == 1 ? "key" : "keys")} corrected (first: {first})");
         }
-        await quiet.RequireAsync();
+        // Such a node may never return, so the comparison comes first, and tells the operator what --force accepts.
+        if ((await AwaitNodesAsync(quiet)).NamesOf(SyncState.Forgotten) is { } forgotten)
+        {
+            throw new FailedException($"not safe to switch: the voters have forgotten {forgotten}, which may have "
+                + "writes that no other node has; the target has all else, so add --force to give up those writes");
+        }
         await StopFollowerAsync(target);
         await ReleaseAsync(target);
-        if (await quiet.TookWritesAsync())
-            throw new FailedException("not safe to switch: the source took writes after the follower stopped");
+        await RequireNoLateWriteAsync(quiet);
         await Preflight.WarnOfIndexesAsync(source, output);
         output.Say("safe to switch: the target has the same keys and functions as the cluster");
         return ExitCode.Ok;
@@ -47,6 +58,30 @@ internal sealed class ExportFinishCommand(CommandLine line, Endpoint endpoint, F
     private static async Task<ExportCheckpoint> ReadAsync(ExportTarget target) =>
         await target.ReadCheckpointAsync()
         ?? throw new FailedException("there is nothing to finish: the target does not follow a cluster");
+
+    private static void RequirePresence(ReplicaSurvey survey)
+    {
+        if (survey.DescribeAbsence() is { } absence)
+        {
+            throw new FailedException($"not safe to switch: {absence}, and may have writes that the target lacks; "
+                + "try again when all nodes are back, or add --force to give up those writes");
+        }
+    }
+
+    // The checkpoint is gone by now, so the advice of the earlier checks does not apply.
+    private static async Task RequireNoLateWriteAsync(QuietCluster quiet)
+    {
+        var survey = await ReplicaSurvey.OfAllNodesAsync(quiet.Node, quiet.Position.Generations);
+        if (await quiet.TookWritesAsync())
+            throw new FailedException("not safe to switch: the source took writes after the follower stopped");
+        var doubtful = survey.NamesOf(SyncState.Away) ?? survey.NamesOf(SyncState.Forgotten)
+            ?? survey.NamesOf(SyncState.Syncing);
+        if (doubtful is not null)
+        {
+            throw new FailedException($"not safe to switch: {doubtful} fell out of sync after the follower stopped, "
+                + "which may hide a write; switch only if the cluster refused writes meanwhile");
+        }
+    }
 
     private static async Task<ExportCheckpoint> StopFollowerAsync(ExportTarget target)
     {
@@ -63,10 +98,27 @@ internal sealed class ExportFinishCommand(CommandLine line, Endpoint endpoint, F
         var count = (await target.AskAsync("ZCARD", ExportCheckpoint.LargeKey)).Integer;
         await ReleaseAsync(target);
         output.Say("finished without checks: writes after "
-            + $"{DateTimeOffset.FromUnixTimeMilliseconds(stored.CurrentAtMs):u} may be missing");
+            + $"{DateTimeOffset.FromUnixTimeMilliseconds(stored.CurrentAtMs):u} may be missing, "
+            + "and so may any that only an absent node has");
         if (stale is [var first])
             output.Warn($"large keys may be stale, missing or mixed: {count}, such as {KeyAddress.Parse(first)}");
         return ExitCode.Ok;
+    }
+
+    // Waits until every node has every write. The source is asked last, so that it shows any write that has arrived.
+    private async Task<ReplicaSurvey> AwaitNodesAsync(QuietCluster quiet)
+    {
+        for (var beganMs = output.ElapsedMs; ; await output.Terminal.Pause(SurveyInterval))
+        {
+            var survey = await ReplicaSurvey.OfAllNodesAsync(quiet.Node, quiet.Position.Generations);
+            RequirePresence(survey);
+            await quiet.RequireAsync();
+            if (survey.NamesOf(SyncState.Syncing) is not { } syncing)
+                return survey;
+            if (output.ElapsedMs - beganMs > line.Timeout.TotalMilliseconds)
+                throw new FailedException($"not safe to switch: writes are still being exchanged with {syncing}");
+            output.Progress.Show($"waiting for {syncing} to sync");
+        }
     }
 
     // Waits for as long as the follower works. With a quiet source, its work has an end.
@@ -125,28 +177,35 @@ internal sealed class ExportFinishCommand(CommandLine line, Endpoint endpoint, F
         return (count, first);
     }
 
-    // It can be repeated after a failure.
+    private static async Task ReleasePageAsync(ExportTarget target, int database, KvValue[] keys)
+    {
+        var (node, hasFieldDeadlines) = (target.Node, target.Abilities.HasFieldDeadlines);
+        var held = await HeldDeadlines.ReleaseKeysAsync(node.AskAllAsync, keys, hasFieldDeadlines);
+        // A second release reads the deadlines back, and must find none to change.
+        if (await HeldDeadlines.ReleaseKeysAsync(node.AskAllAsync, held, hasFieldDeadlines) is [var name, ..])
+        {
+            throw new FailedException("not safe to switch: the target has not kept the expiry time of "
+                + $"{new KeyAddress(database, name)}; stop its other writers, and run the same command again");
+        }
+    }
+
+    // It scans all keys, because the target may have lost its list of deadlines. It can be repeated after a failure.
     private async Task ReleaseAsync(ExportTarget target)
     {
-        const int last = ExportTarget.MaxMembersPerCommand - 1;
         try
         {
             var done = 0L;
-            while ((await target.AskAsync("ZRANGE", ExportCheckpoint.DueKey, 0, last)).Items is [_, ..] members)
+            foreach (var database in await target.Node.UsedDatabasesAsync())
             {
-                foreach (var keys in members.Select(KeyAddress.Parse).GroupBy(static key => key.Database))
+                await foreach (var keys in target.Node.ScanAsync(database))
                 {
-                    await target.Node.SelectAsync(keys.Key);
-                    await HeldDeadlines.ReleaseKeysAsync(
-                        target.Node.AskAllAsync,
-                        [.. keys.Select(static key => key.Name)],
-                        target.Abilities.HasFieldDeadlines);
+                    await ReleasePageAsync(target, database, [.. keys]);
+                    output.Progress.Show($"restoring expiry times: {done += keys.Length} keys");
                 }
-                await target.AskAsync(["ZREM", ExportCheckpoint.DueKey, .. members.Select(static m => m.Value)]);
-                output.Progress.Show($"restoring expiry times: {done += members.Count} keys");
             }
             await target.AskAsync(
-                "UNLINK", ExportCheckpoint.LargeKey, ExportCheckpoint.PartialKey, ExportCheckpoint.Key);
+                "UNLINK", ExportCheckpoint.DueKey, ExportCheckpoint.LargeKey, ExportCheckpoint.PartialKey,
+                ExportCheckpoint.Key);
         }
         catch (NoConnectionException error)
         {

@@ -46,7 +46,7 @@ internal sealed class ExportLag(long currentAtMs, LargeKeys large, FollowOutput 
     /// <summary>Call it when the keys are listed again.</summary>
     public void Restart() => _listedAtMs = null;
 
-    public async Task ShowAsync(ExportTarget target)
+    public async Task ShowAsync(ExportTarget target, Func<Task<string?>> findAbsence)
     {
         if (!_line.IsDue)
             return;
@@ -57,7 +57,10 @@ internal sealed class ExportLag(long currentAtMs, LargeKeys large, FollowOutput 
             text += $", {large.Waiting} large {(large.Waiting == 1 ? "key" : "keys")} "
                 + (staleMs == 0 ? "to copy" : $"up to {Seconds(staleMs)} behind");
         }
-        _line.Show(text, IsComplete && nowMs - CurrentAtMs <= CaughtUpMs);
+        // An absent node may have writes that the log does not show.
+        var absence = await findAbsence();
+        var isCaughtUp = absence is null && IsComplete && nowMs - CurrentAtMs <= CaughtUpMs;
+        _line.Show(absence is null ? text : $"{text}, but {absence}", isCaughtUp);
 
         string Seconds(long sinceMs) => $"{(nowMs - sinceMs) / 1000.0:0.0} s";
     }

@@ -68,8 +68,10 @@ internal sealed class Follower
             _output.Say($"copying again: {(code == "FLUSHED" ? "the source was flushed" : "its log lacks changes")}");
         if (resets.Count > 0)
             return false;
+        // A large key that has expired during its copy is due at once, and so goes in the same round.
+        await _large.CompleteAsync();
         var isDone = await CopyDueKeysAsync() & await CopyLibrariesAsync();
-        await _large.StepAsync(nowMs, _session);
+        await _large.BeginAsync(nowMs, _session);
         if (isDone && _lag.Reach([.. _cursors.Values.Select(static cursor => new SourcePosition(cursor))]))
             _copies.Clear();
         KvValue[] complete = _lag.IsComplete ? [ExportCheckpoint.CompleteField, 1] : [];
@@ -80,7 +82,7 @@ internal sealed class Follower
                 ExportCheckpoint.SourceField, string.Join(' ', _generations), .. complete,
             ],
         ]);
-        await _lag.ShowAsync(_target);
+        await _lag.ShowAsync(_target, FindAbsenceAsync);
         return _lag.CurrentAtMs >= nowMs;
     }
 
@@ -118,6 +120,7 @@ internal sealed class Follower
     private string Reset(int database, string code)
     {
         _cursors[database] = ListCursor;
+        _large.Discard(database);
         _lag.Restart();
         if (code != "FLUSHED" && (_copies[database] = _copies.GetValueOrDefault(database) + 1) > MaxCopies)
         {
@@ -150,6 +153,19 @@ internal sealed class Follower
             "ZRANGE", ExportCheckpoint.DueKey, "-inf", before, "BYSCORE", "LIMIT", 0, WatchedNames.MaxKeys);
         await _copier.CopyAsync(due.Items.Select(KeyAddress.Parse), _lag.CurrentAtMs);
         return due.Items.Count < WatchedNames.MaxKeys;
+    }
+
+    // Following goes on without this advice, for example if the user may not ask.
+    private async Task<string?> FindAbsenceAsync()
+    {
+        try
+        {
+            return (await ReplicaSurvey.OfGroupsAsync(_source, _generations)).DescribeAbsence();
+        }
+        catch (FailedException)
+        {
+            return null;
+        }
     }
 
     // The watch does not report them. Returns whether they are equal.

@@ -28,7 +28,7 @@ internal sealed class LargeKeys(SourceNode source, ExportTarget writer, ExportTa
     /// <summary>The target's time since which the stalest large key lacks writes; null if none waits.</summary>
     public long? StaleSinceMs { get; private set; }
 
-    /// <summary>Ends when <see cref="StepAsync"/> has something to do; null while no key is being copied.</summary>
+    /// <summary>Ends when <see cref="CompleteAsync()"/> has something to do; null while no key is being copied.</summary>
     [SuppressMessage("Roslynator", "RCS1210", Justification = "Null says that there is nothing to wait for.")]
     public Task? Running => _copy?.Staged;
 
@@ -39,18 +39,29 @@ internal sealed class LargeKeys(SourceNode source, ExportTarget writer, ExportTa
             (copy.IsStale, copy.IsReplaced) = (true, copy.IsReplaced || !isLarge);
     }
 
-    /// <summary>Completes a copy that is ready, and begins the next.</summary>
+    /// <summary>Drops a copy from a database whose changes were not reported, since its key may be gone.</summary>
+    public void Discard(int database)
+    {
+        if (_copy is { } copy && copy.Key.Database == database)
+            copy.IsReplaced = true;
+    }
+
+    /// <summary>Completes a copy that is ready.</summary>
+    public async Task CompleteAsync()
+    {
+        if (_copy is not { Staged.IsCompleted: true } done)
+            return;
+        _copy = null;
+        // Resting for as long as the copy took leaves the servers half of their time.
+        _restUntilMs = output.ElapsedMs + done.TookMs;
+        await CompleteAsync(done);
+    }
+
+    /// <summary>Counts the keys that wait, and begins to copy the next unless a copy is running.</summary>
     /// <param name="nowMs">The target's time at the start of this round.</param>
     /// <param name="session">Covers the changes that have been reported.</param>
-    public async Task StepAsync(long nowMs, KvValue session)
+    public async Task BeginAsync(long nowMs, KvValue session)
     {
-        if (_copy is { Staged.IsCompleted: true } done)
-        {
-            _copy = null;
-            // Resting for as long as the copy took leaves the servers half of their time.
-            _restUntilMs = output.ElapsedMs + done.TookMs;
-            await CompleteAsync(done);
-        }
         Waiting = (await target.AskAsync("ZCARD", ExportCheckpoint.LargeKey)).Integer;
         StaleSinceMs = null;
         if (Waiting == 0

@@ -53,7 +53,10 @@ internal sealed class QuietCluster : IQuietSource
     public async Task RequireAsync()
     {
         if (await TookWritesAsync())
-            throw new FailedException("not safe to switch: the source still takes writes, or is moving slots");
+        {
+            throw new FailedException(
+                "not safe to switch: the source still takes writes, merges those of a node, or is moving slots");
+        }
     }
 
     // The read makes each group's replica catch up with its leader.

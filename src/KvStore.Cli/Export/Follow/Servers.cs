@@ -53,14 +53,20 @@ internal static class Servers
             : throw new FailedException($"{server.Endpoint} sent an invalid reply to TIME");
 
     public static async Task<ILookup<string, string>> InfoAsync(this SourceNode server, string section) =>
-        $"{await server.AskAsync("INFO", section)}".Split('\n')
+        FieldsOf(await server.AskAsync("INFO", section));
+
+    public static ILookup<string, string> FieldsOf(Reply info) =>
+        $"{info}".Split('\n')
             .Select(static line => line.TrimEnd().Split(':', 2))
             .ToLookup(static parts => parts[0], static parts => parts[^1], StringComparer.Ordinal);
 
     /// <summary>The databases that have keys. A node hears of those in other groups a little later.</summary>
     public static async Task<List<int>> UsedDatabasesAsync(this SourceNode server) =>
+        DatabasesOf(await server.AskAsync("INFO", "keyspace"));
+
+    public static List<int> DatabasesOf(Reply info) =>
     [
-        .. from field in await server.InfoAsync("keyspace")
+        .. from field in FieldsOf(info)
            where field.Key.StartsWith("db", StringComparison.Ordinal)
            select int.Parse(field.Key.AsSpan(2), CultureInfo.InvariantCulture),
     ];

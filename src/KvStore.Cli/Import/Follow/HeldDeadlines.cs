@@ -54,20 +54,23 @@ internal static class HeldDeadlines
     private static bool IsHeld(long unixMs) => unixMs is >= ShiftMs and < FieldArguments.MaxDeadlineMs;
 
     /// <summary>Gives keys of the selected database, and their fields, their real deadlines.</summary>
-    public static async Task ReleaseKeysAsync(
+    /// <returns>The keys that had a held one.</returns>
+    public static async Task<KvValue[]> ReleaseKeysAsync(
         Func<IEnumerable<KvValue[]>, Task<Reply[]>> askAll, KvValue[] keys, bool hasFieldDeadlines)
     {
         var types = await askAll(keys.Select(static key => (KvValue[])["TYPE", key]));
-        await ReleaseFieldsAsync(askAll, keys.Where((_, i) => hasFieldDeadlines && types[i].ToString() == "hash"));
+        var hashes = keys.Where((_, i) => hasFieldDeadlines && types[i].ToString() == "hash");
+        var released = await ReleaseFieldsAsync(askAll, hashes);
         var times = await askAll(keys.Select(static key => (KvValue[])["PEXPIRETIME", key]));
-        await askAll(keys.Zip(times)
-            .Where(static pair => IsHeld(pair.Second.Integer))
-            .Select(static pair => (KvValue[])["PEXPIREAT", pair.First, pair.Second.Integer - ShiftMs]));
+        var held = keys.Zip(times).Where(static pair => IsHeld(pair.Second.Integer)).ToList();
+        await askAll(held.Select(static pair => (KvValue[])["PEXPIREAT", pair.First, pair.Second.Integer - ShiftMs]));
+        return [.. released.Union(held.Select(static pair => pair.First))];
     }
 
-    private static async Task ReleaseFieldsAsync(
+    private static async Task<HashSet<KvValue>> ReleaseFieldsAsync(
         Func<IEnumerable<KvValue[]>, Task<Reply[]>> askAll, IEnumerable<KvValue> hashes)
     {
+        HashSet<KvValue> released = [];
         var scans = hashes.Select(static key => (Key: key, Cursor: "0")).ToList();
         while (scans.Count > 0)
         {
@@ -81,8 +84,11 @@ internal static class HeldDeadlines
                 .Where(static pair => IsHeld(pair.Second.Integer))
                 .Select(pair => (KvValue[])
                     ["HPEXPIREAT", hash.Key, pair.Second.Integer - ShiftMs, "FIELDS", 1, pair.First.Value])));
+            released.UnionWith(found.Where((_, i) => times[i].Items.Any(static time => IsHeld(time.Integer)))
+                .Select(static hash => hash.Key));
             scans = scans.Zip(pages, static (scan, page) => (scan.Key, Cursor: page.Items[0].ToString()))
                 .Where(static scan => scan.Cursor != "0").ToList();
         }
+        return released;
     }
 }
