@@ -1,6 +1,8 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
+using KvStore.Cli.Export.Follow;
+using KvStore.Cli.Import.Redis;
 using KvStore.Cli.Printing;
 using KvStore.Core.Storage;
 
@@ -9,6 +11,8 @@ namespace KvStore.Cli.Export;
 /// <summary>Runs <c>kv export</c>, which writes JSON Lines or RDB to a file or to standard output.</summary>
 internal sealed class ExportCommand(CommandLine line, Terminal terminal)
 {
+    private readonly List<string> _omissions = [];
+
     /// <summary>Exports the keys and returns the exit code.</summary>
     public async Task<int> RunAsync()
     {
@@ -37,7 +41,7 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
             : new DatabaseExport(connection, lines, () => show(lines.Keys));
         try
         {
-            foreach (var database in only is { } chosen ? [chosen] : await connection.ListDatabasesAsync())
+            foreach (var database in only is { } chosen ? [chosen] : await ChooseDatabasesAsync(connection))
                 await export.WriteAsync(database, line.Data.Options["--match"].LastOrDefault() ?? "*");
             await export.CompleteAsync();
         }
@@ -56,9 +60,27 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
             terminal.WriteLine(line.Json ? $$"""{"keys":{{export.Keys}}}""" : $"{Keys(export)} exported: {path}");
         if (export is DatabaseExport { WasRefusedDeadlines: true })
             terminal.WriteError("kv: this user may not run HPEXPIRETIME, so any deadlines of hash fields are left out");
-        foreach (var omission in export.Omissions)
+        _omissions.AddRange(export.Omissions);
+        foreach (var omission in _omissions)
             terminal.WriteError($"kv: {omission}");
-        return export.Omissions.Any() ? ExitCode.ErrorReply : ExitCode.Ok;
+        return _omissions.Count > 0 ? ExitCode.ErrorReply : ExitCode.Ok;
+    }
+
+    // A connection starts in database 0, so that one needs no SELECT.
+    private async Task<List<int>> ChooseDatabasesAsync(NodeConnection connection)
+    {
+        var selected = await connection.SendAsync("SELECT", "0");
+        if (SourceNode.CodeOf(selected) is not ("ERR" or "NOPERM"))
+            return await connection.ListDatabasesAsync();
+        var keyspace = await connection.SendAsync("INFO", "keyspace");
+        if (keyspace.IsError)
+        {
+            terminal.WriteError("kv: exporting only database 0, because SELECT and INFO are refused");
+            return [0];
+        }
+        _omissions.AddRange(Servers.DatabasesOf(keyspace).Where(static database => database != 0).Select(
+            static database => $"database {database} was left out, because SELECT is refused; --db chooses one"));
+        return [0];
     }
 
     private static string Keys(IExport export) => $"{export.Keys} {(export.Keys == 1 ? "key" : "keys")}";
