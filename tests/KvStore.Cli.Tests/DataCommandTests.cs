@@ -38,8 +38,18 @@ public sealed class DataCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_repair_without_a_replica_that_is_away_names_it_and_exits_with_1()
+    {
+        _node.RepairStates.Enqueue([new("node-3", "done", 100, 0, 0, 0)]);
+        (await RunAsync("repair")).ShouldBe(ExitCode.ErrorReply);
+        _kv.Output.ShouldBe("node-3: identical\n");
+        _kv.Error.ShouldBe("kv: node-2 was not repaired: it is away\n");
+    }
+
+    [Fact]
     public async Task A_person_sees_how_far_a_repair_is()
     {
+        _node.Replicas = [];
         _kv.Typed = "";
         _node.RepairStates.Enqueue([new("node-2", "comparing", 10, 0, 0, 0)]);
         _node.RepairStates.Enqueue([]);

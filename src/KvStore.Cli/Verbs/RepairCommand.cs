@@ -37,17 +37,18 @@ internal sealed class RepairCommand(CommandLine line, Terminal terminal)
         }
         progress.Clear();
         var peers = status.Field("peers").Items;
+        var away = await AwayReplicas.FindAsync(connection, except: peers.Select(static peer => peer.Text("peer")));
+        foreach (var name in away)
+            output.WriteError($"kv: {name} was not repaired: it is away");
+        var exitCode = away.Count > 0 || peers.Any(IsFailed) ? ExitCode.ErrorReply : ExitCode.Ok;
         if (line.Json)
-            return Math.Max(ReplyOutput.Print(status, line, output), ExitCodeOf(peers));
+            return Math.Max(ReplyOutput.Print(status, line, output), exitCode);
         foreach (var peer in peers)
             output.WriteLine(Line(peer));
         if (peers.Count == 0)
             output.WriteLine("this node has no peers");
-        return ExitCodeOf(peers);
+        return exitCode;
     }
-
-    private static int ExitCodeOf(IReadOnlyList<Reply> peers) =>
-        peers.Any(IsFailed) ? ExitCode.ErrorReply : ExitCode.Ok;
 
     private static bool IsFailed(Reply peer) => peer.Text("phase") == "failed";
 

@@ -31,10 +31,15 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
     };
 
     private Task<int> VerifyClusterAsync(CommandLine asked) => new GroupRunner(asked, terminal).OnEachAsync(
-        async (connection, group, output) => await VerifyAsync(
-            group?.Nodes.Select(node => new VerifiedNode(node.Name, node.Gateway, line.Access, node)).ToList()
-                ?? await AskedAsync(connection, asked.Endpoint!),
-            output));
+        async (connection, group, output) =>
+        {
+            var members =
+                group?.Nodes.Select(node => new VerifiedNode(node.Name, node.Gateway, line.Access, node)).ToList()
+                ?? await AskedAsync(connection, asked.Endpoint!);
+            var away = await AwayReplicas.FindAsync(connection, except: members.Select(static node => node.Name));
+            members.AddRange(away.Select(name => new VerifiedNode(name, "", line.Access) { IsAway = true }));
+            return await VerifyAsync(members, output);
+        });
 
     private async Task<int> VerifyAsync(List<VerifiedNode> nodes, Terminal output)
     {

@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Cli.Errors;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Membership;
 using KvStore.Core.Storage;
 
 namespace KvStore.Cli.Tests.Verify;
@@ -36,6 +37,16 @@ public sealed class VerifyTests : IDisposable
         _kv.Output.ShouldBe(
             $"node-1 (localhost:{_first.Port}) | 500 keys | 500 entries | {digest} | ready\n"
             + $"node-2 (127.0.0.1:{_second.Port}) | 500 keys | 500 entries | {digest} | ready\nidentical\n");
+    }
+
+    [Fact]
+    public async Task A_replica_that_is_no_member_any_more_is_named_as_not_compared()
+    {
+        _first.Replicas = [new("node-3", new(0xc3), new(9), ReplicaState.Away, Lag: -1, Synced: -1, AwayMs: 60_000)];
+
+        (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
+
+        _kv.Output.ShouldEndWith("node-3 | not compared: it is away\nidentical; 1 of 3 nodes could not be compared\n");
     }
 
     [Fact]
