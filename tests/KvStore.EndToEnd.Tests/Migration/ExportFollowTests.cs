@@ -133,12 +133,12 @@ public sealed class ExportFollowTests(ITestOutputHelper output)
     public async Task A_large_key_that_goes_while_it_is_copied_does_not_come_back()
     {
         // As much as SWAPDB accepts.
-        const string fill = "for i = 1, 45000 do redis.call('SADD', 'set', string.rep('x', 200) .. i) end";
+        var members = Enumerable.Range(0, 45_000).Select(static i => (KvValue)$"{i:D200}").Chunk(1000).ToList();
         await using var way = await WayBack.StartAsync(program: 0, groupSize: 1);
         way.Follow();
         foreach (var removal in (string[])["FLUSHALL", "FLUSHDB", "SWAPDB 0 5", "DEL set", "PEXPIRE set 1"])
         {
-            await way.Source.ExecuteAsync(["EVAL", fill, 0]);
+            await Task.WhenAll(members.Select(some => way.Source.ExecuteAsync(["SADD", "set", .. some])));
 
             await WriteDuringCopyAsync(way, "SADD set more", last: removal);
 

@@ -28,7 +28,7 @@ internal sealed class LargeKeys(SourceNode source, ExportTarget writer, ExportTa
     /// <summary>The target's time since which the stalest large key lacks writes; null if none waits.</summary>
     public long? StaleSinceMs { get; private set; }
 
-    /// <summary>Ends when <see cref="CompleteAsync()"/> has something to do; null while no key is being copied.</summary>
+    /// <summary>Ends when <see cref="CompleteAsync()"/> has something to do; null while no copy runs.</summary>
     [SuppressMessage("Roslynator", "RCS1210", Justification = "Null says that there is nothing to wait for.")]
     public Task? Running => _copy?.Staged;
 
