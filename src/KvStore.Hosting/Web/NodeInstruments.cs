@@ -150,7 +150,7 @@ internal sealed class NodeInstruments : IDisposable
             s.Log.HistorySpan.ShortenedBy is null ? 0 : 1);
         Counter("scrub.passes", "Background checks of the data files.", static s => s.Log.Scrub.Passes);
         Counter("scrub.checked", "Bytes verified by background checks.", static s => s.Log.Scrub.CheckedBytes, "By");
-        Counter("scrub.findings", "Background checks that found damage.", static s => s.Log.Scrub.Findings);
+        Counter("scrub.findings", "Findings of damage in a data file.", static s => s.Log.Scrub.Findings);
         Gauge("scrub.damaged", "1 until a damaged file is replaced.", static s => s.Log.Scrub.IsDamaged ? 1 : 0);
         Gauge("set.aside.backups", "Backups of data set aside by a rebuild.", static s => s.Log.SetAsideBackups.Count);
         Gauge("backup.interval", "Time between scheduled backups; 0 without a schedule.", static s =>

@@ -23,11 +23,13 @@ internal sealed class BackgroundScrub(
     {
         if (!replica.Ready)
             return;
-        if (archive.TakeDamage() is { } damage && damage.File != scrubber.DamagedFile)
-            scrubber.Report(damage.File, damage.Message);
+        if (archive.TakeDamage() is { } damage)
+            Report(damage.File, damage.Message);
+        if (replica.Cold.TakeFinding() is var (file, failure))
+            Report(file, failure);
         scrubber.Tick(replica.ElapsedMs);
-        // The schedule retries a failed snapshot, with a backoff.
-        if (scrubber.NeedsSnapshot && snapshots is { IsBusy: false, Error: null })
+        // The schedule retries a failed snapshot, with a backoff. One would fail while a cold value is unreadable.
+        if (scrubber.NeedsSnapshot && snapshots is { IsBusy: false, Error: null } && replica.Cold.Damaged == 0)
             snapshots.Request();
         if (scrubber.IsDamaged && !_wasDamaged)
             log.FileDamaged(scrubber.LastDamage!);
@@ -46,5 +48,11 @@ internal sealed class BackgroundScrub(
         info.Field("scrub_damaged", scrubber.IsDamaged ? 1 : 0);
         info.Field("scrub_last_damage", scrubber.LastDamage ?? "");
         info.Field("scrub_error", scrubber.Error ?? "");
+    }
+
+    private void Report(string file, string damage)
+    {
+        if (file != scrubber.DamagedFile)
+            scrubber.Report(file, damage);
     }
 }

@@ -96,6 +96,13 @@ public sealed unsafe class ColdTier
             Reader.Files?.OnUnpublished();
     }
 
+    /// <summary>Returns the file of the last failed read since the last call, and the failure; null for none.</summary>
+    public (string File, string Damage)? TakeFinding()
+    {
+        (var finding, Reader.Finding) = (Reader.Finding, null);
+        return finding;
+    }
+
     /// <inheritdoc cref="ColdReader.OnDone"/>
     public bool OnDone(DiskDone done) => Reader.OnDone(done);
 

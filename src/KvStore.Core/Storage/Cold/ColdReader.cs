@@ -38,6 +38,9 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
 
     public ColdCounters Counters { get; } = new();
 
+    /// <summary>The file of the last failed read, and what is wrong with it. Its owner resets this.</summary>
+    public (string File, string Damage)? Finding { get; set; }
+
     public void Open(IDisk disk, TimeProvider time) => (Files, _time) = (new(disk), time);
 
     /// <inheritdoc cref="EntryView.Value"/>
@@ -158,7 +161,11 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
             // A snapshot was opened before it had its name.
             var name = file.Name.Replace(LogFormat.Unfinished, "", StringComparison.Ordinal);
             var cause = error?.TrimEnd('.') ?? "it is damaged";
-            return NoteFailure(read, $"{name}, offset {ValueFiles.OffsetOf(read.Position)}: {cause}");
+            var damage = $"{name}, offset {ValueFiles.OffsetOf(read.Position)}: {cause}";
+            // The retries of a known failure are no news.
+            if (!Damaged.ContainsKey(read.Position))
+                Finding = (name, damage);
+            return NoteFailure(read, damage);
         }
         _recent.Add(read);
         if (read.WarmedName is not null)
