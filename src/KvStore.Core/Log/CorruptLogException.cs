@@ -45,4 +45,7 @@ public sealed class CorruptLogException : Exception
 
     /// <summary>What is wrong there, as a clause.</summary>
     public string What { get; } = "";
+
+    /// <summary>The file, the offset and what is wrong there, without the advice.</summary>
+    public string Finding => $"{File}, offset {Offset}: {What}";
 }

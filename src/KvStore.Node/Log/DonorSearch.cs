@@ -65,8 +65,10 @@ internal sealed class DonorSearch(FolderSurvey survey, string name, long startMs
             _donors[status.Name] = status;
         // After a power cut, a peer may need longer than that to read its own folder.
         if (_donors.ContainsKey(status.Name) || status is { Ready: false, Complete: true })
-            DeadlineMs = nowMs + PatienceMs;
+            Extend(nowMs);
     }
+
+    public void Extend(long nowMs) => DeadlineMs = nowMs + PatienceMs;
 
     private static long CommitOf(ReplicaStatus peer) => peer.Applied[IncarnationId.OfCommits(peer.Generation)].Number;
 

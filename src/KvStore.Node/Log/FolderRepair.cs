@@ -11,9 +11,9 @@ using KvStore.Node.Reporting;
 namespace KvStore.Node.Log;
 
 /// <summary>
-/// Repairs a damaged data folder. It surveys the intact records, and changes no file until the <see
-/// cref="DiscardRule"/> lets it give up the others. Then it keeps the <see cref="DamagedFiles"/>, lets the replica
-/// catch up with a peer, and merges those records into it. Used on the store's turn.
+/// Repairs a damaged data folder. It surveys the intact records, and waits for a <see cref="RecordRepair"/> or until
+/// the <see cref="DiscardRule"/> lets it give up the others. Then it keeps the <see cref="DamagedFiles"/>, lets the
+/// replica catch up with a peer, and merges those records into it. Used on the store's turn.
 /// </summary>
 /// <param name="disk">The data folder.</param>
 /// <param name="settings">Its settings.</param>
@@ -23,12 +23,12 @@ namespace KvStore.Node.Log;
 internal sealed class FolderRepair(
     IDisk disk, DurabilitySettings settings, Replica replica, RepairLog log, bool hasContacts)
 {
-    private const string Interrupted = "its repair from the peers was interrupted. "
-        + "To use the data that it has so far, start once with kv.log.accept-damage = on.";
+    private const string Interrupted = "its repair from the peers was interrupted";
 
     private readonly DeleteFile _unmark = new(KeepDamagedFiles.Marker);
     private CorruptLogException? _damage;
     private (SalvageReader Reader, FolderSurvey Result)? _survey;
+    private FolderSurvey? _surveyed;
     private DonorSearch? _search;
     private LogTail? _tail;
     private bool _wasInterrupted;
@@ -37,6 +37,9 @@ internal sealed class FolderRepair(
 
     // The number of log items at the first tick after the merge.
     private long? _mergedItems;
+
+    /// <summary>The repair of the record at which recovery has stopped, which is tried first.</summary>
+    public RecordRepair Record { get; } = new(disk, replica, log);
 
     private Salvage Salvage => replica.Persistence.Salvage;
 
@@ -52,7 +55,7 @@ internal sealed class FolderRepair(
         var reader = _wasInterrupted ? OpenKept() : new(disk.Files, disk.Open, replica.Persistence.Folder);
         _survey = (reader, new(reader, replica.Persistence.Folder));
         if (!settings.AcceptDamage)
-            replica.Persistence.RequireDonor();
+            replica.Persistence.SuspendRecovery();
         return true;
     }
 
@@ -85,9 +88,19 @@ internal sealed class FolderRepair(
         if (_search is not { } search)
             return;
         search.Hear(message, replica.ElapsedMs);
+        if (Record.IsRunning && !FallsBack(search, message))
+            return;
         LearnUsers(message, search.Donors.Select(static donor => donor.Replica));
         if (message is ReplicaStatus or RegistryUpdate)
             Decide(search);
+    }
+
+    /// <summary>Ends the repair because the record is reconstructed. Recovery must go on from there.</summary>
+    public void OnReconstructed()
+    {
+        Stop();
+        (_search, _tail) = (null, null);
+        replica.Persistence.ResumeRecovery();
     }
 
     /// <summary>Takes the completion of <see cref="KeepDamagedFiles"/>, and returns where the log goes on.</summary>
@@ -127,12 +140,14 @@ internal sealed class FolderRepair(
 
     /// <summary>Gives up an overdue search, or ends a merge whose result is on disk.</summary>
     /// <exception cref="DataFolderException">No peer has turned up.</exception>
-    public void Tick(WriteAheadLog written)
+    public void Tick(WriteAheadLog written, bool isNeededByPeer = false)
     {
+        // A search of a large folder takes long, on either side.
+        if (Record.IsBusy || isNeededByPeer)
+            _search?.Extend(replica.ElapsedMs);
         if (replica.ElapsedMs >= _search?.DeadlineMs)
             throw Refusal(
-                $"No peer served its database within {DonorSearch.PatienceMs / 1000} s; "
-                + "if one does at the next start, the folder is repaired from it.");
+                $"No peer served its database or supplied the damaged part within {DonorSearch.PatienceMs / 1000} s.");
         if (!_isMerging || written.Writer is not { } writer)
             return;
         // The kept files have the same data. Merging such an outdated backup would bring deleted keys back.
@@ -155,6 +170,7 @@ internal sealed class FolderRepair(
     {
         _survey?.Reader.Dispose();
         Salvage.Close();
+        Record.Stop();
         _tail?.File?.Dispose();
         _tail?.Sealed?.Dispose();
     }
@@ -179,7 +195,10 @@ internal sealed class FolderRepair(
     {
         reader.Dispose();
         _survey = null;
-        Salvage.Prepare(survey);
+        _surveyed = survey;
+        // A repair that has cut the log is past the point at which recovery could go on.
+        if (_wasInterrupted || _damage is null || !Record.Begin(_damage, survey))
+            PrepareSalvage();
         if (settings.AcceptDamage)
         {
             KeepFiles();
@@ -195,6 +214,27 @@ internal sealed class FolderRepair(
                 + "and move the subfolders damaged-* elsewhere to allow another repair.");
         _search = new(survey, replica.Administration.Settings.Name, replica.ElapsedMs);
         log.Waiting(settings.Folder, _damage, DonorSearch.PatienceMs);
+    }
+
+    // This logs items that assume a loss, so recovery cannot go on afterwards.
+    private void PrepareSalvage()
+    {
+        if (!settings.AcceptDamage)
+            replica.Persistence.RequireDonor();
+        Salvage.Prepare(_surveyed!);
+    }
+
+    // Gives up the reconstruction, and returns true, if a donor makes it needless or remains the only way.
+    private bool FallsBack(DonorSearch search, PeerMessage message)
+    {
+        Record.Hear(message);
+        var isNeedless = DiscardRule.Decide(search.Evidence) != DiscardVerdict.Keep;
+        var hasFailed = search.Donors.Count > 0 && !Record.IsBusy;
+        if (Record.IsWriting || !(isNeedless || hasFailed))
+            return false;
+        Record.Stop();
+        PrepareSalvage();
+        return true;
     }
 
     private void LearnUsers(PeerMessage message, IEnumerable<IncarnationId> donors)
@@ -239,7 +279,8 @@ internal sealed class FolderRepair(
 
     private DataFolderException Refusal(string reason)
     {
-        var message = $"The data folder {settings.Folder} is damaged: {_damage?.Message ?? Interrupted} {reason}";
+        var finding = _damage?.Finding ?? Interrupted;
+        var message = $"The data folder {settings.Folder} is damaged: {finding}. {reason} {Recovery.Advice}";
         return _damage is null ? new(message) : new(message, _damage);
     }
 }

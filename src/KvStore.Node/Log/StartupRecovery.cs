@@ -23,6 +23,7 @@ internal sealed class StartupRecovery(
     /// <summary>A few milliseconds of work.</summary>
     public const int StepBytes = 1024 * 1024;
 
+    private ReplicaSink _sink = new(replica, skippedItems: 0);
     private long _startedAt;
 
     /// <summary>The reader of the folder; null before the start and after the last step.</summary>
@@ -56,12 +57,20 @@ internal sealed class StartupRecovery(
     }
 
     /// <summary>Replays one step's worth of the folder; true after the last.</summary>
-    public static bool Replay(Recovery reader, Replica replica) => reader.Step(StepBytes, new ReplicaSink(replica));
+    public static bool Replay(Recovery reader, Replica replica) =>
+        reader.Step(StepBytes, new ReplicaSink(replica, skippedItems: 0));
 
     public void Start()
     {
         _startedAt = early?.StartedAt ?? time.GetTimestamp();
         Reader = early?.Reader ?? CreateReader(disk, settings, replica, time);
+    }
+
+    /// <summary>Reads the folder again after a record was reconstructed, and replays it from that record on.</summary>
+    public void Resume()
+    {
+        (_sink, Report) = (new(replica, Report!.Items), null);
+        Reader = CreateReader(disk, settings, replica, time);
     }
 
     /// <summary>Replays the next part. Returns the end of the log after the last part, and null before.</summary>
@@ -91,7 +100,7 @@ internal sealed class StartupRecovery(
         try
         {
             early?.ThrowIfFailed();
-            return Replay(reader, replica);
+            return reader.Step(StepBytes, _sink);
         }
         catch (CorruptLogException error)
         {
@@ -107,8 +116,14 @@ internal sealed class StartupRecovery(
         }
     }
 
-    private sealed class ReplicaSink(Replica replica) : LogItemSink
+    private sealed class ReplicaSink(Replica replica, long skippedItems) : LogItemSink
     {
-        public override void Apply(LogItem item) => replica.Persistence.Restore(item);
+        private long _items;
+
+        public override void Apply(LogItem item)
+        {
+            if (++_items > skippedItems)
+                replica.Persistence.Restore(item);
+        }
     }
 }

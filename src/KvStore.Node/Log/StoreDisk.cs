@@ -1,8 +1,10 @@
 using KvStore.Commands.Views;
 using KvStore.Core.Log;
+using KvStore.Core.Log.Scrubbing;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Core.Replication.Persisting;
 using KvStore.Node.Disk;
 using KvStore.Node.Polling;
 using KvStore.Node.Reporting;
@@ -23,9 +25,11 @@ internal sealed class StoreDisk : IStoreLog
     private readonly IActorRef _store;
     private readonly SetAsideBackups _setAside;
     private readonly FolderRepair _repair;
+    private readonly CopySearches _copySearches;
     private readonly ArchiveLink _archive;
     private ITimerScheduler? _timers;
     private bool _isRepairStepQueued;
+    private bool _isCopyStepQueued;
     private bool _isColdMarkDue;
 
     // The completed syncs in the store's mailbox. Raised by the disk's thread, and lowered on the store's turn.
@@ -55,6 +59,7 @@ internal sealed class StoreDisk : IStoreLog
         Log = new(disk, settings, replica, time);
         _setAside = new(disk, settings.Folder, replica, operatorLog.SetAside, store);
         _repair = new(disk, settings, replica, operatorLog.Repair, hasContacts);
+        _copySearches = new(replica, disk);
         replica.Persistence.IsRecovering = true;
         disk.Completed = done =>
         {
@@ -131,6 +136,7 @@ internal sealed class StoreDisk : IStoreLog
         if (isInOrder)
             Log.StopCleanly();
         _repair.Stop();
+        _copySearches.Dispose();
         _disk.Completed = static _ => { };
         _disk.Close();
     }
@@ -149,7 +155,7 @@ internal sealed class StoreDisk : IStoreLog
 
     public void Tick()
     {
-        _repair.Tick(Log);
+        _repair.Tick(Log, isNeededByPeer: _copySearches.IsBusy);
         if (!_isRepairStepQueued)
             StepRepair();
         _setAside.Tick();
@@ -178,9 +184,15 @@ internal sealed class StoreDisk : IStoreLog
     public bool MayReceive(PeerMessage message) =>
         message is ReplicaStatus or LeaderMove or StillBusy or NodeHeartbeat or DiskReport or ReachReport or Marker
             or IndexRequest
-        || Log.Writer is { IsFull: false };
+        || Log.Writer is { IsFull: false }
+        || (message is PartMessage && _repair.Record.IsRunning);
 
-    public void Hear(PeerMessage message) => _repair.Hear(message);
+    public void Hear(PeerMessage message)
+    {
+        _repair.Hear(message);
+        _copySearches.Hear(message);
+        QueueCopySearch();
+    }
 
     public bool Receive(object message)
     {
@@ -195,12 +207,21 @@ internal sealed class StoreDisk : IStoreLog
             case DiskCompleted { Done: { Request: HistoryRequest } done }:
                 _retention!.Queue.OnDone(done.Error);
                 return true;
+            case DiskCompleted { Done: var done } when _repair.Record.OnDone(done):
+                Interlocked.Decrement(ref _unreadSyncs);
+                ResumeRecovery();
+                return true;
             case DiskCompleted completed:
                 OnDone(completed.Done);
                 _history?.ListSynced();
                 return true;
             case RecoverStep:
                 OnRecoverStep();
+                return true;
+            case CopySearchStep:
+                _isCopyStepQueued = false;
+                _copySearches.Step(StartupRecovery.StepBytes);
+                QueueCopySearch();
                 return true;
             case SnapshotStep:
                 Log.Calls.Begin();
@@ -258,6 +279,21 @@ internal sealed class StoreDisk : IStoreLog
             new Reminder(_store, RecoverStep.Instance).TellAtEndOfRound();
     }
 
+    private void ResumeRecovery()
+    {
+        _repair.OnReconstructed();
+        Recovery.Resume();
+        _store.Tell(RecoverStep.Instance, _store);
+    }
+
+    private void QueueCopySearch()
+    {
+        if (_isCopyStepQueued || !_copySearches.IsBusy)
+            return;
+        _isCopyStepQueued = true;
+        new Reminder(_store, CopySearchStep.Instance).TellAtEndOfRound();
+    }
+
     private void OpenLog(LogTail tail)
     {
         var report = Recovery.Report!;
@@ -273,7 +309,11 @@ internal sealed class StoreDisk : IStoreLog
             Markers = Log.Markers,
         };
         var scrubIntervalMs = (long)_settings.ScrubInterval.TotalMilliseconds;
-        _scrub = new(new(_disk, writer, file, scrubIntervalMs), _snapshots, _replica, _operatorLog, _archive);
+        var scrubber = new Scrubber(_disk, writer, file, scrubIntervalMs);
+        // The file is intact again, but the place that has failed once is not trusted.
+        if (_repair.Record.Reconstructed is { } damage)
+            scrubber.Report(file: null, damage.Finding);
+        _scrub = new(scrubber, _snapshots, _replica, _operatorLog, _archive);
         // A snapshot removes the skipped damage from the folder before anything builds on what is left.
         if (report.AcceptedDamage)
             _snapshots.Request();

@@ -9,8 +9,15 @@ internal sealed class RepairLog(ILoggingAdapter log)
     public void Waiting(string folder, CorruptLogException? damage, long patienceMs) => log.Error(
         "the data folder {0} is damaged ({1}): waiting {2} s for a peer to repair it from",
         folder,
-        damage is null ? "its repair was interrupted" : $"{damage.File}, offset {damage.Offset}: {damage.What}",
+        damage is null ? "its repair was interrupted" : damage.Finding,
         patienceMs / 1000);
+
+    public void Reconstructed(CorruptLogException damage) => log.Warning(
+        "a damaged record was reconstructed from a peer's copy, and recovery goes on ({0}); check the disk",
+        damage.Finding);
+
+    public void NotReconstructed(string error) =>
+        log.Error("the reconstructed record could not be written: {0}", error);
 
     public void Decided(DiscardVerdict verdict) => log.Warning(
         "{0}: keeping the damaged files, loading from the peers, and merging the intact records",

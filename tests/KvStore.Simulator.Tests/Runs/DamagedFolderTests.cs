@@ -167,12 +167,18 @@ public sealed partial class DamagedFolderTests
         return (machines[0], machines[1], machines[2]);
     }
 
-    // Kills the node, and flips a bit in the last copy of a value. Snapshots sort after segments.
+    // Kills the node, and flips a bit in the length of the last copy of a value, which no peer can reconstruct.
     private static void Damage(FaultyDiskStage stage, Machine machine, string value)
     {
         stage.Run(seconds: 3);
         if (machine.IsRunning)
             stage.Cluster.Kill(machine);
+        Flip(machine, value, shift: -1);
+    }
+
+    // Snapshots sort after segments.
+    private static void Flip(Machine machine, string value, int bit = 0, int shift = 0)
+    {
         machine.Disk!.Files.Reverse().Any(name =>
         {
             var content = machine.Disk.Find(name)!;
@@ -180,7 +186,7 @@ public sealed partial class DamagedFolderTests
             content.Read(0, bytes);
             var offset = bytes.AsSpan().LastIndexOf(Encoding.ASCII.GetBytes(value));
             if (offset >= 0)
-                content.Flip(new DiskRot(name, offset, 0, RotPlace.Data));
+                content.Flip(new DiskRot(name, offset + shift, bit, RotPlace.Data));
             return offset >= 0;
         }).ShouldBeTrue();
     }

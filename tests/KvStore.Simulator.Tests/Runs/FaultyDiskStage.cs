@@ -17,13 +17,20 @@ internal sealed class FaultyDiskStage : IDisposable
     private readonly EventQueue _queue = new();
     private long _connections;
 
-    public FaultyDiskStage(int nodes, FsyncPolicy fsync = FsyncPolicy.Interval, long forgetAfterMs = 0)
+    public FaultyDiskStage(
+        int nodes, FsyncPolicy fsync = FsyncPolicy.Interval, long forgetAfterMs = 0, long valuesInMemoryBytes = 0)
     {
         SynchronizationContext.SetSynchronizationContext(new QueueContext(_queue));
         var plan = PlanGenerator.Draw(1) with
         {
             Nodes = nodes,
-            Replica = new() { Durable = true, LeastVoters = nodes, ForgetAfterMs = forgetAfterMs },
+            Replica = new()
+            {
+                Durable = true,
+                LeastVoters = nodes,
+                ForgetAfterMs = forgetAfterMs,
+                ValuesInMemoryBytes = valuesInMemoryBytes,
+            },
             Durability = new() { Folder = "data", Fsync = fsync, SegmentBytes = 512 * 1024 },
             Skews = new TimeSpan[nodes],
             Schedule = [],

@@ -13,9 +13,15 @@ namespace KvStore.Core.Log.Reading;
 /// </remarks>
 public sealed partial class Recovery : IDisposable
 {
-    internal const string Advice =
-        "Remove the folder to resync the node from its peers. Or start once with kv.log.accept-damage = on, either on a "
-        + "restored copy of the folder, or to go on with the records that are still readable.";
+    /// <summary>The remedy that gives up a whole folder. It comes last, and deletes nothing.</summary>
+    public const string LastResort =
+        "Only if a peer serves the data, you can also move the folder aside, so that the node loads it again.";
+
+    /// <summary>The remedies for a damaged folder, beginning with the one that loses the least.</summary>
+    public const string Advice =
+        "Keep the folder, because it may have the last copy of some data. Start all other nodes, also damaged ones, "
+        + "and then this one again. Otherwise copy the folder, and start once with kv.log.accept-damage = on, "
+        + "either to go on with the records that are still readable, or on a restored copy. " + LastResort;
 
     internal const string Malformed = "malformed record with a valid checksum: ";
 

@@ -26,6 +26,9 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
     // The segment that must come next; 0 while the current file has shown no end.
     private long _next;
 
+    /// <summary>Is shown the first record of each damaged place, if only its payload is damaged.</summary>
+    public Action<DamagedRecord>? OnDamaged { get; init; }
+
     /// <summary>How often data was skipped so far. While this is 0, the records are a prefix of the history.</summary>
     public int Gaps { get; private set; }
 
@@ -106,6 +109,8 @@ public sealed class SalvageReader(IReadOnlyList<string> names, Func<string, IDis
                 yield return record.Size;
                 continue;
             }
+            if (OnDamaged is not null && DamagedRecord.At(_file!, reader.Offset) is { } damaged)
+                OnDamaged(damaged);
             var search = new DamageSearch(_file!, from.Segment, reader.Offset);
             for (long budget = 1; !search.Step(ref budget) && search.ValidAt is null; budget = 1)
                 yield return SearchBytes;

@@ -35,7 +35,7 @@ public sealed class Scrubber(IDisk disk, LogWriter log, SnapshotWriter snapshots
     /// <summary>The file, offset and kind of the last finding; null for none.</summary>
     public string? LastDamage { get; private set; }
 
-    /// <summary>The file of the last finding; null for none.</summary>
+    /// <summary>The file of the last finding; null for none, or if its bytes were reconstructed.</summary>
     public string? DamagedFile { get; private set; }
 
     /// <summary>True from a finding until a snapshot has replaced the files.</summary>
@@ -75,7 +75,7 @@ public sealed class Scrubber(IDisk disk, LogWriter log, SnapshotWriter snapshots
     }
 
     /// <summary>Takes a finding, which may be another reader's.</summary>
-    public void Report(string file, string damage) =>
+    public void Report(string? file, string damage) =>
         (IsDamaged, DamagedFile, LastDamage, Findings, _retired) = (true, file, damage, Findings + 1, null);
 
     /// <summary>Takes a completion; false if it is another's.</summary>

@@ -86,6 +86,12 @@ internal sealed class ReplicaStage
         NeedsDonor = true;
     }
 
+    public void ResumeRecovery()
+    {
+        Require(IsRecovering, "resume its recovery");
+        NeedsDonor = false;
+    }
+
     /// <summary>The contents no longer count. This can happen in any state.</summary>
     public void Rebuild() => Advance(new Joining());
 

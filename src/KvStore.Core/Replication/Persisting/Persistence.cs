@@ -116,6 +116,12 @@ public sealed class Persistence
         _quorum.Electorate.IsLossAccepted = !NeedsDonor;
     }
 
+    /// <summary>Reports that recovery has stopped at damage. This logs nothing, since it may yet be undone.</summary>
+    public void SuspendRecovery() => _context.Stage.RequireDonor();
+
+    /// <summary>Undoes <see cref="SuspendRecovery"/>, because the damaged record is reconstructed.</summary>
+    public void ResumeRecovery() => _context.Stage.ResumeRecovery();
+
     /// <summary>Reports a loss that no operator has accepted: see <see cref="NeedsDonor"/>.</summary>
     public void RequireDonor()
     {

@@ -1,0 +1,97 @@
+using KvStore.Core.Log.Reading;
+
+namespace KvStore.Core.Replication.Persisting;
+
+/// <summary>
+/// Reconstructs a damaged record from the peers' copies of its entries. The peers search their files, so none has to
+/// serve. The result is the original byte for byte, and so no version, vector or vote changes.
+/// </summary>
+public sealed class Reconstruction
+{
+    /// <summary>Either side gives up after this long without a message. Releases up to 0.6.0 never answer.</summary>
+    internal const long SilenceMs = 6_000;
+
+    private const long RepeatMs = 2_000;
+
+    /// <summary>Enough for a record of the smallest entries.</summary>
+    private const int MaxRequestBytes = 2 * 1024 * 1024;
+
+    // One for each process that has sent a status while this record waits.
+    private readonly Dictionary<IncarnationId, AskedPeer> _peers = [];
+    private readonly Replica _replica;
+    private readonly RecordCandidates _candidates;
+    private readonly ValuesRequest _request;
+
+    private Reconstruction(Replica replica, DamagedRecord record, RecordCandidates candidates)
+    {
+        (_replica, Record, _candidates) = (replica, record, candidates);
+        var prints = candidates.Prints(Math.Min(MaxRequestBytes, replica.Administration.Settings.LongestMessageBytes));
+        // The id is above those that other requests count up to.
+        var id = (1L << 62) | record.Checksum;
+        _request = new(replica.Incarnation, id, ValuesRequest.OfDamagedRecord, [prints]);
+    }
+
+    /// <summary>The damaged record.</summary>
+    public DamagedRecord Record { get; }
+
+    /// <summary>Its original payload; null until that is found.</summary>
+    public byte[]? Original { get; private set; }
+
+    /// <summary>The delay between a peer's first status and the first request to it.</summary>
+    public long DelayMs { get; set; }
+
+    /// <summary>True while a peer that was heard may still send copies.</summary>
+    public bool AwaitsPeer => _peers.Values.Any(peer => !peer.HasAnswered && _replica.ElapsedMs < peer.SilentAtMs);
+
+    /// <summary>Returns null if no copy of an entry can help, or if a peer may not know the request.</summary>
+    public static Reconstruction? Begin(Replica replica, DamagedRecord record, FolderSurvey survey)
+    {
+        ArgumentNullException.ThrowIfNull(replica);
+        ArgumentNullException.ThrowIfNull(record);
+        ArgumentNullException.ThrowIfNull(survey);
+        if (RecordCandidates.Of(record) is not { } candidates)
+            return null;
+        // A short snapshot names its protocol only in its one block.
+        var protocol = Math.Max(survey.RequiredProtocol, candidates.RequiredProtocol);
+        return protocol >= ProtocolVersion.LastingFaults ? new(replica, record, candidates) : null;
+    }
+
+    /// <summary>Asks the sender of a status, or tries the copies in a reply.</summary>
+    public void Hear(PeerMessage message)
+    {
+        if (message is ReplicaStatus status && status.Replica != _replica.Incarnation)
+            Ask(status.Replica);
+        else if (message is ValuesReply reply && reply.Id == _request.Id)
+            OnReply(reply);
+    }
+
+    private void Ask(IncarnationId replica)
+    {
+        var nowMs = _replica.ElapsedMs;
+        if (!_peers.TryGetValue(replica, out var peer))
+            _peers[replica] = peer = new() { DueMs = nowMs + DelayMs, SilentAtMs = nowMs + DelayMs + SilenceMs };
+        if (peer.HasAnswered || nowMs < peer.DueMs)
+            return;
+        peer.DueMs = nowMs + RepeatMs;
+        _replica.Outbox.SendWithoutData(replica, _request);
+    }
+
+    private void OnReply(ValuesReply reply)
+    {
+        if (!_peers.TryGetValue(reply.Replica, out var peer))
+            return;
+        peer.SilentAtMs = _replica.ElapsedMs + SilenceMs;
+        peer.HasAnswered |= reply.Answered > 0;
+        if (reply.Count > 0)
+            Original ??= _candidates.Try(reply.Records.Span);
+    }
+
+    private sealed class AskedPeer
+    {
+        public long DueMs { get; set; }
+
+        public long SilentAtMs { get; set; }
+
+        public bool HasAnswered { get; set; }
+    }
+}
