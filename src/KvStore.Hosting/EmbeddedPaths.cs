@@ -76,7 +76,7 @@ internal static class EmbeddedPaths
         {
             log.Warning("{0}", $"this node is named '{name}', so it ignores the data in {unused}. "
                 + "To continue with that data, stop all nodes, move their other folders away, and name this one "
-                + $"'{NameClaim.DefaultName}'. Delete that folder if no node needs it");
+                + $"'{NameClaim.DefaultName}'. Move that folder away if no node needs it");
         }
     }
 

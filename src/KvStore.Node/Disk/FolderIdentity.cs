@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using KvStore.Core;
 using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Node.Disk;
@@ -94,7 +95,7 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
         if (group != Group)
         {
             throw new DataFolderException(
-                $"The data folder {folder} belongs to group '{Group}', but the node is configured for group '{group}': set kv.group = {Group}, or start it with an empty folder.");
+                $"The data folder {folder} belongs to group '{Group}', but the node is configured for group '{group}': set kv.group = {Group}. Only if other nodes of that group serve its data, you can also move the folder aside.");
         }
     }
 
@@ -147,5 +148,6 @@ public sealed record FolderIdentity(ReplicaId Replica, bool IsNew)
 
     private static DataFolderException Damaged(string folder) =>
         new(
-            $"The file 'identity' of the data folder {folder} is damaged: restore it from a copy, or remove the folder to resync the node from its peers.");
+            $"The file 'identity' of the data folder {folder} is damaged: restore it from a copy. "
+            + Recovery.LastResort);
 }

@@ -28,7 +28,7 @@ internal static class RemovalMark
         {
             throw new DataFolderException(
                 $"The data folder {folder} belongs to a node that was removed from its cluster: "
-                + "to add the node again, start it with an empty folder and a seed.");
+                + "to add the node again, move the folder aside, and start it with an empty folder and a seed.");
         }
     }
 }

@@ -39,8 +39,8 @@ internal static class ColdConcerns
         $"{Values(count)} can't be read, and no snapshot is taken meanwhile"
             + (keys.Count == 0 ? " (kv doctor names the keys)"
                 : $": {string.Join(", ", keys)}{(keys.Count == MaxNamedKeys ? ", ..." : "")}"),
-        "start a peer that has the key, or DEL, SET or restore the key; "
-            + "keep this node running until SAVE succeeds, and check the disk");
+        "start every peer that is down; only if none has the key, restore, SET or DEL it; "
+            + "keep this node running until a snapshot has replaced the file, and check the disk");
 
     private static string Values(long count) => count == 1 ? "1 cold value" : $"{count} cold values";
 }

@@ -67,9 +67,9 @@ internal sealed class DatabaseLog(ILoggingAdapter log, Replica replica)
             return;
         }
         var remedy = replica.Administration.AwaitsCompleteCopy
-            ? "if every copy is lost, restart this group's nodes on empty folders with kv.discovery.founders above 0"
+            ? "if every copy is lost, move this group's folders aside, and restart with kv.discovery.founders above 0"
             : replica.Persistence.NeedsDonor
-            ? "if they are lost, restart this one once with kv.log.accept-damage = on"
+            ? "if they are lost, copy this node's folder, and restart it once with kv.log.accept-damage = on"
             : replica.Administration.AwaitsReturn
             ? "if they are lost, restart this one with kv.replication.merge-on-return = off"
             : replica.Administration.AwaitsSeeds

@@ -61,7 +61,7 @@ public sealed class ColdValueTests
         var info = await donor.InfoAsync();
         (info["cold_failed_reads"], info["cold_repaired_values"], info["cold_damaged_values"])
             .ShouldBe(("1", "1", "0"));
-        (await donor.AskAsync("SAVE")).ShouldBe("OK");
+        await donor.WaitForLineAsync(static line => line.Contains("a new snapshot has replaced the damaged file"));
     }
 
     [Fact]
@@ -80,12 +80,12 @@ public sealed class ColdValueTests
         await node.WaitForLineAsync(static line => line.Contains(@"'<b>\x1b'") && line.Contains("see kv doctor"));
         var doctor = await KvAsync(node, 1, "doctor");
         doctor.ShouldContain(@"can't be read, and no snapshot is taken meanwhile: '<b>\x1b' in database 3");
-        doctor.ShouldContain("remedy: start a peer that has the key, or DEL, SET or restore the key");
+        doctor.ShouldContain("remedy: start every peer that is down; only if none has the key, restore, SET or DEL it");
         doctor.ShouldMatch(@"n1: \d+ MiB of cold values, hit rate .* 1 failed\), 0 repaired, 1 damaged");
         await ColdSample.CheckAsync(node);
 
         (await node.AskAllAsync(["SELECT 3", "DEL <b>\u001b"]))[1].ShouldBe("1");
-        await Eventually.AreTrueAsync(async () => await node.AskAsync("SAVE") == "OK", () => node.Output);
+        await node.WaitForLineAsync(static line => line.Contains("a new snapshot has replaced the damaged file"));
         (await KvAsync(node, 0, "doctor")).ShouldContain("check the disk");
         await ColdSample.CheckAsync(await RestartAsync(cluster, []));
     }

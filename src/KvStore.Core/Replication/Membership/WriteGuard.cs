@@ -59,7 +59,7 @@ internal sealed class WriteGuard(ReplicaContext context, Registrations registrat
     private string? DuplicateRefusal() => peers.Duplicate is not { } duplicate ? null
         : duplicate.ReplicaId == context.Identity.ReplicaId
             ? $"This node and {duplicate.Member} use copies of the same data folder. "
-                + "Stop one of them and empty its folder."
+                + "Stop one of them, and move its folder aside once the other serves: it may have writes of its own."
             : $"This node and {duplicate.Member} are both named '{context.Identity.Name}'. "
                 + "Give each a unique kv.node.name.";
 
