@@ -69,7 +69,7 @@ internal sealed record SetAsideCause(string Name, string Contents, string? Mode 
                 + (this == Outdated ? "only if this node took writes while it was cut off" : "to recover writes")
                 + $", load it into an empty node with kv restore {file} --at SCRATCH; "
                 + "copy the keys that you need with DUMP and RESTORE";
-        return new("data", $"data was set aside: {Contents}", $"{remedy}; then delete that file",
+        return new("data", $"data was set aside: {Contents}", $"{remedy}; then move that file to other storage",
             Mode == Newer ? "merge" : null, Path.GetFileName(path));
     }
 }

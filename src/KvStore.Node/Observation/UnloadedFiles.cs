@@ -38,10 +38,10 @@ public static class UnloadedFiles
         var at = string.IsNullOrEmpty(address) ? "" : $" --at {address}";
         var quoted = path.Contains(' ', StringComparison.Ordinal) ? $"\"{path}\"" : path;
         var how = Directory.Exists(path) || Path.GetExtension(path) == ".aof"
-            ? $"empty the database with FLUSHALL and FUNCTION FLUSH, and run: kv import {quoted}{at}"
+            ? $"back up the database, empty it with FLUSHALL and FUNCTION FLUSH, and run: kv import {quoted}{at}"
             : $"run: kv import {quoted} --replace{at}";
         return new(
             Check, $"{path} is a file of Redis that this node has not loaded",
-            $"to load it, {how} (afterwards, or if it is not needed, remove it)");
+            $"to load it, {how} (afterwards, or if it is not needed, move it elsewhere)");
     }
 }
