@@ -1,4 +1,3 @@
-using KvStore.Simulator.Cluster;
 using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
 
 namespace KvStore.Simulator.Tests.Runs;

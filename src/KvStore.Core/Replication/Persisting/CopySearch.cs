@@ -19,6 +19,7 @@ internal sealed class CopySearch : LogItemSink, IDisposable
     private RecordBuffer _copies = new();
     private int _distantCopies;
 
+    /// <summary>Begins a search; nothing is read before the first step.</summary>
     /// <param name="disk">The data folder.</param>
     /// <param name="folder">Its identity.</param>
     /// <param name="prints">The <see cref="EntryPrint"/>s of the damaged record.</param>
