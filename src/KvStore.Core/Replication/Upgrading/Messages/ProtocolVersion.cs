@@ -21,7 +21,7 @@ public static class ProtocolVersion
     /// <summary>Adds <see cref="ClientLoad"/>, and messages of links without the envelopes of Akka.Remote.</summary>
     public const byte OneRedis = 18;
 
-    /// <summary>Adds the stored items and messages of release 0.7.0.</summary>
+    /// <summary>Adds exact numbers in JSON, the ACL rule of level default, and conditions of KVDATA PUBLISH.</summary>
     public const byte SafeTogether = 19;
 
     /// <summary>The oldest version that this build speaks. It is active until a cluster agrees on another.</summary>
