@@ -38,10 +38,10 @@ public sealed class DataCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_repair_without_a_replica_that_is_away_names_it_and_exits_with_1()
+    public async Task A_repair_without_a_replica_that_is_away_names_it()
     {
         _node.RepairStates.Enqueue([new("node-3", "done", 100, 0, 0, 0)]);
-        (await RunAsync("repair")).ShouldBe(ExitCode.ErrorReply);
+        (await RunAsync("repair")).ShouldBe(ExitCode.Ok);
         _kv.Output.ShouldBe("node-3: identical\n");
         _kv.Error.ShouldBe("kv: node-2 was not repaired: it is away\n");
     }

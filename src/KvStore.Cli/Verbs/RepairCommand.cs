@@ -37,18 +37,19 @@ internal sealed class RepairCommand(CommandLine line, Terminal terminal)
         }
         progress.Clear();
         var peers = status.Field("peers").Items;
-        var away = await AwayReplicas.FindAsync(connection, except: peers.Select(static peer => peer.Text("peer")));
-        foreach (var name in away)
+        foreach (var name in await AwayReplicas.FindAsync(connection, peers.Select(static peer => peer.Text("peer"))))
             output.WriteError($"kv: {name} was not repaired: it is away");
-        var exitCode = away.Count > 0 || peers.Any(IsFailed) ? ExitCode.ErrorReply : ExitCode.Ok;
         if (line.Json)
-            return Math.Max(ReplyOutput.Print(status, line, output), exitCode);
+            return Math.Max(ReplyOutput.Print(status, line, output), ExitCodeOf(peers));
         foreach (var peer in peers)
             output.WriteLine(Line(peer));
         if (peers.Count == 0)
             output.WriteLine("this node has no peers");
-        return exitCode;
+        return ExitCodeOf(peers);
     }
+
+    private static int ExitCodeOf(IReadOnlyList<Reply> peers) =>
+        peers.Any(IsFailed) ? ExitCode.ErrorReply : ExitCode.Ok;
 
     private static bool IsFailed(Reply peer) => peer.Text("phase") == "failed";
 

@@ -18,9 +18,6 @@ internal sealed class VerifiedNode(string name, string endpoint, AccessOptions a
     /// <summary>Where clients reach it; empty where that is not known.</summary>
     public string Endpoint { get; } = endpoint;
 
-    /// <summary>Whether it is a registered replica that is no member now.</summary>
-    public bool IsAway { get; init; }
-
     /// <summary>Why it can't be compared; null while it can.</summary>
     public string? Problem { get; private set; }
 
@@ -33,7 +30,7 @@ internal sealed class VerifiedNode(string name, string endpoint, AccessOptions a
         try
         {
             if (Endpoint.Length == 0)
-                throw new NoConnectionException(IsAway ? "it is away" : "its client address is unknown");
+                throw new NoConnectionException("its client address is unknown");
             _connection ??= await (listed?.ConnectAsync(access, timeout) ?? NodeConnection.OpenAsync(
                 Arguments.Endpoint.Take([Endpoint], out _) with { Access = access }, timeout));
             Digest = await _connection.AskAsync("KVDATA", "DIGEST");

@@ -36,8 +36,8 @@ internal sealed class VerifyCommand(CommandLine line, Terminal terminal)
             var members =
                 group?.Nodes.Select(node => new VerifiedNode(node.Name, node.Gateway, line.Access, node)).ToList()
                 ?? await AskedAsync(connection, asked.Endpoint!);
-            var away = await AwayReplicas.FindAsync(connection, except: members.Select(static node => node.Name));
-            members.AddRange(away.Select(name => new VerifiedNode(name, "", line.Access) { IsAway = true }));
+            foreach (var name in await AwayReplicas.FindAsync(connection, members.Select(static node => node.Name)))
+                output.WriteError($"kv: {name} is not compared: it is away");
             return await VerifyAsync(members, output);
         });
 

@@ -50,6 +50,15 @@ public sealed class ReplicaSurveyTests : IDisposable
         (await SurveyAsync("g1:1", "g2:2", "g3:3")).DescribeAbsence().ShouldBe("group g3, n5 are absent");
     }
 
+    [Fact]
+    public async Task A_node_that_has_set_data_aside_is_found()
+    {
+        _nodes["n1"] = ("g1", "n1=synced,n2=synced\r\nset_aside_backups:0");
+        _nodes["n2"] = ("g1", "n1=synced,n2=synced\r\nset_aside_backups:1");
+
+        (await SurveyAsync("g1:1")).WithSetAsideData.ShouldBe(["n2"]);
+    }
+
     private string InfoOf(string name)
     {
         if (!_nodes.TryGetValue(name, out var node))

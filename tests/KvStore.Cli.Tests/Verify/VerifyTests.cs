@@ -44,9 +44,9 @@ public sealed class VerifyTests : IDisposable
     {
         _first.Replicas = [new("node-3", new(0xc3), new(9), ReplicaState.Away, Lag: -1, Synced: -1, AwayMs: 60_000)];
 
-        (await RunAsync(Verify)).ShouldBe(ExitCode.ErrorReply);
+        (await RunAsync(Verify)).ShouldBe(ExitCode.Ok);
 
-        _kv.Output.ShouldEndWith("node-3 | not compared: it is away\nidentical; 1 of 3 nodes could not be compared\n");
+        _kv.Error.ShouldBe("kv: node-3 is not compared: it is away\n");
     }
 
     [Fact]

@@ -41,8 +41,11 @@ internal sealed class ExportFinishCommand(CommandLine line, Endpoint endpoint, F
             await CompareAsync(quiet, target, replaces: false);
             output.Say($"{count} {(count == 1 ? "key" : "keys")} corrected (first: {first})");
         }
+        var nodes = await AwaitNodesAsync(quiet);
+        foreach (var name in nodes.WithSetAsideData)
+            output.Warn($"{name} has set data aside, which the cluster and the target may lack; see kv doctor");
         // Such a node may never return, so the comparison comes first, and tells the operator what --force accepts.
-        if ((await AwaitNodesAsync(quiet)).NamesOf(SyncState.Forgotten) is { } forgotten)
+        if (nodes.NamesOf(SyncState.Forgotten) is { } forgotten)
         {
             throw new FailedException($"not safe to switch: the voters have forgotten {forgotten}, which may have "
                 + "writes that no other node has; the target has all else, so add --force to give up those writes");

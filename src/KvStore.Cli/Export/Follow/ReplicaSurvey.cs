@@ -46,6 +46,9 @@ internal sealed class ReplicaSurvey
         return survey;
     }
 
+    /// <summary>The nodes that keep writes in a backup, because they could not merge them.</summary>
+    public SortedSet<string> WithSetAsideData { get; } = new(StringComparer.Ordinal);
+
     private bool HasAllGroups => _answeredGroups.IsSupersetOf(_groups);
 
     private IEnumerable<string> Present =>
@@ -81,7 +84,7 @@ internal sealed class ReplicaSurvey
     {
         if (node is not null)
             _asked.Add(node);
-        if (await SendAsync(node, "INFO", "server", "cluster", "replication") is not { } reply)
+        if (await SendAsync(node, "INFO", "server", "cluster", "replication", "persistence") is not { } reply)
             return;
         var info = Servers.FieldsOf(reply);
         var (name, group) = (info["node_name"].First(), info["group"].First());
@@ -92,6 +95,8 @@ internal sealed class ReplicaSurvey
         var states = info["replica_states"].FirstOrDefault() is { } text ? Parse(text) : await AskOlderAsync(node);
         if (states is null)
             return;
+        if (info["set_aside_backups"].FirstOrDefault() is not (null or "0"))
+            WithSetAsideData.Add(name);
         _answered.Add(name);
         _answeredGroups.Add(group);
         foreach (var (replica, state) in states)
