@@ -69,7 +69,7 @@ public interface IUsers
     /// <param name="name">The user that was named.</param>
     void OnLoginFailed(ClientSession session, string name);
 
-    /// <summary>Notes a refusal that a command has made itself, because it depends on more than its arguments.</summary>
+    /// <summary>Notes a refusal that a command has made itself, since it depends on more than arguments.</summary>
     void OnRefused(ClientSession session, Refusal refusal);
 
     /// <summary>What a user may not do of a command while a database is selected; null if it may do all.</summary>

@@ -47,6 +47,7 @@ internal sealed class World : IChangeListener, ISearchHost, IDisposable
     private DefinitionSet _defined = DefinitionSet.Empty;
     private string? _trespass;
 
+    /// <summary>Starts the cluster, and stores the data of others.</summary>
     /// <param name="user">Sends the calls.</param>
     /// <param name="hidesTheirKeys">Stores the keys of others in another database and under other names.</param>
     /// <param name="isForwarded">Connects the user to a follower.</param>
