@@ -43,7 +43,7 @@ internal sealed class RecordRepair(IDisk disk, Replica replica, RepairLog log)
             return false;
         using var file = disk.Open(damage.File);
         if (DamagedRecord.At(file, damage.Offset) is not { } record
-            || Reconstruction.Begin(replica, record, survey) is not { } work)
+            || replica.Persistence.Reconstruct(record, survey) is not { } work)
             return false;
         work.DelayMs = _records++ == 0 ? FirstDelayMs : 0;
         _running = (work, damage);

@@ -59,7 +59,7 @@ internal sealed class StoreDisk : IStoreLog
         Log = new(disk, settings, replica, time);
         _setAside = new(disk, settings.Folder, replica, operatorLog.SetAside, store);
         _repair = new(disk, settings, replica, operatorLog.Repair, hasContacts);
-        _copySearches = new(replica, disk);
+        _copySearches = replica.Persistence.CreateCopySearches(disk);
         replica.Persistence.IsRecovering = true;
         disk.Completed = done =>
         {

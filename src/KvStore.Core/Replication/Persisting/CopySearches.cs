@@ -7,9 +7,7 @@ namespace KvStore.Core.Replication.Persisting;
 /// Answers the requests of each peer's <see cref="Reconstruction"/>. It only reads files, so it works in every state of
 /// the replica, also while its own folder is damaged.
 /// </summary>
-/// <param name="replica">The replica that answers.</param>
-/// <param name="disk">Its data folder.</param>
-public sealed class CopySearches(Replica replica, IDisk disk) : IDisposable
+public sealed class CopySearches : IDisposable
 {
     /// <summary>Each takes a few megabytes. Further peers are ignored until one ends.</summary>
     private const int MaxSearches = 8;
@@ -19,6 +17,10 @@ public sealed class CopySearches(Replica replica, IDisk disk) : IDisposable
 
     // One for each peer, in the order of their requests.
     private readonly List<Running> _running = [];
+    private readonly ReplicaContext _context;
+    private readonly IDisk _disk;
+
+    internal CopySearches(ReplicaContext context, IDisk disk) => (_context, _disk) = (context, disk);
 
     /// <summary>True while a <see cref="Step"/> is due.</summary>
     public bool IsBusy => _running.Count > 0;
@@ -37,7 +39,7 @@ public sealed class CopySearches(Replica replica, IDisk disk) : IDisposable
                 return;
             _running.Add(running = new(request, Begin(request)));
         }
-        running.AskedAtMs = replica.ElapsedMs;
+        running.AskedAtMs = _context.ElapsedMs;
         Reply(request, answered: 0, new(Count: 0, Records: default));
     }
 
@@ -46,7 +48,7 @@ public sealed class CopySearches(Replica replica, IDisk disk) : IDisposable
     {
         if (_running is not [var running, ..])
             return;
-        if (replica.ElapsedMs - running.AskedAtMs >= Reconstruction.SilenceMs)
+        if (_context.ElapsedMs - running.AskedAtMs >= Reconstruction.SilenceMs)
         {
             End(running);
         }
@@ -66,10 +68,10 @@ public sealed class CopySearches(Replica replica, IDisk disk) : IDisposable
 
     private CopySearch Begin(ValuesRequest request)
     {
-        var maxBytes = replica.Administration.Settings.LongestMessageBytes;
-        return new(disk, replica.Persistence.Folder, request.Names[0].Span, maxBytes)
+        var maxBytes = _context.Settings.LongestMessageBytes;
+        return new(_disk, _context.Identity.Folder, request.Names[0].Span, maxBytes)
         {
-            ClockLimit = HybridClock.LimitAt(replica.NowMs),
+            ClockLimit = HybridClock.LimitAt(_context.NowMs),
         };
     }
 
@@ -92,8 +94,9 @@ public sealed class CopySearches(Replica replica, IDisk disk) : IDisposable
         }
     }
 
-    private void Reply(ValuesRequest request, long answered, EntriesItem copies) => replica.Outbox.SendAtOnce(
-        request.Replica, new ValuesReply(replica.Incarnation, request.Id, answered, copies.Count, copies.Records));
+    private void Reply(ValuesRequest request, long answered, EntriesItem copies) => _context.Outbox.SendAtOnce(
+        request.Replica,
+        new ValuesReply(_context.Identity.Incarnation, request.Id, answered, copies.Count, copies.Records));
 
     private void End(Running running)
     {

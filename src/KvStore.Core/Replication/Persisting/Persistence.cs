@@ -1,3 +1,6 @@
+using KvStore.Core.Log;
+using KvStore.Core.Log.Reading;
+
 namespace KvStore.Core.Replication.Persisting;
 
 /// <summary>
@@ -118,6 +121,13 @@ public sealed class Persistence
 
     /// <summary>Reports that recovery has stopped at damage. This logs nothing, since it may yet be undone.</summary>
     public void SuspendRecovery() => _context.Stage.RequireDonor();
+
+    /// <inheritdoc cref="Reconstruction.Begin"/>
+    public Reconstruction? Reconstruct(DamagedRecord record, FolderSurvey survey) =>
+        Reconstruction.Begin(_context, record, survey);
+
+    /// <summary>Creates the searches of this replica's data folder for its peers. The caller disposes them.</summary>
+    public CopySearches CreateCopySearches(IDisk disk) => new(_context, disk);
 
     /// <summary>Undoes <see cref="SuspendRecovery"/>, because the damaged record is reconstructed.</summary>
     public void ResumeRecovery() => _context.Stage.ResumeRecovery();

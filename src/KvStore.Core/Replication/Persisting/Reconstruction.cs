@@ -18,17 +18,17 @@ public sealed class Reconstruction
 
     // One for each process that has sent a status while this record waits.
     private readonly Dictionary<IncarnationId, AskedPeer> _peers = [];
-    private readonly Replica _replica;
+    private readonly ReplicaContext _context;
     private readonly RecordCandidates _candidates;
     private readonly ValuesRequest _request;
 
-    private Reconstruction(Replica replica, DamagedRecord record, RecordCandidates candidates)
+    private Reconstruction(ReplicaContext context, DamagedRecord record, RecordCandidates candidates)
     {
-        (_replica, Record, _candidates) = (replica, record, candidates);
-        var prints = candidates.Prints(Math.Min(MaxRequestBytes, replica.Administration.Settings.LongestMessageBytes));
+        (_context, Record, _candidates) = (context, record, candidates);
+        var prints = candidates.Prints(Math.Min(MaxRequestBytes, context.Settings.LongestMessageBytes));
         // The id is above those that other requests count up to.
         var id = (1L << 62) | record.Checksum;
-        _request = new(replica.Incarnation, id, ValuesRequest.OfDamagedRecord, [prints]);
+        _request = new(context.Identity.Incarnation, id, ValuesRequest.OfDamagedRecord, [prints]);
     }
 
     /// <summary>The damaged record.</summary>
@@ -41,25 +41,22 @@ public sealed class Reconstruction
     public long DelayMs { get; set; }
 
     /// <summary>True while a peer that was heard may still send copies.</summary>
-    public bool AwaitsPeer => _peers.Values.Any(peer => !peer.HasAnswered && _replica.ElapsedMs < peer.SilentAtMs);
+    public bool AwaitsPeer => _peers.Values.Any(peer => !peer.HasAnswered && _context.ElapsedMs < peer.SilentAtMs);
 
     /// <summary>Returns null if no copy of an entry can help, or if a peer may not know the request.</summary>
-    public static Reconstruction? Begin(Replica replica, DamagedRecord record, FolderSurvey survey)
+    internal static Reconstruction? Begin(ReplicaContext context, DamagedRecord record, FolderSurvey survey)
     {
-        ArgumentNullException.ThrowIfNull(replica);
-        ArgumentNullException.ThrowIfNull(record);
-        ArgumentNullException.ThrowIfNull(survey);
         if (RecordCandidates.Of(record) is not { } candidates)
             return null;
         // A short snapshot names its protocol only in its one block.
         var protocol = Math.Max(survey.RequiredProtocol, candidates.RequiredProtocol);
-        return protocol >= ProtocolVersion.LastingFaults ? new(replica, record, candidates) : null;
+        return protocol >= ProtocolVersion.LastingFaults ? new(context, record, candidates) : null;
     }
 
     /// <summary>Asks the sender of a status, or tries the copies in a reply.</summary>
     public void Hear(PeerMessage message)
     {
-        if (message is ReplicaStatus status && status.Replica != _replica.Incarnation)
+        if (message is ReplicaStatus status && status.Replica != _context.Identity.Incarnation)
             Ask(status.Replica);
         else if (message is ValuesReply reply && reply.Id == _request.Id)
             OnReply(reply);
@@ -67,20 +64,20 @@ public sealed class Reconstruction
 
     private void Ask(IncarnationId replica)
     {
-        var nowMs = _replica.ElapsedMs;
+        var nowMs = _context.ElapsedMs;
         if (!_peers.TryGetValue(replica, out var peer))
             _peers[replica] = peer = new() { DueMs = nowMs + DelayMs, SilentAtMs = nowMs + DelayMs + SilenceMs };
         if (peer.HasAnswered || nowMs < peer.DueMs)
             return;
         peer.DueMs = nowMs + RepeatMs;
-        _replica.Outbox.SendWithoutData(replica, _request);
+        _context.Outbox.SendWithoutData(replica, _request);
     }
 
     private void OnReply(ValuesReply reply)
     {
         if (!_peers.TryGetValue(reply.Replica, out var peer))
             return;
-        peer.SilentAtMs = _replica.ElapsedMs + SilenceMs;
+        peer.SilentAtMs = _context.ElapsedMs + SilenceMs;
         peer.HasAnswered |= reply.Answered > 0;
         if (reply.Count > 0)
             Original ??= _candidates.Try(reply.Records.Span);
