@@ -66,9 +66,11 @@ internal static partial class HostConfiguration
         var hocon = arguments.ConfigFile is { } path
             ? ReadFile(Path.Combine(volume ?? "", path), arguments, directives)
             : null;
-        AddFlags(directives, arguments, image, replacesServer);
         var outside = HoconOverrides.FromEnvironment(Variables(environment), Reference)
             .WithFallback(hocon ?? HoconObject.Empty);
+        // Beside KvStore's own logins, such variables may be meant for an application that shares the environment.
+        var ignoresVariables = !replacesServer && FromArguments(arguments.Set).WithFallback(outside).Has("kv.clients");
+        AddFlags(directives, arguments, ignoresVariables ? null : image, replacesServer);
         var isTls = FromArguments(arguments.Set)
             .WithFallback(outside)
             .GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false);
@@ -83,6 +85,8 @@ internal static partial class HostConfiguration
         }
         var redis = RedisConfiguration.Translate(directives, line.WithFallback(outside).WithNumberedLists(), isRedis);
         redis.CheckRestrictions(line);
+        if (ignoresVariables && image?.NamesOfRestrictions is [_, ..] names)
+            redis.Warnings.Add($"these variables are ignored, because kv.clients is set: {string.Join(", ", names)}");
         var all = line.WithFallback(redis.OfFlags).WithFallback(outside).WithFallback(redis.OfFile);
         return new UserSettings(all.WithNumberedLists(), redis.Warnings, isRedis);
     }

@@ -21,6 +21,21 @@ internal sealed class ImageDirectives(ImageVariables variables, string root = "/
         "opt/bitnami/valkey/mounted-etc/overrides.conf",
     ];
 
+    private static readonly string[] RestrictingSuffixes =
+    [
+        "ACLFILE", "ALLOW_REMOTE_CONNECTIONS", "ARGS", "DISABLE_COMMANDS", "EXTRA_FLAGS", "OVERRIDES_FILE", "PASSWORD",
+        "TLS_ENABLED",
+    ];
+
+    /// <summary>The variables that are set and could restrict access. This reads none of their files.</summary>
+    public List<string> NamesOfRestrictions =>
+    [
+        .. from suffix in RestrictingSuffixes
+           from name in (string[])[$"REDIS_{suffix}", $"VALKEY_{suffix}"]
+           where variables.Has(name) || variables.Has($"{name}_FILE")
+           select name,
+    ];
+
     /// <summary>Bitnami's consent to a server without a password; null if it is not set.</summary>
     public bool? AllowsEmptyPassword => variables.Find("ALLOW_EMPTY_PASSWORD")?.IsYes;
 

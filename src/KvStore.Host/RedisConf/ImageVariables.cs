@@ -15,6 +15,8 @@ internal sealed class ImageVariables(IDictionary environment)
     /// <summary>Whether this is the environment of the image that the Dockerfile builds.</summary>
     public static bool AreInImage(IDictionary environment) => environment[Marker] is "yes";
 
+    public bool Has(string name) => environment[name] is string { Length: > 0 };
+
     /// <summary>The variable with this name, if it is set.</summary>
     public ImageVariable? Find(string name)
     {

@@ -8,6 +8,7 @@ namespace KvStore.Host.RedisConf;
 /// <summary>Translates <c>requirepass</c>, <c>user</c> and <c>aclfile</c>.</summary>
 internal static class UserDirectives
 {
+    private const string AclFile = "kv.clients.acl-file";
     private const string Password = "kv.clients.password";
     private const string PasswordFile = "kv.clients.password-file";
     private const string Users = "kv.clients.users";
@@ -69,11 +70,17 @@ internal static class UserDirectives
         return chosen;
     }
 
-    // A password in the settings takes precedence too.
+    // So do the settings. A password would replace their user default by one that may do everything.
     private static bool IsAlreadySet(Translation conf, Directive variable, string[]? defaultRules)
     {
-        if (defaultRules is not null && IsOpen(defaultRules))
+        var ownRules = DefaultRules(OwnUsers(conf));
+        if ((defaultRules ?? ownRules) is { } rules && IsOpen(rules))
             throw variable.Error("would be ignored, because the user default is defined with nopass; remove one");
+        if (ownRules is not null)
+        {
+            conf.Warn(variable, "is ignored, because kv.clients defines the user default");
+            return true;
+        }
         var path = conf.Native.GetString(PasswordFile, "")!;
         var own = path == ""
             ? conf.Native.GetString(Password, "")
@@ -83,9 +90,18 @@ internal static class UserDirectives
         return own != "";
     }
 
+    private static IEnumerable<string> OwnUsers(Translation conf)
+    {
+        var (users, path) = (conf.Native.GetStringList(Users, []), conf.Native.GetString(AclFile, "")!);
+        if (!File.Exists(path))
+            return users;
+        var text = DirectiveReader.ReadFile(path, conf.Native.Find(AclFile)!.Position);
+        return users.Concat(DirectiveReader.Statements(text).Select(static line => line.Text));
+    }
+
     private static IEnumerable<string> ReadAclFile(Translation conf)
     {
-        conf.Map("aclfile", "kv.clients.acl-file", conf.PathOf);
+        conf.Map("aclfile", AclFile, conf.PathOf);
         return conf.Take("aclfile") is { Text: not "" } file
             ? DirectiveReader.Statements(DirectiveReader.ReadFile(conf.PathOf(file), file.Position))
                 .Select(static line => line.Text)

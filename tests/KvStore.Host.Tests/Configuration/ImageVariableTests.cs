@@ -115,17 +115,28 @@ public sealed class ImageVariableTests : IDisposable
     }
 
     [Fact]
-    public void A_container_with_KvStore_s_own_login_keeps_its_port_and_gets_the_restrictions()
+    public void A_container_with_KvStore_s_own_login_ignores_the_variables_with_a_warning()
     {
-        var config = Load($"{Cluster};KV__CLIENTS__PASSWORD_FILE=~/password;REDIS_PASSWORD=s3cret;"
-            + "REDIS_PORT_NUMBER=6379;REDIS_DISABLE_COMMANDS=KEYS");
+        var config = Load($"{Cluster};KV__CLIENTS__PASSWORD=s3cret;REDIS_PASSWORD_FILE=absent;REDIS_TLS_ENABLED=true");
 
         NodeSettings.From(config).Gateway!.Port.ShouldBe(6100);
-        config.GetStringList("kv.gateway.renamed-commands").ShouldBe(["KEYS"]);
+        _image.Warnings.ShouldHaveSingleItem().ShouldEndWith("kv.clients is set: REDIS_PASSWORD, REDIS_TLS_ENABLED");
     }
 
     [Theory]
-    [InlineData("KV__CLIENTS__PASSWORD=s3cret;" + Cluster, "")]
+    [InlineData("KV__CLIENTS__ACL_FILE=~/closed.acl")]
+    [InlineData("KV__CLIENTS__USERS__0=default off")]
+    public void A_password_does_not_replace_the_default_user_of_the_settings(string variable)
+    {
+        _image.Volume.Write("closed.acl", "user default off");
+
+        Load($"REDIS_PASSWORD=s3cret;{variable}", "redis-server").GetString("kv.clients.password").ShouldBeEmpty();
+
+        _image.Warnings.ShouldContain(static text => text.EndsWith("the user default", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("KV__CLIENTS__PASSWORD=s3cret", "redis-server")]
     [InlineData("A=b", "redis-server --requirepass s3cret")]
     [InlineData("A=b", "redis-server overrides.conf")]
     [InlineData("REDIS_ARGS=--requirepass s3cret", "")]
