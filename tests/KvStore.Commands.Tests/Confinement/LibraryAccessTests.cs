@@ -38,6 +38,7 @@ public sealed class LibraryAccessTests : IDisposable
     [InlineData("~* +@all -select +select|3")]
     [InlineData("~* +@read +@write +@scripting")]
     [InlineData("~shop:* +@all -@dangerous")]
+    [InlineData("~shop:* +@write +function|load")]
     [InlineData("+@all -@dangerous")]
     [InlineData("~* +@all -function (~shop:* +@all)")]
     public void A_confined_user_adds_a_library_but_changes_none(string rules)
@@ -56,9 +57,9 @@ public sealed class LibraryAccessTests : IDisposable
     [Theory]
     [InlineData("~* +@all -@dangerous")]
     [InlineData("+function")]
-    [InlineData("~shop:* +@all -@dangerous +function")]
+    [InlineData("~shop:* +@all -@dangerous (+function)")]
     [InlineData("~* +@all db=3 (+function)")]
-    public void A_user_of_all_data_or_with_a_rule_that_names_the_command_changes_them(string rules)
+    public void A_user_of_all_data_or_with_rules_only_for_libraries_changes_them(string rules)
     {
         LogIn(rules);
 

@@ -43,8 +43,10 @@ internal static class LibraryAccess
             if (rules.Databases is not null || !rules.Allows(spec.Ordinal))
                 continue;
             var reachesAllData = rules.HasAllKeys && rules.Allows(select.Ordinal);
-            var isGrantedByName = rules.Commands.Any(rule => rule == "+function" || rule == "+" + spec.Name);
-            if (reachesAllData || isGrantedByName)
+            var namesCommand = rules.Commands.Any(rule => rule == "+function" || rule == "+" + spec.Name);
+            // An application with key patterns may have that rule only to add its own library.
+            var isForDeployment = namesCommand && rules.Keys.Count == 0;
+            if (reachesAllData || isForDeployment)
                 return true;
         }
         return false;
