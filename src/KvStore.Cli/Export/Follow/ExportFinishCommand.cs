@@ -177,6 +177,8 @@ internal sealed class ExportFinishCommand(CommandLine line, Endpoint endpoint, F
                 (count, first) = (count + keys.Count, first ?? (keys.Count > 0 ? keys[0] : null));
             }
         }
+        if (count == 0 && comparison.RoundedDocuments is > 0 and var rounded)
+            output.Warn($"the target has rounded exact numbers to doubles; JSON documents affected: {rounded}");
         return (count, first);
     }
 

@@ -26,6 +26,9 @@ internal sealed class Comparison(IQuietSource source, SourceNode target, int max
     /// <summary>Tells the follower's own keys in database 0, which are not compared.</summary>
     public Predicate<byte[]> IsBookkeeping { get; init; } = static key => key.AsSpan().SequenceEqual(CheckpointKey);
 
+    /// <summary>The documents so far that are equal only because the target has rounded their numbers.</summary>
+    public long RoundedDocuments { get; private set; }
+
     public static async Task<bool> MayReadAsync(SourceNode node) => !Array.Exists(
         await node.SendAllAsync(
         [
@@ -74,6 +77,7 @@ internal sealed class Comparison(IQuietSource source, SourceNode target, int max
         await source.RequireAsync();
         var nowMs = HeldDeadlines.Hold(source.NowMs);
         onProgress(_compared += keys.Length);
+        RoundedDocuments += Math.Max(0, expected.ExactDocuments - found.ExactDocuments);
         List<Difference> differences = [];
         foreach (var key in keys)
         {

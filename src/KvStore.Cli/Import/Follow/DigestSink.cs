@@ -10,6 +10,7 @@ using KvStore.Commands.Values.Json;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Modules;
 using KvStore.Core.Memory;
+using KvStore.Core.Storage.Documents;
 
 namespace KvStore.Cli.Import.Follow;
 
@@ -47,6 +48,9 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         Module,
     }
 
+    /// <summary>The documents with an <see cref="ExactNumber"/>. Their digests have the nearest double.</summary>
+    public int ExactDocuments { get; private set; }
+
     /// <summary>The keys that exist.</summary>
     public Dictionary<byte[], KeyDigest> Digests { get; } = new(BytesComparer.Instance);
 
@@ -81,6 +85,7 @@ internal sealed class DigestSink(int maxValueBytes) : IRecordSink
         var text = JsonDump.Read(RdbText.ReadLength(ref input), ref input, new DumpBudget(payload.Length));
         try
         {
+            ExactDocuments += ExactNumber.IsIn(text) ? 1 : 0;
             var compact = CompactJson.Parse(text, new JsonBudget()).Text;
             Open(key, InexactTypes.Documents).Sum = HashOf(Part.Document, 0, compact.Span);
         }
