@@ -15,8 +15,8 @@ internal readonly record struct PublishCondition(long? DeadlineMs, bool NeedsAbs
 {
     /// <summary>The reply if <see cref="IsInDoubt"/>. A repeat with the same mark would not help.</summary>
     public const string InDoubt = "ERR this node cannot tell whether a client has deleted the key since the restore "
-        + "began, because of a restart, a slot move or too many deletions; not applied. A new restore brings back "
-        + "the keys that were deleted before it";
+        + "began, because of a restart, a slot move or too many deletions; not applied. Wait for any rebalance, "
+        + "and run the restore again, which also brings back the keys that were deleted before it";
 
     /// <summary>UNCOLLECTED: only collected tombstones count, since the commands compare the stored versions.</summary>
     private bool IgnoresStored { get; init; }

@@ -42,6 +42,12 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
             {
                 var restorer = new Restorer(plan, nowMs, RestoreMode.Newer);
                 await RestoreAsync(request, restorer, plan.Keys);
+                // A key is skipped whole, so the file may still have the only copy of its other members.
+                if (restorer.Kept.Count is > 0 and var kept)
+                {
+                    throw new BackupException(
+                        $"keys that had deletions during the merge were skipped ({kept}); keep the file, or merge again");
+                }
                 _merged.Add(path);
                 var counts = new
                 {
