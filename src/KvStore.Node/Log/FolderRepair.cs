@@ -229,7 +229,8 @@ internal sealed class FolderRepair(
     {
         Record.Hear(message);
         var isNeedless = DiscardRule.Decide(search.Evidence) != DiscardVerdict.Keep;
-        var hasFailed = search.Donors.Count > 0 && !Record.IsBusy;
+        var isExhausted = search.Donors.Count > 0 && !Record.IsBusy;
+        var hasFailed = isExhausted || !Record.IsRunning;
         if (Record.IsWriting || !(isNeedless || hasFailed))
             return false;
         Record.Stop();

@@ -4,7 +4,6 @@ using KvStore.Core.Log.Scrubbing;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
-using KvStore.Core.Replication.Persisting;
 using KvStore.Node.Disk;
 using KvStore.Node.Polling;
 using KvStore.Node.Reporting;
@@ -25,11 +24,10 @@ internal sealed class StoreDisk : IStoreLog
     private readonly IActorRef _store;
     private readonly SetAsideBackups _setAside;
     private readonly FolderRepair _repair;
-    private readonly CopySearches _copySearches;
+    private readonly CopySearchSteps _copySearches;
     private readonly ArchiveLink _archive;
     private ITimerScheduler? _timers;
     private bool _isRepairStepQueued;
-    private bool _isCopyStepQueued;
     private bool _isColdMarkDue;
 
     // The completed syncs in the store's mailbox. Raised by the disk's thread, and lowered on the store's turn.
@@ -59,7 +57,7 @@ internal sealed class StoreDisk : IStoreLog
         Log = new(disk, settings, replica, time);
         _setAside = new(disk, settings.Folder, replica, operatorLog.SetAside, store);
         _repair = new(disk, settings, replica, operatorLog.Repair, hasContacts);
-        _copySearches = replica.Persistence.CreateCopySearches(disk);
+        _copySearches = new(replica.Persistence.CreateCopySearches(disk), store);
         replica.Persistence.IsRecovering = true;
         disk.Completed = done =>
         {
@@ -136,7 +134,7 @@ internal sealed class StoreDisk : IStoreLog
         if (isInOrder)
             Log.StopCleanly();
         _repair.Stop();
-        _copySearches.Dispose();
+        _copySearches.Stop();
         _disk.Completed = static _ => { };
         _disk.Close();
     }
@@ -191,7 +189,6 @@ internal sealed class StoreDisk : IStoreLog
     {
         _repair.Hear(message);
         _copySearches.Hear(message);
-        QueueCopySearch();
     }
 
     public bool Receive(object message)
@@ -219,9 +216,7 @@ internal sealed class StoreDisk : IStoreLog
                 OnRecoverStep();
                 return true;
             case CopySearchStep:
-                _isCopyStepQueued = false;
-                _copySearches.Step(StartupRecovery.StepBytes);
-                QueueCopySearch();
+                _copySearches.OnStep();
                 return true;
             case SnapshotStep:
                 Log.Calls.Begin();
@@ -284,14 +279,6 @@ internal sealed class StoreDisk : IStoreLog
         _repair.OnReconstructed();
         Recovery.Resume();
         _store.Tell(RecoverStep.Instance, _store);
-    }
-
-    private void QueueCopySearch()
-    {
-        if (_isCopyStepQueued || !_copySearches.IsBusy)
-            return;
-        _isCopyStepQueued = true;
-        new Reminder(_store, CopySearchStep.Instance).TellAtEndOfRound();
     }
 
     private void OpenLog(LogTail tail)

@@ -30,6 +30,23 @@ public sealed partial class DamagedFolderTests
     }
 
     [Fact]
+    public void A_node_that_cannot_write_the_original_back_is_repaired_from_its_peers()
+    {
+        using var stage = new FaultyDiskStage(3);
+        var machines = stage.Cluster.Machines;
+        Fill(stage, padding: 100_000, "SAVE");
+        KillAll(stage);
+        foreach (var machine in machines)
+            Flip(machine, $"value-{machine.Index * 4}-");
+        machines[0].Disk!.FailsNextWrite = true;
+
+        Start(stage, 25, [.. machines]);
+
+        machines[0].Disk!.FailsNextWrite.ShouldBeFalse();
+        ShouldHaveAllKeys(stage, padding: 100_000);
+    }
+
+    [Fact]
     public void Several_damaged_records_are_reconstructed_and_no_later_write_is_lost_or_undone()
     {
         using var stage = new FaultyDiskStage(2);

@@ -15,6 +15,8 @@ public sealed class CopySearches : IDisposable
     /// <summary>A snapshot may delete the files meanwhile. The search then begins again, but not for ever.</summary>
     private const int MaxAttempts = 3;
 
+    private static readonly EntriesItem NoCopies = new(Count: 0, Records: default);
+
     // One for each peer, in the order of their requests.
     private readonly List<Running> _running = [];
     private readonly ReplicaContext _context;
@@ -37,10 +39,10 @@ public sealed class CopySearches : IDisposable
                 End(running);
             if (_running.Count == MaxSearches)
                 return;
-            _running.Add(running = new(request, Begin(request)));
+            _running.Add(running = new(request));
         }
         running.AskedAtMs = _context.ElapsedMs;
-        Reply(request, answered: 0, new(Count: 0, Records: default));
+        Reply(request, answered: 0, NoCopies);
     }
 
     /// <summary>Reads about so many bytes for the oldest request, and answers it after the last.</summary>
@@ -54,7 +56,7 @@ public sealed class CopySearches : IDisposable
         }
         else if (Read(running, byteBudget))
         {
-            Reply(running.Request, answered: 1, running.Search.TakeCopies());
+            Reply(running.Request, answered: 1, running.Search?.TakeCopies() ?? NoCopies);
             End(running);
         }
     }
@@ -62,7 +64,7 @@ public sealed class CopySearches : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        _running.ForEach(static running => running.Search.Dispose());
+        _running.ForEach(static running => running.Search?.Dispose());
         _running.Clear();
     }
 
@@ -80,12 +82,13 @@ public sealed class CopySearches : IDisposable
     {
         try
         {
+            running.Search ??= Begin(running.Request);
             return running.Search.Step(byteBudget);
         }
         catch (FileNotFoundException) when (++running.Failures < MaxAttempts)
         {
-            running.Search.Dispose();
-            running.Search = Begin(running.Request);
+            running.Search?.Dispose();
+            running.Search = null;
             return false;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CorruptLogException)
@@ -100,15 +103,16 @@ public sealed class CopySearches : IDisposable
 
     private void End(Running running)
     {
-        running.Search.Dispose();
+        running.Search?.Dispose();
         _running.Remove(running);
     }
 
-    private sealed class Running(ValuesRequest request, CopySearch search)
+    private sealed class Running(ValuesRequest request)
     {
         public ValuesRequest Request => request;
 
-        public CopySearch Search { get; set; } = search;
+        /// <summary>Null until a step has listed the folder, which may fail.</summary>
+        public CopySearch? Search { get; set; }
 
         public long AskedAtMs { get; set; }
 
