@@ -90,6 +90,9 @@ public sealed class MemoryBudget
     /// <summary>The room for the keys that are deleted during a restore.</summary>
     internal long CollectedKeysBytes => _heapLimitBytes / 16;
 
+    /// <summary>The heap for what one command gathers, and for its reply.</summary>
+    internal long ResultBytes => _heapLimitBytes / 2;
+
     internal long PushBytes => Volatile.Read(ref _pushBytes);
 
     private long ConnectionBytes =>
@@ -136,6 +139,9 @@ public sealed class MemoryBudget
     internal bool FitsHeap(long bytes, long ownBytes, bool isDirect) =>
         ConnectionBytes - ownBytes + LinkBytes() <= Math.Max(
             isDirect ? (_heapLimitBytes / 2) - bytes : _heapLimitBytes - (Copies * bytes), _heapLimitBytes / 4);
+
+    /// <summary>The part of <see cref="ResultBytes"/> that the other connections leave.</summary>
+    internal long ResultBytesBeside(long ownBytes) => ResultBytes - (ConnectionBytes - ownBytes + LinkBytes());
 
     private static void GrantAll(Credit credit)
     {

@@ -35,6 +35,10 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>The bytes that are held or reserved.</summary>
     public long Bytes => _outputBytes + _relayedBytes + _slicedBytes;
 
+    /// <summary>True if the others have used up the budget, and a long read in slices can start again later.</summary>
+    internal bool WaitsAfterSlice => session is { Remote: null, Routes: not { HasRead: true } }
+        && budget.Replies.UsedBytes - Bytes >= budget.Replies.LimitBytes;
+
     /// <summary>True while the replies of several groups are joined, which waiting would only fetch again.</summary>
     internal bool IsJoining { get; set; }
 
@@ -141,9 +145,7 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// </summary>
     internal Claim? OnSlice(long bytes)
     {
-        if (bytes > Math.Max(_reservedBytes, ReplyBuffer.RetainedBytes)
-            && session is { Remote: null, Routes: not { HasRead: true } }
-            && budget.Replies.UsedBytes - Bytes >= budget.Replies.LimitBytes)
+        if (bytes > Math.Max(_reservedBytes, ReplyBuffer.RetainedBytes) && WaitsAfterSlice)
         {
             Hold(ref _slicedBytes, 0);
             return _claim.Ask(_reservedBytes = 2 * bytes);

@@ -41,6 +41,9 @@ public sealed class ReplyBuffer
     /// <summary>The most that a connection keeps between batches. Larger arrays are given back.</summary>
     public const int RetainedBytes = 64 * 1024;
 
+    /// <summary>The longest header that is written after its values.</summary>
+    internal const int MaxHeaderBytes = 64;
+
     // The pool would round a larger array up to a power of two, and keep it.
     private const int MaxPooledBytes = 8 * 1024 * 1024;
     private const int InitialBytes = 4 * 1024;
@@ -162,7 +165,7 @@ public sealed class ReplyBuffer
     internal void MoveTailTo(int mark, int tail)
     {
         var length = Length - tail;
-        Span<byte> header = stackalloc byte[64];
+        Span<byte> header = stackalloc byte[MaxHeaderBytes];
         _bytes.AsSpan(tail, length).CopyTo(header);
         Buffer.BlockCopy(_bytes, mark, _bytes, mark + length, tail - mark);
         header[..length].CopyTo(_bytes.AsSpan(mark));

@@ -60,8 +60,9 @@ public sealed partial class ReplyWriter
     {
         ArgumentNullException.ThrowIfNull(parts);
         _buffer.CutTo(mark);
-        // At once, or the buffer would grow by copies.
-        _buffer.Reserve(parts.Sum(static p => p.Length));
+        // At once, and with room for the header, or the buffer would grow by copies.
+        var bytes = parts.Sum(static p => p.Length);
+        _buffer.Reserve(bytes + Math.Clamp(MaxBytes - WrittenBytes - bytes, 0, ReplyBuffer.MaxHeaderBytes));
         foreach (var part in parts)
             _buffer.Write(part);
     }

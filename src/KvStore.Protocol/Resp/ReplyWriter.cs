@@ -68,6 +68,9 @@ public sealed partial class ReplyWriter
     /// <summary>The size of the current reply so far.</summary>
     public int WrittenBytes => _buffer.Length - _buffer.ReplyStart;
 
+    /// <summary>Accounts for its buffer; null if nothing does.</summary>
+    public IReplyClaim? Claim => _buffer.Claim;
+
     internal int MaxBytes => _buffer.MaxReplyBytes;
 
     /// <summary>Refuses the current reply if this size, counted from its start, exceeds the limit.</summary>

@@ -36,7 +36,7 @@ internal sealed class FoundReplies(LabelQuery query, SteppedRead read)
         read.Reply.Pairs(query.Shown(found.Labels));
         if (query.Range is null)
         {
-            read.Reply.Row(found.Cells.FirstOrDefault(Sample.None));
+            read.Reply.Row(found.Cells.Count > 0 ? found.Cells[0] : Sample.None);
             return [default];
         }
         Describe("aggregators", Array.ConvertAll(query.Range.Aggregators, Aggregators.NameOf));
@@ -46,7 +46,7 @@ internal sealed class FoundReplies(LabelQuery query, SteppedRead read)
     // A merge of sorted lists. Equal times are taken in the order of the keys, so that sums always round alike.
     private IEnumerable<Step> WriteGroup(string label, string value, List<Found> sources)
     {
-        var (range, cells, summary) = (query.Range!, new List<Sample>(), default(Summary));
+        var (range, cells, summary) = (query.Range!, new CellList(), default(Summary));
         var (heads, sign) = (new PriorityQueue<int, (long Time, int Source)>(), range.IsReverse ? -1 : 1);
         for (var source = 0; source < sources.Count; source++)
             Enqueue(source, 0);
@@ -59,6 +59,7 @@ internal sealed class FoundReplies(LabelQuery query, SteppedRead read)
             {
                 var isUnknown = query.Reducer == Aggregator.Sum && summary.Numbers == 0;
                 cells.Add(cell with { Value = isUnknown ? double.NaN : summary.ValueOf(query.Reducer) });
+                read.Hold(CellList.CellBytes);
                 summary = default;
             }
             if (taken % CellsPerStep == 0)
@@ -75,6 +76,7 @@ internal sealed class FoundReplies(LabelQuery query, SteppedRead read)
         Describe("sources", keys);
         foreach (var step in WriteRows(cells, width: 1))
             yield return step;
+        read.Release(cells.SizeBytes);
 
         void Enqueue(int source, int index)
         {
@@ -83,7 +85,7 @@ internal sealed class FoundReplies(LabelQuery query, SteppedRead read)
         }
     }
 
-    private IEnumerable<Step> WriteRows(List<Sample> cells, int width)
+    private IEnumerable<Step> WriteRows(CellList cells, int width)
     {
         read.Reply.Array(cells.Count / width);
         for (var i = 0; i < cells.Count; i++)

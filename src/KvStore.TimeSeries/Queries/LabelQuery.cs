@@ -13,12 +13,16 @@ internal sealed class LabelQuery
 {
     private const int MaxSelectedLabels = 50;
 
+    // The objects that a filter and each value of its list take.
+    private const int FilterBytes = 320;
+    private const int ValueBytes = 64;
+
     private static readonly string[] Keywords =
     [
         "WITHLABELS", "AGGREGATION", "LIMIT", "GROUPBY", "REDUCE", "FILTER", "FILTER_BY_VALUE", "FILTER_BY_TS", "COUNT",
     ];
 
-    private readonly List<(string Label, bool IsEqual, HashSet<string?> Values)> _filters = [];
+    private readonly LabelFilters _filters = new();
     private readonly List<string> _selected = [];
 
     /// <summary>True for TS.QUERYINDEX.</summary>
@@ -35,7 +39,26 @@ internal sealed class LabelQuery
 
     public Aggregator Reducer { get; private set; }
 
-    public string? Read(ref readonly CommandContext context)
+    /// <summary>About the memory that it takes.</summary>
+    public long SizeBytes { get; private init; }
+
+    /// <summary>The rows that it gathers must not exceed the limit of a reply.</summary>
+    public long MaxGatheredBytes { get; private init; }
+
+    /// <summary>Reads the command's query, or replies with an error and returns null.</summary>
+    public static LabelQuery? Of(ref readonly CommandContext context)
+    {
+        var bytes = 0L;
+        for (var i = 1; i < context.Count; i++)
+        {
+            long values = context[i].Count((byte)',');
+            bytes += FilterBytes + (sizeof(char) * context[i].Length) + (ValueBytes * values);
+        }
+        var query = new LabelQuery { SizeBytes = bytes, MaxGatheredBytes = context.Limits.MaxReplyBytes };
+        return context.HasRoomFor(bytes) && !context.Fails(query.Read(in context)) ? query : null;
+    }
+
+    private string? Read(ref readonly CommandContext context)
     {
         WantsKeysOnly = context.Spec.Name == "ts.queryindex";
         if (WantsKeysOnly)
@@ -57,8 +80,7 @@ internal sealed class LabelQuery
             ?? (group < 0 ? null : ReadGroup(in context, group));
     }
 
-    public bool Matches(Labels labels) =>
-        _filters.TrueForAll(filter => filter.Values.Contains(labels.ValueOf(filter.Label)) == filter.IsEqual);
+    public bool Matches(Labels labels) => _filters.Matches(labels);
 
     /// <summary>The labels that the reply shows.</summary>
     public IReadOnlyCollection<(string Name, string? Value)> Shown(Labels labels) => WantsAllLabels
@@ -85,11 +107,9 @@ internal sealed class LabelQuery
             };
             if (values.Contains("", StringComparer.Ordinal))
                 return Prefix + "failed parsing labels";
-            _filters.Add((isEqual ? left : left[..^1], isEqual, new(values, StringComparer.Ordinal)));
+            _filters.Add(isEqual ? left : left[..^1], isEqual, values);
         }
-        return _filters.Exists(static filter => filter.IsEqual && !filter.Values.Contains(null))
-            ? null
-            : Prefix + "please provide at least one matcher";
+        return _filters.HasMatcher ? null : Prefix + "please provide at least one matcher";
     }
 
     private string? ReadSelected(ref readonly CommandContext context)

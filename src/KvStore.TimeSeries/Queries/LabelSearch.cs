@@ -13,7 +13,7 @@ using KvStore.TimeSeries.Storage;
 namespace KvStore.TimeSeries.Queries;
 
 /// <summary>A series that a query has found, with its rows, each as one sample for each column.</summary>
-internal sealed record Found(string Key, Labels Labels, List<Sample> Cells);
+internal sealed record Found(string Key, Labels Labels, CellList Cells);
 
 /// <summary>
 /// TS.QUERYINDEX, TS.MGET, TS.MRANGE and TS.MREVRANGE. They walk all keys of the database in slices, so no index has
@@ -23,25 +23,31 @@ internal sealed record Found(string Key, Labels Labels, List<Sample> Cells);
 internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
 {
     private const int KeysPerStep = 64;
-    private const int CellBytes = 16;
+
+    /// <summary>A series in a reply, besides its key, labels and rows.</summary>
     private const int FoundBytes = 32;
+
+    // The objects that a series and each of its labels take while they are held.
+    private const int FoundObjectBytes = 320;
+    private const int LabelObjectBytes = 64;
 
     private const string Denied =
         "NOPERM TSDB: current user doesn't have read permission to one or more keys that match the specified filter";
 
     // A scan may visit a key twice.
     private readonly SortedDictionary<string, Found> _found = new(StringComparer.Ordinal);
+    private long _gatheredBytes;
 
     public static void Run(ref CommandContext context)
     {
-        var query = new LabelQuery();
-        if (SteppedRead.TryResume(ref context) || context.Fails(query.Read(in context)))
+        if (SteppedRead.TryResume(ref context) || LabelQuery.Of(in context) is not { } query)
             return;
         var (keyspace, placement, replica) = (context.Keyspace, context.Placement, context.Replica);
         var (mayRead, isPart) = (FoundKeys.ReadableIn(in context), context.IsPart);
         SteppedRead.Start(ref context, read =>
         {
             var search = new LabelSearch(query, read);
+            read.Hold(query.SizeBytes);
             return search.Scan(keyspace, mayRead, series => new Compactions(series, placement, replica).Latest())
                 .Concat(isPart ? search.WritePart() : search.Write());
         });
@@ -49,21 +55,32 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
 
     public static void Join(IReadOnlyList<ReadOnlyMemory<byte>> parts, ref CommandContext context)
     {
-        var query = new LabelQuery();
-        if (SteppedRead.TryResume(ref context) || context.Fails(query.Read(in context)))
+        if (SteppedRead.TryResume(ref context) || LabelQuery.Of(in context) is not { } query)
             return;
         SteppedRead.Start(ref context, read =>
         {
             var search = new LabelSearch(query, read);
+            read.Hold(query.SizeBytes + parts.Sum(static part => (long)part.Length));
             return parts.SelectMany(search.ReadPart).Concat(search.Write());
         });
     }
 
-    private static ReadOnlySpan<byte> TakeBytes(ref ReadOnlyMemory<byte> values)
+    private static ReadOnlyMemory<byte> TakeBytes(ref ReadOnlyMemory<byte> values)
     {
-        var value = RespValues.Take(ref values).Span;
-        RespValues.Read(ref value, out var bytes, out _);
-        return bytes;
+        var value = RespValues.Take(ref values);
+        var rest = value.Span;
+        RespValues.Read(ref rest, out var bytes, out _);
+        return value.Span.Overlaps(bytes, out var offset) ? value.Slice(offset, bytes.Length) : default;
+    }
+
+    private static IEnumerable<Sample> CellsIn(ReadOnlyMemory<byte> bytes)
+    {
+        for (var i = 0; i < bytes.Length / CellList.CellBytes; i++)
+        {
+            yield return MemoryMarshal.Read<Sample>(bytes.Span[(i * CellList.CellBytes)..]);
+            if ((i + 1) % CellList.CellsPerBlock == 0)
+                yield return Sample.None;
+        }
     }
 
     private IEnumerable<Step> Scan(IKeyspace keyspace, Func<byte[], bool> mayRead, Func<Series, Sample> latestOf)
@@ -84,7 +101,7 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
                         continue;
                     yield return new(Denied);
                 }
-                var found = new Found(Encoding.Latin1.GetString(key), query.WantsKeysOnly ? [] : labels, []);
+                var found = new Found(Encoding.Latin1.GetString(key), query.WantsKeysOnly ? [] : labels, new());
                 if (query.GroupBy is { } label && labels.ValueOf(label) is null)
                     continue;
                 foreach (var step in Fill(found, CellsOf(series, query.WantsLatest ? latestOf(series) : Sample.None)))
@@ -102,12 +119,15 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
     private IEnumerable<Step> Fill(Found found, IEnumerable<Sample> cells)
     {
         _found[found.Key] = found;
-        read.Hold(FoundBytes + found.Key.Length + found.Labels.SizeBytes);
+        var textBytes = found.Key.Length + found.Labels.SizeBytes;
+        Gather(FoundBytes + textBytes);
+        // A character takes two bytes.
+        read.Hold(FoundObjectBytes + (LabelObjectBytes * found.Labels.Count) + textBytes);
         foreach (var cell in cells)
         {
             if (cell.Exists)
             {
-                read.Hold(CellBytes);
+                Gather(CellList.CellBytes);
                 found.Cells.Add(cell);
             }
             else
@@ -118,17 +138,27 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
         yield return default;
     }
 
+    private void Gather(long bytes)
+    {
+        if ((_gatheredBytes += bytes) > query.MaxGatheredBytes)
+            throw new ReplyTooLongException();
+        read.Hold(bytes);
+    }
+
     private IEnumerable<Step> Write() => new FoundReplies(query, read).Write(_found.Values);
 
     private IEnumerable<Step> WritePart()
     {
         foreach (var (key, labels, cells) in _found.Values)
         {
+            // The cells are written in one step, so their room is checked before it.
+            read.Hold(SlicedReply.Copies * cells.SizeBytes);
+            yield return default;
+            read.Release(SlicedReply.Copies * cells.SizeBytes);
             read.Reply.Bytes(key);
             read.Reply.Bulk(labels.ToBytes());
-            read.Reply.Bulk(MemoryMarshal.AsBytes(CollectionsMarshal.AsSpan(cells)));
+            cells.CopyTo(read.Reply.BulkToFill((int)cells.SizeBytes));
             read.Count += 3;
-            yield return default;
         }
     }
 
@@ -136,13 +166,10 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
     {
         for (var values = RespValues.ElementsOf(part); !values.IsEmpty;)
         {
-            var before = values.Length;
-            var found = new Found(
-                Encoding.Latin1.GetString(TakeBytes(ref values)), Labels.Read(TakeBytes(ref values)),
-                [.. MemoryMarshal.Cast<byte, Sample>(TakeBytes(ref values))]);
-            _found[found.Key] = found;
-            read.Hold(before - values.Length);
-            yield return default;
+            var key = Encoding.Latin1.GetString(TakeBytes(ref values).Span);
+            var found = new Found(key, Labels.Read(TakeBytes(ref values).Span), new());
+            foreach (var step in Fill(found, CellsIn(TakeBytes(ref values))))
+                yield return step;
         }
     }
 

@@ -8,6 +8,9 @@ namespace KvStore.Commands.Execution.Slices;
 /// </summary>
 public sealed class SlicedReply : SlicedWork
 {
+    /// <summary>In the end the values are held twice: in their parts, and in the reply.</summary>
+    internal const int Copies = 2;
+
     private readonly List<byte[]> _parts = [];
     private long _bytes;
 
@@ -32,6 +35,9 @@ public sealed class SlicedReply : SlicedWork
     /// <summary>The command's state, if it is written as an iterator.</summary>
     internal SteppedRead? Read { get; init; }
 
+    /// <summary>The size of the values found so far.</summary>
+    internal long PartBytes => _bytes;
+
     /// <summary>The memory that it takes between slices.</summary>
     internal long SizeBytes => _bytes + (Read?.HeldBytes ?? 0);
 
@@ -54,11 +60,13 @@ public sealed class SlicedReply : SlicedWork
     /// <exception cref="ReplyTooLongException">All together are longer than a reply may be.</exception>
     internal void Suspend(ref CommandContext context, int mark, int count, long taken, ulong next, long left)
     {
-        var part = context.Reply.Since(mark).ToArray();
+        var part = context.Reply.Since(mark);
         _bytes += part.Length;
         if (_bytes > context.Limits.MaxReplyBytes)
             throw new ReplyTooLongException();
-        _parts.Add(part);
+        if (Copies * _bytes > context.Memory.ResultBytes)
+            throw new ReplyTooLongException { LackingBytes = Copies * _bytes };
+        _parts.Add(part.ToArray());
         Count += count;
         Taken += taken;
         (Next, Left) = (next, left);

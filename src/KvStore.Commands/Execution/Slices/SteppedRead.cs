@@ -16,16 +16,16 @@ internal enum ReplyShape
 /// <summary>
 /// A long read that is written as an iterator, which writes the elements of its reply and yields after each short step.
 /// It must keep nothing that points into the keyspace across a step. It may be dropped, and started again.
+/// It fails after the step in which its reply and what it holds outgrow the <see cref="ResultRoom"/>.
 /// </summary>
 internal sealed class SteppedRead
 {
     private readonly SlicedReply _earlier;
     private readonly IEnumerator<Step> _steps;
-    private readonly long _maxBytes;
 
     private SteppedRead(ref readonly CommandContext context, Func<SteppedRead, IEnumerable<Step>> steps)
     {
-        (Reply, _maxBytes, _earlier) = (context.Reply, context.Limits.MaxReplyBytes, new() { Read = this });
+        (Reply, _earlier) = (context.Reply, new() { Read = this });
         _steps = steps(this).GetEnumerator();
     }
 
@@ -52,24 +52,33 @@ internal sealed class SteppedRead
         return true;
     }
 
-    /// <summary>Counts memory that it keeps until the reply is complete.</summary>
-    /// <exception cref="ReplyTooLongException">That is more than a reply may take.</exception>
-    public void Hold(long bytes)
-    {
-        if ((HeldBytes += bytes) > _maxBytes)
-            throw new ReplyTooLongException();
-    }
+    /// <summary>Counts memory that it keeps. Yield between this and a large allocation.</summary>
+    public void Hold(long bytes) => HeldBytes += bytes;
+
+    public void Release(long bytes) => HeldBytes -= bytes;
+
+    // One node holds the parts of all groups at once.
+    private static long RoomOf(ref readonly CommandContext context) =>
+        ResultRoom.OfSlices(in context) / (context.IsPart ? context.Replica.Groups.Map.Groups.Count : 1);
 
     private void Run(ref CommandContext context)
     {
         Reply = context.Reply;
         var (mark, slice) = (Reply.BeginDeferred(), new TurnSlice(in context));
+        var roomBytes = RoomOf(in context);
         while (_steps.MoveNext())
         {
             if (_steps.Current.Error is { } error)
             {
                 Reply.Rollback();
                 Reply.Error(error);
+                return;
+            }
+            var neededBytes = HeldBytes + (SlicedReply.Copies * (_earlier.PartBytes + Reply.Since(mark).Length));
+            if (neededBytes > Math.Max(roomBytes, ReplyBuffer.RetainedBytes))
+            {
+                Reply.Rollback();
+                context.ExceedLimit(ResultRoom.Refusal(roomBytes));
                 return;
             }
             if (!slice.IsOver())
