@@ -36,9 +36,6 @@ internal sealed class SketchMembers
     /// <summary>Each short item may change several blocks, and a command is one log item.</summary>
     private const int MaxChangedBytes = 32 * 1024 * 1024;
 
-    /// <summary>A step costs about one lookup. Other clients wait for a command, and this many take a second.</summary>
-    private const int MaxSteps = 8_000_000;
-
     private readonly IKeyspace _keyspace;
     private readonly ICollections _collections;
     private readonly byte[] _key;
@@ -87,11 +84,7 @@ internal sealed class SketchMembers
 
     /// <summary>Charges the command for work.</summary>
     /// <exception cref="WriteTooLongException">The command would keep other clients waiting for too long.</exception>
-    public void Spend(long steps)
-    {
-        if ((_steps += steps) > MaxSteps)
-            throw new WriteTooLongException($"the command takes more than {MaxSteps} steps; split it into several");
-    }
+    public void Spend(long steps) => WorkLimit.Check(_steps += steps);
 
     public bool TryRead(Part part, long id, out ReadOnlySpan<byte> value)
     {

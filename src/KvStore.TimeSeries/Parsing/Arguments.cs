@@ -34,6 +34,10 @@ internal static class Arguments
     public static long? Timestamp(this ref readonly CommandContext context, int index) =>
         context.Integer(index) is >= 0 and var time ? time : null;
 
+    /// <summary>The time of a sample: an integer, or a star for now.</summary>
+    public static long? TimeOfSample(this ref readonly CommandContext context, int index) =>
+        context[index] is [(byte)'*'] ? context.Keyspace.NowMs : context.Integer(index);
+
     public static double? Number(this ref readonly CommandContext context, int index) =>
         index < context.Count && DoubleText.TryParse(context[index], out var number) ? number : null;
 

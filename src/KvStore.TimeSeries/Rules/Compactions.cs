@@ -66,29 +66,11 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
         return latest.Time > source.Last.Time ? latest : Sample.None;
     }
 
-    /// <summary>Takes in a sample after the last one, and writes the buckets that it closes.</summary>
-    public void OnAppended(Sample sample, ref readonly CommandContext context)
-    {
-        foreach (var (destination, rule) in PruneToInForce())
-        {
-            var (bucket, start) = (BucketOf(source, destination), rule.Buckets.StartOf(sample.Time));
-            if (start > bucket.Start)
-            {
-                var result = bucket.Result(rule, double.IsNaN(sample.Value) ? Sample.None : sample);
-                if (result.Exists && Write(destination, result))
-                    context.Notify(SeriesEvents.Named("ts.add:dest"), destination.Key);
-                bucket = new(start, bucket.Summary.Last);
-            }
-            bucket.Summary.Add(sample);
-            Save(destination, bucket);
-        }
-    }
-
-    /// <summary>Computes the buckets again in which samples were changed or removed.</summary>
+    /// <summary>Computes the buckets again from which samples were removed.</summary>
     /// <param name="from">The first time of the change.</param>
     /// <param name="to">Its last time. Between the two, no sample is left.</param>
     /// <param name="oldLast">The last time of the series before.</param>
-    public void OnChanged(long from, long to, long oldLast)
+    public void OnDeleted(long from, long to, long oldLast)
     {
         var last = source.Last;
         foreach (var (destination, rule) in PruneToInForce())
@@ -101,14 +83,7 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
             if (first < final)
                 WriterOf(destination).Remove(first + 1, final - 1);
             foreach (var start in new[] { first, final }.Distinct().Where(start => start < open))
-            {
-                var after = source.Neighbours(rule.Buckets.LastOf(start) + 1, isBefore: false);
-                var result = Compute(rule, start).Result(rule, after.FirstOrDefault(Sample.None));
-                if (result.Exists)
-                    Write(destination, result);
-                else
-                    WriterOf(destination).Remove(start, start);
-            }
+                Replace(destination, start, Compute(rule, start).Result(rule, After(rule, start)));
             if (isReopened || final >= open)
                 Save(destination, last.Exists ? Compute(rule, open) : new(-1, Sample.None));
         }
@@ -148,13 +123,13 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
     public bool Feeds(Series destination) => destination.Source is { } key && key.AsSpan().SequenceEqual(source.Key)
         && !key.AsSpan().SequenceEqual(destination.Key);
 
-    private static OpenBucket BucketOf(Series origin, Series destination) =>
+    public static OpenBucket BucketOf(Series origin, Series destination) =>
         SeriesMembers.TryRead(origin.Get(Rule.NameOf(SeriesMembers.BucketTag, destination.Key)), out OpenBucket bucket)
             ? bucket
             : new(-1, Sample.None);
 
-    // It drops the rules that have ended, or an old dump of a destination would bring its rule back.
-    private List<(Series Destination, Rule Rule)> PruneToInForce()
+    /// <summary>Drops the rules that have ended, or an old dump of a destination would bring its rule back.</summary>
+    public List<(Series Destination, Rule Rule)> PruneToInForce()
     {
         List<(Series Destination, Rule Rule)> rules = [];
         foreach (var rule in Stored())
@@ -182,10 +157,21 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
                 is { Slot: not SlotScope.Several, IsFenced: false } both && both.Owner == replica.Groups.Name);
     }
 
-    private OpenBucket Compute(Rule rule, long start)
+    private OpenBucket Compute(Rule rule, long start) =>
+        Compute(rule, start, Math.Max(start, source.Horizon), Before(start));
+
+    /// <summary>The last number before a bucket.</summary>
+    public Sample Before(long start) => source.Neighbours(start, isBefore: true).FirstOrDefault(Sample.None);
+
+    /// <summary>The first number after a closed bucket.</summary>
+    public Sample After(Rule rule, long start) =>
+        source.Neighbours(rule.Buckets.LastOf(start) + 1, isBefore: false).FirstOrDefault(Sample.None);
+
+    /// <summary>Reads the samples of a bucket from a time on.</summary>
+    public OpenBucket Compute(Rule rule, long start, long from, Sample before)
     {
-        var bucket = new OpenBucket(start, source.Neighbours(start, isBefore: true).FirstOrDefault(Sample.None));
-        foreach (var sample in source.Read(Math.Max(start, source.Horizon), rule.Buckets.LastOf(start)))
+        var bucket = new OpenBucket(start, before);
+        foreach (var sample in source.Read(from, rule.Buckets.LastOf(start)))
         {
             if (sample.Exists)
                 bucket.Summary.Add(sample);
@@ -193,12 +179,22 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
         return bucket;
     }
 
-    private void Save(Series destination, OpenBucket bucket) => source.Collections.Set(
+    public void Save(Series destination, OpenBucket bucket) => source.Collections.Set(
         source.Key, Rule.NameOf(SeriesMembers.BucketTag, destination.Key), SeriesMembers.BytesOf(in bucket));
 
     private SeriesWriter WriterOf(Series series) => new(series.Collections, series.Key, replica.Incarnation.Value);
 
-    private bool Write(Series destination, Sample sample)
+    /// <summary>Writes the new result of a closed bucket, or removes the old one if there is none.</summary>
+    public void Replace(Series destination, long start, Sample result)
+    {
+        if (result.Exists)
+            Write(destination, result);
+        else
+            WriterOf(destination).Remove(start, start);
+    }
+
+    /// <summary>Writes a compacted sample; false if it is beyond the retention of the destination.</summary>
+    public bool Write(Series destination, Sample sample)
     {
         var (header, lanes) = (destination.Header, destination.Lanes);
         var tail = lanes.FindTail(replica.Incarnation.Value);

@@ -18,7 +18,7 @@ internal static class SampleCommands
 
     private const string NegativeTime = Prefix + "invalid timestamp, must be a nonnegative integer";
 
-    public static void Add(ref CommandContext context) => context.Fails(AddAt(in context, 1, hasOptions: true));
+    public static void Add(ref CommandContext context) => AddEach(in context, end: 4, hasOptions: true);
 
     public static void MultiAdd(ref CommandContext context)
     {
@@ -26,13 +26,12 @@ internal static class SampleCommands
             return;
         CheckCostOfRules(in context);
         context.Reply.Array(context.Count / 3);
-        for (var i = 1; i < context.Count; i += 3)
-            context.Fails(AddAt(in context, i, hasOptions: false));
+        AddEach(in context, context.Count, hasOptions: false);
     }
 
-    public static void Increment(ref CommandContext context) => context.Fails(Change(in context, sign: 1));
+    public static void Increment(ref CommandContext context) => Change(in context, sign: 1);
 
-    public static void Decrement(ref CommandContext context) => context.Fails(Change(in context, sign: -1));
+    public static void Decrement(ref CommandContext context) => Change(in context, sign: -1);
 
     public static void Delete(ref CommandContext context)
     {
@@ -56,7 +55,7 @@ internal static class SampleCommands
             writer.Remove(0, horizon - 1);
         writer.Remove(range.From, range.To);
         if (count > 0)
-            compactions.OnChanged(range.From, range.To, last.Time);
+            compactions.OnDeleted(range.From, range.To, last.Time);
         context.Notify(SeriesEvents.Named("ts.del"), context[1]);
         context.Reply.Integer(count);
     }
@@ -71,30 +70,60 @@ internal static class SampleCommands
             total += cost;
             WriteLimit.Check(total);
         }
+        if (total > 0)
+            RuleWork.Check(in context);
+    }
+
+    private static void AddEach(ref readonly CommandContext context, int end, bool hasOptions)
+    {
+        var feeds = default(RuleFeeds);
+        try
+        {
+            for (var key = 1; key < end; key += 3)
+                context.Fails(AddAt(in context, key, hasOptions, ref feeds));
+        }
+        finally
+        {
+            feeds.Save();
+        }
+    }
+
+    private static void Change(ref readonly CommandContext context, int sign)
+    {
+        var feeds = default(RuleFeeds);
+        try
+        {
+            context.Fails(Change(in context, sign, ref feeds));
+        }
+        finally
+        {
+            feeds.Save();
+        }
     }
 
     // None if the key is not a module's.
     private static MemberList MembersAt(ref readonly CommandContext context, int key) =>
         context.Keyspace.Collections(KeyType.Module).Open(context[key]).MembersOrNone();
 
-    private static string? AddAt(ref readonly CommandContext context, int key, bool hasOptions)
+    private static string? AddAt(ref readonly CommandContext context, int key, bool hasOptions, ref RuleFeeds feeds)
     {
         if (context.Value(key + 2) is not { } value)
             return Prefix + "invalid value";
-        if ((context[key + 1] is [(byte)'*'] ? context.Keyspace.NowMs : context.Integer(key + 1)) is not { } time)
+        if (context.TimeOfSample(key + 1) is not { } time)
             return Prefix + "invalid timestamp";
         if (time < 0)
             return NegativeTime;
+        feeds.SaveInto(context[key]);
         var (members, policy) = (MembersAt(in context, key), DuplicatePolicy.None);
         if (members.Count == 0 && hasOptions && context.Keyspace.TypeOf(context[key]) == KeyType.None)
-            return Create(in context, from: 4) ?? AddAt(in context, key, hasOptions: false);
+            return Create(in context, from: 4) ?? AddAt(in context, key, hasOptions: false, ref feeds);
         if (!new Lanes(members).IsMarked && ModuleMembers.KindOf(members) != SeriesMembers.Kind)
             return Prefix + "the key is not a TSDB key";
         return SeriesOptions.ReadPolicy(in context, hasOptions ? context.Find("ON_DUPLICATE"u8, 4) : -1, ref policy)
-            ?? Store(in context, key, new(members), new(time, value), policy, SeriesEvents.Added);
+            ?? Store(in context, key, new(members), new(time, value), policy, SeriesEvents.Added, ref feeds);
     }
 
-    private static string? Change(ref readonly CommandContext context, int sign)
+    private static string? Change(ref readonly CommandContext context, int sign, ref RuleFeeds feeds)
     {
         var series = new Series(context.Keyspace, context[1].ToArray());
         if (!series.Exists && context.Keyspace.TypeOf(context[1]) != KeyType.None)
@@ -112,7 +141,7 @@ internal static class SampleCommands
             return Prefix + "cannot increment/decrement NaN value";
         return (time < 0 ? NegativeTime : series.Exists ? null : Create(in context, from: 3))
             ?? Store(in context, 1, series.Lanes, new(time, last.Value + (sign * amount)), DuplicatePolicy.Last,
-                new(KeyspaceEventClasses.Generic, context.Spec.Name));
+                new(KeyspaceEventClasses.Generic, context.Spec.Name), ref feeds);
     }
 
     private static string? Create(ref readonly CommandContext context, int from)
@@ -127,7 +156,7 @@ internal static class SampleCommands
     // Replies unless it returns an error.
     private static string? Store(
         ref readonly CommandContext context, int key, in Lanes lanes, Sample sample, DuplicatePolicy policy,
-        KeyEvent added)
+        KeyEvent added, ref RuleFeeds feeds)
     {
         var (collections, self) = (context.Keyspace.Collections(KeyType.Module), context.Replica.Incarnation.Value);
         var header = HeaderOf(lanes.Members);
@@ -154,11 +183,13 @@ internal static class SampleCommands
             return Blocked;
         if (tail.HasRules)
         {
-            var compactions = Compactions.Of(new(context.Keyspace, context[key].ToArray()), in context);
-            if (sample.Time > last.Time)
-                compactions.OnAppended(sample, in context);
-            else
-                compactions.OnChanged(sample.Time, sample.Time, last.Time);
+            foreach (var feed in feeds.Of(in context, key))
+            {
+                if (sample.Time > last.Time)
+                    feed.OnAppended(sample, Series.HorizonOf(header, sample), in context);
+                else
+                    feed.OnLate(sample.Time, last.Time, Series.HorizonOf(header, last));
+            }
         }
         if (header.RetentionMs > 0)
             writer.Expire(Series.HorizonOf(header, sample));
