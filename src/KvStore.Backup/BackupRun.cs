@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Security.Cryptography;
 using KvStore.Client;
 using KvStore.Core;
 using KvStore.Core.Backup;
@@ -27,6 +26,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
     private ExactCopy? _exact;
     private Spool? _fuzzy;
     private uint? _format;
+    private string? _folder;
 
     /// <summary>Whether to add the users, with the hashes of their passwords.</summary>
     public bool IncludesUsers { get; init; }
@@ -83,7 +83,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
         if (folder is null)
             await cluster.RetryAsync(CheckSourcesAsync);
         else
-            (_exact, _fuzzy) = (new(cluster, _sources, folder, ReportBytes), new(folder));
+            (_exact, _fuzzy, _folder) = (new(cluster, _sources, folder, ReportBytes), new(folder), folder);
         Inexactness = _exact is null ? "there is no folder for temporary files" : await _exact.ReadAsync();
         if (Inexactness is not null && MustBeExact)
             throw new BackupException($"no exact backup can be made now: {Inexactness}");
@@ -137,7 +137,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
 
     private async Task ReplayAsync(Stream output, CancellationToken cancellation)
     {
-        using var replay = new CopyReplay(this, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
+        using var replay = Replays.Create(this, _folder!);
         await RunStepsAsync(range => StepsOf(range, replay), () => FlushAsync(output, cancellation), cancellation);
     }
 
@@ -169,7 +169,7 @@ public sealed class BackupRun(BackupCluster cluster, long createdAtMs) : IEntryV
 
     private IEnumerable<int> StepsOf(int range, CopyReplay replay) => Inexactness is null
         ? _exact!.Groups.SelectMany(group => group.Replay(replay, range))
-        : _fuzzy!.Read(range).Select(AddAll);
+        : _fuzzy!.Read(range).Blocks.Select(AddAll);
 
     private int AddAll(ReadOnlyMemory<byte> records)
     {

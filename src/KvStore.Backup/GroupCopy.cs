@@ -59,19 +59,19 @@ internal sealed class GroupCopy(BackupCluster cluster, string group, string fold
     }
 
     /// <inheritdoc cref="CopyReplay.Steps"/>
-    public IEnumerable<int> Replay(CopyReplay replay, int range) => _entries.Has(range) || _changes.Has(range)
-        ? replay.Steps(Cut!, range, _entries.Read(range).Concat(_changes.Read(range)))
-        : [];
+    public IEnumerable<int> Replay(CopyReplay replay, int range) =>
+        BatchesOf(range).SelectMany(batch => replay.Steps(Cut!, range, batch.Blocks));
 
     /// <inheritdoc cref="CopyReplay.Keys"/>
     public IEnumerable<(int Database, byte[] Key)> Keys(CopyReplay replay, int range) =>
-        _entries.Has(range) || _changes.Has(range)
-            ? replay.Keys(Cut!, _entries.Read(range).Concat(_changes.Read(range)))
-            : [];
+        BatchesOf(range).SelectMany(batch => replay.Keys(Cut!, batch.Blocks));
 
     public void Dispose()
     {
         _entries.Dispose();
         _changes.Dispose();
     }
+
+    private IEnumerable<Records> BatchesOf(int range) =>
+        KeyBatches.Of(_entries.Read(range).Then(_changes.Read(range)), folder);
 }

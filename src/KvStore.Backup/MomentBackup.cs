@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Security.Cryptography;
 using System.Text;
 using KvStore.Core.Backup;
 using KvStore.Core.Binary;
@@ -62,7 +61,8 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
         var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
         while (await backup.SpoolAsync(choice.Cuts, choice.IsFlush, folder) is { } failed)
             choice.Replace(failed);
-        await BackupFile.WriteAsync(path, backup.ReplayAsync, excludesGroup: false, cancellation);
+        await BackupFile.WriteAsync(
+            path, (file, token) => backup.ReplayAsync(folder, file, token), excludesGroup: false, cancellation);
         return backup._keys.Count;
     }
 
@@ -114,15 +114,18 @@ public sealed class MomentBackup : IEntryVisitor, IDisposable
         return encoder;
     }
 
-    private async Task ReplayAsync(Stream output, CancellationToken cancellation)
+    private async Task ReplayAsync(string folder, Stream output, CancellationToken cancellation)
     {
-        using var replay = new CopyReplay(this, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
+        using var replay = Replays.Create(this, folder);
         await BackupRun.RunStepsAsync(StepsOf, FlushAsync, cancellation);
         Encoder.Complete();
         await FlushAsync();
 
-        IEnumerable<int> StepsOf(int range) => _groups.Where(group => group.Records.Has(range))
-            .SelectMany(group => replay.Steps(group.Cut, range, group.Records.Read(range)));
+        IEnumerable<int> StepsOf(int range) =>
+            from part in _groups
+            from batch in KeyBatches.Of(part.Records.Read(range), folder)
+            from cost in replay.Steps(part.Cut, range, batch.Blocks)
+            select cost;
 
         async Task FlushAsync()
         {

@@ -8,8 +8,8 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Backup;
 
-/// <summary>Keeps records in a temporary file, sorted into ranges, until the backup is written.</summary>
-/// <param name="folder">Gets the file. It is created with the first record.</param>
+/// <summary>Keeps records in a temporary file, sorted into ranges, until they are needed.</summary>
+/// <param name="folder">Gets the file.</param>
 internal sealed class Spool(string folder) : IDisposable
 {
     /// <summary>A larger buffer is not kept for the next page, since each range has one.</summary>
@@ -19,10 +19,15 @@ internal sealed class Spool(string folder) : IDisposable
         new List<(long, int, ulong)>?[RangeSet.Ranges];
 
     private readonly ArrayBufferWriter<byte>?[] _sorted = new ArrayBufferWriter<byte>?[RangeSet.Ranges];
-    private FileStream? _file;
+    private readonly long[] _weights = new long[RangeSet.Ranges];
+    private readonly TemporaryFile _file = new(folder);
+    private long _bufferedBytes;
 
     /// <summary>Whether it also takes patches, and flushes, which go to every range.</summary>
     public bool IsOfLog { get; init; }
+
+    /// <summary>Up to this much stays in memory, so that little data needs no file.</summary>
+    public int BufferBytes { get; init; }
 
     /// <summary>The size of the file.</summary>
     public long Length { get; private set; }
@@ -39,38 +44,59 @@ internal sealed class Spool(string folder) : IDisposable
     {
         foreach (var block in blocks)
             Sort(block.Span);
-        for (var range = 0; range < _sorted.Length; range++)
-        {
-            if (_sorted[range] is not { WrittenCount: > 0 } records)
-                continue;
-            RandomAccess.Write((_file ??= Create()).SafeFileHandle, records.WrittenSpan, Length);
-            (_blocks[range] ??= []).Add((Length, records.WrittenCount, XxHash3.HashToUInt64(records.WrittenSpan)));
-            Length += records.WrittenCount;
-            records.ResetWrittenCount();
-            _sorted[range] = records.Capacity > RetainedBytes ? null : records;
-        }
+        WriteIfFull();
+    }
+
+    /// <summary>Adds a record to a range of the caller's choice.</summary>
+    public void Add(int range, scoped in EntryRecord record)
+    {
+        var buffer = _sorted[range] ??= new();
+        var room = buffer.GetSpan(EntryRecord.MaxSize(record.Key.Length, record.Value.Length));
+        Advance(range, record.Write(room, IncarnationId.None));
+        WriteIfFull();
+    }
+
+    /// <summary>The same for an encoded one.</summary>
+    public void Add(int range, ReadOnlySpan<byte> record)
+    {
+        Buffer(range, record);
+        WriteIfFull();
     }
 
     /// <summary>Forgets the records of a range, or all for null.</summary>
-    public void Discard(int? range) => Array.Clear(_blocks, range ?? 0, range is null ? _blocks.Length : 1);
+    public void Discard(int? range)
+    {
+        foreach (var each in range is { } one ? [one] : Enumerable.Range(0, RangeSet.Ranges))
+        {
+            _bufferedBytes -= _sorted[each]?.WrittenCount ?? 0;
+            (_blocks[each], _sorted[each], _weights[each]) = (null, null, 0);
+        }
+        if (!Array.TrueForAll(_blocks, static blocks => blocks is null))
+            return;
+        _file.Dispose();
+        Length = 0;
+    }
 
-    public bool Has(int range) => _blocks[range] is not null;
+    public bool Has(int range) => _weights[range] > 0;
 
-    /// <summary>The records of a range. A block is valid until the next is read.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> Read(int range)
+    /// <summary>The records of a range, in their order.</summary>
+    public Records Read(int range) => new(ReadBlocks(range), _weights[range]);
+
+    public void Dispose() => _file.Dispose();
+
+    private IEnumerable<ReadOnlyMemory<byte>> ReadBlocks(int range)
     {
         var buffer = new byte[_blocks[range]?.Max(static block => block.Length) ?? 0];
         foreach (var (offset, length, hash) in _blocks[range] ?? [])
         {
-            _file!.Position = offset;
-            _file.ReadExactly(buffer, 0, length);
+            _file.Read(offset, buffer.AsSpan(0, length));
             yield return XxHash3.HashToUInt64(buffer.AsSpan(0, length)) == hash
                 ? buffer.AsMemory(0, length)
                 : throw new IOException($"a temporary file in {folder} is damaged");
         }
+        if (_sorted[range] is { WrittenCount: > 0 } rest)
+            yield return rest.WrittenMemory;
     }
-
-    public void Dispose() => _file?.Dispose();
 
     private void Sort(ReadOnlySpan<byte> rest)
     {
@@ -80,8 +106,8 @@ internal sealed class Spool(string folder) : IDisposable
             var record = EntryRecord.Read(ref rest, IncarnationId.None);
             if (IsOfLog && record.Kind == RecordKind.Flush)
             {
-                foreach (ref var records in _sorted.AsSpan())
-                    (records ??= new()).Write(before[..^rest.Length]);
+                for (var range = 0; range < RangeSet.Ranges; range++)
+                    Buffer(range, before[..^rest.Length]);
                 continue;
             }
             if (record.Kind >= RecordKind.Flush && !IsOfLog)
@@ -89,16 +115,37 @@ internal sealed class Spool(string folder) : IDisposable
             FormatNeeded = Math.Max(FormatNeeded, BackupFormat.VersionNeededBy(record));
             var name = StorageKey.Parse(record.Key);
             HasFieldDeadlines |= name.Collection == KeyTypes.FieldDeadline && record.Kind != RecordKind.Deleted;
-            (_sorted[Slot.Of(record.Key) / RangeSet.SlotsPerRange] ??= new()).Write(before[..^rest.Length]);
+            Buffer(Slot.Of(record.Key) / RangeSet.SlotsPerRange, before[..^rest.Length]);
         }
     }
 
-    private FileStream Create()
+    private void Buffer(int range, ReadOnlySpan<byte> record)
     {
-        var path = Path.Combine(folder, $"kvstore-{Path.GetRandomFileName()}.spool");
-        var file = BackupFile.Create(path, excludesGroup: true);
-        // Without a name, it disappears even if the process is killed.
-        File.Delete(path);
-        return file;
+        record.CopyTo((_sorted[range] ??= new()).GetSpan(record.Length));
+        Advance(range, record.Length);
+    }
+
+    private void Advance(int range, int recordBytes)
+    {
+        _sorted[range]!.Advance(recordBytes);
+        _weights[range] += Records.WeightOf(recordBytes);
+        _bufferedBytes += recordBytes;
+    }
+
+    private void WriteIfFull()
+    {
+        if (_bufferedBytes <= BufferBytes)
+            return;
+        for (var range = 0; range < _sorted.Length; range++)
+        {
+            if (_sorted[range] is not { WrittenCount: > 0 } records)
+                continue;
+            _file.Write(Length, records.WrittenSpan);
+            (_blocks[range] ??= []).Add((Length, records.WrittenCount, XxHash3.HashToUInt64(records.WrittenSpan)));
+            Length += records.WrittenCount;
+            _bufferedBytes -= records.WrittenCount;
+            records.ResetWrittenCount();
+            _sorted[range] = records.Capacity > RetainedBytes ? null : records;
+        }
     }
 }

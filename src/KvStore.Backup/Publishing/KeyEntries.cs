@@ -23,15 +23,17 @@ internal enum EntryUse
 
 /// <summary>The entries and deletions of one key in a backup, which become commands of <c>KVDATA IMPORT</c>.</summary>
 /// <param name="name">The storage key.</param>
-internal sealed class KeyEntries(byte[] name)
+/// <param name="batch">Has its records, among others.</param>
+/// <param name="expiredMs">Values that have expired by then are left out.</param>
+internal sealed class KeyEntries(byte[] name, Records batch, long expiredMs)
 {
     /// <summary>Up to this size, a hash or set keeps the order of its members, which a run would lose.</summary>
     private const int MostSingles = 512;
 
-    /// <summary>A key may exceed the largest array.</summary>
-    private const int BlockBytes = 1024 * 1024;
+    /// <summary>A larger key is read from its batch again while it is sent.</summary>
+    private const int MostHeldBytes = 8 << 20;
 
-    private readonly List<ArrayBufferWriter<byte>> _blocks = [];
+    private ArrayBufferWriter<byte>? _values;
     private List<(byte[] Name, VersionStamp Version)>? _deletions;
     private long _deadlineMs;
     private bool _hasMembers;
@@ -40,6 +42,12 @@ internal sealed class KeyEntries(byte[] name)
 
     /// <summary>The number of values.</summary>
     public int Count { get; private set; }
+
+    /// <summary>About their size.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>True if the values are not in memory.</summary>
+    public bool IsLarge => Bytes > MostHeldBytes;
 
     public int Deletions => _deletions?.Count ?? 0;
 
@@ -54,10 +62,12 @@ internal sealed class KeyEntries(byte[] name)
             (_deletions ??= []).Add((record.Key.ToArray(), record.Version));
             return;
         }
+        if (RestorePlan.HasExpired(record, expiredMs))
+            return;
         var size = EntryRecord.MaxSize(record.Key.Length, record.Value.Length);
-        if (_blocks is [] or [.., { WrittenCount: >= BlockBytes }])
-            _blocks.Add(new(size));
-        _blocks[^1].Advance(record.Write(_blocks[^1].GetSpan(size), IncarnationId.None));
+        Bytes += size;
+        _values = IsLarge ? null : _values ?? new(size);
+        _values?.Advance(record.Write(_values.GetSpan(size), IncarnationId.None));
         _deadlineMs = Count++ > 0 && (_deadlineMs == 0 || record.ExpiresAtMs == 0)
             ? 0
             : Math.Max(_deadlineMs, record.ExpiresAtMs);
@@ -80,12 +90,8 @@ internal sealed class KeyEntries(byte[] name)
         if (use != EntryUse.MergeNewer)
             AddDeletions(key, isCompared: false);
         var isBulk = Count > MostSingles && use != EntryUse.MergeNewer && publisher.Obstacle is null;
-        AddValues(key, isBulk ? new MemberRuns(key, publisher.StageBytes) : null, use == EntryUse.MergeNewer);
-        if (use == EntryUse.MergeNewer)
-        {
-            DeletionsAt = Count;
-            AddDeletions(key, isCompared: true);
-        }
+        var runs = isBulk ? new MemberRuns(key, publisher.StageBytes) : null;
+        key.AddLazily(AddRest(key, runs, use == EntryUse.MergeNewer), isLarge: IsLarge);
         return key;
     }
 
@@ -103,24 +109,41 @@ internal sealed class KeyEntries(byte[] name)
             key.Add(Import(deleted, [Word("DELETED"), .. isCompared ? Newer(version) : []]));
     }
 
-    private void AddValues(StagedKey key, MemberRuns? runs, bool isCompared)
+    // Yields after each block.
+    private IEnumerable<bool> AddRest(StagedKey key, MemberRuns? runs, bool isCompared)
     {
-        foreach (var block in _blocks)
+        foreach (var block in IsLarge ? batch.Blocks : [_values?.WrittenMemory ?? default])
         {
-            for (var rest = block.WrittenSpan; !rest.IsEmpty;)
-            {
-                var record = EntryRecord.Read(ref rest, IncarnationId.None);
-                if (runs is not null && StorageKey.Parse(record.Key) is var member
-                    && MemberRun.Supports(member.Collection))
-                {
-                    runs.Add(member.Collection, member.Member, record.Value, record.ExpiresAtMs);
-                    continue;
-                }
-                byte[][] entry = [record.Value.ToArray(), Word($"{record.ExpiresAtMs}")];
-                key.Add(Import(record.Key.ToArray(), isCompared ? [.. entry, .. Newer(record.Version)] : entry));
-            }
+            AddValues(block.Span, key, runs, isCompared);
+            yield return true;
         }
         runs?.Flush();
-        _blocks.Clear();
+        _values = null;
+        if (!isCompared)
+            yield break;
+        DeletionsAt = Count;
+        AddDeletions(key, isCompared);
     }
+
+    private void AddValues(ReadOnlySpan<byte> records, StagedKey key, MemberRuns? runs, bool isCompared)
+    {
+        byte[] owner = [];
+        while (!records.IsEmpty)
+        {
+            var record = EntryRecord.Read(ref records, IncarnationId.None);
+            var member = StorageKey.Parse(record.Key);
+            if (IsLarge && !(IsLiveValue(record) && member.Owner.In(ref owner).SequenceEqual(name)))
+                continue;
+            if (runs is not null && MemberRun.Supports(member.Collection))
+            {
+                runs.Add(member.Collection, member.Member, record.Value, record.ExpiresAtMs);
+                continue;
+            }
+            byte[][] entry = [record.Value.ToArray(), Word($"{record.ExpiresAtMs}")];
+            key.Add(Import(record.Key.ToArray(), isCompared ? [.. entry, .. Newer(record.Version)] : entry));
+        }
+    }
+
+    private bool IsLiveValue(in EntryRecord record) =>
+        record.Kind != RecordKind.Deleted && !RestorePlan.HasExpired(record, expiredMs);
 }

@@ -141,7 +141,7 @@ public sealed class KeyPublisher
     internal void RequireRoomFor(long heldBytes)
     {
         if (heldBytes > MaxHeldBytes)
-            throw new BackupException("a key or hash tag is too large for this node's memory; use kv restore instead");
+            throw new BackupException("a key is too large for this node's memory; use kv restore instead");
     }
 
     private static byte[] Word(string text) => Encoding.ASCII.GetBytes(text);
@@ -177,6 +177,10 @@ public sealed class KeyPublisher
             }
             batch.Add(key);
             bytes += cost;
+            if (!key.IsUnread)
+                continue;
+            yield return batch;
+            (batch, bytes) = ([], 0);
         }
         if (batch.Count > 0)
             yield return batch;

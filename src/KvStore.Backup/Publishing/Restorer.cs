@@ -19,8 +19,7 @@ public enum RestoreMode
 }
 
 /// <summary>
-/// Publishes the keys of a verified backup, and counts the outcomes. It keeps one range of the backup in memory.
-/// Expired entries are left out.
+/// Publishes the keys of a verified backup, and counts the outcomes. Expired entries are left out.
 /// </summary>
 /// <param name="plan">The backup.</param>
 /// <param name="nowMs">The node's time.</param>
@@ -28,10 +27,12 @@ public enum RestoreMode
 public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
 {
     private byte[] _name = [];
-    private long _heldBytes;
 
     /// <summary>Whether keys that clients write during the restore are overwritten too.</summary>
     public bool Overwrites { get; init; }
+
+    /// <summary>Gets temporary files, if a range of the backup is too large for memory.</summary>
+    public string Folder { get; init; } = Path.GetTempPath();
 
     /// <summary>The keys that were written.</summary>
     public long Restored { get; private set; }
@@ -115,7 +116,7 @@ public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
 
     private IEnumerable<KeyEntries> ReadKeys(KeyPublisher publisher)
     {
-        foreach (var entries in ReadRanges(publisher).SelectMany(static range => range.Keys))
+        foreach (var entries in ReadRanges().SelectMany(range => KeyGroups.Of(range, Folder, publisher, nowMs)))
         {
             if (entries.Count + entries.Deletions > 0)
                 yield return entries;
@@ -125,43 +126,33 @@ public sealed class Restorer(RestorePlan plan, long nowMs, RestoreMode mode)
     }
 
     // Each range as soon as the file has no more of it.
-    private IEnumerable<KeyGroups> ReadRanges(KeyPublisher publisher)
+    private IEnumerable<Records> ReadRanges()
     {
-        var ranges = new KeyGroups?[RangeSet.Ranges];
+        using var ranges = new Spool(Folder) { BufferBytes = KeyBatches.MaxWeight };
         foreach (var (name, version) in plan.Deletions)
-        {
-            (ranges[RestorePlan.RangeOf(name)] ??= new())
-                .Add(new(RecordKind.Deleted, version, VersionStamp.None, 0, name, []));
-        }
-        _heldBytes = ranges.Sum(static keys => keys?.Bytes ?? 0);
+            ranges.Add(RestorePlan.RangeOf(name), new EntryRecord(RecordKind.Deleted, version, default, 0, name, []));
         plan.File.Rewind();
         for (var entry = 1L; ReadEntry(ranges) is { } range; entry++)
         {
-            publisher.RequireRoomFor(_heldBytes);
             if (entry < plan.EndOfRange[range])
                 continue;
-            _heldBytes -= ranges[range]!.Bytes;
-            yield return ranges[range]!;
-            ranges[range] = null;
+            yield return ranges.Read(range);
+            ranges.Discard(range);
         }
-        foreach (var rest in ranges.OfType<KeyGroups>())
-            yield return rest;
+        for (var range = 0; range < RangeSet.Ranges; range++)
+            yield return ranges.Read(range);
     }
 
     // Returns the entry's range; null at the end of the file.
-    private int? ReadEntry(KeyGroups?[] ranges)
+    private int? ReadEntry(Spool ranges)
     {
         if (!plan.File.TryRead(out var record))
             return null;
         var range = RestorePlan.RangeOf(record.Key);
         var name = BackupKeys.StorageKeyOf(record.Key, plan.Encoding, ref _name);
-        var keys = ranges[range] ??= new();
-        _heldBytes -= keys.Bytes;
-        if (RestorePlan.HasExpired(record, nowMs))
-            keys.Of(name);
-        else
-            keys.Add(new(record.Kind, record.Version, VersionStamp.None, record.ExpiresAtMs, name, record.Value));
-        _heldBytes += keys.Bytes;
+        var value = RestorePlan.HasExpired(record, nowMs) ? [] : record.Value;
+        var kept = new EntryRecord(record.Kind, record.Version, VersionStamp.None, record.ExpiresAtMs, name, value);
+        ranges.Add(range, kept);
         return range;
     }
 }

@@ -34,6 +34,9 @@ public sealed class StagedKey(byte[] name, PublishIf condition)
     private readonly Queue<(ReadOnlyMemory<byte> Bytes, long Cost)> _commands = new();
     private readonly StringBuilder _digits = new();
 
+    // Each step adds further commands; null once there are no more.
+    private IEnumerator<bool>? _source;
+
     /// <summary>The storage key.</summary>
     public byte[] Name => name;
 
@@ -59,6 +62,9 @@ public sealed class StagedKey(byte[] name, PublishIf condition)
 
     /// <summary>The mark of its group after the last of them.</summary>
     internal byte[]? Mark { get; set; }
+
+    /// <summary>True if its further commands come from a file, which is gone once the next key is taken.</summary>
+    internal bool IsUnread => _source is not null;
 
     internal bool HasCommands => _commands.Count > 0;
 
@@ -87,9 +93,17 @@ public sealed class StagedKey(byte[] name, PublishIf condition)
         Cost += cost;
     }
 
+    /// <summary>Runs steps that add commands: at once, or for a large key as those are needed.</summary>
+    internal void AddLazily(IEnumerable<bool> steps, bool isLarge)
+    {
+        _source = steps.GetEnumerator();
+        ReadAhead(isLarge ? KeyPublisher.BytesAtOnce : long.MaxValue, commands: 1);
+    }
+
     /// <summary>Removes the next commands up to a cost, but at least a number of them.</summary>
     internal ReadOnlyMemory<byte> Take(long maxCost, int least = 1)
     {
+        ReadAhead(maxCost, least);
         var (taken, before) = (new List<ReadOnlyMemory<byte>>(), Cost);
         while (_commands.TryPeek(out var next) && (taken.Count < least || before - Cost + next.Cost <= maxCost))
         {
@@ -107,5 +121,12 @@ public sealed class StagedKey(byte[] name, PublishIf condition)
     {
         _digits.Append(digits);
         Parts++;
+    }
+
+    // Beyond what the caller takes, so that the rest shows whether more is to come.
+    private void ReadAhead(long cost, int commands)
+    {
+        while (_source is not null && (Cost <= cost || _commands.Count <= commands))
+            _source = _source.MoveNext() ? _source : null;
     }
 }

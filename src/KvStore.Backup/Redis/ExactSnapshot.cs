@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using KvStore.Core.Backup;
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Slots;
 
@@ -11,13 +9,14 @@ public sealed class ExactSnapshot : IDisposable
     private readonly BackupCluster _cluster;
     private readonly SourceCheck _sources;
     private readonly ExactCopy _copy;
+    private readonly string _folder;
 
     /// <summary>Creates an empty snapshot.</summary>
     /// <param name="cluster">The nodes.</param>
     /// <param name="folder">The folder for temporary files.</param>
     public ExactSnapshot(BackupCluster cluster, string folder)
     {
-        (_cluster, _sources) = (cluster, new(cluster));
+        (_cluster, _sources, _folder) = (cluster, new(cluster), folder);
         _copy = new(cluster, _sources, folder, static _ => { });
     }
 
@@ -45,8 +44,7 @@ public sealed class ExactSnapshot : IDisposable
     /// <summary>Yields each key once, with data that has it until the next. Databases alternate.</summary>
     public IEnumerable<(ReplicaData Data, int Database, byte[] Key)> Keys()
     {
-        var seed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
-        using var replay = new CopyReplay(output: null, seed);
+        using var replay = Replays.Create(output: null, _folder);
         for (var range = 0; range < RangeSet.Ranges; range++)
         {
             foreach (var (database, key) in _copy.Groups.SelectMany(group => group.Keys(replay, range)))

@@ -13,7 +13,7 @@ namespace KvStore.Backup.Undo;
 
 /// <summary>
 /// Compares a backup of a moment with one of the present, and spools the writes that lead back. It is a partitioned
-/// hash join: only the digests of one range's keys are in memory. Contents and deadlines count, and versions do not.
+/// hash join: only the digests of one batch's keys are in memory. Contents and deadlines count, and versions do not.
 /// </summary>
 /// <param name="folder">Gets the temporary files.</param>
 /// <param name="mode">Selects the writes. The counts do not depend on it.</param>
@@ -65,7 +65,7 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
     internal IEnumerable<KeyEntries> Steps(KeyPublisher publisher) =>
         from steps in new[] { _deletions, _writes }
         from range in Enumerable.Range(0, RangeSet.Ranges)
-        from key in KeysOf(steps.Read(range), publisher)
+        from key in KeyGroups.Of(steps.Read(range), folder, publisher, expiredMs: 0)
         select key;
 
     internal void Compare(
@@ -79,16 +79,8 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
         {
             var progress = $"comparing: {100 * range / RangeSet.Ranges} %";
             _report = () => report(progress);
-            Visit(then.Read(range), (in record, _, ref state) => state.Then += DigestOf(record));
-            Visit(now.Read(range), (in record, _, ref state) =>
-            {
-                state.Now += DigestOf(record);
-                state.IsUnfinished = StagedCommands.IsUnfinished(record.ExpiresAtMs);
-                state.PresentBytes += Growth.Measure(record);
-            });
-            Visit(now.Read(range), OnPresent);
-            Visit(then.Read(range), OnPast);
-            _keys.Clear();
+            foreach (var batch in KeyBatches.Of([then.Read(range), now.Read(range)], folder))
+                Compare(batch[0], batch[1]);
         }
     }
 
@@ -104,27 +96,29 @@ public sealed class KeyDifference(string folder, UndoMode mode, long nowMs) : ID
         }
     }
 
-    private static IReadOnlyList<KeyEntries> KeysOf(IEnumerable<ReadOnlyMemory<byte>> blocks, KeyPublisher publisher)
-    {
-        var groups = new KeyGroups();
-        foreach (var block in blocks)
-        {
-            for (var rest = block.Span; !rest.IsEmpty;)
-                groups.Add(EntryRecord.Read(ref rest, IncarnationId.None));
-            publisher.RequireRoomFor(groups.Bytes);
-        }
-        return groups.Keys;
-    }
-
     private static UInt128 Hash(in EntryRecord record, long expiresAtMs) =>
         XxHash128.HashToUInt128(record.Value, (long)XxHash3.HashToUInt64(record.Key, expiresAtMs));
 
     private static EntryRecord Deletion(ReadOnlySpan<byte> key, VersionStamp version) =>
         new(RecordKind.Deleted, version, VersionStamp.None, 0, key, []);
 
-    private void Visit(IEnumerable<ReadOnlyMemory<byte>> blocks, RecordAction visit)
+    private void Compare(Records then, Records now)
     {
-        foreach (var block in blocks)
+        Visit(then, (in record, _, ref state) => state.Then += DigestOf(record));
+        Visit(now, (in record, _, ref state) =>
+        {
+            state.Now += DigestOf(record);
+            state.IsUnfinished = StagedCommands.IsUnfinished(record.ExpiresAtMs);
+            state.PresentBytes += Growth.Measure(record);
+        });
+        Visit(now, OnPresent);
+        Visit(then, OnPast);
+        _keys.Clear();
+    }
+
+    private void Visit(Records records, RecordAction visit)
+    {
+        foreach (var block in records.Blocks)
         {
             _report?.Invoke();
             for (var rest = block.Span; !rest.IsEmpty;)

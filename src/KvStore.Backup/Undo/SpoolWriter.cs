@@ -19,8 +19,8 @@ internal sealed class SpoolWriter(string folder) : IDisposable
             Flush();
     }
 
-    /// <summary>The records of a range, in their order. A block is valid until the next is read.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>> Read(int range)
+    /// <summary>The records of a range, in their order.</summary>
+    public Records Read(int range)
     {
         Flush();
         return _spool.Read(range);

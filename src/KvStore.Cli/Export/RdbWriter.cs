@@ -27,24 +27,23 @@ internal enum RdbDialect
 /// </summary>
 internal sealed class RdbWriter
 {
-    private const int FlushBytes = 64 * 1024;
+    public const byte ValkeyExpiringHash = 22;
+    public const byte RedisExpiringHash = 24;
+
     private const int PortableVersion = 10;
-    private const byte ValkeyExpiringHash = 22;
-    private const byte RedisExpiringHash = 24;
     private const byte Library = 0xF5;
     private const byte ExpiryMs = 0xFC;
     private const byte Database = 0xFE;
     private const byte End = 0xFF;
 
-    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private readonly RdbOutput _buffer;
     private readonly Stream _file;
     private readonly RdbDialect _dialect;
-    private ulong _checksum;
     private int _database = -1;
 
     public RdbWriter(Stream file, RdbDialect dialect)
     {
-        (_file, _dialect) = (file, dialect);
+        (_file, _dialect, _buffer) = (file, dialect, new(file));
         _buffer.Write(dialect switch
         {
             RdbDialect.Redis70 => "REDIS0010"u8,
@@ -57,6 +56,15 @@ internal sealed class RdbWriter
     /// <summary>The fields that were written without their deadline.</summary>
     public long LostDeadlines { get; private set; }
 
+    /// <summary>Takes the value after <see cref="BeginKey"/>.</summary>
+    public IBufferWriter<byte> Output => _buffer;
+
+    public static void WriteNumber(IBufferWriter<byte> output, long number)
+    {
+        BinaryPrimitives.WriteInt64LittleEndian(output.GetSpan(sizeof(long)), number);
+        output.Advance(sizeof(long));
+    }
+
     public void WriteLibrary(ReadOnlySpan<byte> code)
     {
         _buffer.Write([Library]);
@@ -68,6 +76,18 @@ internal sealed class RdbWriter
         // Only a server other than KvStore dumps encodings that the file's header does not allow.
         if (payload[0] != RedisExpiringHash && DumpPayload.VersionOf(payload) is > PortableVersion and var version)
             throw new FailedException($"the server dumps RDB version {version}; copy it with redis-cli --rdb");
+        var value = (payload[0], _dialect) switch
+        {
+            (RedisExpiringHash, RdbDialect.Redis70 or RdbDialect.Valkey9) => ConvertHash(payload),
+            (StreamDumpReader.WithCounters, RdbDialect.Redis88) => ReleasedEntries.Convert(payload),
+            _ => payload,
+        };
+        BeginKey(key, value[0]);
+        _buffer.Write(value[1..^DumpPayload.FooterBytes]);
+    }
+
+    public void BeginKey(ExportedKey key, byte type)
+    {
         if (key.Database != _database)
         {
             _database = key.Database;
@@ -79,31 +99,16 @@ internal sealed class RdbWriter
             _buffer.Write([ExpiryMs]);
             WriteNumber(_buffer, key.ExpiresAtMs);
         }
-        var value = (payload[0], _dialect) switch
-        {
-            (RedisExpiringHash, RdbDialect.Redis70 or RdbDialect.Valkey9) => ConvertHash(payload),
-            (StreamDumpReader.WithCounters, RdbDialect.Redis88) => ReleasedEntries.Convert(payload),
-            _ => payload,
-        };
-        _buffer.Write(value[..1]);
+        _buffer.Write([type]);
         RdbText.Write(_buffer, key.Name);
-        _buffer.Write(value[1..^DumpPayload.FooterBytes]);
-        if (_buffer.WrittenCount >= FlushBytes)
-            Flush();
     }
 
     public void Complete()
     {
         _buffer.Write([End]);
-        WriteNumber(_buffer, unchecked((long)Crc64.Of(_buffer.WrittenSpan, _checksum)));
-        Flush();
+        WriteNumber(_buffer, unchecked((long)_buffer.Checksum));
+        _buffer.Flush();
         _file.Flush();
-    }
-
-    private static void WriteNumber(ArrayBufferWriter<byte> output, long number)
-    {
-        BinaryPrimitives.WriteInt64LittleEndian(output.GetSpan(sizeof(long)), number);
-        output.Advance(sizeof(long));
     }
 
     private ReadOnlySpan<byte> ConvertHash(ReadOnlySpan<byte> payload)
@@ -127,12 +132,5 @@ internal sealed class RdbWriter
             WriteNumber(output, deadlineMs == 0 ? -1 : deadlineMs);
         }
         return DumpPayload.Seal(output);
-    }
-
-    private void Flush()
-    {
-        _checksum = Crc64.Of(_buffer.WrittenSpan, _checksum);
-        _file.Write(_buffer.WrittenSpan);
-        _buffer.ResetWrittenCount();
     }
 }

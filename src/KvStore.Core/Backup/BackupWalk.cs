@@ -25,19 +25,30 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     // A cursor is a position, and above it the ticket of the parts that are left, or 0.
     private const int PositionBits = 80;
 
-    private readonly List<byte[]> _chunked = [];
+    /// <summary>After this many bytes, a step of a walk that <see cref="IsStill"/> leaves the rest for later.</summary>
+    private const int BytesPerStep = 1024 * 1024;
+
+    private readonly Queue<byte[]> _chunked = [];
+    private readonly Queue<(byte[] Name, byte[] StorageKey, long ExpiresAtMs)> _postponed = [];
     private readonly ArrayBufferWriter<byte> _part = new();
     private Queue<CopiedEntry> _parts = [];
     private int _range = onlyRange ?? 0;
     private int _pass;
     private ulong _within;
     private bool _hasFoundKey;
+    private long _stepBytes;
+
+    // The next chunk of the first chunked string, and the number of its next part.
+    private (int Chunk, int Part) _next;
 
     /// <summary>A further bound on the size of a part, which must fit in a reply and in a request.</summary>
     public int PartBytes { get; init; } = StringPart.MaxBytes;
 
+    /// <summary>True if nothing is written during the walk. Long values are then read only in their own step.</summary>
+    public bool IsStill { get; init; }
+
     /// <summary>True after the last step.</summary>
-    public bool IsOver => !HasParts && IsPastLastRange;
+    public bool IsOver => !HasParts && _chunked.Count + _postponed.Count == 0 && IsPastLastRange;
 
     /// <summary>Whether parts were read that have not been visited.</summary>
     public bool HasParts => _parts.Count > 0;
@@ -77,15 +88,25 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
             output.Visit(part.Name, new(part.Version, EntryKind.Value, part.ExpiresAtMs, part.Value));
             return 1;
         }
+        if (_postponed.TryDequeue(out var postponed))
+        {
+            if (data.Keyspace.TryGet(postponed.StorageKey, out var entry) && entry.Kind == EntryKind.Value)
+                output.Visit(postponed.Name, entry.WithDeadline(postponed.ExpiresAtMs));
+            return 1;
+        }
+        if (_chunked.Count > 0)
+        {
+            ReadPart();
+            return 1;
+        }
         var (visitor, cursor) = (this, (_within * RangeSet.Ranges) + (uint)_range);
-        _hasFoundKey = false;
+        (_hasFoundKey, _stepBytes) = (false, 0);
         cursor = _pass == 0
             ? data.Scan(cursor, budget: 1, ref visitor)
             : data.Keyspace.ScanKeys(
                 cursor, budget: 1, Keyspace.AllDatabases, data.NowMs, ref visitor, stops: RangeSet.All);
-        foreach (var key in _chunked)
-            ReadChunked(key);
-        _chunked.Clear();
+        while (!IsStill && _chunked.Count > 0)
+            ReadPart();
         _within = cursor % RangeSet.Ranges == (uint)_range ? cursor / RangeSet.Ranges : 0;
         if (_within != 0)
             return _pass == 0 || _hasFoundKey ? 1 : CostOfEmptyStep;
@@ -98,7 +119,7 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
         var name = StorageKey.Parse(key);
         // The last step of a range may run on into the next.
         if (name.IsMember && name.Collection != KeyType.Chunks && Slot.Of(key) / RangeSet.SlotsPerRange == _range)
-            output.Visit(ExpiringField.Join(key, data.Live.FieldDeadlineOf(key)), entry);
+            Show(ExpiringField.Join(key, data.Live.FieldDeadlineOf(key)), key, entry);
     }
 
     void IKeyVisitor.Visit(ReadOnlySpan<byte> key, KeyType type)
@@ -106,36 +127,60 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
         _hasFoundKey = true;
         // Reading chunks may expire some, which a visitor must not do.
         if (type == KeyType.Chunks)
-            _chunked.Add(key.ToArray());
+            _chunked.Enqueue(key.ToArray());
         else if (type == KeyType.String && data.Live.TryGetOwn(key, out var entry))
-            output.Visit(key, entry);
+            Show(key, key, entry);
     }
 
-    private void ReadChunked(byte[] key)
+    // A page or a bucket with cold values may stand for very many bytes.
+    private void Show(ReadOnlySpan<byte> name, ReadOnlySpan<byte> storageKey, in EntryView entry)
+    {
+        if (IsStill && _stepBytes >= BytesPerStep)
+        {
+            _postponed.Enqueue((name.ToArray(), storageKey.ToArray(), entry.ExpiresAtMs));
+            return;
+        }
+        _stepBytes += entry.Length;
+        output.Visit(name, entry);
+    }
+
+    private void ReadPart()
+    {
+        var key = _chunked.Peek();
+        // It may have expired since its last part.
+        var isGone = _next.Part > 0 && data.Live.TypeOfCollection(key) != KeyType.Chunks;
+        if (!isGone && !ReadPart(key))
+            return;
+        _chunked.Dequeue();
+        _next = default;
+    }
+
+    // True after the last.
+    private bool ReadPart(byte[] key)
     {
         var version = data.NewestVersion(key);
         var value = data.Live.ChunkedString(key);
         if (format < BackupFormat.Version && value.Length <= data.LongestPlainBytes)
         {
             output.Visit(key, new(version, EntryKind.Value, value.ExpiresAtMs, value.Value));
-            return;
+            return true;
         }
         var owner = StorageKey.Parse(key);
         var name = new StorageKey(owner.Database, owner.Key, KeyType.Chunks, new byte[Chunks.NameBytes]).ToArray();
         var number = name.AsSpan(^Chunks.NameBytes);
         var (chunk, limitBytes) = (new byte[Chunks.Bytes], Math.Min(data.LongestPlainBytes, PartBytes));
-        for (var (at, index) = (value.NextChunk(0), 0); at != int.MaxValue; index++)
+        var at = value.NextChunk(_next.Chunk);
+        StringPart.Begin(_part, version);
+        do
         {
-            StringPart.Begin(_part, version);
-            do
-            {
-                Chunks.NameOf(at, number);
-                StringPart.Add(_part, version, number, value.ReadChunk(at, chunk));
-                at = value.NextChunk(at + 1);
-            }
-            while (at != int.MaxValue && StringPart.HasRoom(_part, limitBytes));
-            Chunks.NameOf(index, number);
-            _parts.Enqueue(new([.. name], version, value.ExpiresAtMs, StringPart.Complete(_part, at == int.MaxValue)));
+            Chunks.NameOf(at, number);
+            StringPart.Add(_part, version, number, value.ReadChunk(at, chunk));
+            at = value.NextChunk(at + 1);
         }
+        while (at != int.MaxValue && StringPart.HasRoom(_part, limitBytes));
+        Chunks.NameOf(_next.Part, number);
+        _parts.Enqueue(new(name, version, value.ExpiresAtMs, StringPart.Complete(_part, at == int.MaxValue)));
+        _next = (at, _next.Part + 1);
+        return at == int.MaxValue;
     }
 }

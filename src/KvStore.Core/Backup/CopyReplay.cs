@@ -6,7 +6,8 @@ namespace KvStore.Core.Backup;
 
 /// <summary>
 /// Turns the pages of a copy into the entries that clients saw at its cut. It merges them in a scratch replica, as
-/// recovery does, one range at a time. So it needs the memory of the largest range.
+/// recovery does. The caller divides them into batches of whole keys from one range, which must fit in memory apart
+/// from the long values of hashes and chunked strings.
 /// </summary>
 /// <param name="output">Receives the entries of <see cref="Steps"/>; null if that is not used.</param>
 /// <param name="hashSeed">Secret from clients.</param>
@@ -18,19 +19,27 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
     internal static readonly VersionStamp OnlyIfPresent = new(ulong.MaxValue, IncarnationId.None);
 
     private readonly Replica _scratch = new(new ReplicaSettings(), new(1), hashSeed, "backup");
+    private readonly ValueSpill? _spill;
 
-    /// <summary>The range that was loaded last.</summary>
+    /// <summary>The batch that was loaded last.</summary>
     public ReplicaData Data => _scratch.Data;
 
-    /// <summary>Replays a range. It yields the cost of each step, in entries, so that the caller can pause.</summary>
+    /// <summary>Takes those long values. Without one they stay in memory.</summary>
+    public ISpillFile SpillFile { init => _spill = new(Data.Keyspace, value); }
+
+    /// <summary>Replays a batch. It yields the cost of each step, in entries, so that the caller can pause.</summary>
     /// <param name="cut">The cut of the last page.</param>
     /// <param name="range">From 0 to 63.</param>
-    /// <param name="blocks">The range's records: those of the walk first, which keeps the order of fields.</param>
+    /// <param name="blocks">The batch's records: those of the walk first, which keeps the order of fields.</param>
     public IEnumerable<int> Steps(CopyCut cut, int range, IEnumerable<ReadOnlyMemory<byte>> blocks)
     {
         foreach (var cost in Load(cut, blocks))
             yield return cost;
-        var walk = new BackupWalk(Data, output!, BackupFormat.Version, range) { PartBytes = cut.LongestBytes };
+        var walk = new BackupWalk(Data, output!, BackupFormat.Version, range)
+        {
+            PartBytes = cut.LongestBytes,
+            IsStill = true,
+        };
         while (!walk.IsOver)
         {
             // This frees the buffers of the last step.
@@ -39,9 +48,9 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
         }
     }
 
-    /// <summary>Replays a range as <see cref="Steps"/> does, and yields its keys in <see cref="Data"/>.</summary>
+    /// <summary>Replays a batch as <see cref="Steps"/> does, and yields its keys in <see cref="Data"/>.</summary>
     /// <param name="cut">The cut of the last page.</param>
-    /// <param name="blocks">The range's records.</param>
+    /// <param name="blocks">The batch's records.</param>
     public IEnumerable<(int Database, byte[] Key)> Keys(CopyCut cut, IEnumerable<ReadOnlyMemory<byte>> blocks)
     {
         _ = Load(cut, blocks).Count();
@@ -58,11 +67,16 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _scratch.Dispose();
+    public void Dispose()
+    {
+        _scratch.Dispose();
+        _spill?.Dispose();
+    }
 
     private IEnumerable<int> Load(CopyCut cut, IEnumerable<ReadOnlyMemory<byte>> blocks)
     {
         _scratch.Data.Keyspace.Clear();
+        _spill?.Clear();
         _scratch.Data.Keyspace.IsRecovering = true;
         _scratch.Data.Keyspace.RaiseFlushVersion(cut.FlushVersion);
         foreach (var block in blocks)
@@ -88,7 +102,7 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
         return count;
     }
 
-    private static void Apply(in EntryRecord record, Keyspace keyspace)
+    private void Apply(in EntryRecord record, Keyspace keyspace)
     {
         if (record.Replaced == OnlyIfPresent
             && (!keyspace.TryGet(record.Key, out var entry) || entry.WrittenClock > entry.Version.Clock))
@@ -97,6 +111,7 @@ public sealed class CopyReplay(IEntryVisitor? output, ulong hashSeed) : IDisposa
             keyspace.Apply(record.Key, record.Entry, out _, out _);
         else if (keyspace.Documents.VersionOf(record.Key) < record.Version && PatchChain.PatchOf(record) is { } patch)
             keyspace.Documents.TryPatch(record.Key, record.Version, record.ExpiresAtMs, patch);
+        _spill?.OnApplied(record.Key, record.Value.Length);
     }
 
     private sealed class KeyList : IKeyVisitor

@@ -114,7 +114,8 @@ internal sealed class SetAsideWriter : IEntryVisitor
 
     private IEnumerable<int> Walk(Replica replica)
     {
-        for (var walk = new BackupWalk(replica.Data, this, BackupFormat.Version); !walk.IsOver;)
+        var walk = new BackupWalk(replica.Data, this, BackupFormat.Version) { IsStill = true };
+        while (!walk.IsOver)
             yield return walk.Step();
     }
 

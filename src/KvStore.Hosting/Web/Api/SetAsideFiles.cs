@@ -40,7 +40,7 @@ internal sealed class SetAsideFiles(Func<IReadOnlyList<string>> paths, TimeProvi
             request.Http.Response.ContentType = "application/jsonl";
             try
             {
-                var restorer = new Restorer(plan, nowMs, RestoreMode.Newer);
+                var restorer = new Restorer(plan, nowMs, RestoreMode.Newer) { Folder = Path.GetDirectoryName(path)! };
                 await RestoreAsync(request, restorer, plan.Keys);
                 // A key is skipped whole, so the file may still have the only copy of its other members.
                 if (restorer.Kept.Count is > 0 and var kept)
