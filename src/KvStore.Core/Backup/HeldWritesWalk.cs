@@ -18,17 +18,20 @@ public static class HeldWritesWalk
         {
             var isChunk = StorageKey.Parse(write.Name.Span).Collection == KeyType.Chunks;
             if (chunks.Count > 0 && !(isChunk && KeyOfChunk(write).SequenceEqual(KeyOfChunk(chunks[0]))))
-                AddString(chunks, backup, longestValueBytes);
+            {
+                foreach (var cost in AddString(chunks, backup, longestValueBytes))
+                    yield return cost;
+            }
             if (write.Kind == EntryKind.Value && isChunk)
                 chunks.Add(write);
-            else if (write.Kind == EntryKind.Value)
-                backup.Add(RecordOf(ExpiringField.Join(write.Name.Span, write.Field.Ms), write, write.Value.Span));
+            else if (write.Load() is { Kind: EntryKind.Value, Value: var value })
+                backup.Add(RecordOf(ExpiringField.Join(write.Name.Span, write.Field.Ms), write, value.Span));
             else if (write.Kind == EntryKind.Deleted && !isChunk)
                 backup.AddDeletion(write.Name.Span, write.Version);
             yield return 1;
         }
-        if (chunks.Count > 0)
-            AddString(chunks, backup, longestValueBytes);
+        foreach (var cost in chunks.Count > 0 ? AddString(chunks, backup, longestValueBytes) : [])
+            yield return cost;
     }
 
     private static ReadOnlySpan<byte> KeyOfChunk(HeldWrite chunk) => chunk.Name.Span[..^Chunks.NameBytes];
@@ -36,7 +39,8 @@ public static class HeldWritesWalk
     private static EntryRecord RecordOf(ReadOnlySpan<byte> name, HeldWrite write, ReadOnlySpan<byte> value) =>
         new(RecordKind.Value, write.Version, VersionStamp.None, write.Key.Ms, name, value);
 
-    private static void AddString(List<HeldWrite> chunks, BackupEncoder backup, int longestValueBytes)
+    // One part in each step.
+    private static IEnumerable<int> AddString(List<HeldWrite> chunks, BackupEncoder backup, int longestValueBytes)
     {
         var (newest, part) = (chunks.MaxBy(static chunk => chunk.Version), new ArrayBufferWriter<byte>());
         var name = newest.Name.ToArray();
@@ -44,10 +48,14 @@ public static class HeldWritesWalk
         {
             StringPart.Begin(part, newest.Version);
             do
-                StringPart.Add(part, newest.Version, chunks[at].Name.Span[^Chunks.NameBytes..], chunks[at].Value.Span);
+            {
+                var chunk = chunks[at].Load();
+                StringPart.Add(part, newest.Version, chunk.Name.Span[^Chunks.NameBytes..], chunk.Value.Span);
+            }
             while (++at < chunks.Count && StringPart.HasRoom(part, longestValueBytes));
             Chunks.NameOf(index, name.AsSpan(^Chunks.NameBytes));
             backup.Add(RecordOf(name, newest, StringPart.Complete(part, isLast: at == chunks.Count)));
+            yield return 1;
         }
         chunks.Clear();
     }

@@ -80,7 +80,7 @@ public sealed partial class Replica : IDisposable
             _context, _peers, _contents, _stream, Data.Writes, _repairs.Scheduler, Quorum.Tail, Cold);
         Groups = new(Definitions, _status, moves);
         var rebuild = new Rebuild(_context, _peers, _contents, Quorum.Tail, _stream, _collector, Definitions);
-        Returns = new(_context, _peers, _contents, _stream, Data.Writes, rebuild);
+        Returns = new(_context, _peers, _contents, _stream, Data.Writes, Cold, rebuild);
         _life = new(_context, Definitions, _peers, _stream, _collector, _repairs, Quorum, _status, Groups, Returns);
         var relay = new StatusRelay(_context, _peers.Registrations, _peers, Leadership.Connectivity);
         _absent = new(

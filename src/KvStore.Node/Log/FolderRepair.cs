@@ -53,7 +53,7 @@ internal sealed class FolderRepair(
             return false;
         (_tail, _damage) = (tail, report.DeferredDamage);
         var reader = _wasInterrupted ? OpenKept() : new(disk.Files, disk.Open, replica.Persistence.Folder);
-        _survey = (reader, new(reader, replica.Persistence.Folder));
+        _survey = (reader, replica.Persistence.CreateSurvey(reader));
         if (!settings.AcceptDamage)
             replica.Persistence.SuspendRecovery();
         return true;

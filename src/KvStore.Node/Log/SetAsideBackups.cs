@@ -55,6 +55,7 @@ internal sealed class SetAsideBackups(
             List();
             log.Remind(Concerns);
         }
+        log.ReturnWaits(replica.Returns.ReadFailure);
         if (_writer is not null || replica.ElapsedMs < _retryAtMs)
             return;
         if (replica.Returns.MustSetAside)

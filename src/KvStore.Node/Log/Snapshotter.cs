@@ -168,6 +168,8 @@ internal sealed class Snapshotter(
         var cursor = running.Cursor;
         if (replica.Upgrades.Item is { } protocol)
             file.Append(protocol);
+        if (replica.Persistence.SnapshotReturns(ChunkBytes, file.Append))
+            return;
         Calls?.End();
         Append(replica.Persistence.SnapshotChunk(ref cursor, ChunkBytes, Append));
         Calls?.Begin();

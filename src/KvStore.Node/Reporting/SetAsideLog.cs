@@ -10,6 +10,7 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
     private const long ReminderIntervalMs = 3_600_000;
 
     private long _remindAtMs;
+    private string? _readFailure;
 
     public void Written(string path, long entries, Concern concern, MergeObstacle? obstacle)
     {
@@ -29,6 +30,18 @@ internal sealed class SetAsideLog(ILoggingAdapter log, Replica replica)
         "the local data can't be set aside: {0}; the node keeps it{1} and retries until it can",
         why.TrimEnd('.'),
         replica.Returns.MustSetAside ? ", answers LOADING," : "");
+
+    public void ReturnWaits(string? readFailure)
+    {
+        if (readFailure is not null && readFailure != _readFailure)
+        {
+            log.Error(
+                "the writes that only this node had can't be merged yet: {0}; it answers LOADING, and retries. If that "
+                + "lasts, restart it to repair its data folder",
+                readFailure);
+        }
+        _readFailure = readFailure;
+    }
 
     /// <summary>Names the backups at the start, and then once an hour.</summary>
     public void Remind(IReadOnlyList<Concern> concerns)

@@ -194,6 +194,8 @@ internal sealed class ReturnsAreWhole(RunView view) : Invariant(view)
         var (values, versions) = (new DiscardedEntries(replica), owed.Select(static w => w.Version).ToHashSet());
         values.Replicated(version => !versions.Contains(version));
         var held = replica.Returns.Held.Last!;
+        if (held.Pages == ReturnItem.InKeyspace)
+            View.Coverage.Hit("return copied in steps");
         if (held.Obstacle == MergeObstacle.UnknownCutoff)
             View.Coverage.Hit("return without a cutoff");
         return new(

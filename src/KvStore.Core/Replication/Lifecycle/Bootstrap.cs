@@ -31,6 +31,7 @@ internal sealed class Bootstrap(
     public void Load()
     {
         registrar.HeedForgotten();
+        returns.CopyStep();
         AwaitedMajority = null;
         _quorum.CountVoters();
         if (context.Settings.Group.IsSpare)

@@ -50,7 +50,7 @@ public sealed record HeldWritesItem(int Index, ReadOnlyMemory<byte> Writes) : Lo
 
 /// <summary>The return of a forgotten replica. A later item with the same id replaces an earlier one.</summary>
 /// <param name="Id">The identity that was forgotten.</param>
-/// <param name="Pages">The number of <see cref="HeldWritesItem"/>s before its first item.</param>
+/// <param name="Pages">The number of <see cref="HeldWritesItem"/>s before it, or <see cref="InKeyspace"/>.</param>
 /// <param name="Seen">For each origin of the writes, how much the majority had.</param>
 /// <param name="Own">For the same origins, how much the replica had.</param>
 /// <param name="Phase">How far it has come.</param>
@@ -58,6 +58,12 @@ public sealed record HeldWritesItem(int Index, ReadOnlyMemory<byte> Writes) : Lo
 public sealed record ReturnItem(
     ReplicaId Id, int Pages, VersionVector Seen, VersionVector Own, ReturnPhase Phase, MergeObstacle Obstacle) : LogItem
 {
+    /// <summary>
+    /// The pages will follow, and until then the discarded keyspace has the writes. A release before 0.7.0 ignores such
+    /// an item, as one whose pages are missing, and sets that keyspace aside.
+    /// </summary>
+    internal const int InKeyspace = int.MaxValue;
+
     internal static void WriteFields(ByteWriter to, ReturnItem item)
     {
         to.UInt64(item.Id.Value);

@@ -8,7 +8,11 @@ namespace KvStore.Core.Replication.Persisting;
 /// <param name="folder">The replica id in the folder's identity.</param>
 public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : ItemReplay
 {
-    private readonly List<ReadOnlyMemory<byte>> _pages = [];
+    /// <summary>The least <see cref="MaxHeldBytes"/>: as much as the cold values that were read last.</summary>
+    internal const int LeastHeldBytes = 16 << 20;
+
+    private HeldPages _pages = new();
+    private long _heldBytes;
     private long _items;
     private long _unclaimedItems;
     private VersionVector? _snapshotPosition;
@@ -16,6 +20,9 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : ItemR
 
     // An empty registry in the log means that the next one replaces all before it.
     private bool _wasDropped;
+
+    /// <summary>A return with more bytes counts as unreadable, so that its files are kept.</summary>
+    public long MaxHeldBytes { get; init; } = long.MaxValue;
 
     /// <summary>The last identity that is readable.</summary>
     public ReplicaId ReplicaId { get; private set; } = folder;
@@ -141,8 +148,9 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : ItemR
                 break;
             case HeldWritesItem page:
                 if (page.Index == 0)
-                    _pages.Clear();
-                _pages.Add(page.Writes.ToArray());
+                    (_pages, _heldBytes) = (new(), 0);
+                if ((_heldBytes += page.Writes.Length) <= MaxHeldBytes)
+                    _pages.AddLogged(page.Writes.ToArray(), storage: null);
                 break;
             case ReturnItem state:
                 NoteReturn(state);
@@ -155,9 +163,9 @@ public sealed class FolderSurvey(SalvageReader reader, ReplicaId folder) : ItemR
 
     private void NoteReturn(ReturnItem state)
     {
-        var pages = _pages.Count == state.Pages ? [.. _pages] : Returns.GetValueOrDefault(state.Id)?.Pages ?? [];
-        Returns[state.Id] = new(state, state.Phase == ReturnPhase.Done ? [] : pages);
-        _pages.Clear();
+        var pages = _pages.Count == state.Pages ? _pages : Returns.GetValueOrDefault(state.Id)?.Pages ?? new();
+        Returns[state.Id] = new(state, state.Phase == ReturnPhase.Done ? new() : pages);
+        (_pages, _heldBytes) = (new(), 0);
     }
 
     private void NoteData(LogItem item)

@@ -122,6 +122,14 @@ public sealed class Persistence
     /// <summary>Reports that recovery has stopped at damage. This logs nothing, since it may yet be undone.</summary>
     public void SuspendRecovery() => _context.Stage.RequireDonor();
 
+    /// <summary>Creates the survey of this replica's damaged folder.</summary>
+    public FolderSurvey CreateSurvey(SalvageReader reader) => new(reader, Folder)
+    {
+        MaxHeldBytes = _context.Settings.ValuesInMemoryBytes is > 0 and var bytes
+            ? Math.Max(bytes, FolderSurvey.LeastHeldBytes)
+            : long.MaxValue,
+    };
+
     /// <inheritdoc cref="Reconstruction.Begin"/>
     public Reconstruction? Reconstruct(DamagedRecord record, FolderSurvey survey) =>
         Reconstruction.Begin(_context, record, survey);
@@ -196,6 +204,10 @@ public sealed class Persistence
     /// to be stored after the last chunk so that no vector precedes its data.
     /// </summary>
     public IReadOnlyList<LogItem> BeginSnapshot() => _snapshot.Begin();
+
+    /// <summary>Passes on the next held writes that are only on disk. No chunk may be taken while true.</summary>
+    /// <exception cref="IOException">They can't be read, so the snapshot must fail.</exception>
+    public bool SnapshotReturns(int maxBytes, Action<LogItem> append) => _snapshot.NextReturns(maxBytes, append);
 
     /// <summary>Begins to read the cold values of the next chunks. Returns what the first should wait for.</summary>
     public Wait? FetchSnapshotChunk(ulong cursor, int maxBytes) => _snapshot.Fetch(cursor, maxBytes);

@@ -33,6 +33,7 @@ internal sealed class ReplicaSnapshot(
 
     private byte[] _chunk = [];
     private long _number;
+    private IEnumerator<LogItem>? _coldReturns;
 
     private KeptValues Kept => contents.Keyspace.Kept;
 
@@ -67,7 +68,9 @@ internal sealed class ReplicaSnapshot(
             claims.Insert(0, new IdentityItem(context.Identity.ReplicaId, BeginsRebuild: false));
         claims.AddRange(contents.Expiry.Expired);
         claims.AddRange(quorum.Tail.Items);
-        claims.AddRange(returns.Items);
+        var held = returns.BeginSnapshot();
+        _coldReturns = returns.IsCold ? held.GetEnumerator() : null;
+        claims.AddRange(returns.IsCold ? [] : held);
         claims.AddRange(contents.RenewalHistory.BeginSnapshot());
         foreach (var (origin, progress) in origins.Others)
             claims.AddRange(progress.Beyond.Select(r => new BeyondItem(origin, r.First, r.Last, r.Clock)));
@@ -81,6 +84,18 @@ internal sealed class ReplicaSnapshot(
         if (quorum.Electorate.VotesUnder != 0 || quorum.Electorate.IsDamaged)
             claims.Add(new VoterItem(quorum.Electorate.VotesUnder));
         return claims;
+    }
+
+    /// <inheritdoc cref="Persistence.SnapshotReturns"/>
+    public bool NextReturns(int maxBytes, Action<LogItem> append)
+    {
+        var bytes = 0L;
+        while (bytes < maxBytes && _coldReturns?.MoveNext() == true)
+        {
+            append(_coldReturns.Current);
+            bytes += (_coldReturns.Current as HeldWritesItem)?.Writes.Length ?? 0;
+        }
+        return bytes >= maxBytes;
     }
 
     /// <inheritdoc cref="Persistence.FetchSnapshotChunk"/>
@@ -124,6 +139,7 @@ internal sealed class ReplicaSnapshot(
     {
         context.Watermark.SnapshotClock = OriginMark.ClosedClock;
         contents.Patches.TrackSnapshot(isRunning: false);
+        _coldReturns = null;
     }
 
     // A key's own entry is read after its document. It may cover that version, but not a later patch of it.

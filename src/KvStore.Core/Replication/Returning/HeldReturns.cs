@@ -3,26 +3,35 @@ namespace KvStore.Core.Replication.Returning;
 /// <summary>The writes that a replica had and the majority lacked, when it learned that it was forgotten.</summary>
 public sealed class HeldReturn
 {
-    internal HeldReturn(ReturnItem item, IReadOnlyList<ReadOnlyMemory<byte>> pages) => (Item, Pages) = (item, pages);
+    internal HeldReturn(ReturnItem item, HeldPages pages) => (Item, Pages) = (item, pages);
 
     /// <summary>Its identity and state.</summary>
     public ReturnItem Item { get; internal set; }
 
-    internal IReadOnlyList<ReadOnlyMemory<byte>> Pages { get; }
+    /// <summary>Empty while it <see cref="IsInKeyspace"/>.</summary>
+    internal HeldPages Pages { get; set; }
 
-    internal IEnumerable<HeldWrite> Writes => HeldWrite.ReadAll(Pages);
+    /// <summary>True while only the old keyspace has the values.</summary>
+    internal bool IsInKeyspace => Item.Pages == ReturnItem.InKeyspace;
+
+    /// <summary>Its writes while it <see cref="IsInKeyspace"/>. After a restart they must be found again.</summary>
+    internal IEnumerable<HeldWrite>? Outline { get; set; }
+
+    internal IEnumerable<HeldWrite> Writes => Outline ?? Pages.Writes;
 
     internal bool IsLogged => Item.Obstacle != MergeObstacle.OldProtocol;
 
-    internal IEnumerable<LogItem> Items =>
-        IsLogged ? [.. Pages.Select(static (page, index) => new HeldWritesItem(index, page)), Item] : [];
+    /// <summary>True while the values have yet to be copied into the log.</summary>
+    internal bool NeedsCopy => IsInKeyspace && IsLogged;
+
+    internal IEnumerable<LogItem> Items => IsLogged ? Pages.Items.Append(Item) : [];
 }
 
 /// <summary>
 /// Keeps the unfinished returns of a replica in memory and in its log, oldest first. There are several only if it is
 /// forgotten again, or its owner cannot write their files.
 /// </summary>
-internal sealed class HeldReturns(ReplicaContext context)
+internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
 {
     /// <summary>Only a node without a log runs on while it cannot write a file. It then drops the oldest.</summary>
     private const int MaxUnsaved = 16;
@@ -30,7 +39,8 @@ internal sealed class HeldReturns(ReplicaContext context)
     private const ulong PartBit = 1UL << 62;
 
     private readonly List<HeldReturn> _all = [];
-    private readonly List<ReadOnlyMemory<byte>> _restored = [];
+    private HeldPages _restored = new();
+    private HeldCopy? _copy;
 
     public IReadOnlyList<HeldReturn> All => _all;
 
@@ -39,26 +49,60 @@ internal sealed class HeldReturns(ReplicaContext context)
 
     public HeldReturn? Unmerged => _all.Find(static held => held.Item.Phase <= ReturnPhase.Merging);
 
-    public HeldReturn? Unsaved =>
-        context.Stage.IsRecovering ? null : _all.Find(static held => held.Item.Phase == ReturnPhase.Saving);
+    public HeldReturn? Uncopied => _all.Find(static held => held.NeedsCopy);
+
+    public HeldReturn? Unsaved => context.Stage.IsRecovering
+        ? null
+        : _all.Find(static held => held.Item.Phase == ReturnPhase.Saving && !held.NeedsCopy);
 
     /// <summary>True while the only durable copy of some writes is the old keyspace, so it must stay.</summary>
-    public bool BlocksLoading => context.Settings.Durable && _all.Exists(static held => !held.IsLogged);
+    public bool BlocksLoading =>
+        context.Settings.Durable && _all.Exists(static held => !held.IsLogged || held.IsInKeyspace);
 
-    public IEnumerable<LogItem> Items => _all.SelectMany(static held => held.Items);
+    /// <summary>True if some pages are only on disk.</summary>
+    public bool IsCold => _all.Exists(static held => held.Pages.IsCold);
+
+    /// <inheritdoc cref="HeldCopy.Failure"/>
+    public string? CopyFailure => _copy?.Failure;
 
     private bool HasFolder => context.Settings.Durable || context.Settings.HasSetAsideFolder;
 
     public HeldReturn? Find(ReplicaId id) => _all.Find(held => held.Item.Id == id);
 
+    /// <summary>The items of all returns as they are now. A cold page is read when its turn comes.</summary>
+    public IEnumerable<LogItem> BeginSnapshot()
+    {
+        _copy = null;
+        return _all.ConvertAll(static held => held.Items).SelectMany(static items => items);
+    }
+
+    /// <summary>Holds writes of the keyspace. If they exceed one step, their values stay there for now.</summary>
+    /// <exception cref="Storage.Cold.UnreadableValueException">Nothing is held.</exception>
+    public void Hold(ReturnItem item, IEnumerable<HeldWrite> writes)
+    {
+        if (writes.Sum(static write => write.PayloadBytes) > storage.StepBytes)
+        {
+            Add(new(item with { Pages = ReturnItem.InKeyspace }, new()) { Outline = writes });
+            return;
+        }
+        var pages = HeldPages.Load(writes);
+        Add(new(item with { Pages = pages.Count }, pages));
+    }
+
     public void Add(HeldReturn held)
     {
-        if (!context.Settings.Durable && _all.Count >= MaxUnsaved && Unsaved is { } oldest)
-            Enter(oldest, ReturnPhase.Done);
-        _all.Add(held);
-        foreach (var item in held.Items)
-            context.Outbox.Persist(item);
+        Keep(held);
+        Log(held.Items);
         Update(held, held.Item);
+    }
+
+    /// <summary>Logs the next values of a return that <see cref="HeldReturn.NeedsCopy"/>.</summary>
+    public void CopyStep(HeldReturn held)
+    {
+        if (TryCopy(held.Item.Id, held.Writes) is not { } pages)
+            return;
+        (held.Pages, held.Outline, held.Item) = (pages, null, held.Item with { Pages = pages.Count });
+        Enter(held, held.Item.Phase);
     }
 
     public void Enter(HeldReturn held, ReturnPhase phase)
@@ -66,14 +110,14 @@ internal sealed class HeldReturns(ReplicaContext context)
         var isAllowed = phase switch
         {
             ReturnPhase.Loading or ReturnPhase.Merging => held.Item.Phase <= ReturnPhase.Merging,
-            ReturnPhase.Done => held.Item.Phase >= ReturnPhase.Saving || held.Pages.Count == 0,
+            ReturnPhase.Done => held.Item.Phase >= ReturnPhase.Saving || held.Item.Pages == 0,
             _ => true,
         };
         CorruptStateException.ThrowUnless(isAllowed, "Held writes were merged again, or released too early.");
-        var hasFile = held.Pages.Count > 0 && HasFolder;
+        var hasFile = held.Item.Pages > 0 && HasFolder;
         Update(held, held.Item with { Phase = phase == ReturnPhase.Saving && !hasFile ? ReturnPhase.Done : phase });
         if (held.IsLogged)
-            context.Outbox.Persist(held.Item);
+            Log([held.Item]);
     }
 
     public void SetAside(HeldReturn held, MergeObstacle obstacle)
@@ -82,37 +126,68 @@ internal sealed class HeldReturns(ReplicaContext context)
         Enter(held, ReturnPhase.Saving);
     }
 
-    /// <summary>Sets aside some writes of a return that is merged, as a return with an id of its own.</summary>
-    public void SetAsidePart(HeldReturn held, List<ReadOnlyMemory<byte>> pages)
+    /// <summary>
+    /// Sets aside some writes of a return that is merged, as a return with an id of its own. False if that takes
+    /// further calls.
+    /// </summary>
+    public bool TrySetAsidePart(HeldReturn held, IReadOnlyList<HeldWrite> writes)
     {
-        var item = held.Item with
-        {
-            Id = new(held.Item.Id.Value ^ PartBit),
-            Pages = pages.Count,
-            Phase = ReturnPhase.Saving,
-            Obstacle = MergeObstacle.UnknownCutoff,
-        };
-        if (pages.Count > 0 && HasFolder && Find(item.Id) is null)
-            Add(new(item, pages));
+        var id = new ReplicaId(held.Item.Id.Value ^ PartBit);
+        if (writes.Count == 0 || !HasFolder || Find(id) is not null)
+            return true;
+        if (TryCopy(id, writes) is not { } pages)
+            return false;
+        var part = new HeldReturn(held.Item with { Id = id, Pages = pages.Count }, pages);
+        Keep(part);
+        SetAside(part, MergeObstacle.UnknownCutoff);
+        return true;
     }
 
     public void Restore(HeldWritesItem page)
     {
         if (page.Index == 0)
-            _restored.Clear();
+            _restored = new();
         // It points into the reader's buffer.
         if (page.Index == _restored.Count)
-            _restored.Add(page.Writes.ToArray());
+            _restored.AddLogged(page.Writes.ToArray(), storage);
     }
 
     // Pages are missing only if the operator has accepted damage.
     public void Restore(ReturnItem item)
     {
-        if (Find(item.Id) is null && (item.Pages == _restored.Count || item.Pages == 0))
-            _all.Add(new(item, _restored[..item.Pages]));
-        _restored.Clear();
-        if (Find(item.Id) is { } held)
-            Update(held, item);
+        var pages = item.Pages is 0 or ReturnItem.InKeyspace ? new() : item.Pages == _restored.Count ? _restored : null;
+        _restored = new();
+        if (Find(item.Id) is null && pages is not null)
+            _all.Add(new(item, pages));
+        if (Find(item.Id) is not { } held)
+            return;
+        if (held.IsInKeyspace && pages is not null)
+            (held.Pages, held.Item) = (pages, item);
+        Update(held, item with { Pages = held.Item.Pages });
+    }
+
+    private void Keep(HeldReturn held)
+    {
+        if (!context.Settings.Durable && _all.Count >= MaxUnsaved && Unsaved is { } oldest)
+            Enter(oldest, ReturnPhase.Done);
+        _all.Add(held);
+    }
+
+    private HeldPages? TryCopy(ReplicaId id, IEnumerable<HeldWrite> writes)
+    {
+        if (_copy?.Id != id)
+            (_copy, _restored) = (new(id, writes.GetEnumerator(), context.Outbox, storage), new());
+        return _copy.Step() ? _copy.Pages : null;
+    }
+
+    // A replay drops the pages that it has collected when it meets the item of any return.
+    private void Log(IEnumerable<LogItem> items)
+    {
+        foreach (var item in items)
+        {
+            _copy = null;
+            context.Outbox.Persist(item);
+        }
     }
 
     private void Update(HeldReturn held, ReturnItem item)
@@ -120,6 +195,8 @@ internal sealed class HeldReturns(ReplicaContext context)
         Last = held.Item = item;
         if (item.Phase == ReturnPhase.Done)
             _all.Remove(held);
+        if (_all.Count == 0)
+            storage.Blocks.Clear();
         context.Stage.HasUnmergedWrites = Unmerged is not null;
     }
 }

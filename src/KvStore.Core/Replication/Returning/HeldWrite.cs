@@ -21,6 +21,20 @@ internal readonly record struct Deadline(long Ms, VersionStamp Version)
             : default;
 }
 
+/// <summary>Takes the place of a held value that is elsewhere. It exists only in memory.</summary>
+/// <param name="Hash">The value's <see cref="ContentHash.OfValue"/>, if its source needs that.</param>
+/// <param name="Length">The value's length.</param>
+/// <param name="Offset">Where its source has it.</param>
+[StructLayout(LayoutKind.Sequential)]
+internal readonly record struct HeldStub(ulong Hash, int Length, int Offset);
+
+/// <summary>Has the values of <see cref="HeldStub"/>s: the old keyspace, or a page in the log.</summary>
+internal interface IHeldValues
+{
+    /// <inheritdoc cref="HeldWrite.Load"/>
+    HeldWrite Load(in HeldWrite write);
+}
+
 /// <summary>
 /// A string, member or deletion that a returning replica holds while it rebuilds. Unlike an entry of a backup, it has
 /// the versions of its deadlines.
@@ -35,7 +49,7 @@ internal readonly record struct Deadline(long Ms, VersionStamp Version)
 /// <param name="Cause">The unreplicated write for which it is held: itself, a renewal, or another chunk.</param>
 /// <param name="Key">The deadline that it has from its key.</param>
 /// <param name="Field">Its deadline as a field of a hash.</param>
-/// <param name="Value">The value.</param>
+/// <param name="Stored">The value, or its stub.</param>
 internal readonly record struct HeldWrite(
     EntryKind Kind,
     ReadOnlyMemory<byte> Name,
@@ -43,47 +57,61 @@ internal readonly record struct HeldWrite(
     VersionStamp Cause,
     Deadline Key = default,
     Deadline Field = default,
-    ReadOnlyMemory<byte> Value = default)
+    ReadOnlyMemory<byte> Stored = default)
 {
-    /// <summary>A page is one item of the log.</summary>
-    private const int PageBytes = 64 * 1024;
+    /// <summary>Marks the kind of a write with a stub. No such write is logged.</summary>
+    private const byte StubBit = 0x80;
 
-    public static IEnumerable<HeldWrite> ReadAll(IEnumerable<ReadOnlyMemory<byte>> pages)
-    {
-        foreach (var page in pages)
-        {
-            for (var rest = page; !rest.IsEmpty;)
-                yield return Read(ref rest);
-        }
-    }
+    public bool IsStub => Source is not null;
 
-    public static HeldWrite Read(ref ReadOnlyMemory<byte> rest)
+    public HeldStub Stub => MemoryMarshal.Read<HeldStub>(Stored.Span);
+
+    /// <summary>The value of a write that has no stub.</summary>
+    public ReadOnlyMemory<byte> Value => IsStub ? throw new InvalidOperationException("It is not loaded.") : Stored;
+
+    /// <summary>The length of the value.</summary>
+    public int Length => IsStub ? Stub.Length : Stored.Length;
+
+    public long PayloadBytes => (long)Name.Length + Length;
+
+    private IHeldValues? Source { get; init; }
+
+    public static HeldWrite Read(ref ReadOnlyMemory<byte> rest, IHeldValues? source)
     {
         var from = new ByteReader(rest, "held write");
+        var kind = from.Byte();
         var write = new HeldWrite(
-            (EntryKind)from.Byte(), from.Block(), from.Version(), from.Version(), ReadDeadline(ref from),
-            ReadDeadline(ref from), from.Block());
+            (EntryKind)(kind & ~StubBit), from.Block(), from.Version(), from.Version(), ReadDeadline(ref from),
+            ReadDeadline(ref from), from.Block())
+        {
+            Source = (kind & StubBit) == 0 ? null : source,
+        };
         rest = rest[from.Position..];
         return write;
     }
 
-    public static IEnumerable<ReadOnlyMemory<byte>> BytesOf(List<ByteWriter> pages) =>
-        pages.Select(static page => (ReadOnlyMemory<byte>)page.ToArray());
-
     public bool HasExpired(long nowMs) => Key.HasPassed(nowMs) || Field.HasPassed(nowMs);
 
-    public void AppendTo(List<ByteWriter> pages)
+    public HeldWrite WithValue(ReadOnlyMemory<byte> value) => this with { Stored = value, Source = null };
+
+    public HeldWrite WithStub(IHeldValues source, HeldStub stub) =>
+        this with { Stored = MemoryMarshal.AsBytes(new ReadOnlySpan<HeldStub>(in stub)).ToArray(), Source = source };
+
+    public HeldWrite AsExpired() => WithValue(default) with { Kind = EntryKind.Expired };
+
+    /// <summary>The write with its value. One of the old keyspace may have expired meanwhile.</summary>
+    /// <exception cref="Storage.Cold.UnreadableValueException">The value is on disk, and can't be read.</exception>
+    public HeldWrite Load() => Source?.Load(this) ?? this;
+
+    public void WriteTo(ByteWriter to)
     {
-        if (pages is [] or [.., { Length: >= PageBytes * 7 / 8 }])
-            pages.Add(new(PageBytes));
-        var to = pages[^1];
-        to.Byte((byte)Kind);
+        to.Byte((byte)((byte)Kind | (IsStub ? StubBit : 0)));
         to.Block(Name.Span);
         to.Version(Version);
         to.Version(Cause);
         Write(to, Key);
         Write(to, Field);
-        to.Block(Value.Span);
+        to.Block(Stored.Span);
     }
 
     private static void Write(ByteWriter to, Deadline deadline)

@@ -1,4 +1,3 @@
-using KvStore.Core.Binary;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
@@ -13,7 +12,7 @@ internal sealed class Merge(
     ReplicaContext context, Contents contents, ClientWrites writes, Cutoffs cutoffs, ulong floorClock)
 {
     private readonly KnownDeadlines _known = new(contents.RenewalHistory, cutoffs);
-    private readonly List<ByteWriter> _undecided = [];
+    private Dictionary<HeldStub, ReadOnlyMemory<byte>> _values = [];
 
     // The current key from its first value on, whether it was absent before, and the fate of its earlier values.
     private byte[]? _key;
@@ -27,18 +26,20 @@ internal sealed class Merge(
     /// <summary>The clock of the last mutation.</summary>
     public ulong Clock { get; private set; } = Math.Max(floorClock, cutoffs.LastCopyClock);
 
-    /// <summary>Pages of the values that are <see cref="Restoration.SetAside"/>.</summary>
-    public List<ReadOnlyMemory<byte>> Undecided => [.. HeldWrite.BytesOf(_undecided)];
+    /// <summary>The values that are <see cref="Restoration.SetAside"/>.</summary>
+    public List<HeldWrite> Undecided { get; } = [];
 
     private Keyspace Keyspace => contents.Keyspace;
 
     /// <summary>
-    /// Merges one key. That must be one transaction, also because a repeated merge would take the rest of a restored
-    /// key for deleted.
+    /// Merges one key, or its next piece. That must be one transaction, also because a repeated merge would take the
+    /// rest of a restored key for deleted.
     /// </summary>
-    public void Apply(HeldKey key)
+    /// <param name="key">The writes.</param>
+    /// <param name="values">The values of their stubs.</param>
+    public void Apply(HeldKey key, Dictionary<HeldStub, ReadOnlyMemory<byte>> values)
     {
-        _key = null;
+        (_key, _values) = (key.IsFirstPiece ? null : _key, values);
         foreach (var write in key.Writes)
             Apply(key, write);
     }
@@ -68,9 +69,12 @@ internal sealed class Merge(
         var isString = contents.Live.TryGet(_key, out var entry, out var type);
         var currentMs = isString ? entry.ExpiresAtMs : Keyspace.ExpiryOfCollection(_key);
         _wasAbsent = type == KeyType.None || contents.Expiry.Planner.MayBeCollected(_key, currentMs);
-        _restoration = !_wasAbsent ? Restoration.StaysAbsent
-            : key.Writes.Any(NeedsWholeKey) ? Restoration.Restored
+        _restoration = !_wasAbsent && !key.IsSplit ? Restoration.StaysAbsent
+            : key.AllWrites.Any(NeedsWholeKey) ? Restoration.Restored
             : _known.Judge(StorageKey.Parse(_key).Expiry, write.Key, context.NowMs);
+        // The key may be here only because an interrupted merge has restored its first pieces.
+        if (!_wasAbsent && _restoration == Restoration.Restored)
+            _restoration = Restoration.SetAside;
         // A new string carries its own deadline, unless it was renewed since.
         var isReplaced = !StorageKey.NamesMember(write.Name.Span) && cutoffs.IsUnseen(write.Version)
             && (write.Key.Version == write.Version || !IsLater(Keyspace.NewestVersion(_key), write.Version));
@@ -93,7 +97,7 @@ internal sealed class Merge(
         if (_restoration == Restoration.Restored || ofField == Restoration.Restored || Keyspace.HasLapsed(name))
             return true;
         if (_restoration == Restoration.SetAside || ofField == Restoration.SetAside)
-            write.AppendTo(_undecided);
+            Undecided.Add(write);
         return false;
     }
 
@@ -156,7 +160,8 @@ internal sealed class Merge(
         if (rule.HasPassed(context.NowMs))
             Clock = Math.Max(Clock, Math.Max(rule.Version.Clock, (ulong)rule.DeadlineMs << HybridClock.CounterBits));
         var deadlineMs = StorageKey.NamesMember(name) ? _keptMs ?? write.Key.Ms : write.Key.Ms;
-        var entry = new EntryView(Stamp(write.Version), EntryKind.Value, deadlineMs, write.Value.Span);
+        var value = write.IsStub ? _values[write.Stub] : write.Value;
+        var entry = new EntryView(Stamp(write.Version), EntryKind.Value, deadlineMs, value.Span);
         Write(name, entry, reportsRestored: isRestored && !_isReported);
         // A whole key is reported once, and a field that was renewed by itself each time.
         _isReported |= isRestored && (_restoration == Restoration.Restored || !isFieldRenewed);

@@ -14,11 +14,8 @@ namespace KvStore.Core.Replication.Returning;
 /// </remarks>
 public sealed class Returns
 {
-    /// <summary>
-    /// For a merge that is not atomic: a few milliseconds of a tick on each replica, and well below what the
-    /// transport queues.
-    /// </summary>
-    private const int BytesPerSlice = 1024 * 1024;
+    /// <summary>A key of up to this size is one write, however low the ceiling is.</summary>
+    private const int LeastWholeKeyBytes = 4 * MergeRun.BytesPerSlice;
 
     /// <summary>An atomic merge is in memory several times, so it may have only this part of the ceiling.</summary>
     private const int AtomicPart = 8;
@@ -31,7 +28,7 @@ public sealed class Returns
     private readonly Contents _contents;
     private readonly MutationStream _stream;
     private readonly ClientWrites _writes;
-    private Run? _run;
+    private MergeRun? _run;
     private long _nextSliceMs;
     private long? _waitsSinceMs;
     private ulong _stampedClock;
@@ -42,10 +39,11 @@ public sealed class Returns
         Contents contents,
         MutationStream stream,
         ClientWrites writes,
+        ColdTier tier,
         Rebuild rebuild)
     {
         (_context, _peers, _contents, _stream, _writes) = (context, peers, contents, stream, writes);
-        (Held, Rebuild) = (new(context), rebuild);
+        (Held, Rebuild) = (new(context, new(context, tier)), rebuild);
     }
 
     /// <summary>
@@ -63,6 +61,9 @@ public sealed class Returns
     /// <summary>The version of the last FLUSHALL that the majority may lack. It is never repeated.</summary>
     public VersionStamp UnreplicatedFlush { get; private set; }
 
+    /// <summary>The last failed read of the running return, which waits until it succeeds; null for none.</summary>
+    public string? ReadFailure => _run?.Failure ?? Held.CopyFailure;
+
     internal HeldReturns Held { get; }
 
     internal Rebuild Rebuild { get; }
@@ -73,6 +74,9 @@ public sealed class Returns
         && Majority(_peers.Registry) is { Count: > 0 } majority
         && !_peers.All.Any(peer => peer.Health.IsHeard && _peers.IsReachable(peer)
             && majority.Exists(entry => entry.Name == peer.Name));
+
+    // Further slices would pile up in the buffers of the log or of the peers.
+    private bool IsBehind => _stream.Window.IsFull || _peers.Health.Disks.Own.Condition == DiskCondition.Full;
 
     /// <summary>Reports that the backup which <see cref="MustSetAside"/> asked for is on disk.</summary>
     public void CompleteSetAside() => _context.Stage.EndSetAside();
@@ -97,6 +101,21 @@ public sealed class Returns
         var holders = _peers.All
             .Where(peer => peer.Complete && peer.Health.IsHeard && registry.IsCurrent(peer.Replica)).ToList();
         return holders.Count > 0 ? TryHold(Compare(holders, registry)) : Majority(registry).TrueForAll(HasLostData);
+    }
+
+    /// <summary>Logs the next values of a large return, once the rebuild has begun and the keyspace is still.</summary>
+    internal void CopyStep()
+    {
+        if (_context.Stage.IsRecovering || Held.Uncopied is not { } held || held.Item.Id == _context.Identity.ReplicaId)
+            return;
+        // A keyspace was loaded in spite of them only if the operator has accepted the loss of their pages.
+        if (_context.Stage.IsComplete || _context.Stage.Source is not null)
+            held.Outline = [];
+        // The records after the damage may have merged some of them.
+        if (held.Outline is null && _context.Stage.Salvage is not null)
+            Held.SetAside(held, MergeObstacle.UnknownCutoff);
+        held.Outline = WritesOf(held);
+        Held.CopyStep(held);
     }
 
     /// <summary>Drops the history of the renewals that no return can need.</summary>
@@ -135,7 +154,7 @@ public sealed class Returns
             return null;
         CorruptStateException.ThrowUnless(
             _context.Stage is { IsComplete: true, IsServing: false }, "Held writes were merged outside catching up.");
-        if (next.Pages.Count == 0)
+        if (next.Item.Pages == 0)
         {
             Held.Enter(next, ReturnPhase.Done);
             return null;
@@ -144,34 +163,17 @@ public sealed class Returns
             || (_run ??= Start(next, map)) is not { } run || _context.ElapsedMs < _nextSliceMs)
             return null;
         _nextSliceMs = _context.ElapsedMs + SliceIntervalMs;
-        WriteSlice(run);
+        if (!run.IsOver && !(run.HasBegun && IsBehind))
+            run.WriteSlice(_stream, _writes.Scope, _context.LongestAtomicBytes);
         _stampedClock = run.Merge.Clock;
-        if (run.Keys.Count > 0)
+        if (!run.IsOver || !Held.TrySetAsidePart(next, run.Merge.Undecided))
             return null;
         _run = null;
-        Held.SetAsidePart(next, run.Merge.Undecided);
         Held.Enter(next, ReturnPhase.Saving);
         var last = new VersionStamp(_stampedClock, _context.Identity.Incarnation);
         return next.Item.Own
             .Select(own => new MergeReceipt(new(own.Value.Clock, own.Key), last, _stream.Origins.Pending.Last))
             .Aggregate(_peers.Registry, static (registry, receipt) => registry.With(receipt.Entry));
-    }
-
-    private void WriteSlice(Run run)
-    {
-        _stream.PublishPending();
-        _writes.Scope.TryBeginCommand();
-        var bytes = 0L;
-        do
-        {
-            var key = run.Keys.Dequeue();
-            bytes += key.MaxBytes;
-            run.Merge.Apply(key);
-        }
-        while (run.Keys.TryPeek(out var next) && (run.MayBeAtomic || bytes < BytesPerSlice)
-            && _stream.Origins.Pending.Length + next.MaxBytes <= _context.LongestAtomicBytes);
-        _writes.Scope.EndTransaction();
-        _stream.PublishPending();
     }
 
     // Every majority that could forget this replica includes a voter that has the origin's writes up to this clock.
@@ -225,8 +227,8 @@ public sealed class Returns
 
     private void Hold(Cutoffs cutoffs)
     {
-        var unreplicated = new UnreplicatedWrites(_contents, cutoffs, _context.NowMs);
-        var pages = unreplicated.Find();
+        var unreplicated = new UnreplicatedWrites(_context, _contents, cutoffs);
+        var writes = unreplicated.Find();
         var isFlushed = cutoffs.IsUnseen(_contents.Keyspace.FlushVersion);
         if (isFlushed)
         {
@@ -241,10 +243,14 @@ public sealed class Returns
             : _context.Stage.Salvage is not null ? MergeObstacle.UnknownCutoff
             : MergeObstacle.None;
         var id = _context.Identity.ReplicaId;
-        Held.Add(new(new(id, pages.Count, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle), pages));
+        Held.Hold(new(id, Pages: 0, cutoffs.Seen, cutoffs.Own, ReturnPhase.Loading, obstacle), writes);
     }
 
-    private Run? Start(HeldReturn next, SlotMap map)
+    private IEnumerable<HeldWrite> WritesOf(HeldReturn held) => held is { IsInKeyspace: true, Outline: null }
+        ? new UnreplicatedWrites(_context, _contents, new(held.Item)).Find()
+        : held.Writes;
+
+    private MergeRun? Start(HeldReturn next, SlotMap map)
     {
         // A log may end between the rebuild and the item that sets these writes aside.
         if (next.Item.Obstacle != MergeObstacle.None)
@@ -259,30 +265,30 @@ public sealed class Returns
             SetAside(next, MergeObstacle.MovedSlots);
             return null;
         }
+        var atomicBytes = Math.Min(
+            _contents.Ceiling.LowestBytes is > 0 and var ceiling ? ceiling / AtomicPart : long.MaxValue,
+            _context.LongestAtomicBytes);
+        var keys = new HeldKeys(next.Pages);
         // The first attempt may have run out of memory.
-        var atomicBytes = next.Item.Phase == ReturnPhase.Merging ? 0
-            : _contents.Ceiling.LowestBytes is > 0 and var ceiling ? ceiling / AtomicPart
-            : long.MaxValue;
+        var mayBeAtomic = next.Item.Phase != ReturnPhase.Merging && keys.PayloadBytes <= atomicBytes;
         Held.Enter(next, ReturnPhase.Merging);
         _contents.Expiry.ExpireRestored();
         var cutoffs = new Cutoffs(next.Item, _peers.Registry, _stream.Origins);
-        var keys = HeldKey.Group(next.Pages);
-        var bytes = keys.Sum(static key => key.PayloadBytes);
-        var mayBeAtomic = bytes <= Math.Min(atomicBytes, _context.LongestAtomicBytes);
         // The phase must reach the log before the turn that may run out of memory.
-        if (mayBeAtomic && bytes > BytesPerSlice)
+        if (mayBeAtomic && keys.PayloadBytes > MergeRun.BytesPerSlice)
         {
             _context.Outbox.Flush();
             _nextSliceMs = _context.ElapsedMs + SliceIntervalMs;
         }
-        return new(new(_context, _contents, _writes, cutoffs, floor), keys, mayBeAtomic);
+        var merge = new Merge(_context, _contents, _writes, cutoffs, floor);
+        return new(merge, keys, mayBeAtomic, wholeKeyBytes: Math.Max(atomicBytes, LeastWholeKeyBytes));
     }
 
     // The operator is told to restore such a file, which would undo the deletion of a key that was only renewed.
     private void SetAside(HeldReturn held, MergeObstacle obstacle)
     {
         var isUncertain = obstacle != MergeObstacle.OtherDatabase
-            && new KnownDeadlines(_contents.RenewalHistory, new(held.Item)).HasOnlyRenewedValue(held.Writes);
+            && new KnownDeadlines(_contents.RenewalHistory, new(held.Item)).HasOnlyRenewedValue(WritesOf(held));
         Held.SetAside(held, isUncertain ? MergeObstacle.UnknownCutoff : obstacle);
     }
 
@@ -335,6 +341,4 @@ public sealed class Returns
             : !peer.Health.IsStuck && (!entry.Complete
                 || RegisteredReplica.ByAge.Compare(entry, registry.Find(_context.Identity.ReplicaId)) < 0);
     }
-
-    private sealed record Run(Merge Merge, Queue<HeldKey> Keys, bool MayBeAtomic);
 }

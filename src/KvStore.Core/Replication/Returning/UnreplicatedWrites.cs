@@ -1,32 +1,39 @@
 using System.Text;
-using KvStore.Core.Binary;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 
 namespace KvStore.Core.Replication.Returning;
 
 /// <summary>
-/// Copies the writes above the cutoffs out of a keyspace. First comes the rest of the keys that were renewed or are
+/// Finds the writes above the cutoffs in a keyspace. First comes the rest of the keys that were renewed or are
 /// chunked, which the majority may have lost. Then come the values as they were written, which queues and consumer
-/// groups rely on. The deletions come last.
+/// groups rely on. The deletions come last. Long values stay in the keyspace, which must not change until they are
+/// loaded.
 /// </summary>
-internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, long nowMs) : IEntryVisitor
+internal sealed class UnreplicatedWrites(ReplicaContext context, Contents contents, Cutoffs cutoffs)
+    : IEntryVisitor, IHeldValues
 {
     private const int EntriesPerStep = 100_000;
 
+    /// <summary>The offset in the stub of a chunk that is a part of its string's base.</summary>
+    private const int InBase = 1;
+
     // By storage key in Latin-1: the newest write for which all of it is held.
     private readonly Dictionary<string, VersionStamp> _wholeKeys = new(StringComparer.Ordinal);
-    private readonly List<ByteWriter> _unsorted = [];
-    private readonly List<ByteWriter> _values = [];
-    private readonly List<ByteWriter> _deletions = [];
 
     /// <summary>Whether the majority is certain to lack every write that was found.</summary>
     public bool AreExact { get; private set; } = true;
 
     private Keyspace Keyspace => contents.Keyspace;
 
-    /// <summary>Returns pages of <see cref="HeldWrite"/>s. It walks the keyspace at once.</summary>
-    public List<ReadOnlyMemory<byte>> Find()
+    private HeldPages Rest => field ??= new(this);
+
+    private HeldPages Values => field ??= new(this);
+
+    private HeldPages Deletions => field ??= new(this);
+
+    /// <summary>Walks the keyspace at once, and reads no cold value.</summary>
+    public IEnumerable<HeldWrite> Find()
     {
         if (cutoffs.IsEmpty)
             return [];
@@ -36,10 +43,26 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
         while (cursor != 0);
         foreach (var (key, cause) in _wholeKeys)
             AddWhole(Encoding.Latin1.GetBytes(key), cause);
-        var unsorted = HeldWrite.ReadAll(HeldWrite.BytesOf(_unsorted));
-        foreach (var write in unsorted.Order(Comparer<HeldWrite>.Create(Compare)))
-            Add(_values, write);
-        return [.. HeldWrite.BytesOf(_values), .. HeldWrite.BytesOf(_deletions)];
+        _wholeKeys.Clear();
+        var order = Values.Close().Placed.Select(static each => (each.Write.Cause, each.Place)).ToArray();
+        Array.Sort(order, Compare);
+        return Rest.Close().Writes.Concat(order.Select(each => Values[each.Place])).Concat(Deletions.Close().Writes);
+    }
+
+    HeldWrite IHeldValues.Load(in HeldWrite write)
+    {
+        var name = write.Name.Span;
+        if (write.Stub.Offset != InBase)
+        {
+            var isThere = Keyspace.TryGet(name, out var entry) && entry.Kind == EntryKind.Value;
+            return isThere ? write.WithValue(entry.Value.ToArray()) : write.AsExpired();
+        }
+        var chunk = StorageKey.Parse(name);
+        var key = chunk.Owner.ToArray();
+        if (contents.Live.TypeOfCollection(key) != KeyType.Chunks)
+            return write.AsExpired();
+        var value = contents.Live.ChunkedString(key).ReadChunk(Chunks.NumberOf(chunk.Member), new byte[Chunks.Bytes]);
+        return write.WithValue(value.ToArray());
     }
 
     void IEntryVisitor.Visit(ReadOnlySpan<byte> key, in EntryView entry)
@@ -52,12 +75,13 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
             AddSingle(key, entry, renewal);
     }
 
-    // The members of a run share a version, and a walk shows a queue's pages backwards.
-    private static int Compare(HeldWrite one, HeldWrite other) => one.Cause != other.Cause
-        ? one.Cause.CompareTo(other.Cause)
-        : one.Name.Span.SequenceCompareTo(other.Name.Span);
-
     private static VersionStamp Later(VersionStamp one, VersionStamp other) => one > other ? one : other;
+
+    // The members of a run share a version, and a walk shows a queue's pages backwards.
+    private int Compare((VersionStamp Cause, long Place) one, (VersionStamp Cause, long Place) other) =>
+        one.Cause != other.Cause
+            ? one.Cause.CompareTo(other.Cause)
+            : Values[one.Place].Name.Span.SequenceCompareTo(Values[other.Place].Name.Span);
 
     private void AddUnseen(ReadOnlySpan<byte> name, in EntryView entry, VersionStamp written)
     {
@@ -76,12 +100,12 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
         {
             // A move backdates its tombstones to their own clock. Their keys live on in another group.
             if ((ulong)entry.ExpiresAtMs != entry.Version.Clock)
-                Add(_deletions, new(EntryKind.Deleted, name.ToArray(), entry.Version, written));
+                Add(Deletions, new(EntryKind.Deleted, name.ToArray(), entry.Version, written));
         }
         else if (!parsed.IsMember && contents.Live.TypeOfCollection(name) is not KeyType.None and var type)
         {
             // Newer members hide this string, so its only effect is to delete older ones.
-            Add(_deletions, new(EntryKind.Deleted, name.ToArray(), written, written));
+            Add(Deletions, new(EntryKind.Deleted, name.ToArray(), written, written));
             if (type == KeyType.Chunks)
                 NoteWhole(parsed, written);
         }
@@ -103,54 +127,65 @@ internal sealed class UnreplicatedWrites(Contents contents, Cutoffs cutoffs, lon
             return;
         var rule = Keyspace.RuleOf(name);
         var deadlineMs = rule.DeadlineOf(entry.Version, entry.ExpiresAtMs);
-        var write = Hold(name.ToArray(), new(entry.Version, entry.Kind, deadlineMs, entry.Value), cause);
-        if (entry.IsLapsed || write.HasExpired(nowMs))
-            Add(_deletions, write with { Kind = EntryKind.Expired, Value = default });
+        var write = Hold(name.ToArray(), new(entry.Version, entry.Kind, deadlineMs, entry.Stored), cause);
+        if (entry.IsLapsed || write.HasExpired(context.NowMs))
+            Add(Deletions, write.AsExpired());
         else if (cause == entry.Version || !cutoffs.IsUnseen(rule.Version))
-            Add(_unsorted, write);
+            Add(Values, write);
     }
 
     private void AddWhole(byte[] key, VersionStamp cause)
     {
         var rule = Keyspace.RuleOf(key);
-        if (rule.HasPassed(nowMs) && cutoffs.IsUnseen(rule.Version))
-            Add(_deletions, new(EntryKind.Expired, key, rule.Version, cause, new(rule.DeadlineMs, rule.Version)));
+        if (rule.HasPassed(context.NowMs) && cutoffs.IsUnseen(rule.Version))
+            Add(Deletions, new(EntryKind.Expired, key, rule.Version, cause, new(rule.DeadlineMs, rule.Version)));
         if (contents.Live.TryGet(key, out var own, out var type))
         {
             AddRest(key, own, cause);
             return;
         }
-        var based = contents.Live.ChunksOfBase(key);
-        foreach (var (chunk, value) in based)
-        {
-            var deadlineMs = Keyspace.ExpiryOfCollection(key);
-            AddRest(chunk, new(Keyspace.NewestVersion(chunk), EntryKind.Value, deadlineMs, value), cause);
-        }
-        var members = new Members(this, key, type, cause, based.Count);
+        var members = new Members(this, key, type, cause, AddBase(key, cause));
         contents.Live.VisitMembers(key, ref members);
+    }
+
+    // Returns the number of chunks that take the place of the string's base.
+    private int AddBase(byte[] key, VersionStamp cause)
+    {
+        var count = contents.Live.TryGetBase(key, out var own) ? Chunks.CountFor(own.Length) : 0;
+        var owner = StorageKey.Parse(key);
+        var (number, deadlineMs) = (new byte[Chunks.NameBytes], Keyspace.ExpiryOfCollection(key));
+        for (var at = 0; at < count; at++)
+        {
+            var name = new StorageKey(owner.Database, owner.Key, KeyType.Chunks, Chunks.NameOf(at, number)).ToArray();
+            var entry = new EntryView(Keyspace.NewestVersion(name), EntryKind.Value, deadlineMs, []);
+            Add(Rest, Hold(name, entry, cause).WithStub(this, new(Hash: 0, Chunks.Bytes, InBase)));
+        }
+        return count;
     }
 
     private void AddRest(byte[] name, in EntryView entry, VersionStamp cause)
     {
         if (!cutoffs.IsUnseen(entry.Version) || StorageKey.Parse(name).Collection == KeyType.Chunks)
-            Add(_values, Hold(name, entry, cause));
+            Add(Rest, Hold(name, entry, cause));
     }
 
     // The entry has its effective deadline. A SET or DEL of the key ends a deadline just as PERSIST does.
     private HeldWrite Hold(byte[] name, in EntryView entry, VersionStamp cause)
     {
-        var value = entry.Value.ToArray();
+        var (length, isLong) = (entry.Length, entry.Length >= context.Settings.LeastColdBytes);
+        var value = isLong ? [] : entry.Value.ToArray();
         var own = Keyspace.TryGet(StorageKey.Parse(name).Owner.ToArray(), out var key) ? key.Version : default;
         var deadline = new Deadline(entry.ExpiresAtMs, Later(own, Keyspace.RuleOf(name).Version));
         var field = Deadline.OfField(Keyspace, name, entry.Version);
-        return new(EntryKind.Value, name, entry.Version, cause, deadline, field, value);
+        var write = new HeldWrite(EntryKind.Value, name, entry.Version, cause, deadline, field, value);
+        return isLong ? write.WithStub(this, new(Hash: 0, length, Offset: 0)) : write;
     }
 
-    private void Add(List<ByteWriter> pages, in HeldWrite write)
+    private void Add(HeldPages pages, in HeldWrite write)
     {
         AreExact &= cutoffs.IsExact(write.Cause)
             && (!cutoffs.IsUnseen(write.Version) || cutoffs.IsExact(write.Version));
-        write.AppendTo(pages);
+        pages.Add(write);
     }
 
     private readonly struct Members(

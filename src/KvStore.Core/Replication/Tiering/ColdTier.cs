@@ -57,6 +57,9 @@ public sealed unsafe class ColdTier
     public IEnumerable<UnreadableValueException> Errors =>
         Reader.Damaged.Values.Where(static damage => damage.IsOver).Select(static damage => damage.Error);
 
+    /// <summary>The pages of a return that are only on disk.</summary>
+    internal ColdBlocks Blocks => field ??= new(_keyspace);
+
     private ColdReader Reader => _keyspace.Cold;
 
     /// <summary>Begins to use a data folder, before its recovery. A second call does nothing.</summary>
@@ -73,6 +76,7 @@ public sealed unsafe class ColdTier
     {
         try
         {
+            Blocks.Place(file, offset, items);
             _placement?.Place(file, offset, items);
         }
         catch (IOException)
@@ -83,8 +87,11 @@ public sealed unsafe class ColdTier
 
     /// <summary>Takes a block of the snapshot that is being written.</summary>
     /// <exception cref="IOException">The snapshot must fail.</exception>
-    public void OnSnapshotBlock(string file, long offset, ReadOnlyMemory<byte> items) =>
+    public void OnSnapshotBlock(string file, long offset, ReadOnlyMemory<byte> items)
+    {
+        Blocks.Place(file, offset, items);
         _placement?.Place(file, offset, items);
+    }
 
     /// <summary>Reports the end of a snapshot.</summary>
     /// <param name="firstSegment">The first segment that it needs; null if it was not published.</param>

@@ -10,7 +10,6 @@ public sealed class AtomicMergeTests
 {
     private const int Members = 40;
     private const string KeyByKey = "40 1 0, 40 1 40, 40 40 40, 0 40 40";
-    private static readonly byte[] Value = new byte[40_000];
 
     [Theory]
     [InlineData(4_000_000, "40 1 0, 0 40 40")]
@@ -25,6 +24,29 @@ public sealed class AtomicMergeTests
         Diverge(stage);
 
         StatesOfMerge(stage).ShouldBe(expected);
+    }
+
+    [Fact]
+    public void A_key_beyond_the_bound_of_one_write_goes_in_pieces()
+    {
+        using var stage = new AbsenceStage(durable: false, with: static s => s with { CapacityBytes = 32_000_000 });
+        Diverge(stage, valueBytes: 110_000);
+
+        StatesOfMerge(stage).ShouldBe(
+            "40 1 0, 40 1 10, 40 1 20, 40 1 30, 40 1 40, 40 11 40, 40 21 40, 40 31 40, 40 41 40, 0 40 40");
+    }
+
+    [Fact]
+    public void A_kill_between_the_pieces_of_a_key_loses_none()
+    {
+        using var stage = new AbsenceStage(with: static s => s with { CapacityBytes = 32_000_000 });
+        Diverge(stage, valueBytes: 110_000);
+        stage.StepUntil(() => stage.Nodes[0].Data.CountMembers("copy"u8).Live > 0);
+
+        stage.Cluster.Kill(stage.Nodes[2]);
+        stage.Cluster.Join(stage.Cluster.StartAgain(stage.Nodes[2].Incarnation));
+
+        StatesOfMerge(stage).ShouldEndWith("0 40 40");
     }
 
     [Fact]
@@ -61,14 +83,14 @@ public sealed class AtomicMergeTests
         StatesOfMerge(stage).ShouldBe("40 1 0, 0 40 40");
     }
 
-    private static void Diverge(AbsenceStage stage)
+    private static void Diverge(AbsenceStage stage, int valueBytes = 40_000)
     {
         stage.Cluster.Turn(stage.Nodes[0], static r => Fill(r, [1], "from"));
         stage.Cluster.Turn(stage.Nodes[0], static r => r.Writes.Set(AbsenceStage.Field("to", "old"), [1]));
         stage.Outvote(2);
         stage.Write(2, "from", null);
         stage.Write(2, "to", null);
-        stage.Cluster.Turn(stage.Nodes[2], static r => Fill(r, Value, "to", "copy"));
+        stage.Cluster.Turn(stage.Nodes[2], r => Fill(r, new byte[valueBytes], "to", "copy"));
         stage.Cluster.Run(1_000);
         stage.Cut();
     }
