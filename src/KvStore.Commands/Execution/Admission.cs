@@ -191,12 +191,12 @@ internal sealed partial class Admission(
     {
         if (state.Closed is not null && !spec.IsAnsweredWhileLoading)
             return state.Closed;
-        if (state.WriteRefusal is not null && spec.Writes)
+        if (state.WriteRefusal is not null && spec.Writes && !(spec.Name == "flushall" && views.Server.TakesFlush))
             return state.WriteRefusal;
         if (!spec.NeedsRoom || _eviction.IsActive || views.Databases[0].MakeRoom())
             return null;
         counters.Rejected++;
-        return Errors.OutOfMemory;
+        return _writes.DiskRefusal ?? Errors.OutOfMemory;
     }
 
     // May it run anywhere? Null if so; otherwise it is refused, or queued in a transaction.

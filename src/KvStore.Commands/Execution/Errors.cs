@@ -146,4 +146,8 @@ internal static class Errors
 
     /// <summary>Redis takes a monitor for a kind of replica.</summary>
     public const string NotForMonitors = "ERR " + "Replica can't interact with the keyspace";
+
+    /// <summary>The error for a write for which no room could be made, in memory or on the disk.</summary>
+    public static string NoRoom(ref readonly CommandContext context) =>
+        context.Replica.Data.Writes.DiskRefusal ?? OutOfMemory;
 }

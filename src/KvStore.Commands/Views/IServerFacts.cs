@@ -35,6 +35,9 @@ public interface IServerInfo
     /// </summary>
     string? WriteRefusal { get; }
 
+    /// <summary>True if FLUSHALL is exempt from that, because it is the last way to make room on a full disk.</summary>
+    bool TakesFlush => false;
+
     /// <summary>
     /// Keeps lines of settings for the next start; called on any thread, and throws as files do. Null where the node
     /// was started without a file.

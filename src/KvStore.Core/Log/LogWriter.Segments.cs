@@ -9,9 +9,6 @@ namespace KvStore.Core.Log;
 /// </content>
 public sealed partial class LogWriter
 {
-    // A segment takes at most one part in so many of what is free.
-    private const int SpaceShare = 4;
-
     private const int RewriteBytes = 256 * 1024;
 
     private readonly List<long> _segments = [];
@@ -29,32 +26,9 @@ public sealed partial class LogWriter
     private long _spareSize;
     private long _nextSize;
     private string? _createError;
-    private string? _roomError;
     private IDiskFile? _spare;
     private bool _sealing;
     private long _retired;
-
-    /// <summary>
-    /// About how many bytes the next snapshot takes, or what is left of one under way. While it has room no segment is
-    /// created that would leave it less: only a snapshot makes the log shorter, and a log that has taken all the space
-    /// would stay as it is for ever. The log then <see cref="AwaitsSnapshot"/>.
-    /// </summary>
-    public long SnapshotBytes { get; set; }
-
-    /// <summary>
-    /// True when a snapshot would give back more than it takes. The log then leaves it even the space that is too
-    /// little: what another program gives back later would else be too little again.
-    /// </summary>
-    public bool IsLongerThanSnapshot { get; set; }
-
-    /// <summary>
-    /// True while the next segment waits for a snapshot to make room. When the current one is full too, the log is
-    /// blocked.
-    /// </summary>
-    public bool AwaitsSnapshot => _roomError is not null;
-
-    /// <summary>True while a snapshot is under way: the log takes nothing that it still needs.</summary>
-    internal bool HasSnapshot { get; set; }
 
     /// <summary>Segments in the folder, the spare one not counted.</summary>
     public int Segments => _segments.Count;
@@ -70,11 +44,6 @@ public sealed partial class LogWriter
     /// <summary>The next segment; null until it exists.</summary>
     internal SegmentMarker? Spare => _spare is null ? null : new(_created, _spareSize);
 
-    private bool IsOutOfRoom => AwaitsSnapshot && (Written.Offset >= _size || BytesBeyondSize > _settings.RecordBytes);
-
-    // Of the items that wait, so much finds no room in what the current segment has reserved.
-    private long BytesBeyondSize => Math.Clamp(Written.Offset + BufferedBytes - _size, 0, BufferedBytes);
-
     private bool IsPastSize =>
         (Written.Offset >= _size || Written.Segment == _retired) && _spare is not null && !_stopped;
 
@@ -88,6 +57,7 @@ public sealed partial class LogWriter
         {
             var name = LogFormat.SegmentName(_segments[0]);
             Delete(name, KeptAtMs(name));
+            _sealedBytes.Remove(_segments[0]);
             _segments.RemoveAt(0);
         }
     }
@@ -151,41 +121,15 @@ public sealed partial class LogWriter
         }
     }
 
-    // Where there is little space most of it is left to the next snapshot, without which the log gives none back.
     private void CreateSegment(long number, LogPosition before)
     {
         (_created, _before) = (number, before);
-        var free = _disk.FreeBytes;
-        var smallest = Math.Min(_nextSize, _settings.FirstSegmentBytes);
-        _spareSize = Math.Clamp(free / SpaceShare, smallest, _nextSize);
-        (_createError, _roomError) = (null, null);
-        if (free < smallest)
-        {
-            _createError = $"{free} bytes are free";
+        if (!TrySizeSegment(out _spareSize))
             return;
-        }
-        // What has waited for the disk goes into the current segment at once, whatever the size of that.
-        var room = free - SnapshotBytes - (SnapshotBytes > 0 ? BytesBeyondSize : 0);
-        if ((HasSnapshot || IsLongerThanSnapshot || free >= SnapshotBytes) && room < _spareSize)
-        {
-            // Of a log of one segment a snapshot would give nothing back.
-            if (room < smallest && (HasSnapshot || _segments.Count > 1))
-            {
-                _roomError = $"{free} bytes are free, and the next snapshot needs {SnapshotBytes}";
-                return;
-            }
-            _spareSize = Math.Max(smallest, room);
-        }
         var header = new LogHeader(
             LogFileKind.Segment, number, _tail.Replica, before, _settings.TellsOnlyClaimed ? _disk.Boot : 0);
         _creation = new CreateFile(LogFormat.SegmentName(number), header.ToArray(), _spareSize);
         _disk.Submit(_creation);
-    }
-
-    private void RetrySegment()
-    {
-        if ((_createError ?? _roomError) is not null && _creation is null && Failure is null)
-            CreateSegment(_created, _before);
     }
 
     private void OnCreated(DiskDone done)
@@ -222,8 +166,17 @@ public sealed partial class LogWriter
         _disk.Submit(_trim);
     }
 
+    private void OnTrimmed()
+    {
+        _trim = null;
+        _tail.File!.Dispose();
+        RetrySegment();
+    }
+
     private void EnterSpare()
     {
+        if (_current is not null)
+            _sealedBytes[Written.Segment] = CurrentBytes;
         _current?.Dispose();
         _current = _spare;
         _spare = null;
@@ -233,7 +186,7 @@ public sealed partial class LogWriter
         Written = Synced = new LogPosition(_created, LogHeader.Size);
         _size = _spareSize;
         _marker.Write(new SegmentMarker(_created, _size));
-        _nextSize = Math.Min(_size * 2, _settings.SegmentBytes);
+        _nextSize = Math.Clamp(_size * 2, SmallestBytes, _settings.SegmentBytes);
         CreateSegment(_created + 1, new LogPosition(_created, 0));
     }
 

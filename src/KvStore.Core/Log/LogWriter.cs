@@ -45,8 +45,13 @@ public sealed partial class LogWriter : IDisposable
         _tail = tail;
         _marker = new MarkerWriter(disk, tail.Markers, Delete);
         _settings = settings ?? new LogSettings();
-        _nextSize = Math.Min(_settings.FirstSegmentBytes, _settings.SegmentBytes);
+        _nextSize = SmallestBytes;
         _segments.AddRange(tail.Segments);
+        foreach (var number in tail.Segments)
+        {
+            _sealedBytes[number] =
+                number == tail.End.Segment ? tail.End.Offset : LengthOf(disk, LogFormat.SegmentName(number));
+        }
         LogRecord.Begin(_buffer);
         Written = Synced = tail.End;
         if (tail.Sealed is not null)
@@ -87,12 +92,12 @@ public sealed partial class LogWriter : IDisposable
     /// </summary>
     public bool CanWrite => _current is not null && !_sealing && !_stopped && Failure is null;
 
-    /// <summary>True while there is no space, for the log or for its next segment: the owner refuses client writes, and
+    /// <summary>True while there is no space for the log, not even in its reserve: the owner refuses client writes, and
     /// calls <see cref="Write"/> from time to time, which tries again.</summary>
     public bool IsBlocked => BlockedBy is not null;
 
     /// <summary>The error that says why there is no space; null while there is.</summary>
-    public string? BlockedBy => _writeError ?? _createError ?? (IsOutOfRoom ? _roomError : null);
+    public string? BlockedBy => _writeError ?? _createError ?? (IsReserveSpent ? Shortage : null);
 
     /// <summary>
     /// A sync that failed. What was not synced before may be lost, whatever a later one said: the owner stops the node.
@@ -120,8 +125,8 @@ public sealed partial class LogWriter : IDisposable
     public LogPosition Write()
     {
         RetrySegment();
-        // Peers go on sending while clients are refused, and a segment can grow beyond its size.
-        if (!CanWrite || IsOutOfRoom)
+        // Peers go on sending while clients are refused.
+        if (!CanWrite || ReserveLeftBytes < 0)
             return Written;
         if (BufferedBytes > 0)
             WriteRecords(LogRecordKind.Batch);
@@ -190,7 +195,7 @@ public sealed partial class LogWriter : IDisposable
         else if (ReferenceEquals(done.Request, _creation))
             OnCreated(done);
         else if (ReferenceEquals(done.Request, _trim))
-            _tail.File!.Dispose();
+            OnTrimmed();
         else
             return _marker.OnDone(done) || OnDeleted(done);
         return true;

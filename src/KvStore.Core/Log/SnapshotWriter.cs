@@ -48,12 +48,19 @@ public sealed class SnapshotWriter : IDisposable
         _settings = settings ?? new LogSettings();
         _replica = tail.Replica;
         _older = [.. tail.Snapshots];
+        PublishedBytes = _older.Sum(name => LogWriter.LengthOf(disk, name));
         _number = tail.NextSnapshot - 1;
         Published = (_older.Max(static name => LogFormat.TrySnapshot(name, out var n) ? n : (long?)null) ?? 0, 0);
     }
 
     /// <summary>The newest snapshot, or 0; and the first segment that it needs, if this process wrote it.</summary>
     public (long Number, long FirstSegment) Published { get; private set; }
+
+    /// <summary>The size of the snapshots that the next one replaces.</summary>
+    public long PublishedBytes { get; private set; }
+
+    /// <summary>True while a replaced or failed snapshot still takes its space.</summary>
+    public bool IsDeleting => _deletions.Count > 0;
 
     /// <summary>True from <see cref="Begin"/> until the snapshot is published, has failed or was abandoned.</summary>
     public bool IsActive => _creation is not null || _file is not null;
@@ -208,7 +215,7 @@ public sealed class SnapshotWriter : IDisposable
         _log.Truncate(ReplayFrom);
         _log.Counters.Snapshots++;
         Published = (_number, ReplayFrom.Segment);
-        _log.Counters.LastSnapshotBytes = _offset;
+        PublishedBytes = _log.Counters.LastSnapshotBytes = _offset;
     }
 
     // An error of a sync is told once: one that is under way may not be overtaken by that of the publication.
@@ -244,8 +251,6 @@ public sealed class SnapshotWriter : IDisposable
         }
         _offset += _block.Length;
         _unsynced += _block.Length;
-        // What is written needs no more room.
-        _log.SnapshotBytes = Math.Max(_log.SnapshotBytes - _block.Length, 0);
         LogRecord.Begin(_block);
         return true;
     }

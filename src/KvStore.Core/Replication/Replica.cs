@@ -221,6 +221,7 @@ public sealed partial class Replica : IDisposable
         _contents.Expiry.LogStep();
         Health.Tick(Quorum.Electorate.Voters, Quorum.Electorate.Size);
         _contents.Ceiling.Tick(Health);
+        Data.Writes.NoteLimits();
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick(hasPaused);
         _status.SendIfDue();
@@ -252,7 +253,7 @@ public sealed partial class Replica : IDisposable
         Copies.Tick();
         Cold.Tick();
         _contents.Scrub();
-        Data.Reads.Tick();
+        Data.Reads.Tick(Data.Writes.IsLimited);
         Markers.Tick();
         Leadership.Update();
         _status.SendIfLeaderChanged();

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using KvStore.Core.Memory;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage.Cold;
+using KvStore.Core.Storage.Sets;
 
 namespace KvStore.Core.Storage;
 
@@ -68,6 +69,24 @@ public sealed unsafe partial class Keyspace
 
     /// <summary>The bytes of the values that are only on disk.</summary>
     public long ColdBytes => Cold.Files is null ? 0 : Sum(static p => p.Counts.ColdBytes);
+
+    /// <summary>Bytes in records and cold values, and the number of members: of all, and of tombstones.</summary>
+    internal ((long Bytes, long Members) All, (long Bytes, long Members) Dead) Stored
+    {
+        get
+        {
+            var (bytes, members, deadBytes, deadMembers) = (_arena.UsedBytes - _arena.PendingBytes, 0L, 0L, 0L);
+            foreach (var partition in _partitions)
+            {
+                var counts = partition.Counts;
+                bytes += counts.ColdBytes;
+                members += counts.Entries - counts.Own - counts.Rules;
+                deadBytes += counts.TombstoneBytes;
+                deadMembers += counts.PagedTombstones;
+            }
+            return ((bytes, members), (deadBytes, deadMembers));
+        }
+    }
 
     internal ColdReader Cold => _codec.Cold;
 
@@ -215,6 +234,18 @@ public sealed unsafe partial class Keyspace
     /// <summary>False if no later <see cref="SampleForEviction"/> can find one of the present keys.</summary>
     internal bool MayHaveEvictable(KeyRegion? only, bool isVolatile) =>
         Enumerable.Range(0, Partitions).Any(range => CountEvictable(range, only ?? Pins.Everything, isVolatile) > 0);
+
+    /// <summary>About how many bytes each member of a collection saves in memory by its packed value.</summary>
+    internal int PackingBytesOf(ReadOnlySpan<byte> key)
+    {
+        var place = Find(key, out var partition);
+        if (partition.MembersOf(place.Key).WithValues is not { Exists: true } set)
+            return 0;
+        var (bytes, left) = (0, MaxDraws);
+        for (var walk = new PlaceWalk(place, set); left-- > 0 && walk.MoveNext();)
+            bytes = Math.Max(bytes, walk.Place.Read(_codec).Stored.Raw.Length - walk.Place.Header.ValueLength);
+        return bytes;
+    }
 
     private long CountEvictable(int range, KeyRegion region, bool isVolatile)
     {

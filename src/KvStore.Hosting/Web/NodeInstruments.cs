@@ -133,6 +133,9 @@ internal sealed class NodeInstruments : IDisposable
         Gauge("log.failed", "1 while the log can't be written.", static s => s.Log.LogFailure is null ? 0 : 1);
         Gauge("disk.fault", "1 while the disk is full, hangs, or is much slower than a peer's.", static s =>
             s.Upkeep.Disks.Any(disk => disk.IsFault && disk.Node == s.Name) ? 1 : 0);
+        Gauge("disk.data", "Estimated size of the data in a snapshot.", static s => s.Upkeep.DiskDataBytes, "By");
+        Gauge("disk.ceiling", "Size of data that the group's smallest disk has room for; 0 if unknown.", static s =>
+            s.Upkeep.DiskCeilingBytes, "By");
         Counter("log.written", "Bytes written to the log.", static s => s.Log.WrittenBytes, "By");
         Counter("log.write.failures", "Writes to the log that failed.", static s => s.Log.FailedWrites);
         Counter("log.syncs", "Log fsync calls.", static s => s.Log.Syncs);

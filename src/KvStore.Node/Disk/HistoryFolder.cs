@@ -44,6 +44,9 @@ internal sealed class HistoryFolder : IHistoryFolder
             var paths = names.Select(name => Path.Combine(_kept, name)).ToList();
             try
             {
+                // First, or their space would count as free twice.
+                var bytes = paths.Where(File.Exists).Sum(static path => new FileInfo(path).Length);
+                Volatile.Write(ref _bytes, Math.Max(0, Bytes - bytes));
                 paths.ForEach(File.Delete);
                 if (paths.Count > 0)
                     FileSync.SyncFolderOf(paths[0]);

@@ -1,5 +1,6 @@
 using KvStore.Commands.Views;
 using KvStore.Core.Log;
+using KvStore.Core.Replication.Entries;
 
 namespace KvStore.Node.Log;
 
@@ -43,6 +44,13 @@ internal static class DiskInfo
         info.Field("snapshots_failed", writer.Counters.SnapshotsFailed);
         info.Field("snapshot_longest_slice_us", (long)snapshots.LongestChunk.TotalMicroseconds);
         info.Field("snapshot_last_bytes", writer.Counters.LastSnapshotBytes);
+    }
+
+    public static void AppendCeiling(InfoText info, DiskCeiling ceiling)
+    {
+        info.Field("disk_data_bytes", ceiling.DataBytes);
+        info.Field("disk_ceiling_bytes", ceiling.Bytes);
+        info.Field("disk_ceiling_node", ceiling.Node);
     }
 
     public static void AppendRecovery(InfoText info, StartupRecovery recovery)

@@ -19,6 +19,9 @@ internal interface IStoreLog
     /// <summary>Why clients can't write at the moment, as the error that they get; null when they can.</summary>
     string? Refusal { get; }
 
+    /// <summary>True if the log refuses writes, but FLUSHALL would make room.</summary>
+    bool TakesFlush => false;
+
     /// <summary>True while the log can't be written, and <see cref="Refusal"/> says why.</summary>
     bool IsBlocked { get; }
 

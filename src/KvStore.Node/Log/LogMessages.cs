@@ -22,6 +22,12 @@ internal sealed record SnapshotStep : INoSerializationVerificationNeeded
     public static readonly SnapshotStep Instance = new();
 }
 
+/// <summary>The store to itself while writers wait for a snapshot: one chunk, without the timer. Not lost.</summary>
+internal sealed record AwaitedSnapshotStep : INoSerializationVerificationNeeded
+{
+    public static readonly AwaitedSnapshotStep Instance = new();
+}
+
 /// <summary>The store to itself while it writes a set-aside backup: the next part. Not lost.</summary>
 internal sealed record SetAsideStep : INoSerializationVerificationNeeded
 {

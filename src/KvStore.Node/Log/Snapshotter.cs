@@ -56,6 +56,10 @@ internal sealed class Snapshotter(
         ? schedule.LeadOver(Math.Max(running.Chunks * ChunkBytes, file.WrittenBytes))
         : 0;
 
+    /// <summary>True if writers wait for the next chunk, and it can be written at once.</summary>
+    public bool IsAwaited => schedule.HoldsWriters && file.CanAppend
+        && _running is { HasAllChunks: false, Read: not { IsOver: false } };
+
     /// <summary>How long the last snapshot took; null before the first.</summary>
     public TimeSpan? LastDuration { get; private set; }
 
@@ -93,9 +97,8 @@ internal sealed class Snapshotter(
                 Step();
             return;
         }
-        schedule.ReserveRoom();
         // It would fail at a damaged value, perhaps after copying nearly everything.
-        _isWanted |= replica.Ready && replica.Cold.Damaged == 0 && schedule.CheckDue();
+        _isWanted |= replica.Cold.Damaged == 0 && schedule.IsDue();
         // The claims should cover only written items. On a full disk they may cover buffered ones too: if those reach
         // the log, recovery replays them again, which only costs time.
         var awaitsWrite = replica.Persistence.HasUnwritten || (log.BufferedBytes > 0 && !log.IsBlocked);
@@ -104,8 +107,8 @@ internal sealed class Snapshotter(
         _isWanted = false;
         _running = new(replica.Persistence.BeginSnapshot(), time.GetTimestamp(), replica.Status.Changes);
         LongestChunk = TimeSpan.Zero;
-        schedule.OnBegun();
         file.Begin(log.Written);
+        schedule.OnBegun();
         timers.StartPeriodicTimer(
             SnapshotStep.Instance, SnapshotStep.Instance, schedule.IsUrgent ? UrgentChunkInterval : ChunkInterval);
     }
@@ -202,7 +205,6 @@ internal sealed class Snapshotter(
         if (ended.IsAbandoned)
         {
             // It does not count as ended, so a waiting client waits for the next one.
-            schedule.OnAbandoned();
             _isWanted = true;
             return;
         }

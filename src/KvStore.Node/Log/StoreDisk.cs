@@ -28,6 +28,7 @@ internal sealed class StoreDisk : IStoreLog
     private readonly ArchiveLink _archive;
     private ITimerScheduler? _timers;
     private bool _isRepairStepQueued;
+    private bool _isSnapshotStepQueued;
     private bool _isColdMarkDue;
 
     // The completed syncs in the store's mailbox. Raised by the disk's thread, and lowered on the store's turn.
@@ -77,6 +78,8 @@ internal sealed class StoreDisk : IStoreLog
     public long Answerable => Log.Answerable;
 
     public string? Refusal => Log.Refusal;
+
+    public bool TakesFlush => Log.Writer is { HasRoomForFlush: true } && !_replica.Disks.IsHung;
 
     public bool IsBlocked => Log.IsBlocked;
 
@@ -149,7 +152,14 @@ internal sealed class StoreDisk : IStoreLog
 
     public void SyncIfDue(bool mayBlock) => Log.SyncIfDue(mayBlock);
 
-    public void SnapshotIfDue() => _snapshots?.BeginIfDue();
+    public void SnapshotIfDue()
+    {
+        _snapshots?.BeginIfDue();
+        if (_isSnapshotStepQueued || _snapshots is not { IsAwaited: true })
+            return;
+        _isSnapshotStepQueued = true;
+        new Reminder(_store, AwaitedSnapshotStep.Instance).TellAtEndOfRound();
+    }
 
     public void Tick()
     {
@@ -218,10 +228,9 @@ internal sealed class StoreDisk : IStoreLog
             case CopySearchStep:
                 _copySearches.OnStep();
                 return true;
-            case SnapshotStep:
-                Log.Calls.Begin();
-                _snapshots?.Step();
-                Log.Calls.End();
+            case SnapshotStep or AwaitedSnapshotStep:
+                _isSnapshotStepQueued &= message is SnapshotStep;
+                StepSnapshot();
                 return true;
             case SetAsideStep:
                 _setAside.Step();
@@ -238,6 +247,7 @@ internal sealed class StoreDisk : IStoreLog
         if (Log.Writer is { } writer)
             DiskInfo.AppendLog(info, writer, _snapshots!);
         info.Field("replies_held", repliesHeld);
+        DiskInfo.AppendCeiling(info, _replica.Data.Writes.Disk);
         _scrub?.AppendInfo(info);
         info.Field("history_enabled", _history is { Refusal: null } ? 1 : 0);
         info.Field("history_bytes", _retention?.Bytes ?? 0);
@@ -247,6 +257,16 @@ internal sealed class StoreDisk : IStoreLog
         info.Field("history_purging", _retention is { IsPurging: true } ? 1 : 0);
         _setAside.AppendInfo(info);
         DiskInfo.AppendRecovery(info, Recovery);
+    }
+
+    private void StepSnapshot()
+    {
+        if (_snapshots is { IsAwaited: true })
+            _replica.Window.Log.RenewPatience();
+        Log.Calls.Begin();
+        _snapshots?.Step();
+        Log.Calls.End();
+        Log.Room?.Refresh();
     }
 
     private void OnRecoverStep()
@@ -287,8 +307,9 @@ internal sealed class StoreDisk : IStoreLog
         _operatorLog.Recovered(report, Recovery.Duration, _settings.Folder, _disk is FileDisk { WasUsed: true });
         SetColdMark();
         var writer = Log.Open(tail);
-        var schedule = new SnapshotSchedule(_disk, _settings, _replica, writer, report.LogBytes);
         var file = new SnapshotWriter(_disk, writer, tail) { Stored = _replica.Cold.OnSnapshotBlock };
+        Log.Room = new(_disk, _settings.Folder, _replica, writer, file);
+        var schedule = new SnapshotSchedule(Log.Room, _settings, _replica, writer, report.LogBytes);
         _snapshots = new(file, schedule, writer, _replica, _operatorLog, _time, _timers!)
         {
             Latency = Log.Latency,
@@ -341,7 +362,9 @@ internal sealed class StoreDisk : IStoreLog
         Log.Calls.Begin();
         var isKnown = writer.OnDone(done) || _snapshots!.OnDone(done);
         Log.Calls.End();
-        if (isKnown)
-            Log.CheckSync();
+        if (!isKnown)
+            return;
+        Log.CheckSync();
+        Log.Room!.Refresh();
     }
 }

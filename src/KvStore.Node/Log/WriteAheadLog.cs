@@ -56,6 +56,9 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
     /// <summary>Null until recovery has finished.</summary>
     public LogWriter? Writer { get; private set; }
 
+    /// <summary>Null until recovery has finished.</summary>
+    public DiskRoom? Room { get; set; }
+
     /// <summary>The number of completed syncs.</summary>
     public long Syncs { get; private set; }
 
@@ -150,7 +153,10 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             Append(writer, item);
             _isSyncAwaited |= item is ClockReservationItem or RegistryItem or ProtocolItem;
         }
-        if (writer.IsBlocked && time.GetElapsedTime(_lastAttemptAt) < RetryInterval)
+        // A deletion that has made the data smaller extends the log's reserve.
+        if (writer.IsBlocked && items.Count > 0)
+            Room?.Refresh();
+        if (writer.IsBlocked && time.GetElapsedTime(_lastAttemptAt) < RetryInterval && !writer.FitsReserve)
             return MayPublish;
         _lastAttemptAt = writer.IsBlocked ? time.GetTimestamp() : 0;
         if (HasBuffered || writer.IsBlocked)
@@ -160,7 +166,9 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             Calls.End();
         }
         var unsyncedBytes = PacesWriters(writer) ? UnsyncedBytes(writer) + writer.BufferedBytes : 0;
-        replica.Window.Log.Report(unsyncedBytes + SnapshotLagBytes);
+        Room?.Update();
+        var heldBytes = Room is { HoldsWriters: true } && !writer.IsBlocked ? replica.Window.Log.LimitBytes : 0;
+        replica.Window.Log.Report(unsyncedBytes + SnapshotLagBytes + heldBytes);
         return MayPublish;
     }
 
@@ -173,7 +181,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
             UnsyncedBytes = UnsyncedBytes(writer),
             BlockedMs = longestMs,
             BlockedTotalMs = slowTotalMs,
-            IsFull = writer.IsBlocked,
+            IsFull = writer.IsBlocked || Room?.Refusal is not null,
             HasUnwritten = HasBuffered,
         };
     }

@@ -9,6 +9,9 @@ internal static class UpkeepConcerns
     /// <summary>The fewest voters that keep a majority when one fails.</summary>
     private const int TolerantVoters = 3;
 
+    /// <summary>The share of the disk's ceiling from which the data is near it.</summary>
+    private const double Near = 0.8;
+
     /// <summary>A snapshot needs room for the data, and the log may grow by as much meanwhile.</summary>
     private const int CopiesOfRoom = 2;
 
@@ -35,11 +38,8 @@ internal static class UpkeepConcerns
             };
         if ((upkeep.ClockFault ?? upkeep.ClockContradiction) is { } fault)
             yield return new("clock", $"the node does not trust its time: {fault}", "synchronize the clocks with NTP");
-        var neededBytes = Math.Max(LeastFreeBytes, CopiesOfRoom * (status.Data.Bytes + status.Data.Cold.Bytes));
-        if (upkeep.FreeDiskBytes is { } free && free < neededBytes)
-            yield return new("disk",
-                $"the data folder's disk has {free >> 20} MB free; a snapshot and the log may need {neededBytes >> 20} MB",
-                "free some space or enlarge the disk, because a full one stops writes");
+        if (OfSpace(status) is { } space)
+            yield return space;
         if (upkeep.DamageQuestion is { } question)
             yield return new("data", question, DamagedFiles.Remedy(upkeep.Gateway));
         foreach (var path in upkeep.DamagedFolders)
@@ -62,6 +62,25 @@ internal static class UpkeepConcerns
             yield return archive;
         foreach (var rdb in upkeep.OfRdb)
             yield return rdb;
+    }
+
+    private static Concern? OfSpace(NodeStatus status)
+    {
+        var upkeep = status.Upkeep;
+        if (upkeep.DiskCeilingBytes is > 0 and var ceiling && upkeep.DiskDataBytes > ceiling * Near)
+            return new("disk",
+                $"the data takes {upkeep.DiskDataBytes >> 20} MiB on disk, and writes "
+                    + $"{(upkeep.EvictsAnyKey ? "evict keys" : "fail with OOM")} above the {ceiling >> 20} MiB "
+                    + $"that the disk of {upkeep.DiskCeilingNode} has room for",
+                "delete keys, free some space or enlarge that disk", "keys")
+            {
+                // A cache is meant to be full.
+                IsAdvice = upkeep.EvictsAnyKey,
+            };
+        var neededBytes = Math.Max(LeastFreeBytes, CopiesOfRoom * (status.Data.Bytes + status.Data.Cold.Bytes));
+        return upkeep.FreeDiskBytes is not { } free || free >= neededBytes ? null : new("disk",
+            $"the data folder's disk has {free >> 20} MB free; a snapshot and the log may need {neededBytes >> 20} MB",
+            "free some space or enlarge the disk, because a full one stops writes");
     }
 
     private static string? BackupProblem(BackupAge backup)

@@ -29,6 +29,15 @@ public sealed record UpkeepFigures
     /// <summary>The node of the group whose memory sets that size.</summary>
     public string CeilingNode { get; init; } = "";
 
+    /// <summary>The size of the data on disk, without tombstones.</summary>
+    public long DiskDataBytes { get; init; }
+
+    /// <summary>The size that the smallest disk of the group has room for; 0 if unknown.</summary>
+    public long DiskCeilingBytes { get; init; }
+
+    /// <summary>The node with that disk.</summary>
+    public string DiskCeilingNode { get; init; } = "";
+
     /// <summary>The free space of the data folder's disk.</summary>
     public long? FreeDiskBytes { get; init; }
 

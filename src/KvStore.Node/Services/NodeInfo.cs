@@ -105,6 +105,8 @@ internal sealed class NodeInfo(
     public string? WriteRefusal =>
         log.Refusal ?? (replica.Status.Refusal is { } refusal && !IsWarmingUp ? "MISCONF " + refusal : null);
 
+    public bool TakesFlush => replica.Leadership.IsLeading && replica.Status.Refusal is null && log.TakesFlush;
+
     public void Disconnect(ClientSession client) => clients.Disconnect(client);
 
     /// <summary>Samples the memory and the traffic; called with the store's timer.</summary>

@@ -41,7 +41,7 @@ internal sealed class StatusReporter(
             StartedAtMs = views.Server.StartedAtMs,
             Membership = views.Cluster.Self.Status,
             IsLoading = views.Server.Loading,
-            WriteRefusal = views.Server.WriteRefusal,
+            WriteRefusal = views.Server.WriteRefusal ?? replica.Data.Writes.Disk.Own.Refusal,
             Commands = commands.Statistics.Figures(),
             Search = commands.SearchFigures,
             IsRebuildingIndexes = commands.IsRebuildingIndexes,

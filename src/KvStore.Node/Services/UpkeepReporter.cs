@@ -31,6 +31,9 @@ internal sealed class UpkeepReporter(NodeEnvironment node, Replica replica, ISer
             MachineMemoryBytes = MachineMemory.Bytes,
             CeilingBytes = replica.Status.MemoryCeiling.Bytes,
             CeilingNode = replica.Status.MemoryCeiling.Node,
+            DiskDataBytes = replica.Data.Writes.Disk.DataBytes,
+            DiskCeilingBytes = replica.Data.Writes.Disk.Bytes,
+            DiskCeilingNode = replica.Data.Writes.Disk.Node,
             ClockFault = replica.Status.ClockFault,
             ClockContradiction = replica.Leadership.ClockContradiction,
             Disks =

@@ -121,14 +121,15 @@ internal sealed class Shard(Replica replica, IStoreLog log, ClusterLink link, Op
     /// <param name="isStopping">True once the node has been told to stop.</param>
     public void Tick(bool isStopping)
     {
-        replica.Leadership.Declines = isStopping || Peers.IsLeaving || log.IsBlocked || replica.Disks.IsAvoided;
+        replica.Leadership.Declines = isStopping || Peers.IsLeaving || log.IsBlocked || replica.Disks.IsAvoided
+            || replica.Data.Writes.Disk.Own.Refusal is not null;
         replica.Tick();
         replica.Flush();
         log.Tick();
         Peers.Large.Tick();
         Departure.Observe();
         operatorLog.Observe();
-        operatorLog.Blocked(log.Refusal);
+        operatorLog.Blocked(log.Refusal ?? replica.Data.Writes.Disk.Own.Refusal);
     }
 
     /// <summary>Carries out the replica's outbox. Every turn ends with this.</summary>

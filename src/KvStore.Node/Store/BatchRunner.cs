@@ -204,7 +204,9 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     private void Execute(ClientBatch batch, BatchStatus? held)
     {
         var log = shard.Log;
+        // FLUSHALL may pass a log that refuses other writes.
         var isReadOnly = log.AnswersReads;
+        var flushed = isReadOnly ? shard.Replica.Data.FlushVersion : default;
         var lastChange = links.LastChange;
         var status = held ?? _dispatcher.Run(batch.Commands, batch.Session);
         if (links.LastChange != lastChange)
@@ -212,6 +214,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
         else if (batch.Session.Announcement is { IsOver: true })
             batch.Session.Announcement = null;
         shard.Drain();
+        isReadOnly = isReadOnly && flushed == shard.Replica.Data.FlushVersion;
         isReadOnly |= shard.Replica.Disks.Own.Condition != DiskCondition.Quick && ShowsNoData(batch);
         if (status == BatchStatus.Suspended)
             Park(batch);

@@ -95,12 +95,12 @@ public sealed class FullDiskLogTests
         _disk.Capacity = 10_000;
         var log = TestLog.Open(_disk);
         log.Writer.SnapshotBytes = 4_000;
-        for (var i = 1; !log.Writer.IsBlocked; i++)
+        for (var i = 1; log.Writer.Shortage is null; i++)
         {
             log.Write(TestLog.Mutation(i, valueBytes: 200));
             _disk.Run();
         }
-        log.Writer.BlockedBy!.ShouldContain("the next snapshot needs 4000");
+        log.Writer.Shortage.ShouldContain("the next snapshot needs 4000");
         _disk.FreeBytes.ShouldBeInRange(4_000, 5_000);
         log.Writer.CanWrite.ShouldBeTrue();
 
@@ -110,27 +110,54 @@ public sealed class FullDiskLogTests
         _disk.Run();
         log.Writer.Write();
         _disk.Run();
-        log.Writer.IsBlocked.ShouldBeFalse();
-        // Where the snapshot has no room in any case, the log may have what is left.
-        log.Writer.SnapshotBytes = 20_000;
-        log.Write(TestLog.Mutation(100, valueBytes: 600));
-        _disk.Run();
-        log.Writer.IsBlocked.ShouldBeFalse();
+        log.Writer.Shortage.ShouldBeNull();
     }
 
     [Fact]
-    public void A_long_log_takes_no_space_that_is_too_little_for_its_snapshot_nor_do_the_items_that_have_waited()
+    public void The_reserve_grows_with_what_deletions_free_but_never_takes_the_last_of_the_disk()
     {
         _disk.Capacity = 10_000;
         var log = TestLog.Open(_disk);
-        (log.Writer.SnapshotBytes, log.Writer.IsLongerThanSnapshot) = (12_000, true);
+        log.Writer.SnapshotBytes = 100_000;
+        for (var i = 1; !log.Writer.IsBlocked; i++, log.Writer.SnapshotBytes -= 500)
+        {
+            log.Write(TestLog.Mutation(i, valueBytes: 20));
+            _disk.Run();
+        }
+
+        _disk.FreeBytes.ShouldBeInRange(32, 300);
+        log.Writer.HasRoomForFlush.ShouldBeTrue();
+    }
+
+    [Fact]
+    public void A_start_without_room_for_a_segment_writes_into_its_reserve()
+    {
+        var settings = TestLog.Small with { FirstSegmentBytes = 20_000, SegmentBytes = 20_000 };
+        _disk.Capacity = 26_000;
+        TestLog.Open(_disk, settings).Write(TestLog.Mutation(1));
+        var disk = _disk.Killed();
+        disk.Capacity = 26_000;
+
+        var log = TestLog.Open(disk, settings);
+        log.Write(TestLog.Mutation(2));
+
+        (log.Writer.IsBlocked, log.Writer.BufferedBytes).ShouldBe((false, 0));
+        TestLog.Recover(disk.Killed()).Items.Count.ShouldBe(2);
+    }
+
+    [Fact]
+    public void Writes_that_free_nothing_take_only_a_quarter_of_the_space_that_is_too_little_for_a_snapshot()
+    {
+        _disk.Capacity = 10_000;
+        var log = TestLog.Open(_disk);
+        log.Writer.SnapshotBytes = 12_000;
         for (var i = 1; i <= 40; i++)
         {
             log.Write(TestLog.Mutation(i, valueBytes: 200));
             _disk.Run();
         }
         log.Writer.IsBlocked.ShouldBeTrue();
-        _disk.FreeBytes.ShouldBeGreaterThan(7_000);
+        _disk.FreeBytes.ShouldBeGreaterThan(6_700);
 
         _disk.Capacity += 7_000;
         log.Writer.Write();
@@ -169,19 +196,19 @@ public sealed class FullDiskLogTests
     }
 
     [Fact]
-    public void A_next_segment_that_can_not_be_reserved_blocks_until_it_can()
+    public void A_next_segment_that_can_not_be_reserved_leaves_the_log_on_its_reserve_until_it_can()
     {
         _disk.Capacity = 600;
         var log = TestLog.Open(_disk);
-        log.Writer.IsBlocked.ShouldBeTrue();
+        log.Writer.Shortage.ShouldNotBeNull();
         log.Writer.CanWrite.ShouldBeTrue();
         log.Write(TestLog.Mutation(1));
         _disk.Run();
-        log.Writer.IsBlocked.ShouldBeTrue();
+        (log.Writer.IsBlocked, log.Writer.BufferedBytes).ShouldBe((false, 0));
         _disk.Capacity = 6_000;
         log.Writer.Write();
         _disk.Run();
-        log.Writer.IsBlocked.ShouldBeFalse();
+        log.Writer.Shortage.ShouldBeNull();
         _disk.Files.ShouldContain(LogFormat.SegmentName(2));
         TestLog.Recover(_disk.Killed()).Items.ShouldBe(log.Items);
     }

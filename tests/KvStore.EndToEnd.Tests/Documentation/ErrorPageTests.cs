@@ -50,9 +50,9 @@ public sealed partial class ErrorPageTests
             + "The command did not run.", NotApplied + ", later or on another node"),
         ("NOSCRIPT", "This node has no script with that SHA-1.", NotApplied + ", with EVAL or after SCRIPT LOAD"),
         ("NOTBUSY", "SCRIPT KILL or FUNCTION KILL found no script beyond busy-reply-threshold.", "Yes"),
-        ("OOM", "The data has reached `kv.limits.memory` or the [ceiling](memory.md#without-a-limit), "
-                + "and the command could make it grow.",
-            NotApplied + ", once memory is free"),
+        ("OOM", "The data has reached `kv.limits.memory` or the ceiling of the [memory](memory.md#without-a-limit) "
+                + "or the [disk](../operations/sizing.md#disk), and the command could make it grow.",
+            NotApplied + ", once there is room"),
         ("SESSIONLOST", "SESSION: a write that the token covers was lost with the node that accepted it.",
             "Yes, but the write is gone: continue without the token"),
         ("TIMEOUT", "At level `leader`: the leader failed or did not answer, so the command may or may not have run. "

@@ -100,7 +100,7 @@ public sealed class ColdValueTests
         using var writer = await PipelinedWriter.StartAsync(node, "more", seed: 1, valueBytes: 4_000);
         await writer.Ended.WaitAsync(ProductProcess.Patience);
 
-        await node.WaitForLineAsync(static line => line.Contains("MISCONF"));
+        (await node.AskAsync("SET more x")).ShouldContain("that the disk of n1 has room for");
         await ColdSample.CheckAsync(node);
         await writer.CheckAsync(node);
         await node.KillAsync();

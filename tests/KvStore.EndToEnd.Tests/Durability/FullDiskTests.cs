@@ -20,8 +20,8 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     public async Task A_full_disk_refuses_writes_with_one_clear_error_until_there_is_space_and_loses_nothing(string fsync)
     {
         string[] settings = [.. Settings, "--set", $"kv.log.fsync={fsync}"];
-        await using var mount = await MountedFolder.CreateAsync("size=16m");
-        var (first, second) = (await BallastAsync(mount, "first"), await BallastAsync(mount, "second"));
+        await using var mount = await MountedFolder.CreateAsync("size=48m");
+        var (first, second) = (await BallastAsync(mount, "first", 16), await BallastAsync(mount, "second", 16));
         var node = await NodeUnderTest.StartAsync("n1", dataFolder: mount.Path, more: settings);
         try
         {
@@ -68,6 +68,22 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             // Before the file system goes, the node must, since it has files open on it.
             await node.DisposeAsync();
         }
+    }
+
+    [MountFact]
+    public async Task A_cache_with_cold_values_stays_within_its_disk_at_full_speed()
+    {
+        await using var mount = await MountedFolder.CreateAsync("size=48m");
+        await using var node = await NodeUnderTest.StartAsync("n1", dataFolder: mount.Path, more:
+            ["--set", "kv.limits.values-in-memory=1m", "--set", "kv.limits.eviction=allkeys-lru"]);
+        await node.WaitUntilReadyAsync(1);
+        var value = new string('x', 8_000);
+
+        foreach (var keys in Enumerable.Range(0, 15_000).Chunk(1_000))
+            (await IsTakenAsync(node, [.. keys.Select(i => $"SET key:{i} {value}")])).ShouldBeTrue(node.Output);
+
+        (await node.AskAsync("DBSIZE")).ShouldMatch(@"^1[89]\d\d$");
+        (await node.TalkAsync("INFO\n")).ShouldMatch("(?s)log_failed_writes:0.*snapshots_failed:0");
     }
 
     [MountFact]
@@ -160,7 +176,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
     public async Task A_member_whose_disk_is_full_answers_reads_with_what_its_peers_write_and_catches_up_when_there_is_space()
     {
         // Up to 8 MB of data in the end, for which a node needs two snapshots and the log between them.
-        await using var mount = await MountedFolder.CreateAsync("size=32m");
+        await using var mount = await MountedFolder.CreateAsync("size=64m");
         var ballast = await BallastAsync(mount, "ballast", megabytes: 27);
         await using var first = await NodeUnderTest.StartAsync("n1");
         await using var full =
@@ -223,7 +239,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         }
     }
 
-    private static async Task<string> BallastAsync(MountedFolder mount, string name, int megabytes = 3)
+    private static async Task<string> BallastAsync(MountedFolder mount, string name, int megabytes)
     {
         var path = Path.Combine(mount.Path, name);
         await File.WriteAllBytesAsync(path, new byte[megabytes * Megabyte]);
@@ -232,6 +248,8 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
     private static async Task<PipelinedWriter> FillAsync(NodeUnderTest node, string name)
     {
+        // Its own data would stop at the ceiling, so another program fills the disk.
+        FillWithBallast(node.DataFolder);
         var writer = await PipelinedWriter.StartAsync(node, name, seed: 1, valueBytes: ValueBytes);
         await writer.Ended.WaitAsync(ProductProcess.Patience);
         // A client that goes on sending while its connection is closed may find it reset instead of the reason.
@@ -263,7 +281,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             () => $"writes are taken though the disk is full:\n{node.Output}");
         if (!andAnswerReads)
             return;
-        var answer = await node.TalkAsync("SET refused:surely x\nGET refused:surely\nDEL nothing\nPING\n");
+        var answer = await node.TalkAsync("SET refused:surely x\nGET refused:surely\nINCR refused:too\nPING\n");
         var lines = answer.Split('\n');
         lines.Length.ShouldBe(5, answer);
         lines[0].ShouldStartWith("ERR MISCONF the log can't be written: ");

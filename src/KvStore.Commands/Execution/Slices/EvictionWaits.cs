@@ -28,7 +28,7 @@ internal sealed class EvictionWaits(ClientWrites writes)
         if (!writes.IsEvictionPaused && writes.MakeRoom())
             return null;
         if (!IsActive)
-            return spec.NeedsRoom ? Verdict.Refuse(Errors.OutOfMemory) : null;
+            return spec.NeedsRoom ? Verdict.Refuse(writes.DiskRefusal ?? Errors.OutOfMemory) : null;
         if (writes.IsEvictionPaused && _pause is not { IsOver: false })
             _pause = new("eviction", () => !writes.IsEvictionPaused);
         return context.Await(writes.IsEvictionPaused ? _pause! : new SliceWait());

@@ -156,7 +156,7 @@ public static class KvImportCommand
         // Not by the flag DenyOom: a full node must still answer CHECK, and a skipped entry must evict nothing.
         else if (!context.Keyspace.MakeRoom())
         {
-            context.ExceedLimit(Errors.OutOfMemory);
+            context.ExceedLimit(Errors.NoRoom(in context));
         }
         else
         {
@@ -182,7 +182,7 @@ public static class KvImportCommand
         var import = new StringImport(data, StorageKey.Parse(context[2]), part, expiresAtMs, inBackup);
         if (import.Plan() > PartEffect.None && !context.Keyspace.MakeRoom())
         {
-            context.ExceedLimit(Errors.OutOfMemory);
+            context.ExceedLimit(Errors.NoRoom(in context));
             return;
         }
         // Again, because the key itself may have been evicted.

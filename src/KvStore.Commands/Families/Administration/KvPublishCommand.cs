@@ -69,7 +69,7 @@ internal static class KvPublishCommand
             context.Reply.Error(PublishCondition.InDoubt);
         // A transaction that has deleted the old value is not stopped any more, so it must ask first.
         else if (holds && needsRoom && !context.Keyspace.MakeRoom())
-            context.Reply.Error(Errors.OutOfMemory);
+            context.Reply.Error(Errors.NoRoom(in context));
         else if (!holds || (needsRoom && !condition.Holds(in context, key)))
             context.Reply.Null();
         else if (condition is { AfterMs: null, DeadlineMs: > 0 and var ms } && ms <= context.Replica.Data.NowMs)

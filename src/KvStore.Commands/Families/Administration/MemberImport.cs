@@ -31,7 +31,7 @@ internal static class MemberImport
         }
         if (!context.TryInteger(4, out var expiresAtMs))
             return;
-        if ((RefusalOf(in context) ?? (context.Keyspace.MakeRoom() ? null : Errors.OutOfMemory)) is { } refusal)
+        if ((RefusalOf(in context) ?? (context.Keyspace.MakeRoom() ? null : Errors.NoRoom(in context))) is { } refusal)
         {
             context.ExceedLimit(refusal);
             return;

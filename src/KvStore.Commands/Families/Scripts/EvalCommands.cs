@@ -149,6 +149,7 @@ internal static class EvalCommands
             return refusal;
         return flags.HasFlag(ScriptFlags.AllowOom) || context.Keyspace.MakeRoom()
             ? null
-            : "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'";
+            : context.Replica.Data.Writes.DiskRefusal
+                ?? "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'";
     }
 }

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Expiry;
+using KvStore.Core.Replication;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -39,10 +40,9 @@ internal static class LockCommands
                 context.Reply.Null();
             return;
         }
-        if (!context.Keyspace.MakeRoom()
-            && context.Replica.Data.MemoryBytes > context.Replica.Status.EffectiveLimitBytes + OverdraftBytes)
+        if (!context.Keyspace.MakeRoom() && IsOverdrawn(context.Replica))
         {
-            context.ExceedLimit(Errors.OutOfMemory);
+            context.ExceedLimit(Errors.NoRoom(in context));
             return;
         }
         // The token is the version of a first write, which no later one is below. The second keeps it, since a version
@@ -56,4 +56,8 @@ internal static class LockCommands
 
     private static bool IsHeld(ref CommandContext context, ReadOnlySpan<byte> token) =>
         context.Keyspace.TryGet(context[1], out var entry) && entry.Is(token);
+
+    private static bool IsOverdrawn(Replica replica) => replica.Data.Writes is { DiskRefusal: not null, Disk: var disk }
+        ? disk.Own.Refusal is not null || disk.DataBytes > disk.Bytes + OverdraftBytes
+        : replica.Data.MemoryBytes > replica.Status.EffectiveLimitBytes + OverdraftBytes;
 }

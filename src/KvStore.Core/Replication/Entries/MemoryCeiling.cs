@@ -18,6 +18,9 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
     /// <summary>The indexes, which share the capacity and the limit with the keyspace.</summary>
     public DerivedMemory Derived { get; } = new(context);
 
+    /// <summary>The ceiling that the disks set.</summary>
+    public DiskCeiling Disk { get; } = new(context, keyspace);
+
     /// <summary>The size that the keyspace may reach, as of the last tick; 0 for none. A limit replaces it.</summary>
     public long Bytes => context.Settings.MemoryLimitBytes == 0 ? LowestBytes : 0;
 
@@ -36,13 +39,23 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
         var (own, cold) = (OwnBytes(), keyspace.ColdBytes);
         // As if further data were as cold as the present. That is exact when the memory is full.
         health.CeilingBytes = own + (long)((double)cold * own / keyspace.MemoryBytes);
-        (LowestBytes, Node) = (own, context.Identity.Name);
+        var peer = LowestOf(health, static verdict => verdict.CeilingBytes);
+        var isPeerLower = peer.Bytes > 0 && (own == 0 || peer.Bytes - cold < own);
+        (LowestBytes, Node) = isPeerLower ? (Math.Max(1, peer.Bytes - cold), peer.Node) : (own, context.Identity.Name);
+        health.DiskCeilingBytes = context.ActiveProtocol >= ProtocolVersion.SafeTogether ? Disk.ReportedBytes : 0;
+        Disk.Tick(LowestOf(health, static verdict => verdict.DiskCeilingBytes));
+    }
+
+    private static (long Bytes, string Node) LowestOf(HealthTracker health, Func<HealthVerdict, long> ceilingOf)
+    {
+        var lowest = (Bytes: 0L, Node: "");
         foreach (var peer in health.All)
         {
-            if (peer is { IsInGroup: true, IsPresent: true, Trips.Last.Verdict.CeilingBytes: > 0 and var bytes }
-                && (LowestBytes == 0 || bytes - cold < LowestBytes))
-                (LowestBytes, Node) = (Math.Max(1, bytes - cold), peer.Name);
+            if (peer is { IsInGroup: true, IsPresent: true, Trips.Last.Verdict: { } verdict }
+                && ceilingOf(verdict) is > 0 and var bytes && (lowest.Bytes == 0 || bytes < lowest.Bytes))
+                lowest = (bytes, peer.Name);
         }
+        return lowest;
     }
 
     private long OwnBytes()

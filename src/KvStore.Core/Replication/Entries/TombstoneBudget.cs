@@ -48,7 +48,8 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     /// limit, the ceiling or the machine. Their estimated size only says whether they can be the cause.
     /// </summary>
     public bool IsSpent =>
-        Fills(context.Settings.MemoryLimitBytes) || Fills(context.Settings.MachineMemoryBytes / 4) || FillsCeiling;
+        Fills(context.Settings.MemoryLimitBytes) || Fills(context.Settings.MachineMemoryBytes / 4) || FillsCeiling
+        || contents.Ceiling.Disk.IsFilledByTombstones;
 
     /// <summary>Whether any tombstones wait. If so, every replica syncs, whatever its fsync policy is.</summary>
     public bool HasAny => contents.Tombstones > 0;
@@ -89,6 +90,7 @@ internal sealed class TombstoneBudget(ReplicaContext context, Contents contents)
     {
         var pressingBytes = Math.Max(MinPressingBytes, context.Settings.MemoryLimitBytes / PressingPart);
         IsPressing = IsCache && (UncountedBytes > 0 || (!IsExempt && contents.Keyspace.TombstoneBytes > pressingBytes));
+        IsPressing |= !IsExempt && contents.Ceiling.Disk.IsFilledByTombstones;
     }
 
     /// <summary>Notes the state of the other registered replicas.</summary>

@@ -56,6 +56,9 @@ public sealed class HealthTracker
     /// <summary>This replica's <see cref="HealthVerdict.CeilingBytes"/>.</summary>
     internal long CeilingBytes { get; set; }
 
+    /// <summary>This replica's <see cref="HealthVerdict.DiskCeilingBytes"/>.</summary>
+    internal long DiskCeilingBytes { get; set; }
+
     /// <summary>The number of other voters that make a majority with this replica.</summary>
     internal int Needed { get; private set; } = 1;
 
@@ -230,8 +233,8 @@ public sealed class HealthTracker
 
     private void Send(PeerHealth node)
     {
+        var verdict = new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes, DiskCeilingBytes);
         if (node.Exchange is { } trips && IsProbing)
-            _context.Outbox.SendWithoutData(
-                node.Node, trips.Next(_sent.Reach, _sent.Voters, new(node.Lags, IsBusy, _backlogMs, CeilingBytes)));
+            _context.Outbox.SendWithoutData(node.Node, trips.Next(_sent.Reach, _sent.Voters, verdict));
     }
 }

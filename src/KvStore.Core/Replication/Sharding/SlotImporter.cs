@@ -52,6 +52,11 @@ internal sealed class SlotImporter(SlotMove move, MoveParts parts) : MoveTask(mo
             Enter(MoveStage.Refused, $"group {Move.To} has reached {(limit > 0 ? "kv.limits.memory" : "its ceiling")}");
             return;
         }
+        if (parts.Contents.Ceiling.Disk is { IsExceeded: true } disk)
+        {
+            Enter(MoveStage.Refused, $"group {Move.To} has reached the ceiling of the disk of {disk.Node}");
+            return;
+        }
         _received.Remove(++_applied, out var chunk);
         parts.Context.Clock.Observe(chunk!.Clock);
         for (var from = new ByteReader(chunk.Records, "moved records"); !from.IsEmpty;)

@@ -2,7 +2,7 @@ using KvStore.Core.Storage;
 
 namespace KvStore.Core.Replication.Writes;
 
-/// <content>Deletes keys to stay within the memory limit.</content>
+/// <content>Deletes keys to stay within the memory limit and the disk's ceiling.</content>
 public sealed partial class ClientWrites
 {
     /// <summary>Keys and members that one call may evict: about two milliseconds of the owner's turn.</summary>
@@ -20,10 +20,21 @@ public sealed partial class ClientWrites
     private byte[] _evicted = [];
     private long? _fullSinceMs;
     private long? _missedSinceMs;
+    private long? _awaitsDiskSinceMs;
+    private long? _missedForDiskSinceMs;
     private long _retryAtMs;
+
+    // Joins the rare reasons to call MakeRoom, since every write tests it.
+    private bool _mustAsk;
 
     /// <summary>The memory of the indexes, which counts towards the limit.</summary>
     public DerivedMemory Derived => _contents.Ceiling.Derived;
+
+    /// <inheritdoc cref="DiskCeiling"/>
+    public DiskCeiling Disk => _contents.Ceiling.Disk;
+
+    /// <summary>The error for a write if the disk made the last <see cref="MakeRoom"/> fail; otherwise null.</summary>
+    public string? DiskRefusal { get; private set; }
 
     /// <summary>True if the last <see cref="MakeRoom"/> failed and a later one may succeed, so writes wait.</summary>
     public bool IsMakingRoom { get; private set; }
@@ -32,20 +43,27 @@ public sealed partial class ClientWrites
     public bool IsEvictionPaused => IsMakingRoom && (_context.ElapsedMs < _retryAtMs || AwaitsIndexes);
 
     /// <summary>True only if <see cref="MakeRoom"/> would succeed and have nothing to do.</summary>
-    public bool HasRoom => !Scope.IsOpen && !IsMakingRoom && _missedSinceMs is null
+    public bool HasRoom => !Scope.IsOpen && !IsMakingRoom && !_mustAsk
         && (_context.Settings.MemoryLimitBytes == 0 ? _contents.Ceiling.LowestBytes : LimitBeside(Derived.MostBytes))
             is var limit
         && (limit == 0 || _contents.Keyspace.MemoryBytes <= limit);
 
+    /// <summary>True if an eviction policy would have a limit to evict for.</summary>
+    internal bool IsLimited => _context.Settings.MemoryLimitBytes > 0 || Disk.IsNear;
+
     private bool MayBeEvictedByPeer => _context.Settings.Eviction.IsVolatile() && _stream.HasPeers;
+
+    // No wait helps if even an empty keyspace exceeds the limit.
+    private bool MayFitInMemory => _context.Settings.MemoryLimitBytes > Keyspace.DigestBytes;
 
     private bool AwaitsIndexes =>
         _context.Settings.MemoryLimitBytes > 0 && Derived.IsAwaited && !IsWithin(LimitBeside(Derived.MostBytes));
 
     /// <summary>
-    /// Call before a command that may grow the data. False if the memory limit is exceeded and eviction did not free
-    /// enough. Evictions replicate as ordinary deletes, and are never rolled back. A transaction that has written is
-    /// not stopped halfway, and evicts nothing. Without a limit, false above the <see cref="MemoryCeiling"/>.
+    /// Call before a command that may grow the data. False if the memory limit or the disk's ceiling is exceeded and
+    /// eviction did not free enough. Evictions replicate as ordinary deletes, and are never rolled back. A transaction
+    /// that has written is not stopped halfway, and evicts nothing. Without a limit, false above the
+    /// <see cref="MemoryCeiling"/>.
     /// </summary>
     public bool MakeRoom()
     {
@@ -56,7 +74,7 @@ public sealed partial class ClientWrites
             return EvictToLimit();
         if (Scope.HasUncommittedWrites)
             return true;
-        if (_context.Settings.MemoryLimitBytes == 0)
+        if (!IsLimited)
             return !_contents.Ceiling.IsExceeded;
         Scope.EndTransaction();
         var hasRoom = EvictToLimit();
@@ -64,10 +82,27 @@ public sealed partial class ClientWrites
         return hasRoom;
     }
 
+    /// <summary>Takes a measurement of this replica's disk.</summary>
+    public void ObserveDisk(DiskSpace space)
+    {
+        Disk.Observe(space);
+        NoteLimits();
+    }
+
+    /// <summary>Call it when a ceiling may have changed.</summary>
+    internal void NoteLimits()
+    {
+        _mustAsk = _missedSinceMs is not null || Disk.IsNear;
+        if (!Disk.IsNear)
+            (DiskRefusal, _awaitsDiskSinceMs, _missedForDiskSinceMs) = (null, null, null);
+    }
+
     private bool EvictToLimit()
     {
-        IsMakingRoom = false;
-        if (!EvictCertainExcess())
+        (IsMakingRoom, DiskRefusal) = (false, null);
+        var hasRoom = EvictCertainExcess() && (!Disk.IsNear || MakeRoomOnDisk());
+        NoteLimits();
+        if (!hasRoom)
             return false;
         IsMakingRoom = AwaitsIndexes;
         return !IsMakingRoom;
@@ -93,34 +128,85 @@ public sealed partial class ClientWrites
     private bool Evict(long limit, EvictionOrder order)
     {
         var isVolatile = _context.Settings.Eviction.IsVolatile();
-        var heardClock = isVolatile ? _stream.Origins.HeardClock() : ulong.MaxValue;
         for (var evicted = 0L; evicted < EvictionsPerSlice;)
         {
-            var before = _contents.Keyspace.Count;
             var mustFree = _contents.TombstoneBudget.IsFull;
             if (!mustFree)
                 _fullSinceMs = null;
-            else if (TryPause(ref _fullSinceMs, CollectionPatienceMs))
+            else if (MayFitInMemory && TryPause(ref _fullSinceMs, CollectionPatienceMs))
                 return false;
-            // Of a collection that is still being imported, only the rest would arrive.
-            if (!_contents.Keyspace.SampleForEviction(
-                _context.NowMs, mustFree, out var key, _contents.Owned, order, isVolatile, heardClock))
+            if (!TryEvictOne(order, mustFree, ref evicted))
                 return !mustFree && HasRoomWithoutEviction(limit, isVolatile);
             _missedSinceMs = null;
-            // Counted first, so that a listener can tell an eviction from a client's deletion.
-            _context.Counters.Evicted++;
-            if (isVolatile)
-                DeleteAsSeen(KeyOf(key));
-            else
-                Drop(KeyOf(key));
-            // A key leaves a tombstone, and its members leave nothing.
-            evicted += 1 + before - _contents.Keyspace.Count;
             limit = LimitBeside(Derived.LeastBytes);
             if (IsWithin(limit))
                 return true;
         }
         IsMakingRoom = true;
         return false;
+    }
+
+    private bool TryEvictOne(EvictionOrder order, bool mustFree, ref long evicted)
+    {
+        var isVolatile = _context.Settings.Eviction.IsVolatile();
+        var heardClock = isVolatile ? _stream.Origins.HeardClock() : ulong.MaxValue;
+        var before = _contents.Keyspace.Count;
+        // Of a collection that is still being imported, only the rest would arrive.
+        if (!_contents.Keyspace.SampleForEviction(
+            _context.NowMs, mustFree, out var key, _contents.Owned, order, isVolatile, heardClock))
+            return false;
+        // Counted first, so that a listener can tell an eviction from a client's deletion.
+        _context.Counters.Evicted++;
+        if (isVolatile)
+            DeleteAsSeen(KeyOf(key));
+        else
+            Drop(KeyOf(key));
+        // A key leaves a tombstone, and its members leave nothing.
+        evicted += 1 + before - _contents.Keyspace.Count;
+        return true;
+    }
+
+    private bool MakeRoomOnDisk()
+    {
+        DiskRefusal = Disk.Own.Refusal;
+        if (DiskRefusal is not null)
+            return false;
+        if (!Disk.Own.AwaitsSnapshot && !EvictToCeiling())
+        {
+            DiskRefusal = $"OOM the data has reached the {Disk.Bytes >> 20} MiB that the disk of {Disk.Node} has room "
+                + "for; delete keys, or enlarge the disk";
+            return false;
+        }
+        if (!Disk.Own.AwaitsSnapshot && !Disk.AwaitsCollection)
+        {
+            _awaitsDiskSinceMs = null;
+            return true;
+        }
+        DiskRefusal = Disk.Own.AwaitsSnapshot
+            ? $"OOM the disk of {_context.Identity.Name} has no room until its snapshot is complete"
+            : $"OOM the disk of {Disk.Node} has no room until the tombstones are collected; see kv replicas";
+        TryPause(ref _awaitsDiskSinceMs, CollectionPatienceMs);
+        return false;
+    }
+
+    private bool EvictToCeiling()
+    {
+        var (policy, evicted) = (_context.Settings.Eviction, 0L);
+        for (; Disk.IsExceeded; _missedForDiskSinceMs = null)
+        {
+            if (policy.Order() is not { } order)
+                return false;
+            IsMakingRoom = evicted >= EvictionsPerSlice;
+            if (IsMakingRoom)
+                return false;
+            if (TryEvictOne(order, mustFree: false, ref evicted))
+                continue;
+            if (_contents.Keyspace.MayHaveEvictable(_contents.Owned, policy.IsVolatile()))
+                TryPause(ref _missedForDiskSinceMs, SamplePatienceMs);
+            return false;
+        }
+        _missedForDiskSinceMs = null;
+        return true;
     }
 
     // Tombstones alone are no reason to refuse a write, since they will be collected.
@@ -130,7 +216,7 @@ public sealed partial class ClientWrites
         if (keyspace.MemoryBytes
             <= limit + Math.Max(keyspace.TombstoneBytes, _contents.TombstoneBudget.MostExemptBytes))
             return true;
-        if (keyspace.MayHaveEvictable(_contents.Owned, isVolatile))
+        if (MayFitInMemory && keyspace.MayHaveEvictable(_contents.Owned, isVolatile))
             TryPause(ref _missedSinceMs, SamplePatienceMs);
         return false;
     }
@@ -139,9 +225,7 @@ public sealed partial class ClientWrites
     {
         sinceMs ??= _context.ElapsedMs;
         _retryAtMs = _context.ElapsedMs + RetryMs;
-        // No wait helps if even an empty keyspace exceeds the limit.
-        IsMakingRoom =
-            _context.ElapsedMs - sinceMs < patienceMs && _context.Settings.MemoryLimitBytes > Keyspace.DigestBytes;
+        IsMakingRoom = _context.ElapsedMs - sinceMs < patienceMs;
         return IsMakingRoom;
     }
 

@@ -32,7 +32,7 @@ public sealed class DocumentWrites
 
     private Keyspace Keyspace => _contents.Keyspace;
 
-    private bool Evicts => _context.Settings.MemoryLimitBytes > 0 && _context.Settings.Eviction.Order() is not null;
+    private bool Evicts => _writes.IsLimited && _context.Settings.Eviction.Order() is not null;
 
     /// <summary>Opens the document with this storage key; null unless it is large.</summary>
     public OpenDocument? Open(ReadOnlySpan<byte> name) => Keyspace.Documents.Open(name);

@@ -14,7 +14,7 @@ internal sealed class RecentReads(ReplicaContext context, Peers peers, Keyspace 
     private List<byte[]> _keys = [];
     private int _bytes;
 
-    public void Tick()
+    public void Tick(bool isLimited)
     {
         if (_keys.Count > 0)
         {
@@ -22,7 +22,7 @@ internal sealed class RecentReads(ReplicaContext context, Peers peers, Keyspace 
             (_keys, _bytes) = ([], 0);
         }
 
-        var evicts = context.Settings.MemoryLimitBytes > 0
+        var evicts = isLimited
             && context.Settings.Eviction.Order() is EvictionOrder.LeastRecent or EvictionOrder.LeastFrequent;
         keyspace.FirstUse = evicts && peers.HasMembers ? keyspace.FirstUse ?? Add : null;
     }

@@ -19,7 +19,12 @@ public sealed record ReachReport(
     public HealthVerdict? Verdict { get; init; }
 
     /// <inheritdoc/>
-    public override byte SinceProtocol => Verdict is null ? ProtocolVersion.LastingFaults : ProtocolVersion.PeerHealth;
+    public override byte SinceProtocol => Verdict switch
+    {
+        null => ProtocolVersion.LastingFaults,
+        { DiskCeilingBytes: 0 } => ProtocolVersion.PeerHealth,
+        _ => ProtocolVersion.SafeTogether,
+    };
 }
 
 /// <summary>Lets both ends of a slow link tell which of them is at fault.</summary>
@@ -27,7 +32,9 @@ public sealed record ReachReport(
 /// <param name="SenderIsBusy">True if work explains the sender's delays.</param>
 /// <param name="BacklogMs">How long its data waits on the way to a majority. A report overtakes that data.</param>
 /// <param name="CeilingBytes">The size of the keyspace that the sender has memory for; 0 if unknown.</param>
-public readonly record struct HealthVerdict(bool ReceiverLags, bool SenderIsBusy, long BacklogMs, long CeilingBytes);
+/// <param name="DiskCeilingBytes">The data that its disk has room for; 0 if unknown, and before protocol 19.</param>
+public readonly record struct HealthVerdict(
+    bool ReceiverLags, bool SenderIsBusy, long BacklogMs, long CeilingBytes, long DiskCeilingBytes = 0);
 
 /// <summary>How well a replica is connected.</summary>
 /// <param name="State">Its own health, as a majority of the voters sees it.</param>

@@ -1,0 +1,156 @@
+using KvStore.Core.Log;
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Entries;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Node.Log;
+
+/// <summary>
+/// Divides the disk between the last snapshot, the log and the next snapshot, a third each. That is the data's ceiling.
+/// When the log reaches the space of the next snapshot, one is taken, and writers wait for it.
+/// </summary>
+internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWriter log, SnapshotWriter snapshot)
+{
+    private const int Parts = 3;
+
+    /// <summary>Two small segments, and the writes in flight.</summary>
+    private const long SpareBytes = 4 << 20;
+
+    /// <summary>A snapshot has this much beside the entries, such as users and the registry.</summary>
+    private const long TrailerBytes = 16 * 1024;
+
+    /// <summary>A snapshot that frees less than this, or than an eighth of its own size, is not worth taking.</summary>
+    private const long LeastGainBytes = 1 << 20;
+
+    /// <summary>The disk is measured this often, and whenever the log has taken a 64th of its room.</summary>
+    private const long IntervalMs = 50;
+    private const long LeastStepBytes = 64 * 1024;
+
+    /// <summary>The ceiling falls only after one to two such times, since a file system may free space late.</summary>
+    private const long WindowMs = 5_000;
+
+    private (long AtMs, long LogBytes) _next;
+    private (long Last, long Current, long EndMs) _capacity;
+    private long _measuredLogBytes;
+
+    // The most that was logged between two measurements lately. One large value may take that much again.
+    private long _burstBytes;
+
+    // The estimates of the running or last snapshot, and of the published one.
+    private long _begunBytes;
+    private long _publishedBytes = long.MaxValue;
+    private long? _tooFullSinceMs;
+
+    /// <summary>True if the next snapshot fits in the free space.</summary>
+    public bool Fits { get; private set; }
+
+    /// <summary>True if the log is about to reach the snapshot's space, so a running snapshot should hurry.</summary>
+    public bool IsTight { get; private set; }
+
+    /// <summary>True if a snapshot fits, and should be taken for the space that it frees.</summary>
+    public bool NeedsSnapshot { get; private set; }
+
+    /// <summary>True while the log has reached that space, and writers wait for a snapshot to go on.</summary>
+    public bool HoldsWriters { get; private set; }
+
+    /// <summary>The error for writes that add data, while the disk is too full for a snapshot; else null.</summary>
+    public string? Refusal { get; private set; }
+
+    private long CeilingBytes => Math.Max(_capacity.Last, _capacity.Current) is var bytes and not long.MaxValue
+        ? (bytes - Math.Min(SpareBytes, bytes / 2)) / Parts
+        : 0;
+
+    /// <summary>Measures the disk if that is due. Call it after each write of the log.</summary>
+    public void Update()
+    {
+        if (replica.ElapsedMs >= _next.AtMs || log.Counters.BytesWritten >= _next.LogBytes)
+            Measure();
+    }
+
+    /// <summary>Measures at once if the space is short, so that nobody waits for room that is there.</summary>
+    public void Refresh()
+    {
+        if (IsTight || log.Shortage is not null)
+            Measure();
+    }
+
+    public void OnBegun()
+    {
+        _begunBytes = replica.Data.Writes.Disk.SnapshotBytes;
+        Measure();
+    }
+
+    public void OnPublished() => (_publishedBytes, _burstBytes) = (_begunBytes, _burstBytes / 2);
+
+    private void Measure()
+    {
+        var (free, dataBytes) = (disk.FreeBytes, replica.Data.Writes.Disk.SnapshotBytes);
+        var leftBytes = TrailerBytes
+            + (snapshot.IsActive ? Math.Max(0, Math.Max(dataBytes, _begunBytes) - snapshot.WrittenBytes) : dataBytes);
+        // A replica that is loading serves nobody, and may use the whole disk.
+        log.SnapshotBytes = replica.Ready || snapshot.IsActive ? leftBytes + (leftBytes / 16) : 0;
+        if (log.Shortage is not null)
+            log.RetrySegment();
+        var isSettled = !log.IsChangingFiles && !snapshot.IsDeleting;
+        if (isSettled)
+            NoteCapacity(free);
+        if (isSettled && !snapshot.IsActive)
+        {
+            var isTooFull = free < Math.Min(dataBytes, CeilingBytes) + TrailerBytes;
+            _tooFullSinceMs = isTooFull ? _tooFullSinceMs ?? replica.ElapsedMs : null;
+        }
+
+        var roomBytes = LogRoomBytes(free, leftBytes);
+        var isShort = log.Shortage is not null || log.IsBlocked;
+        Fits = free >= leftBytes;
+        IsTight = isShort || roomBytes < dataBytes / 8;
+        NeedsSnapshot = IsTight && Fits && (IsWorthSnapshot(dataBytes) || (isShort && log.Segments > 1));
+        var isFreeing = snapshot.IsActive || NeedsSnapshot || !isSettled;
+        HoldsWriters = roomBytes < 0 && isFreeing;
+        Report(free, isFreeing);
+        var stepBytes = Math.Max(LeastStepBytes, Math.Min(roomBytes, replica.Data.Writes.Disk.Bytes) / 64);
+        _next = (replica.ElapsedMs + IntervalMs, log.Counters.BytesWritten + stepBytes);
+    }
+
+    // Files that are being created or deleted would be missing from both the free space and the folder's size.
+    private void NoteCapacity(long free)
+    {
+        if (replica.ElapsedMs >= _capacity.EndMs)
+            _capacity = (_capacity.Current, 0, replica.ElapsedMs + WindowMs);
+        var ownBytes = log.FileBytes + snapshot.PublishedBytes + (snapshot.IsActive ? snapshot.WrittenBytes : 0);
+        _capacity.Current = Math.Max(_capacity.Current, free == long.MaxValue ? free : free + ownBytes);
+    }
+
+    // The snapshot is charged a quarter too much, and so earns the log one byte for every four that it writes.
+    private long LogRoomBytes(long free, long leftBytes)
+    {
+        _burstBytes = Math.Max(_burstBytes, log.Counters.BytesWritten - _measuredLogBytes);
+        _measuredLogBytes = log.Counters.BytesWritten;
+        return free == long.MaxValue
+            ? free
+            : free + log.UnusedBytes - leftBytes - (leftBytes / 4) - Math.Max(SpareBytes, _burstBytes);
+    }
+
+    // If the estimate was too low for the last snapshot, it is for the next one too.
+    private bool IsWorthSnapshot(long dataBytes) =>
+        log.SealedBytes + Math.Min(snapshot.PublishedBytes, _publishedBytes) - dataBytes
+            >= Math.Max(LeastGainBytes, dataBytes / 8);
+
+    // Above the ceiling the eviction policy decides, unless no eviction would let a snapshot fit.
+    private void Report(long free, bool isFreeing)
+    {
+        var (writes, ceiling, isTooFull) = (replica.Data.Writes, CeilingBytes, _tooFullSinceMs is not null);
+        // A cache that has lost space for good gives up to half of its keys, so that a snapshot fits again.
+        if (replica.ElapsedMs - _tooFullSinceMs >= WindowMs && free > (ceiling / 2) + LeastGainBytes
+            && replica.Status.MemoryLimit.Eviction != EvictionPolicy.NoEviction)
+            (ceiling, isTooFull) = (free - (free / 8), false);
+        var isAbove = ceiling > 0 && writes.Disk.DataBytes > ceiling;
+        var isStuck = isAbove && !snapshot.IsActive ? isTooFull : log.Shortage is not null;
+        Refusal = isStuck && !isFreeing
+            ? $"MISCONF the log can't be written: {log.Shortage ?? "the disk is too full for the next snapshot"}. "
+                + $"Writes that add data are refused until there is space in {folder}. Free some, or delete keys."
+            : null;
+        writes.ObserveDisk(
+            new(ceiling) { IsTooFull = isTooFull, AwaitsSnapshot = isStuck && isFreeing, Refusal = Refusal });
+    }
+}
