@@ -77,7 +77,10 @@ public sealed partial class CommandDispatcher
             // It may change the levels, or hand the role over.
             if (!spec.HasKeys)
                 state = state with { IsAtLeader = false };
-            _executor.Call(spec, ref context);
+            if (_views.Replica.Cold.IsInUse)
+                _reruns.Call(spec, ref context);
+            else
+                _executor.Call(spec, ref context);
             if (context.Waiter is { } waiter)
                 _blocked.Wait(waiter, ref context);
         }

@@ -35,6 +35,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private readonly BlockedClients _blockedClients = parts.Blocked;
     private readonly TrackedCommands _tracked = new(parts.Executor, parts.Tracking);
     private readonly BlockedCommands _blocked = new(parts.Blocked, parts.Views.Replica);
+    private readonly Reruns _reruns = new(parts);
     private readonly WaiterRunner _waiters =
         new(parts.Executor, parts.Views, parts.Waiters, parts.Blocked, parts.Admission, parts.Placement, parts.Limits);
 

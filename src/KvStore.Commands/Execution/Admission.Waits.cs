@@ -44,10 +44,7 @@ internal sealed partial class Admission
         if (session.Continuation is not null)
             return null;
         var fetch = ColdKeys.Fetch(spec, context.Arguments, batch, session);
-        if (!session.IsInRounds && ColdKeys.Bounded(fetch.Wait, session) is { } wait)
-            return context.Await(wait);
-        // Otherwise a write could fail halfway. A transaction or script is rolled back instead.
-        return fetch.Error is { } error && spec.Writes ? Verdict.Refuse(Errors.Unreadable(error, spec)) : null;
+        return !session.IsInRounds && ColdKeys.Bounded(fetch.Wait, session) is { } wait ? context.Await(wait) : null;
     }
 
     // A read that is itself running in slices must keep its state.

@@ -155,7 +155,9 @@ public sealed partial class CommandExecutor
         }
         else if (error is UnreadableValueException unreadable)
         {
-            context.ExceedLimit(Errors.Unreadable(unreadable, context.Spec));
+            var text = Errors.Unreadable(unreadable, context.Spec);
+            context.Reply.Error(text);
+            _running.Fail(unreadable, text);
         }
         else if (error is ReplyTooLongException tooLong)
         {

@@ -25,6 +25,12 @@ internal enum ValueUse
 
     /// <summary>All, if an option of SET compares or returns the old value.</summary>
     ByOption,
+
+    /// <summary>All, unless it replaces or deletes whole documents.</summary>
+    ByPath,
+
+    /// <summary>Those of keys that no argument names. If one is unreadable, a second run does no harm.</summary>
+    Unnamed,
 }
 
 internal static class ValueUses
@@ -41,6 +47,8 @@ internal static class ValueUses
         (ValueUse.Offset, "getrange substr setrange"),
         (ValueUse.Bit, "getbit setbit"),
         (ValueUse.ByOption, "set"),
+        (ValueUse.ByPath, "json.set json.mset json.del json.forget"),
+        (ValueUse.Unnamed, "sort sort_ro ft.search ft.aggregate ft.tagvals ft.cursor|read ft.dropindex ft.drop"),
     }.SelectMany(static row => row.Names.Split(' ').Select(name => KeyValuePair.Create(name, row.Use)))
         .ToFrozenDictionary(StringComparer.Ordinal);
 

@@ -29,6 +29,9 @@ public sealed partial class ClientSession
     /// <summary>How often the current command has waited for cold values.</summary>
     internal int ColdWaits { get; set; }
 
+    /// <summary>How often that command was rolled back for an unreadable value, and its last wait for one.</summary>
+    internal (int Count, Wait? Repairs) Reruns { get; set; }
+
     /// <summary>The credit that has granted that command its turn.</summary>
     internal Credit? Turn { get; set; }
 

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Writes;
+using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Commands.Sessions;
 
@@ -26,6 +27,7 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
     private long _heldBytes;
     private bool _isBegun;
     private bool _hasKeptWrites;
+    private bool _isExcessFinal;
 
     /// <summary>True while effects must be given to <see cref="Hold"/>.</summary>
     public bool HoldsEffects { get; private set; }
@@ -38,6 +40,12 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
 
     /// <summary>The error of the limit for which it must be rolled back; null if there is none.</summary>
     public string? Excess { get; private set; }
+
+    /// <summary>The first value that could not be read. Whoever may run the command again resets this.</summary>
+    public UnreadableValueException? Unreadable { get; set; }
+
+    /// <summary>True after an effect that no rollback undoes and that must not be repeated. Reset likewise.</summary>
+    public bool HasLastingEffects { get; set; }
 
     /// <summary>True while messages must be given to <see cref="HoldMessage"/>.</summary>
     public bool HoldsMessages => HoldsEffects || scope.IsDrafting;
@@ -71,8 +79,16 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
             Excess = error;
     }
 
+    /// <summary>As <see cref="Exceed"/>, but no script can handle it: it would take the value for absent.</summary>
+    public void Fail(UnreadableValueException cause, string error)
+    {
+        Unreadable ??= cause;
+        Exceed(error);
+        _isExcessFinal = Excess is not null;
+    }
+
     /// <summary>A script has handled the error, and has run to its end.</summary>
-    public void ForgetExcess() => Excess = null;
+    public void ForgetExcess() => Excess = _isExcessFinal ? Excess : null;
 
     /// <summary>Has an effect take place at the commit, or in any case at the end.</summary>
     public void Hold(Action effect, int copiedBytes = 0, bool survivesRollback = false)
@@ -82,7 +98,7 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
         if (_heldBytes <= MaxHeldBytes)
             return;
         Release(isRolledBack: false);
-        HoldsEffects = true;
+        (HoldsEffects, HasLastingEffects) = (true, true);
     }
 
     /// <summary>Has a change outside the keyspace undone with the writes. Does nothing outside a transaction.</summary>
@@ -170,7 +186,7 @@ internal sealed class RunningTransaction(WriteScope scope, Action undone)
     public string? End()
     {
         var excess = Excess;
-        (_isBegun, _hasKeptWrites, Excess) = (false, false, null);
+        (_isBegun, _hasKeptWrites, _isExcessFinal, Excess) = (false, false, false, null);
         if (excess is null)
         {
             scope.EndTransaction();

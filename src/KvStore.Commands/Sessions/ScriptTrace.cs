@@ -29,6 +29,13 @@ internal sealed class ScriptTrace(CommandBatch request)
     /// <summary>Call it before each command of a transaction.</summary>
     public void NextStep() => _last = (request.Next, Step + 1);
 
+    /// <summary>Drops the calls of the current command, which will run again.</summary>
+    public void ForgetCommand()
+    {
+        Calls.RemoveAll(call => call.Command == request.Next - 1);
+        _last = default;
+    }
+
     public void Add(int database, RequestArguments arguments)
     {
         for (var i = 0; i < arguments.Count; i++)

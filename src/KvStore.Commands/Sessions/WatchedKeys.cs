@@ -68,6 +68,18 @@ internal sealed class WatchedKeys(ChangeFeed changes, RunningTransaction transac
         watch.Bytes += name.Length + OverheadBytes;
     }
 
+    /// <summary>Begins a second watch in the same state, which must be removed too. Null for none.</summary>
+    public Watch? Copy(Watch? watch)
+    {
+        if (watch is null)
+            return null;
+        var copy = new Watch { Bytes = watch.Bytes, IsBroken = watch.IsBroken, IsInRounds = watch.IsInRounds };
+        copy.Keys.AddRange(watch.Keys);
+        foreach (var name in watch.Keys)
+            _watched[name].Add(copy, _watched[name][watch]);
+        return copy;
+    }
+
     /// <summary>Forgets a watch.</summary>
     public void Remove(Watch watch)
     {

@@ -48,7 +48,7 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
         Folder = Path.GetFullPath(folder);
         _lock = FolderLock.Take(Folder);
         _history = new(Folder);
-        (_shortReads, _longReads) = (new(Complete), new(Complete));
+        (_shortReads, _longReads) = (new(Complete, _time), new(Complete, _time));
         WasUsed = File.Exists(PathOf(FolderIdentity.Name));
         try
         {

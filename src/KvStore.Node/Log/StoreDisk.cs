@@ -56,6 +56,7 @@ internal sealed class StoreDisk : IStoreLog
         (_disk, _settings, _replica, _operatorLog, _time, _store) = (disk, settings, replica, operatorLog, time, store);
         Recovery = new(disk, settings, replica, operatorLog, time, progress, early);
         Log = new(disk, settings, replica, time);
+        replica.Cold.TimeBlockingReads(Log.Calls.Begin, Log.Calls.End);
         _setAside = new(disk, settings.Folder, replica, operatorLog.SetAside, store);
         _repair = new(disk, settings, replica, operatorLog.Repair, hasContacts);
         _copySearches = new(replica.Persistence.CreateCopySearches(disk), store);
@@ -174,8 +175,9 @@ internal sealed class StoreDisk : IStoreLog
             SetColdMark();
         _retention?.Advance();
         _history?.ListSynced();
+        var (hasUnreadSync, readMs) = (Volatile.Read(ref _unreadSyncs) > 0, _replica.Cold.Counters.OverdueMs);
         if (Log.TakeReading() is { } reading)
-            _replica.Disks.Observe(reading with { HasUnreadSync = Volatile.Read(ref _unreadSyncs) > 0 });
+            _replica.Disks.Observe(reading with { HasUnreadSync = hasUnreadSync, OverdueReadMs = readMs });
     }
 
     public string? StartSnapshot()

@@ -17,6 +17,10 @@ internal static class ColdConcerns
             yield return new(Concern.Disk,
                 $"{Values(cold.FailedReads)} could not be read since the start, and peers supplied {cold.Repaired}",
                 "check the disk, and that no other program changes the data folder") { IsAdvice = true };
+        if (cold.SlowReads > 0)
+            yield return new(Concern.Disk,
+                $"the read of {Values(cold.SlowReads)} took a leader timeout or longer since the start",
+                "check the disk's load and health") { IsAdvice = true };
         if (OfLimit(cold.LimitBytes, status.Data.LimitBytes, status.Upkeep.MachineMemoryBytes) is { } excess)
             yield return excess;
     }

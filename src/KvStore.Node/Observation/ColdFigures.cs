@@ -30,7 +30,10 @@ public sealed record ColdFigures
     /// <summary>Values that were found unreadable.</summary>
     public long FailedReads { get; init; }
 
-    /// <summary>Those that a peer has supplied.</summary>
+    /// <summary>Values whose read took a leader timeout.</summary>
+    public long SlowReads { get; init; }
+
+    /// <summary>The failed and the slow ones that a peer has supplied.</summary>
     public long Repaired { get; init; }
 
     /// <summary>Those that are still unreadable.</summary>
@@ -57,6 +60,7 @@ public sealed record ColdFigures
         BlockingReads = tier.Counters.BlockingReads,
         ReadMicroseconds = (long)tier.Counters.ReadTime.TotalMicroseconds,
         FailedReads = tier.Counters.FailedReads,
+        SlowReads = tier.Counters.SlowReads,
         Repaired = tier.Counters.Repaired,
         Damaged = tier.Damaged,
     };
@@ -73,6 +77,7 @@ public sealed record ColdFigures
         info.Field("cold_read_usec", ReadMicroseconds);
         info.Field("cold_usec_per_read", MeanReadMicroseconds);
         info.Field("cold_failed_reads", FailedReads);
+        info.Field("cold_slow_reads", SlowReads);
         info.Field("cold_repaired_values", Repaired);
         info.Field("cold_damaged_values", Damaged);
     }

@@ -7,9 +7,9 @@ namespace KvStore.Commands.Tests.Consensus;
 /// <summary>Three voters, of which n1 leads and has a term, and a client of n3 at level linearizable.</summary>
 public abstract class RoundSpec : IDisposable
 {
-    protected RoundSpec(ReplicaSettings? settings = null)
+    protected RoundSpec(ReplicaSettings? settings = null, bool hasScripts = false)
     {
-        Nodes = TestGroups.OfDefaultGroup(settings, "n1", "n2", "n3");
+        Nodes = TestGroups.OfDefaultGroup(["n1", "n2", "n3"], settings, hasScripts ? () => new TestScripts() : null);
         Nodes.Run(2_000);
         Client = Connect("n3");
         Client.Lines("DEL nothing").ShouldBe("0");

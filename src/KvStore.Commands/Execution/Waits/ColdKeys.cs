@@ -21,6 +21,10 @@ internal sealed class ColdKeys(ColdTier tier)
     /// <summary>Other reads may displace a command's values before it has all. Then it reads them itself.</summary>
     private const int MaxWaits = 16;
 
+    /// <summary>After one unreadable value, so much of a command's values is checked for further ones.</summary>
+    private const int CheckedBytes = 64 << 20;
+    private const int CheckedMembers = 1 << 20;
+
     private byte[] _name = [];
 
     /// <summary>False if it is certain that a command needs no cold value.</summary>
@@ -29,7 +33,7 @@ internal sealed class ColdKeys(ColdTier tier)
         var use = UseOf(spec, arguments);
         if (use == ValueUse.None)
             return false;
-        if (spec.ExecutesOthers || spec.MayUseSeveralKeys || session.ColdWaits > 0)
+        if (use == ValueUse.Unnamed || spec.ExecutesOthers || spec.MayUseSeveralKeys || session.ColdWaits > 0)
             return true;
         var key = arguments[spec.Keys.First];
         if (tier.BytesOf(new StorageKey(session.Database, key).In(ref _name)) > 0)
@@ -43,7 +47,7 @@ internal sealed class ColdKeys(ColdTier tier)
     {
         var fetch = new ColdFetch(MaxBytes);
         Fetch(spec, arguments, session, ref fetch);
-        if (session.ColdWaits == 0)
+        if (session.ColdWaits == 0 && spec.ValueUse != ValueUse.Unnamed)
         {
             tier.Counters.Misses += fetch.HasColdValues ? 1 : 0;
             tier.Counters.Hits += fetch.HasColdValues ? 0 : 1;
@@ -54,9 +58,48 @@ internal sealed class ColdKeys(ColdTier tier)
     }
 
     /// <summary>Fetches the values of a request before its round, whose draft cannot wait.</summary>
-    public Wait? ForRound(CommandBatch batch, ClientSession session) => tier.IsInUse && session.Continuation is null
-        ? Bounded(Fetch(batch, batch.Count, session, MaxBytes), session)
-        : null;
+    public Wait? ForRound(CommandBatch batch, ClientSession session)
+    {
+        if (!tier.IsInUse || session.Continuation is not null)
+            return null;
+        return session.Reruns.Repairs is { } repairs && !repairs.Test()
+            ? repairs
+            : Bounded(Fetch(batch, batch.Count, session, MaxBytes), session);
+    }
+
+    /// <summary>
+    /// The wait of a command that has met an unreadable value. Damage seldom comes alone, so its other values are read
+    /// first. Otherwise it would run once for each damaged one.
+    /// </summary>
+    public Wait ForRepairs(CommandSpec spec, in RequestArguments arguments, ClientSession session)
+    {
+        var fetch = new ColdFetch(CheckedBytes) { IsScan = true, MaxMembers = CheckedMembers };
+        Fetch(spec, arguments, session, ref fetch);
+        var lastRead = fetch.Wait;
+        Stack<Wait>? repairs = null;
+        return new Condition("disk", () =>
+        {
+            if (lastRead is { IsOver: false })
+                return false;
+            repairs ??= new(tier.Repairs);
+            while (repairs.TryPeek(out var repair) && repair.IsOver)
+                repairs.Pop();
+            return repairs.Count == 0;
+        });
+    }
+
+    /// <summary>Whether a single command may have written by the time it reads a cold value.</summary>
+    public bool WritesColdKey(CommandSpec spec, in RequestArguments arguments, ClientSession session)
+    {
+        if (!spec.Writes || spec.ExecutesOthers || UseOf(spec, arguments) is ValueUse.None or ValueUse.Unnamed)
+            return false;
+        foreach (var i in spec.KeysIn(arguments))
+        {
+            if (tier.BytesOf(new StorageKey(session.Database, arguments[i]).In(ref _name)) > 0)
+                return true;
+        }
+        return false;
+    }
 
     /// <summary>Counts a wait of a connection's command. Returns null if it has had too many.</summary>
     public static Wait? Bounded(Wait? wait, ClientSession session)
@@ -67,6 +110,8 @@ internal sealed class ColdKeys(ColdTier tier)
 
     private static ValueUse UseOf(CommandSpec spec, in RequestArguments arguments)
     {
+        if (spec.ValueUse == ValueUse.ByPath)
+            return NamesOnlyRoots(arguments) ? ValueUse.None : ValueUse.All;
         if (spec.ValueUse != ValueUse.ByOption)
             return spec.ValueUse;
         for (var i = 3; i < arguments.Count; i++)
@@ -75,6 +120,17 @@ internal sealed class ColdKeys(ColdTier tier)
                 return ValueUse.All;
         }
         return ValueUse.None;
+    }
+
+    // JSON.MSET has a path in every third argument.
+    private static bool NamesOnlyRoots(in RequestArguments arguments)
+    {
+        for (var i = 2; i < arguments.Count; i += 3)
+        {
+            if (arguments[i] is not [(byte)'$' or (byte)'.'])
+                return false;
+        }
+        return true;
     }
 
     private Wait? Fetch(CommandBatch batch, int commands, ClientSession session, int maxBytes)
@@ -90,7 +146,7 @@ internal sealed class ColdKeys(ColdTier tier)
         if (spec is { HasSubcommands: true } && arguments.Count > 1)
             spec = spec.FindSubcommand(arguments[1]);
         var use = spec?.Accepts(arguments.Count) == true ? UseOf(spec, arguments) : ValueUse.None;
-        if (spec is null || use == ValueUse.None)
+        if (spec is null || use is ValueUse.None or ValueUse.Unnamed)
             return;
         if (spec.Role == TransactionRole.Executes && session.Transaction is { } transaction)
         {

@@ -58,6 +58,19 @@ internal static class Documents
         return RootOf(entry, isLarge, isLarge ? documents.ReadDocument(context[key]) : null, budget);
     }
 
+    /// <summary>
+    /// As <see cref="Load"/>, for a command that replaces or deletes what a path finds. For the root it does not read
+    /// the old text, which may be cold or damaged, and returns a stand-in.
+    /// </summary>
+    public static JsonItem? LoadToReplace(this ref CommandContext context, JsonBudget budget, int key = 1)
+    {
+        if (key + 1 < context.Count && context[key + 1] is not [(byte)'$' or (byte)'.'])
+            return context.Load(budget, key);
+        return context.Keyspace.Collections(KeyType.Json).TryGet(context[key], JsonType.Member, out _)
+            ? new("null"u8.ToArray(), budget)
+            : null;
+    }
+
     /// <summary>The root of a stored document, which is read in place if it is open, and copied otherwise.</summary>
     public static JsonItem RootOf(scoped in EntryView entry, bool isLarge, OpenDocument? open, JsonBudget budget)
     {

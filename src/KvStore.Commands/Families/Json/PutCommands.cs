@@ -31,7 +31,8 @@ internal static class PutCommands
         for (var i = 1; i < context.Count; i += 3)
         {
             var key = context[i].ToArray();
-            var (old, earlier) = edits.TryGetValue(key, out var edit) ? edit : (context.Load(budget, i), default);
+            var (old, earlier) = edits.GetValueOrDefault(key);
+            old ??= context.LoadToReplace(budget, i);
             var path = context.PathAt(i + 1, budget);
             // Filters compare texts, which do not show the earlier parts' changes.
             if (earlier.Length > 0 && (earlier.Patch is null || path.HasFilter))
@@ -55,7 +56,7 @@ internal static class PutCommands
     public static void Delete(ref CommandContext context, JsonBudget budget)
     {
         var path = context.PathAt(2, budget);
-        if (context.Load(budget) is not { } root)
+        if (context.LoadToReplace(budget) is not { } root)
         {
             context.Reply.Integer(0);
             return;
@@ -111,8 +112,8 @@ internal static class PutCommands
     private static void PutOne(ref CommandContext context, JsonBudget budget, Mode mode)
     {
         var kept = JsonType.StoresExactNumbers(context.Replica) ? KeptDigits.Marked : KeptDigits.None;
-        var root = Put(
-            context.Load(budget), context.PathAt(2, budget), CompactJson.Parse(context[3], budget, kept), mode);
+        var old = mode == Mode.Merge ? context.Load(budget) : context.LoadToReplace(budget);
+        var root = Put(old, context.PathAt(2, budget), CompactJson.Parse(context[3], budget, kept), mode);
         if (root is not null)
             context.Save(root);
         Acknowledge(ref context, root is not null);

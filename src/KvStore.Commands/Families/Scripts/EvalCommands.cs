@@ -136,10 +136,10 @@ internal static class EvalCommands
     private static void End(ref readonly CommandContext context)
     {
         var hasWritten = context.Running.HasWritten;
-        if (context.Running.End() is not { } excess || !hasWritten)
+        if (context.Running.End() is not { } excess || (!hasWritten && context.Reply.HasError))
             return;
         context.Reply.Rollback();
-        context.Reply.Error($"{excess}; the script's writes were undone");
+        context.Reply.Error(hasWritten ? $"{excess}; the script's writes were undone" : excess);
     }
 
     // A script that says what it is like is refused before it runs; another one at the first command that may not be.

@@ -23,6 +23,9 @@ public sealed record DiskReading(long Syncs, bool IsSyncing)
     /// <summary>The total of the slow calls among them.</summary>
     public long BlockedTotalMs { get; init; }
 
+    /// <inheritdoc cref="Storage.Cold.ColdCounters.OverdueMs"/>
+    public long OverdueReadMs { get; init; }
+
     /// <summary>True while there is no space for the log.</summary>
     public bool IsFull { get; init; }
 
@@ -53,11 +56,16 @@ internal sealed class DiskTimer(ReplicaContext context)
     /// <summary>The same for the next sync, so far.</summary>
     public long PendingMs => Math.Max(NowMs - _dueMs ?? 0, _blockedMs);
 
-    /// <summary>The longest of that, the last one, and a recent slow one.</summary>
+    /// <inheritdoc cref="DiskReading.OverdueReadMs"/>
+    public long OverdueReadMs { get; private set; }
+
+    /// <summary>The longest of the next sync, the last one, and a recent slow sync or read.</summary>
     public long DelayMs => Math.Max(PendingMs, Math.Max(LastMs, NowMs < _lastSlow.UntilMs ? _lastSlow.TookMs : 0));
 
-    /// <summary>The total of the slow syncs and writes since the last quick sync.</summary>
-    public long SlowForMs => _slowRunMs + (PendingMs >= SlowMs ? Math.Max(PendingMs, _blockedTotalMs) : 0);
+    /// <summary>The total of the slow syncs and writes since the last quick sync, or an overdue read.</summary>
+    public long SlowForMs => Math.Max(SlowSyncsMs, OverdueReadMs);
+
+    private long SlowSyncsMs => _slowRunMs + (PendingMs >= SlowMs ? Math.Max(PendingMs, _blockedTotalMs) : 0);
 
     private long NowMs => context.RunningMs;
 
@@ -74,9 +82,12 @@ internal sealed class DiskTimer(ReplicaContext context)
             LastMs = PendingMs;
             if (LastMs >= SlowMs)
                 _lastSlow = (LastMs, NowMs + context.Times.TimeoutMs);
-            _slowRunMs = LastMs >= SlowMs ? SlowForMs : 0;
+            _slowRunMs = LastMs >= SlowMs ? SlowSyncsMs : 0;
             (_syncs, SyncedAtMs, _dueMs, _blockedMs, _blockedTotalMs) = (reading.Syncs, NowMs, null, 0, 0);
         }
+        OverdueReadMs = reading.OverdueReadMs;
+        if (OverdueReadMs > 0)
+            _lastSlow = (OverdueReadMs, NowMs + context.Times.TimeoutMs);
         if (reading.IsSyncing)
             _dueMs ??= NowMs + (reading.UnsyncedBytes / DiskReading.BytesPerMs);
         return hasSynced;

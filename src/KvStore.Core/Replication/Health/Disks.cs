@@ -104,7 +104,7 @@ public sealed class Disks
         else
             _lag.Drain(_context.TickMs, _context.Times.ProbationMs);
         _lastSlowMs = isSlow ? delayMs : _lastSlowMs;
-        var asks = Math.Max(_timer.PendingMs, _timer.LastMs) >= DiskTimer.SlowMs;
+        var asks = Math.Max(_timer.PendingMs, _timer.LastMs) >= DiskTimer.SlowMs || _timer.OverdueReadMs > 0;
         if (_lag.IsOn && !asks && !quick.Any())
             _lag.Reset();
         return _lag.IsOn && quick.Any()

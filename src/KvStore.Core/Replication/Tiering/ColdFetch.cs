@@ -1,5 +1,3 @@
-using KvStore.Core.Storage.Cold;
-
 namespace KvStore.Core.Replication.Tiering;
 
 /// <summary>The cold values of one command or request, as <see cref="ColdTier.Fetch"/> has found them.</summary>
@@ -12,12 +10,12 @@ public struct ColdFetch(long maxBytes)
     /// <summary>True if they should not return to memory.</summary>
     public bool IsScan { get; init; }
 
+    /// <summary>How many members of a key are looked at.</summary>
+    public int MaxMembers { get; init; } = 8_192;
+
     /// <summary>True if there was any.</summary>
     public bool HasColdValues { get; internal set; }
 
     /// <summary>The last read that is not done; null if there is none.</summary>
     public Wait? Wait { get; internal set; }
-
-    /// <summary>The first that can't be read, and that no peer has supplied in time.</summary>
-    public UnreadableValueException? Error { get; internal set; }
 }

@@ -57,6 +57,9 @@ public sealed unsafe class ColdTier
     public IEnumerable<UnreadableValueException> Errors =>
         Reader.Damaged.Values.Where(static damage => damage.IsOver).Select(static damage => damage.Error);
 
+    /// <summary>The waits for the others.</summary>
+    public IEnumerable<Wait> Repairs => Reader.Damaged.Values.Where(static damage => !damage.IsOver);
+
     /// <summary>The pages of a return that are only on disk.</summary>
     internal ColdBlocks Blocks => field ??= new(_keyspace);
 
@@ -110,6 +113,9 @@ public sealed unsafe class ColdTier
         return finding;
     }
 
+    /// <inheritdoc cref="ColdReader.BlockingTimer"/>
+    public void TimeBlockingReads(Action<long> begin, Action end) => Reader.BlockingTimer = (begin, end);
+
     /// <inheritdoc cref="ColdReader.OnDone"/>
     public bool OnDone(DiskDone done) => Reader.OnDone(done);
 
@@ -146,16 +152,13 @@ public sealed unsafe class ColdTier
         fetch.HasColdValues = true;
         if (Reader.Fetch(value, isWarmed ? name.ToArray() : null) is { } wait)
             fetch.Wait = wait;
-        else if (Damaged > 0)
-            fetch.Error ??= Reader.Damaged.GetValueOrDefault(Reader.PositionOf(value))?.Error;
     }
 
     /// <summary>As <see cref="Fetch"/>, for a key's string and its first members.</summary>
     public void FetchAll(ReadOnlySpan<byte> key, ref ColdFetch fetch)
     {
-        const int maxPassed = 8_192;
         Fetch(key, ref fetch);
-        foreach (var member in _keyspace.ColdEntries.MembersOf(key, fetch.BytesLeft, maxPassed) ?? [])
+        foreach (var member in _keyspace.ColdEntries.MembersOf(key, fetch.BytesLeft, fetch.MaxMembers) ?? [])
             Fetch(member, ref fetch);
     }
 

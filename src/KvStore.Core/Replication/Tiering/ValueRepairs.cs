@@ -9,17 +9,21 @@ namespace KvStore.Core.Replication.Tiering;
 /// </summary>
 internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace keyspace)
 {
-    /// <summary>Commands wait this long for a value, from its first failure on.</summary>
-    private const long PatienceMs = 2_000;
+    /// <summary>Commands wait for a value until so many requests are unanswered: two seconds after the first.</summary>
+    private const int MaxUnanswered = 4;
 
     private const long RepeatMs = 500;
 
-    /// <summary>Each request makes every peer read from its disk at once, and send the value.</summary>
+    /// <summary>Each request makes every peer send the value. One that is answered leaves room for another.</summary>
     private const int MaxRequestsPerTick = 32;
+
+    /// <summary>Further requests of peers are dropped while so many wait for the disk. They are repeated.</summary>
+    private const int MaxWaitingAnswers = 256;
 
     private readonly ColdReader _reader = keyspace.Cold;
     private long _seenFailures;
     private int _requestsLeft = MaxRequestsPerTick;
+    private int _waitingAnswers;
 
     private IncarnationId Self => context.Identity.Incarnation;
 
@@ -33,13 +37,14 @@ internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace
     public void Tick()
     {
         _requestsLeft = MaxRequestsPerTick;
+        _reader.FindOverdue(context.RunningMs, context.Times.TimeoutMs);
         Review();
     }
 
     public void Receive(PeerMessage message)
     {
         if (message is ValuesRequest { Id: ValuesRequest.ForDamaged, Names: [var name] } request)
-            Answer(request.Replica, name.Span);
+            OnRequest(request.Replica, name.ToArray());
         else if (message is ValuesReply { Id: ValuesRequest.ForDamaged, Count: 1 } reply)
             OnReply(reply.Records.Span);
     }
@@ -54,13 +59,14 @@ internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace
         {
             if (!IsCold(damage.Name, out _, out var entry) || _reader.PositionOf(entry.Stored.Cold) != position)
             {
-                _reader.Damaged.Remove(position);
-                damage.End();
+                _reader.ForgetDamage(position);
                 continue;
             }
-            if (live.Count == 0 || context.ElapsedMs - (damage.SinceMs ??= context.ElapsedMs) >= PatienceMs)
-                damage.End();
-            if (context.ElapsedMs >= damage.RetryAtMs && _requestsLeft-- > 0)
+            var isDue = context.RunningMs >= damage.RetryAtMs;
+            var isAtNoPeer = live.Count == 0 || (isDue && damage.Requests >= MaxUnanswered);
+            if (isAtNoPeer && !damage.IsOverdue)
+                damage.GiveUp();
+            if (isDue && _requestsLeft > 0)
                 Ask(damage, entry.Stored.Cold, live);
         }
     }
@@ -68,13 +74,35 @@ internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace
     private void Ask(DamagedValue damage, in ColdValue value, List<Peer> live)
     {
         // The longer it has failed, the longer its pause, so that it leaves the requests to the others.
-        damage.RetryAtMs = context.ElapsedMs + (RepeatMs * (1 + (damage.IsOver ? _reader.Damaged.Count / 64 : 0)));
+        var pauses = damage.Requests >= MaxUnanswered ? 1 + (_reader.Damaged.Count / 64) : 1;
+        damage.RetryAtMs = context.RunningMs + (RepeatMs * pauses);
+        damage.Requests++;
+        _requestsLeft--;
         _reader.Retry(value);
         if (context.ActiveProtocol < ProtocolVersion.LastingFaults)
             return;
         var request = new ValuesRequest(Self, ValuesRequest.ForDamaged, Number: 0, [damage.Name]);
         foreach (var peer in live)
             context.Outbox.SendAtOnce(peer.Replica, request);
+    }
+
+    // This disk may be slow too, so the store does not wait for it.
+    private void OnRequest(IncarnationId peer, byte[] name)
+    {
+        if (_waitingAnswers == MaxWaitingAnswers)
+            return;
+        if (!IsCold(name, out _, out var entry) || _reader.Fetch(entry.Stored.Cold) is not ValueRead read)
+        {
+            Answer(peer, name);
+            return;
+        }
+        _waitingAnswers++;
+        read.Then(() =>
+        {
+            _waitingAnswers--;
+            if (read.IsLoaded)
+                Answer(peer, name);
+        });
     }
 
     private void Answer(IncarnationId peer, ReadOnlySpan<byte> name)
@@ -92,13 +120,18 @@ internal sealed class ValueRepairs(ReplicaContext context, Peers peers, Keyspace
         if (!IsCold(copy.Key, out var place, out var entry) || !entry.Stored.Cold.Describes(copy.Value)
             || !_reader.Damaged.ContainsKey(_reader.PositionOf(entry.Stored.Cold)))
             return;
+        var position = _reader.PositionOf(entry.Stored.Cold);
         var whole = new EntryView(entry.Version, entry.Kind, entry.ExpiresAtMs, copy.Value);
         if (!keyspace.ColdEntries.Warm(ref place, copy.Key, entry, copy.Value))
             return;
         context.Outbox.Persist(EntriesItem.Of(EntryRecord.Of(copy.Key, whole)));
         _reader.Counters.Repaired++;
         _reader.Counters.LastRepairedKey = UnreadableValueException.KeyOf(copy.Key);
-        Review();
+        _reader.ForgetDamage(position);
+        // Not for each reply, since a review looks at all damaged values.
+        _requestsLeft = Math.Min(_requestsLeft + 1, MaxRequestsPerTick);
+        if (_requestsLeft >= MaxRequestsPerTick / 2)
+            Review();
     }
 
     private bool IsCold(scoped ReadOnlySpan<byte> name, out EntryPlace place, out EntryView entry) =>

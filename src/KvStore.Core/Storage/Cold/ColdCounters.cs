@@ -21,7 +21,13 @@ public sealed class ColdCounters
     /// <summary>Values whose read failed, or gave other bytes than were written.</summary>
     public long FailedReads { get; internal set; }
 
-    /// <summary>Those that a peer has supplied.</summary>
+    /// <summary>Values whose read took a leader timeout.</summary>
+    public long SlowReads { get; internal set; }
+
+    /// <summary>How long the oldest such read has been in flight; 0 if there is none.</summary>
+    public long OverdueMs { get; internal set; }
+
+    /// <summary>The failed and the slow ones that a peer has supplied.</summary>
     public long Repaired { get; internal set; }
 
     /// <summary>The error of the last of the <see cref="FailedReads"/>.</summary>

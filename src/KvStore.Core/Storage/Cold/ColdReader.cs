@@ -7,14 +7,11 @@ namespace KvStore.Core.Storage.Cold;
 /// Reads cold values: in the background for those who can wait, and at once for the others. It returns only bytes that
 /// have the value's hash, and notes the values for which it found none.
 /// </summary>
-internal sealed class ColdReader(Keyspace keyspace) : IDisposable
+internal sealed partial class ColdReader(Keyspace keyspace) : IDisposable
 {
     /// <summary>The reads that the disk has at a time. The others queue without a buffer.</summary>
     private const int MaxReadsInFlight = 128;
     private const int MaxBytesInFlight = 8 << 20;
-
-    /// <summary>Further damage is only reported to its readers, until some is repaired.</summary>
-    private const int MaxDamaged = 4_096;
 
     /// <summary>A value that was read stays this long, unless others need the room.</summary>
     private const int KeptSeconds = 2;
@@ -30,16 +27,13 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
     /// <summary>Null unless values may leave memory.</summary>
     public ValueFiles? Files { get; private set; }
 
-    /// <summary>By position.</summary>
-    public Dictionary<ulong, DamagedValue> Damaged { get; } = [];
-
     /// <summary>The loaded reads that have a <see cref="ValueRead.WarmedName"/>. Their owner empties this.</summary>
     public Queue<ValueRead> ToWarm { get; } = new();
 
     public ColdCounters Counters { get; } = new();
 
-    /// <summary>The file of the last failed read, and what is wrong with it. Its owner resets this.</summary>
-    public (string File, string Damage)? Finding { get; set; }
+    /// <summary>Called around a read that blocks the store, with its length, to time it.</summary>
+    public (Action<long> Begin, Action End)? BlockingTimer { get; set; }
 
     public void Open(IDisk disk, TimeProvider time) => (Files, _time) = (new(disk), time);
 
@@ -82,6 +76,7 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
             return false;
         _inFlight = (_inFlight.Reads - 1, _inFlight.Bytes - read.Value.Length);
         _pending.Remove(read.Position);
+        _progressAtMs = _runningMs;
         Complete(read, done.Error?.Message);
         Submit();
         return true;
@@ -109,6 +104,7 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
         var read = new ValueRead(value, position) { StartedAt = _time.GetTimestamp() };
         string? error = null;
         Counters.BlockingReads++;
+        BlockingTimer?.Begin(value.Length);
         try
         {
             Files?.FileAt(position)?.Read(ValueFiles.OffsetOf(position), read.Bytes.Span);
@@ -117,6 +113,7 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
         {
             error = failure.Message;
         }
+        BlockingTimer?.End();
         damage = Complete(read, error);
         return damage is null ? read : null;
     }
@@ -143,6 +140,7 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
                 continue;
             }
             _inFlight = (_inFlight.Reads + 1, _inFlight.Bytes + read.Value.Length);
+            read.SubmittedAtMs = _progressAtMs = _runningMs;
             Files.Disk.Submit(new ReadFile(file, ValueFiles.OffsetOf(read.Position), read.Bytes, read));
         }
     }
@@ -150,42 +148,24 @@ internal sealed class ColdReader(Keyspace keyspace) : IDisposable
     // Returns null if the read has the right bytes.
     private DamagedValue? Complete(ValueRead read, string? error)
     {
-        var file = Files?.FileAt(read.Position);
         Counters.Reads++;
         Counters.ReadTime += _time.GetElapsedTime(read.StartedAt);
+        var damage = Verify(read, error);
         read.End();
-        if (file is null)
+        return damage;
+    }
+
+    private DamagedValue? Verify(ValueRead read, string? error)
+    {
+        if (Files?.FileAt(read.Position) is not { } file)
             return NoteFailure(read, "its file is gone");
         if (error is not null || !read.Value.Describes(read.Bytes.Span))
-        {
-            // A snapshot was opened before it had its name.
-            var name = file.Name.Replace(LogFormat.Unfinished, "", StringComparison.Ordinal);
-            var cause = error?.TrimEnd('.') ?? "it is damaged";
-            var damage = $"{name}, offset {ValueFiles.OffsetOf(read.Position)}: {cause}";
-            // The retries of a known failure are no news.
-            if (!Damaged.ContainsKey(read.Position))
-                Finding = (name, damage);
-            return NoteFailure(read, damage);
-        }
+            return NoteFailure(read, file, error?.TrimEnd('.') ?? "it is damaged");
         _recent.Add(read);
         if (read.WarmedName is not null)
             ToWarm.Enqueue(read);
-        if (Damaged.Count > 0 && Damaged.Remove(read.Position, out var healed))
-            healed.End();
+        if (Damaged.Count > 0)
+            ForgetDamage(read.Position);
         return null;
-    }
-
-    private DamagedValue NoteFailure(ValueRead read, string cause)
-    {
-        if (Damaged.TryGetValue(read.Position, out var known))
-            return known;
-        // Without a name, it was overwritten or copied elsewhere during the read.
-        var name = keyspace.ColdEntries.NameOf(read.Value, read.Position);
-        var damage = new DamagedValue(name ?? [], cause);
-        if (name is not null)
-            (Counters.FailedReads, Counters.LastFailure) = (Counters.FailedReads + 1, damage.Error);
-        if (name is not null && Damaged.Count < MaxDamaged)
-            Damaged.Add(read.Position, damage);
-        return damage;
     }
 }

@@ -20,6 +20,11 @@ public sealed class UnreadableValueException(byte[] name, string cause)
     /// <summary>The key's database.</summary>
     public int Database { get; } = StorageKey.Parse(name).Database;
 
+    /// <summary>False once it is no use to wait for the value.</summary>
+    public bool MayBeRepaired => Damage is { IsGivenUp: false };
+
+    internal DamagedValue? Damage { get; init; }
+
     /// <summary>The key of a storage key as printable ASCII, with the other bytes escaped.</summary>
     public static string KeyOf(ReadOnlySpan<byte> name)
     {

@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace KvStore.Core.Storage.Cold;
 
-/// <summary>One read of a cold value. It is over once it has its bytes or has failed.</summary>
+/// <summary>One read of a cold value. It is over once it has its bytes, has failed or is overdue.</summary>
 internal sealed class ValueRead(ColdValue value, ulong position) : Wait("disk")
 {
     /// <summary>The pool would keep larger buffers for long, and round them up by much.</summary>
@@ -16,6 +16,9 @@ internal sealed class ValueRead(ColdValue value, ulong position) : Wait("disk")
 
     /// <summary>When it was asked for, as a timestamp.</summary>
     public long StartedAt { get; init; }
+
+    /// <summary>When it was given to the disk, in running milliseconds; null while it is queued.</summary>
+    public long? SubmittedAtMs { get; set; }
 
     /// <summary>The storage key of the value if it should return to memory; otherwise null.</summary>
     public byte[]? WarmedName { get; set; }
@@ -36,20 +39,4 @@ internal sealed class ValueRead(ColdValue value, ulong position) : Wait("disk")
 
     private static byte[] Allocate(int length) =>
         length <= MaxPooledBytes ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
-}
-
-/// <summary>A cold value whose last read has failed. Commands wait for it while a peer may still supply it.</summary>
-/// <param name="name">Its storage key.</param>
-/// <param name="cause">What went wrong.</param>
-internal sealed class DamagedValue(byte[] name, string cause) : Wait("disk")
-{
-    public byte[] Name => name;
-
-    /// <summary>When the peers were first asked for it, in elapsed milliseconds.</summary>
-    public long? SinceMs { get; set; }
-
-    /// <summary>When it is due to be asked for again.</summary>
-    public long RetryAtMs { get; set; }
-
-    public UnreadableValueException Error => new(name, cause);
 }

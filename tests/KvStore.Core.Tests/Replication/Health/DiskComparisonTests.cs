@@ -32,6 +32,27 @@ public sealed class DiskComparisonTests : IDisposable
         Own.Condition.ShouldBe(expected);
     }
 
+    [Theory]
+    [InlineData(1, DiskCondition.Lagging)]
+    [InlineData(3, DiskCondition.Slow)]
+    public void An_overdue_read_counts_as_a_slow_sync_does(int sickDisks, DiskCondition expected)
+    {
+        for (var readMs = 1_500; readMs < 3_000; readMs += 100, _cluster.Run(100))
+        {
+            foreach (var (i, replica) in _cluster.Replicas.Index())
+            {
+                var overdueMs = i < sickDisks ? readMs : 0;
+                var reading = new DiskReading(_cluster.NowMs / Quick, IsSyncing: true) { OverdueReadMs = overdueMs };
+                _cluster.Turn(replica, r => r.Disks.Observe(reading));
+            }
+        }
+        Own.Condition.ShouldBe(expected);
+        _cluster.Replicas[0].Disks.Problems.ShouldNotBeEmpty();
+
+        Run(12_000, Quick, Quick);
+        Own.Condition.ShouldBe(DiskCondition.Quick);
+    }
+
     [Fact]
     public void One_slow_sync_is_no_fault()
     {

@@ -25,7 +25,7 @@ public enum DiskCondition : byte
 /// </summary>
 /// <param name="Replica">The sender.</param>
 /// <param name="Condition">The state of its disk.</param>
-/// <param name="DelayMs">The longest of its recent syncs and writes, including one in flight.</param>
+/// <param name="DelayMs">The longest of its recent syncs, writes and overdue reads, including one in flight.</param>
 /// <param name="IsStuck">True while its log makes no progress, so that it may be unable to send what it has.</param>
 public sealed record DiskReport(IncarnationId Replica, DiskCondition Condition, long DelayMs, bool IsStuck)
     : PeerMessage
@@ -45,7 +45,7 @@ public sealed record DiskReport(IncarnationId Replica, DiskCondition Condition, 
         DiskCondition.Full => "is full or cannot be written",
         DiskCondition.Blocked => $"has blocked that node for {DelayMs} ms",
         _ when IsStuck => $"has not finished a sync for {DelayMs} ms",
-        DiskCondition.Lagging => $"is much slower than its peers' (a recent sync took {DelayMs} ms)",
-        _ => $"is slow (a recent sync took {DelayMs} ms)",
+        DiskCondition.Lagging => $"is much slower than its peers' (a recent sync or read took {DelayMs} ms)",
+        _ => $"is slow (a recent sync or read took {DelayMs} ms)",
     };
 }
