@@ -55,6 +55,8 @@ public sealed partial class SearchService : ISearch, IDisposable
     {
         try
         {
+            // No rollback takes a cursor back.
+            context.Running.HasLastingEffects |= context.IsNested && context.Spec.Name == "ft.cursor|read";
             if (context.Spec.Has(CommandFlags.Query) || context.Spec.Name == "ft.cursor|read")
                 RunQuery(ref context);
             else if (context.Spec.Name == "ft.cursor|del")

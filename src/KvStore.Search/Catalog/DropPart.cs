@@ -45,7 +45,7 @@ internal static class DropPart
             cursor = keyspace.Scan(cursor, KeysPerStep, ref covered);
             foreach (var key in covered.Keys)
             {
-                if (covered.Reader.Read(keyspace, Encoding.Latin1.GetString(key), budget).Fields is not null)
+                if (covered.Reader.Includes(keyspace, Encoding.Latin1.GetString(key), budget))
                     keyspace.Delete(key);
             }
             covered.Keys.Clear();

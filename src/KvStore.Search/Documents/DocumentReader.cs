@@ -103,12 +103,20 @@ internal sealed class DocumentReader
         catch (UnreadableValueException error)
         {
             // Its repair is no change of the key, so the index has to look again.
-            return new(key, Fields: null) { Failure = error.Message, ChangesAtMs = keyspace.NowMs + RereadMs };
+            return Omitted(key, error.Message) with { Unreadable = error, ChangesAtMs = keyspace.NowMs + RereadMs };
         }
         finally
         {
             _stored.Close();
         }
+    }
+
+    /// <summary>Whether the index would contain a key that it <see cref="Covers"/>.</summary>
+    /// <exception cref="UnreadableValueException">That is not known.</exception>
+    public bool Includes(IKeyspace keyspace, string key, Budget budget)
+    {
+        var document = Read(keyspace, key, budget);
+        return document.Unreadable is { } error ? throw error : document.Fields is not null;
     }
 
     private Document Omitted(string key, string? failure) =>

@@ -2,6 +2,7 @@ using KvStore.Commands.Views;
 using KvStore.Core.Replication.Tiering;
 using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
 using KvStore.Search.Documents;
 using KvStore.Search.Indexing;
 using KvStore.Search.Model;
@@ -26,6 +27,9 @@ internal sealed class Backlog(
     public DocumentReader Reader { get; set; } = reader;
 
     public ChangedKeys Changed { get; } = new();
+
+    /// <summary>The keys that the index lacks because a value could not be read. Each is also due again.</summary>
+    public Dictionary<string, UnreadableValueException> Unreadable { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The scan of the existing keys; null once all that it found are read.</summary>
     public KeyScan? RunningScan { get; private set; }
@@ -57,6 +61,13 @@ internal sealed class Backlog(
     {
         for (var left = KeyScan.KeysPerStep; left > 0 && HasExpired(); left--)
             Changed.Add(_expiring.Take());
+    }
+
+    /// <summary>Queues the unreadable keys, whose values a peer may have supplied by now.</summary>
+    public void AddUnreadable()
+    {
+        foreach (var key in Unreadable.Keys)
+            Changed.Add(key);
     }
 
     public void BeginScan(KeyScans scans)
@@ -147,6 +158,10 @@ internal sealed class Backlog(
 
         var document = Reader.Read(keyspace, key, budget);
         SetExpiry(key, document.ChangesAtMs);
+        if (document.Unreadable is { } error)
+            Unreadable[key] = error;
+        else if (Unreadable.Count > 0)
+            Unreadable.Remove(key);
         return document;
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using KvStore.Core.Storage.Cold;
 
 namespace KvStore.Search.Model;
 
@@ -14,6 +15,9 @@ internal readonly record struct Document(string Key, FieldValues[]? Fields)
 
     /// <summary>Why a key that belongs in the index has no <see cref="Fields"/>.</summary>
     public string? Failure { get; init; }
+
+    /// <summary>Set if the cause is a cold value that can't be read. The key must then not look absent.</summary>
+    public UnreadableValueException? Unreadable { get; init; }
 
     /// <summary>The first Unix time at which expiry has changed the document; 0 for never.</summary>
     public long ChangesAtMs { get; init; }

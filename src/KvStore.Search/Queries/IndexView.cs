@@ -39,6 +39,9 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     /// <summary>How many of the first fields the query reads. It does not wait for later ones to be built.</summary>
     public int NeededFields { get; init; } = index.Schema.Fields.Count;
 
+    /// <summary>True if the query only reports on the index, and so must work while that lacks keys.</summary>
+    public bool IgnoresUnreadable { get; set; }
+
     private bool NeedsScan => NeededFields > index.BuiltFields;
 
     public bool IsVisible(string key) => isVisible?.Invoke(key) != false;
@@ -54,6 +57,8 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     /// <summary>Starts to bring the index up to date. The result says whether it may be asked.</summary>
     public Until CatchUp()
     {
+        if (_position is null && !IgnoresUnreadable)
+            index.Backlog.AddUnreadable();
         if (!run.MayWait)
             index.FinishBatch();
         if (!HasCaughtUp() && isCommitted && !run.IsTimeUp)
@@ -79,6 +84,7 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
         (overlay, run.Delay, _givesUp) = (overlay ?? [], null, false);
         (_reindexed ??= index.Watch(() => run.IsOver)).Clear();
         var replaced = overlay.Count == 0 ? null : overlay.Select(static d => d.Key).ToHashSet(StringComparer.Ordinal);
+        RequireAllKeys(replaced);
         var shows = replaced is null ? isVisible : key => !replaced.Contains(key) && IsVisible(key);
         var job = run.Compute(budget =>
         {
@@ -116,6 +122,7 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
             (run.Delay, _hasPaged) = (null, true);
         }
 
+        RequireAllKeys(except: null);
         _reindexed ??= index.Watch(() => run.IsOver);
         answers.Clear();
         var job = run.Compute(budget => answers.Add(index.Documents.Page(selection, from, count, isVisible, budget)));
@@ -146,7 +153,23 @@ internal sealed class IndexView(LiveIndex index, QueryRun run, Func<string, bool
     public bool HasChanged(string key) =>
         run.MayWait && (_reindexed!.Contains(key) || index.Backlog.Changed.Contains(key));
 
-    public Document Read(string key, Budget budget) => index.Reader.Read(index.Keyspace, key, budget);
+    public Document Read(string key, Budget budget)
+    {
+        var document = index.Reader.Read(index.Keyspace, key, budget);
+        return document.Unreadable is { } error && Needs(key) ? throw error : document;
+    }
+
+    private bool Needs(string key) => !IgnoresUnreadable && IsVisible(key);
+
+    // Any unreadable key might match, so no answer would be known to be complete.
+    private void RequireAllKeys(HashSet<string>? except)
+    {
+        foreach (var (key, error) in index.Backlog.Unreadable)
+        {
+            if (except?.Contains(key) != true && Needs(key))
+                throw error;
+        }
+    }
 
     // For how long readers have kept the next batch waiting.
     private double HeldUpMs()

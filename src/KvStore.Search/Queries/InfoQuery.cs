@@ -18,6 +18,7 @@ internal sealed class InfoQuery(IndexSchema schema, GraphUpkeep graphs, int prot
 
     protected override IEnumerable<Until> Find(IndexView view, bool isPart, List<IndexFigures> results)
     {
+        view.IgnoresUnreadable = true;
         var (index, isReady, counts) = (view.Index, view.CatchUp(), new List<long>());
         yield return () => isReady() || view.Run.ElapsedMs >= PatienceMs;
         var figures = index.Figures with { Progress = view.HasCaughtUp() ? 1 : index.Progress, Uses = index.Uses };

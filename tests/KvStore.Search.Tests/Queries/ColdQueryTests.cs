@@ -108,6 +108,52 @@ public sealed class ColdQueryTests : IDisposable
         _cluster.Ask(_client, "FT.SEARCH h '@n:[7 7]' TIMEOUT 9000").ShouldContain("IOERR the value of key 'h7'");
     }
 
+    [Theory]
+    [InlineData("FT.SEARCH new * LIMIT 0 0 TIMEOUT 9000")]
+    [InlineData("FT.AGGREGATE new * GROUPBY 0 REDUCE COUNT 0 AS c TIMEOUT 9000")]
+    [InlineData("MULTI", "FT.SEARCH new * LIMIT 0 0", "EXEC")]
+    public void A_query_fails_while_its_index_lacks_an_unreadable_key(params string[] query)
+    {
+        BuildWithoutAKey();
+
+        _cluster.Ask(_client, query).ShouldContain("IOERR the value of key 'h7'");
+        _cluster.Ask(_client, "FT.INFO new").ShouldContain($"num_docs {Keys - 1}");
+
+        _cluster.Groups["n2"].Folder!.Damage("uext7x");
+        _cluster.RunUntil(() => Counters.Repaired == 1);
+        _cluster.Ask(_client, query).ShouldEndWith($"{Keys}");
+    }
+
+    [Fact]
+    public void Deleting_the_unreadable_key_makes_the_index_whole()
+    {
+        BuildWithoutAKey();
+
+        _cluster.Ask(_client, "DEL h7", "FT.SEARCH new * LIMIT 0 0").ShouldBe($"1 {Keys - 1}");
+    }
+
+    [Theory]
+    [InlineData("OK", "n1")]
+    [InlineData("IOERR the value of key 'h7'", "n1", "n2")]
+    public void Dropping_the_documents_of_an_index_skips_no_unreadable_one(string reply, params string[] damaged)
+    {
+        foreach (var node in damaged)
+            _cluster.Groups[node].Folder!.Damage("text7x");
+
+        _cluster.Ask(_client, "FT.DROPINDEX h DD").ShouldContain(reply);
+
+        _cluster.Ask(_client, "EXISTS h7").ShouldBe(reply == "OK" ? "0" : "1");
+    }
+
+    [Fact]
+    public void A_query_in_a_transaction_waits_for_the_repair()
+    {
+        Folder.Damage("text7x");
+
+        _cluster.Ask(_client, "MULTI", "FT.SEARCH h '@n:[7 7]' RETURN 1 body", "EXEC")
+            .ShouldBe("OK QUEUED 1 h7 body text7x");
+    }
+
     [Fact]
     public void A_query_in_a_transaction_sees_changes_that_await_the_disk()
     {
@@ -144,6 +190,14 @@ public sealed class ColdQueryTests : IDisposable
         _cluster.Ask(_client, "FT.SEARCH h text7x NOCONTENT").ShouldBe("1 h7");
 
         Counters.Reads.ShouldBe(before);
+    }
+
+    private void BuildWithoutAKey()
+    {
+        foreach (var host in _cluster.Groups.Hosts)
+            host.Folder!.Damage("text7x");
+        _cluster.Ask(_client, "FT.CREATE new PREFIX 1 h SCHEMA body TEXT").ShouldBe("OK");
+        _cluster.Run(3_000);
     }
 
     private void AskForEach(string write) =>
