@@ -6,11 +6,15 @@ namespace KvStore.Simulator.Disk;
 internal sealed class ValueReads(Random random)
 {
     private static readonly TimeSpan MaxSlow = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxHung = TimeSpan.FromSeconds(10);
 
     private readonly HashSet<string> _badPlaces = new(StringComparer.Ordinal);
 
     /// <summary>The probability that a read in the background is slow.</summary>
     public double Slow { get; set; }
+
+    /// <summary>The probability that one hangs. That explains no error, since its command only waits.</summary>
+    public double Hung { get; set; }
 
     /// <summary>The probability that a read fails or returns wrong bytes.</summary>
     public double Bad { get; set; }
@@ -23,7 +27,8 @@ internal sealed class ValueReads(Random random)
 
     public TimeSpan DrawLatency(DiskFaults faults) => TimeSpan.FromTicks(
         random.NextInt64(faults.MinLatency.Ticks, faults.MaxLatency.Ticks + 1)
-        + (random.NextDouble() < Slow ? random.NextInt64(MaxSlow.Ticks) : 0));
+        + (random.NextDouble() < Slow ? random.NextInt64(MaxSlow.Ticks) : 0)
+        + (Hung > 0 && random.NextDouble() < Hung ? random.NextInt64(MaxHung.Ticks) : 0));
 
     /// <summary>Applies the faults to bytes that were just read.</summary>
     /// <exception cref="IOException">The read fails.</exception>

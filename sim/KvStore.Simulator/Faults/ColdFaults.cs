@@ -33,7 +33,7 @@ internal sealed class ColdFaults(
             return;
         _isOver = true;
         foreach (var machine in cluster.Machines)
-            (machine.Reads!.Slow, machine.Reads.Bad) = (0, 0);
+            (machine.Reads!.Slow, machine.Reads.Hung, machine.Reads.Bad) = (0, 0, 0);
         queue.After(MendInterval, MendLastCopies);
     }
 

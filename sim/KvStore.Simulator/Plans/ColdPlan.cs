@@ -14,6 +14,9 @@ internal sealed record ColdPlan
     /// <summary>The probability that a read in the background takes up to a second.</summary>
     public double SlowReads { get; init; }
 
+    /// <summary>The probability that one hangs, for up to ten seconds.</summary>
+    public double HungReads { get; init; }
+
     /// <summary>The probability that a read fails, or returns wrong bytes.</summary>
     public double BadReads { get; init; }
 
@@ -26,7 +29,7 @@ internal sealed record ColdPlan
 
     /// <summary>The faults of one machine's reads.</summary>
     public ValueReads ReadsOf(long seed, int machine) =>
-        new(Streams.ValueReads(seed, machine)) { Slow = SlowReads, Bad = BadReads };
+        new(Streams.ValueReads(seed, machine)) { Slow = SlowReads, Hung = HungReads, Bad = BadReads };
 
     /// <summary>The same plan with cold values, on durable nodes that take many snapshots.</summary>
     public static RunPlan Of(RunPlan plan)
@@ -51,6 +54,7 @@ internal sealed record ColdPlan
                 SlowReads = Pick(0, 0.002, 0.05),
                 BadReads = Pick(0, 0.002, 0.05),
                 FaultInterval = TimeSpan.FromSeconds(Pick(0, 1, 3, 8)),
+                HungReads = Pick(0, 0, 0.0005, 0.005),
             },
         };
 

@@ -51,6 +51,8 @@ internal sealed class ColdValuesAreReadable(RunView view) : Invariant(view)
         var replica = machine.Process!.Replica!;
         if (replica.Cold.Damaged > 0)
             return $"{machine} has damaged values: {replica.Cold.Errors.FirstOrDefault()?.Message}";
+        if (replica.Cold.Counters.OverdueMs > 0)
+            return $"{machine} has an overdue read";
         var places = StoredValues.ColdOf(replica);
         var bytes = places.Sum(static place => (long)place.Value.Length);
         return places.Find(static place => !place.IsIntact) is { } rotten
