@@ -24,6 +24,7 @@ internal sealed class ColdBlock(ColdReader reader, ulong hash, int length)
             _bytes = default;
     }
 
+    /// <summary>Reads all of it.</summary>
     /// <exception cref="UnreadableValueException">The disk fails, or has other bytes.</exception>
     public ReadOnlyMemory<byte> Read() => Read(offset: 0, length, hash);
 
