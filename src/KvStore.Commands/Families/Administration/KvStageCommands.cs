@@ -21,6 +21,9 @@ internal static class KvStageCommands
     /// <summary>A longer piece would delay the other requests of its link.</summary>
     private const int MaxPieceBytes = 256 * 1024;
 
+    /// <summary>Clients publish a key of this size whole, however small the heap is.</summary>
+    private const int LeastAdvisedBytes = 8 * 1024 * 1024;
+
     public static void Mark(ref CommandContext context)
     {
         // A client that gets a mark relies on the other two, perhaps after it has flushed the database.
@@ -35,7 +38,9 @@ internal static class KvStageCommands
         context.Reply.Array(1);
         context.Reply.Array(4);
         context.Reply.Bulk(MarkOf(in context));
-        context.Reply.Integer(RoomOf(in context).UserBytes);
+        // The limit leaves room for the longest value, which a small heap may not have for every large key.
+        var advisedBytes = Math.Max(context.Memory.StageBytes, LeastAdvisedBytes);
+        context.Reply.Integer(Math.Min(RoomOf(in context).UserBytes, advisedBytes));
         context.Reply.Integer(
             Math.Min(MaxPieceBytes, Math.Min(context.Limits.MaxValueBytes, context.Limits.MaxRequestBytes / 4)));
         context.Reply.Integer(context.Replica.Upgrades.Active);
