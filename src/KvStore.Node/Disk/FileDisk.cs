@@ -77,20 +77,7 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     public ulong Boot { get; } = SystemCalls.Boot();
 
     /// <inheritdoc/>
-    public long FreeBytes
-    {
-        get
-        {
-            try
-            {
-                return new DriveInfo(Folder).AvailableFreeSpace + _history.Bytes;
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
-            {
-                return long.MaxValue;
-            }
-        }
-    }
+    public long FreeBytes => _history.FreeBytes;
 
     /// <inheritdoc/>
     public Action<DiskDone>? Completed { get; set; }

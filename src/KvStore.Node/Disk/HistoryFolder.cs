@@ -13,6 +13,10 @@ internal sealed class HistoryFolder : IHistoryFolder
     private readonly Lock _changing = new();
     private long _bytes;
 
+    // A file that is being deleted counts as both kept and free, so the sum from before bounds the result meanwhile.
+    private long _freeBeforeDeletion = long.MaxValue;
+    private int _deletions;
+
     public HistoryFolder(string dataFolder)
     {
         (_current, _kept) = (dataFolder, Path.Combine(dataFolder, LogFormat.HistoryFolder));
@@ -20,6 +24,25 @@ internal sealed class HistoryFolder : IHistoryFolder
     }
 
     public long Bytes => Volatile.Read(ref _bytes);
+
+    /// <summary>The free space with that of the kept files; <see cref="long.MaxValue"/> if it is unknown.</summary>
+    public long FreeBytes
+    {
+        get
+        {
+            try
+            {
+                var deletions = Volatile.Read(ref _deletions);
+                var (most, kept) = (Volatile.Read(ref _freeBeforeDeletion), Bytes);
+                var free = Math.Min(most, new DriveInfo(_current).AvailableFreeSpace + kept);
+                return deletions == Volatile.Read(ref _deletions) ? free : FreeBytes;
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+            {
+                return long.MaxValue;
+            }
+        }
+    }
 
     /// <summary>ENOSPC, EDQUOT on Linux and on macOS, and their equivalents on Windows.</summary>
     public static bool IsDiskFull(IOException error) =>
@@ -44,9 +67,8 @@ internal sealed class HistoryFolder : IHistoryFolder
             var paths = names.Select(name => Path.Combine(_kept, name)).ToList();
             try
             {
-                // First, or their space would count as free twice.
-                var bytes = paths.Where(File.Exists).Sum(static path => new FileInfo(path).Length);
-                Volatile.Write(ref _bytes, Math.Max(0, Bytes - bytes));
+                Volatile.Write(ref _freeBeforeDeletion, FreeBytes);
+                Interlocked.Increment(ref _deletions);
                 paths.ForEach(File.Delete);
                 if (paths.Count > 0)
                     FileSync.SyncFolderOf(paths[0]);
@@ -54,6 +76,7 @@ internal sealed class HistoryFolder : IHistoryFolder
             finally
             {
                 Measure();
+                Volatile.Write(ref _freeBeforeDeletion, long.MaxValue);
             }
         }
     }

@@ -26,7 +26,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     private const long IntervalMs = 50;
     private const long LeastStepBytes = 64 * 1024;
 
-    /// <summary>The ceiling falls only after one to two such times, since a file system may free space late.</summary>
+    /// <summary>A file system may free space this late. The ceiling falls only after one to two such times.</summary>
     private const long WindowMs = 5_000;
 
     private (long AtMs, long LogBytes) _next;
@@ -40,6 +40,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     private long _begunBytes;
     private long _publishedBytes = long.MaxValue;
     private long? _tooFullSinceMs;
+    private long _freeingUntilMs;
 
     /// <summary>True if the next snapshot fits in the free space.</summary>
     public bool Fits { get; private set; }
@@ -80,7 +81,8 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         Measure();
     }
 
-    public void OnPublished() => (_publishedBytes, _burstBytes) = (_begunBytes, _burstBytes / 2);
+    public void OnPublished() =>
+        (_publishedBytes, _burstBytes, _freeingUntilMs) = (_begunBytes, _burstBytes / 2, replica.ElapsedMs + WindowMs);
 
     private void Measure()
     {
@@ -107,7 +109,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         NeedsSnapshot = IsTight && Fits && (IsWorthSnapshot(dataBytes) || (isShort && log.Segments > 1));
         var isFreeing = snapshot.IsActive || NeedsSnapshot || !isSettled;
         HoldsWriters = roomBytes < 0 && isFreeing;
-        Report(free, isFreeing);
+        Report(free, isFreeing || replica.ElapsedMs < _freeingUntilMs);
         var stepBytes = Math.Max(LeastStepBytes, Math.Min(roomBytes, replica.Data.Writes.Disk.Bytes) / 64);
         _next = (replica.ElapsedMs + IntervalMs, log.Counters.BytesWritten + stepBytes);
     }

@@ -42,7 +42,7 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
         var peer = LowestOf(health, static verdict => verdict.CeilingBytes);
         var isPeerLower = peer.Bytes > 0 && (own == 0 || peer.Bytes - cold < own);
         (LowestBytes, Node) = isPeerLower ? (Math.Max(1, peer.Bytes - cold), peer.Node) : (own, context.Identity.Name);
-        health.DiskCeilingBytes = context.ActiveProtocol >= ProtocolVersion.SafeTogether ? Disk.ReportedBytes : 0;
+        health.DiskCeilingBytes = Disk.ReportedBytes;
         Disk.Tick(LowestOf(health, static verdict => verdict.DiskCeilingBytes));
     }
 

@@ -233,7 +233,8 @@ public sealed class HealthTracker
 
     private void Send(PeerHealth node)
     {
-        var verdict = new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes, DiskCeilingBytes);
+        var diskBytes = _context.ActiveProtocol >= ProtocolVersion.SafeTogether ? DiskCeilingBytes : 0;
+        var verdict = new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes, diskBytes);
         if (node.Exchange is { } trips && IsProbing)
             _context.Outbox.SendWithoutData(node.Node, trips.Next(_sent.Reach, _sent.Voters, verdict));
     }
