@@ -22,6 +22,9 @@ public sealed class KeyPublisher
     /// <summary>Bytes sent at once, give or take a piece.</summary>
     internal const int BytesAtOnce = 1024 * 1024;
 
+    /// <summary>A key that is not published whole gains nothing from larger parts, which every node copies.</summary>
+    private const int MaxPartBytes = 8 * 1024 * 1024;
+
     /// <summary>With their pauses they take 17 s, which outlasts several changes of leader.</summary>
     private const int MaxAttempts = 13;
 
@@ -118,8 +121,10 @@ public sealed class KeyPublisher
         ArgumentNullException.ThrowIfNull(key);
         while (!key.IsKept && (isComplete ? key.HasCommands : key.Cost > StageBytes && key.HasSeveralCommands))
         {
+            var isWhole = key.Parts == 0 && key.FitsIn(StageBytes);
+            var maxBytes = isWhole ? StageBytes : Math.Min(StageBytes, MaxPartBytes);
             // The deletion that begins a backup's key would leave nothing to mark.
-            var commands = key.Take(StageBytes, least: key is { Parts: 0, SetsOwnDeadline: true } ? 2 : 1);
+            var commands = key.Take(maxBytes, least: key is { Parts: 0, SetsOwnDeadline: true } ? 2 : 1);
             if (key is { Parts: 0, HasCommands: true })
                 _warn($"the key {RestorePlan.Shown(key.Name)} exceeds {StageBytes} bytes, so it is written in parts");
             var attempts = 0;

@@ -100,6 +100,13 @@ public sealed class StagedKey(byte[] name, PublishIf condition)
         ReadAhead(isLarge ? KeyPublisher.BytesAtOnce : long.MaxValue, commands: 1);
     }
 
+    /// <summary>Whether all unsent commands are within a cost.</summary>
+    internal bool FitsIn(long maxCost)
+    {
+        ReadAhead(maxCost, commands: 1);
+        return Cost <= maxCost;
+    }
+
     /// <summary>Removes the next commands up to a cost, but at least a number of them.</summary>
     internal ReadOnlyMemory<byte> Take(long maxCost, int least = 1)
     {
