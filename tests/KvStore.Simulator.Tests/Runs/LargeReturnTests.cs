@@ -56,7 +56,7 @@ public sealed class LargeReturnTests : IDisposable
         RunUntil(() => Held is { } held && phase == (held.IsInKeyspace ? "copying"
             : held.Item.Phase == ReturnPhase.Loading ? "loading"
             : "merging"));
-        _stage.Run(seconds: phase == "copying" ? 0.2 : 0.001);
+        _stage.Run(seconds: 0.001);
         if (isAfterSnapshot)
             SnapshotWhileCutOff();
 
@@ -74,10 +74,26 @@ public sealed class LargeReturnTests : IDisposable
     {
         Return();
         RunUntil(() => Held?.IsInKeyspace == isCopying);
-        _stage.Run(seconds: isCopying ? 0.2 : 0.001);
+        _stage.Run(seconds: 0.001);
 
         SnapshotWhileCutOff();
         _stage.Cluster.Network.MendAll();
+
+        AllIsMerged();
+    }
+
+    [Fact]
+    public void A_copy_that_a_snapshot_has_interrupted_survives_a_kill_after_the_load()
+    {
+        Return();
+        RunUntil(() => Held is { IsInKeyspace: true });
+        _stage.Run(seconds: 0.001);
+        SnapshotWhileCutOff();
+        _stage.Cluster.Network.MendAll();
+        RunUntil(() => Held is { Item.Phase: ReturnPhase.Merging });
+
+        _stage.Cluster.Kill(Node);
+        _stage.Cluster.Start(Node);
 
         AllIsMerged();
     }
