@@ -13,6 +13,7 @@ internal sealed class ColdFolder : IDisk
 {
     private readonly Dictionary<string, List<byte>> _files = new(StringComparer.Ordinal);
     private readonly List<ReadFile> _reads = [];
+    private readonly List<MemoryFile> _scratch = [];
     private readonly Replica _replica;
     private long _segment = 1;
     private ulong? _cursor;
@@ -43,11 +44,25 @@ internal sealed class ColdFolder : IDisk
 
     public int WaitingReads => _reads.Count;
 
+    /// <summary>The size of the scratch files that are open.</summary>
+    public long ScratchBytes => _scratch.Where(static file => !file.IsClosed).Sum(static file => file.Length);
+
     public bool IsSnapshotting => _cursor is not null;
 
     private string Unfinished => LogFormat.SnapshotName(_segment) + LogFormat.Unfinished;
 
     public void Log(LogItem item) => Append(LogFormat.SegmentName(_segment), item, _replica.Cold.OnLogged);
+
+    /// <summary>Replays another folder's log, which must have no snapshot, as a start does.</summary>
+    public void Replay(ColdFolder source)
+    {
+        foreach (var item in LogItemCodec.ReadAll(source._files.Values.Single().ToArray()))
+        {
+            _replica.Persistence.Restore(item);
+            Log(item);
+            _replica.Cold.Settle();
+        }
+    }
 
     /// <summary>Logs and syncs the changes of a replica that has no cluster around it.</summary>
     public void Drain()
@@ -131,6 +146,12 @@ internal sealed class ColdFolder : IDisk
 
     public IDiskFile Open(string name) => new MemoryFile(name, _files[name]);
 
+    public IDiskFile CreateScratch(string name)
+    {
+        _scratch.Add(new(name, []));
+        return _scratch[^1];
+    }
+
     public void Submit(DiskRequest request) => _reads.Add((ReadFile)request);
 
     public void Close() => _reads.Clear();
@@ -162,7 +183,11 @@ internal sealed class ColdFolder : IDisk
             return found.Length;
         }
 
-        public void Write(long offset, ReadOnlySpan<byte> written) => throw new NotSupportedException();
+        public void Write(long offset, ReadOnlySpan<byte> written)
+        {
+            CollectionsMarshal.SetCount(bytes, Math.Max(bytes.Count, (int)offset + written.Length));
+            written.CopyTo(CollectionsMarshal.AsSpan(bytes)[(int)offset..]);
+        }
 
         public void Cut(long length) => throw new NotSupportedException();
 

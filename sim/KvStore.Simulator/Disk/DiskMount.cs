@@ -55,6 +55,9 @@ internal sealed class DiskMount(SimulatedDisk disk) : IRepairableDisk, IHistoryD
         new MountedFile(this, name, ((MountedFile)Open(name)).Content) { Reads = disk.Reads };
 
     /// <inheritdoc/>
+    public IDiskFile CreateScratch(string name) => new MountedFile(this, name, new()) { Reads = disk.Reads };
+
+    /// <inheritdoc/>
     public IDiskFile OpenKept(string name) => new MountedFile(this, name, disk.Kept.Find(name)!);
 
     /// <inheritdoc/>

@@ -34,6 +34,10 @@ public interface IDisk : IDisposable
     /// <summary>As <see cref="Open"/>, for reads in no order. They go on if the file is renamed or deleted.</summary>
     IDiskFile OpenForValues(string name) => Open(name);
 
+    /// <summary>Creates a file that is not among the <see cref="Files"/>, and ends with its handle.</summary>
+    /// <exception cref="IOException">It can't be created.</exception>
+    IDiskFile CreateScratch(string name) => throw new IOException("This disk has no scratch files.");
+
     /// <summary>
     /// Queues a request. Requests are carried out off the caller's thread, and except for <see cref="ReadFile"/> in the
     /// order of their submission.

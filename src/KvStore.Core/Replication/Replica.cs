@@ -70,7 +70,7 @@ public sealed partial class Replica : IDisposable
         _contents = new(_context);
         _stream = new(_context, _peers, _contents, Definitions);
         Data = new(_context, _peers, _contents, _stream);
-        Cold = new(_context, _peers, _contents.Keyspace, Data.Scope);
+        Cold = new(_context, _peers, _contents, Data.Scope);
         _repairs = new(_context, _peers, _contents, _stream);
         Leadership = new(_context, _peers, _stream, _repairs);
         Quorum = new(_context, _peers, _contents, _stream, Data, Leadership);

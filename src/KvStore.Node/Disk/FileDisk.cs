@@ -108,6 +108,22 @@ public sealed partial class FileDisk : IRepairableDisk, IHistoryDisk
     }
 
     /// <inheritdoc/>
+    public IDiskFile CreateScratch(string name)
+    {
+        try
+        {
+            var handle = OpenHandle(name, FileMode.Create);
+            File.Delete(PathOf(name));
+            SystemCalls.DisableReadAhead(handle);
+            return new OpenFile(name, handle) { History = _history };
+        }
+        catch (UnauthorizedAccessException error)
+        {
+            throw new IOException(error.Message, error);
+        }
+    }
+
+    /// <inheritdoc/>
     public void Submit(DiskRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);

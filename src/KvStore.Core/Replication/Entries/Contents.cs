@@ -37,6 +37,8 @@ internal sealed class Contents : IDisposable
         RenewalHistory = new(context, Keyspace, Live);
         Conflicts = new(context, Keyspace, Displaced);
         Patches = new(context.Outbox, this);
+        Patched = new(context, Keyspace);
+        Coolable = new(Keyspace);
         TombstoneBudget = new(context, this);
         Ceiling = new(context, Keyspace, TombstoneBudget);
     }
@@ -55,6 +57,10 @@ internal sealed class Contents : IDisposable
     public RenewalHistory RenewalHistory { get; }
 
     public Patches Patches { get; }
+
+    public PatchedDocuments Patched { get; }
+
+    public CoolableMemory Coolable { get; }
 
     public LiveKeys Live { get; }
 

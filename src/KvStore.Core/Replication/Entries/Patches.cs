@@ -47,6 +47,7 @@ internal sealed class Patches(Outbox log, Contents contents)
         previous = contents.Keyspace.Documents.VersionOf(record.Key);
         if (previous >= record.Version)
             return false;
+        contents.Patched.OnPatching(record.Key);
         if (PatchChain.PatchOf(record) is { } patch && TryApply(record.Key, record.Version, record.ExpiresAtMs, patch))
             return true;
         Failures++;

@@ -45,6 +45,7 @@ internal sealed class ReplicaSnapshot(
         context.Watermark.SnapshotClock = context.Watermark.Clock;
         contents.IsSnapshotVoid = false;
         contents.Patches.TrackSnapshot(isRunning: true);
+        contents.Patched.OnSnapshotBegun();
         _number++;
         var claims = new List<LogItem>
         {

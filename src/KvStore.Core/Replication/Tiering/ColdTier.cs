@@ -21,18 +21,24 @@ public sealed unsafe class ColdTier
     /// <summary>A read looks this far for the value that it would displace.</summary>
     private const int PassesPerRead = 16;
 
+    /// <summary>The documents that one turn logs whole are copied on the way. More go to the scratch file.</summary>
+    private const int LoggedBytesPerTurn = 4 << 20;
+
     private readonly ReplicaContext _context;
+    private readonly Contents _contents;
     private readonly Keyspace _keyspace;
     private readonly WriteScope _scope;
     private readonly ResidentValues _residents;
     private readonly ValueRepairs _repairs;
     private ValuePlacement? _placement;
+    private long _loggedBytes;
+    private bool _hasUnloggedDocuments;
 
-    internal ColdTier(ReplicaContext context, Peers peers, Keyspace keyspace, WriteScope scope)
+    internal ColdTier(ReplicaContext context, Peers peers, Contents contents, WriteScope scope)
     {
-        (_context, _keyspace, _scope) = (context, keyspace, scope);
-        _residents = new(keyspace);
-        _repairs = new(context, peers, keyspace);
+        (_context, _contents, _keyspace, _scope) = (context, contents, contents.Keyspace, scope);
+        _residents = new(_keyspace, contents.Patched);
+        _repairs = new(context, peers, _keyspace);
     }
 
     /// <summary>True if values may leave memory.</summary>
@@ -64,6 +70,10 @@ public sealed unsafe class ColdTier
     internal ColdBlocks Blocks => field ??= new(_keyspace);
 
     private ColdReader Reader => _keyspace.Cold;
+
+    // A value that could be cold is no reason to evict a key, or to refuse a write.
+    private bool IsMemoryFull => _context.Settings.MemoryLimitBytes is > 0 and var limit
+        && _keyspace.MemoryBytes - _contents.Patched.Bytes + _contents.Ceiling.Derived.LeastBytes > limit;
 
     /// <summary>Begins to use a data folder, before its recovery. A second call does nothing.</summary>
     public void Open(IDisk disk, TimeProvider time)
@@ -126,13 +136,20 @@ public sealed unsafe class ColdTier
             return;
         while (Reader.ToWarm.TryDequeue(out var read))
             Warm(read);
-        for (var passes = PassesPerTurn; _residents.Bytes > LimitBytes + (passes > 0 ? 0 : LimitBytes / SlackPart);)
+        _loggedBytes = 0;
+        for (var passes = PassesPerTurn; HasExcess(slackBytes: passes > 0 ? 0 : LimitBytes / SlackPart);)
         {
             if (_residents.Step(out var place, out var entry) is { } resident)
                 Cool(resident, ref place, entry);
             else
                 passes--;
         }
+        if (_hasUnloggedDocuments && !_context.Stage.IsRecovering)
+        {
+            _contents.Patched.CoolAll();
+            _hasUnloggedDocuments = false;
+        }
+        _contents.Coolable.OnSettled(_residents.Bytes + _contents.Patched.Bytes);
         _repairs.Settle();
     }
 
@@ -173,6 +190,9 @@ public sealed unsafe class ColdTier
         _repairs.Tick();
     }
 
+    private bool HasExcess(long slackBytes) =>
+        _residents.Bytes > LimitBytes + slackBytes || (_residents.Bytes > 0 && IsMemoryFull);
+
     // Only if it was used as recently as the value that it would displace. So a scan displaces nothing.
     private bool DeservesMemory(long idleMs, int length)
     {
@@ -203,9 +223,8 @@ public sealed unsafe class ColdTier
         _residents.RemoveFirst();
         if (Reader.Files!.FileAt(Reader.PositionOf(resident.Value)) is null)
         {
-            // The log has only patches of it. Once it has the whole, the value joins the queue again.
-            if (!_context.Stage.IsRecovering && !_keyspace.IsSuspect(place.Slot))
-                _context.Outbox.Persist(EntriesItem.Of(EntryRecord.Of(resident.Name, entry)));
+            if (!_keyspace.IsSuspect(place.Slot))
+                StoreWhole(resident.Name, entry);
         }
         // Otherwise memory has changed it, which the scrub will find.
         else if (resident.Value.Describes(entry.Value))
@@ -213,5 +232,21 @@ public sealed unsafe class ColdTier
             _keyspace.ColdEntries.Cool(ref place, resident.Name, entry, resident.Value);
             IsInUse = true;
         }
+    }
+
+    // The log has only patches of it. Once it has the whole, the value joins the queue again.
+    private void StoreWhole(byte[] name, in EntryView entry)
+    {
+        if (_context.Stage.IsRecovering || _loggedBytes >= LoggedBytesPerTurn)
+        {
+            _hasUnloggedDocuments = true;
+        }
+        else
+        {
+            _context.Outbox.Persist(EntriesItem.Of(EntryRecord.Of(name, entry)));
+            _loggedBytes += entry.Length;
+        }
+        _contents.Patched.Add(name, entry.Length);
+        IsInUse = true;
     }
 }

@@ -23,7 +23,7 @@ internal sealed class Resident(byte[] name)
 /// The long values in memory, in the order in which they will leave it: first in first out, with a second chance for
 /// those that were used meanwhile (CLOCK). Writes do not maintain it, so they cost the same without a cold tier.
 /// </summary>
-internal sealed unsafe class ResidentValues(Keyspace keyspace)
+internal sealed unsafe class ResidentValues(Keyspace keyspace, PatchedDocuments patched)
 {
     /// <summary>About what a <see cref="Resident"/> takes on the heap beside its name.</summary>
     private const int OverheadBytes = 160;
@@ -40,6 +40,7 @@ internal sealed unsafe class ResidentValues(Keyspace keyspace)
 
     public void Set(ReadOnlySpan<byte> name, EntryPlace place, VersionStamp version, in ColdValue value)
     {
+        patched.Remove(name);
         if (Find(name) is not { } resident)
         {
             resident = new(name.ToArray()) { LastAccess = place.Key->LastAccess };

@@ -123,7 +123,7 @@ public sealed partial class ClientWrites
     }
 
     private bool IsWithin(long limit) => _contents.Keyspace.MemoryBytes <= limit
-        || _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.LeastExemptBytes;
+        || _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.LeastExemptBytes + _contents.Coolable.Bytes;
 
     private bool Evict(long limit, EvictionOrder order)
     {

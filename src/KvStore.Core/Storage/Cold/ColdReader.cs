@@ -66,6 +66,13 @@ internal sealed partial class ColdReader(Keyspace keyspace) : IDisposable
     /// <summary>Reads a damaged value again, in case the fault has passed.</summary>
     public void Retry(in ColdValue value) => Begin(value, PositionOf(value));
 
+    /// <summary>Prepares a position for another value. False while a read or repair uses it.</summary>
+    public bool TryForget(ulong position)
+    {
+        _recent.Forget(position);
+        return !_pending.ContainsKey(position) && !Damaged.ContainsKey(position);
+    }
+
     /// <summary>Where a value is read now.</summary>
     public ulong PositionOf(in ColdValue value) => Files?.Locate(value) ?? 0;
 

@@ -30,6 +30,13 @@ internal sealed class RecentValues
         _order.Enqueue(read);
     }
 
+    /// <summary>Hides the value that was read at a position. Its buffer leaves in its turn.</summary>
+    public void Forget(ulong position)
+    {
+        if (_byPosition.Remove(position, out var read))
+            read.IsLoaded = false;
+    }
+
     /// <summary>Drops those that were asked for before a timestamp.</summary>
     public void DropBefore(long timestamp)
     {

@@ -20,6 +20,9 @@ internal sealed class ValueFiles(IDisk disk) : IDisposable
 
     public IDisk Disk => disk;
 
+    /// <summary>The name of the scratch file that was begun since the last snapshot began; null for none.</summary>
+    public string? Scratch { get; set; }
+
     public static long OffsetOf(ulong position) => (long)(position & ((1UL << OffsetBits) - 1));
 
     /// <summary>Returns the position of an offset in a file, which it opens if that is its first.</summary>
@@ -28,7 +31,7 @@ internal sealed class ValueFiles(IDisk disk) : IDisposable
     {
         if (!_ids.TryGetValue(name, out var id))
         {
-            var file = disk.OpenForValues(name);
+            var file = name == Scratch ? disk.CreateScratch(name) : disk.OpenForValues(name);
             do
                 _lastId = (_lastId % MaxId) + 1;
             while (!_files.TryAdd(_lastId, file));
@@ -56,7 +59,8 @@ internal sealed class ValueFiles(IDisk disk) : IDisposable
     {
         foreach (var (name, id) in _ids)
         {
-            if (id != _unfinished && !(LogFormat.TrySegment(name, out var number) && number >= firstSegment))
+            var isReplayed = LogFormat.TrySegment(name, out var number) && number >= firstSegment;
+            if (id != _unfinished && !isReplayed && name != Scratch)
                 Close(name, id);
         }
         _unfinished = 0;
