@@ -39,6 +39,21 @@ public sealed class RollbackTests : IDisposable
     }
 
     [Theory]
+    [InlineData("for i = 1, 1000 do redis.call('copy', 'long', i) end")]
+    [InlineData("local t = {} for i = 1, 1000 do t[i] = 'long' end redis.call('mget', unpack(t))")]
+    public void A_script_that_outgrows_the_memory_of_its_node_is_undone(string excess)
+    {
+        var settings = new ReplicaSettings { MachineMemoryBytes = 16 << 20, LongestMessageBytes = 1 << 20 };
+        using var store = new TestStore(settings: settings, scripts: _scripts);
+        store.Resp("MSET", "k", "old", "long", new string('v', 8_000));
+
+        var reply = store.Resp("EVAL", Write + excess, "0");
+
+        reply.ShouldStartWith("-OOM the request ");
+        (store.Resp("GET", "k"), store.Resp("DBSIZE")).ShouldBe((Old, ":2\r\n"));
+    }
+
+    [Theory]
     [MemberData(nameof(Excesses))]
     public void Its_writes_and_messages_are_undone(string excess, string reason)
     {

@@ -105,7 +105,7 @@ public sealed partial class CommandDispatcher
         if (verdict.Error is Errors.Loading or Errors.Stopping)
         {
             // Clients take LOADING to mean that the commands which follow did not run either.
-            state = state with { Closed = verdict.Error };
+            state = state with { Closed = verdict.Error, TakesAll = false };
             if (Redirection.TryAvoidThisNode(ref context))
                 return;
         }

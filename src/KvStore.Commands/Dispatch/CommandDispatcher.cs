@@ -143,7 +143,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             {
                 return Run(batch, ref context);
             }
-            catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
+            catch (Exception error) when (CommandExecutor.MayRecover(error, context.Spec))
             {
                 if (error is ReplyTooLongException { CanWait: true } tooLong && batch.Output.Claim is ReplyClaim claim
                     && claim.TryDefer(tooLong.LackingBytes, _views.Replica.ElapsedMs))
@@ -166,6 +166,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         {
             IsAtLeader = _admission.IsAtLeader(session),
         };
+        if (batch.HasLargeBuffer)
+            state = state with { TakesAll = false };
         while (batch.Next < batch.Count)
         {
             if (batch.Output.Length >= _lightOutputBytes && IsOutputFull(batch, session, in state))

@@ -77,7 +77,7 @@ internal sealed partial class Admission(
         if (_groups.IsActive || (session.Remote is { } remote && IsHandedBack(spec, session, remote)))
             checks |= Checks.Routing;
         // The node's check makes room, which may begin an eviction.
-        if (state is not { Closed: null, WriteRefusal: null } || (spec.NeedsRoom && !_writes.HasRoom))
+        if (!state.TakesAll || (spec.NeedsRoom && !_writes.HasRoom))
             checks |= Checks.Node | Checks.Eviction;
         if (pause.Holds(spec, context.Arguments, session))
             checks |= Checks.Pause;
@@ -226,6 +226,9 @@ internal sealed partial class Admission(
         if (checks.Has(Checks.Node)
             && (place.IsInGroup ? RefusalByNode(spec, in state) : state.ClosedTo(spec)) is { } refusal)
             return Verdict.Refuse(refusal);
+        if (!state.TakesAll && place.IsInGroup && spec.NeedsRoom
+            && _writes.Account.RefusalOfArguments(SizeOf(context.Arguments)) is { } tooLarge)
+            return Reject(tooLarge, spec.Role);
         return place.IsInGroup && checks.Has(Checks.OwnLevel)
             && CommandLevels.RefusalOf(spec, context.Arguments, context.Session.Levels) is { } unsupported
                 ? Verdict.Refuse(unsupported, spec.Role)
@@ -242,6 +245,7 @@ internal sealed partial class Admission(
             : (isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } closed ? closed
             : bytes > limits().MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits()).Message
             : null;
+        refusal ??= isRouted || !spec.NeedsRoom ? null : _writes.Account.RefusalOfArguments(bytes);
         // Permissions are checked when a command is queued, and again when it runs.
         if (spec.Name == "select" && AsciiInteger.TryParse(arguments[1], out var index) && index == (int)index)
             transaction.Database = (int)index;
@@ -264,6 +268,14 @@ internal sealed partial class Admission(
             // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
             _ => views.Replica.Definitions.IsRestoring || _groups.AwaitsUsers,
         };
+    }
+
+    private static long SizeOf(RequestArguments arguments)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < arguments.Count; i++)
+            bytes += arguments[i].Length;
+        return bytes;
     }
 
     private string? Exceeding(string? refusal)

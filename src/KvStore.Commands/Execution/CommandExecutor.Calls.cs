@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Views.Statistics;
-using KvStore.Core;
 
 namespace KvStore.Commands.Execution;
 
@@ -61,7 +60,7 @@ public sealed partial class CommandExecutor
             if (context.Reply.HasError)
                 _statistics.CountFailure(_statistics.Commands[context.Spec.Ordinal], context.Reply);
         }
-        catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
+        catch (Exception error) when (MayRecover(error, context.Spec))
         {
             Recover(ref context, error);
         }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core;
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage.Cold;
 using KvStore.Protocol.Resp;
 
@@ -19,6 +20,7 @@ public sealed partial class CommandExecutor
     private readonly CallStatistics _statistics;
     private readonly Admission _admission;
     private readonly RunningTransaction _running;
+    private readonly MemoryAccount _account;
     private readonly int _maxReplyBytes;
     private ICommandObserver[] _observers = [];
 
@@ -26,6 +28,7 @@ public sealed partial class CommandExecutor
     {
         (_parts, _views, _statistics, _admission) = (parts, parts.Views, parts.Statistics, parts.Admission);
         (_running, _maxReplyBytes) = (parts.Running, parts.Limits.MaxReplyBytes);
+        _account = _views.Replica.Writes.Account;
     }
 
     /// <summary>The events that the running command has named; null while notifications are off.</summary>
@@ -75,9 +78,12 @@ public sealed partial class CommandExecutor
         var outer = reply.BeginNested();
         try
         {
+            // Before the command, since a script may catch the error and keep its writes.
+            if (spec.Writes)
+                _account.ChargeTransaction();
             Call(spec, ref context);
         }
-        catch (Exception error) when (error is not (OutOfMemoryException or CorruptStateException))
+        catch (Exception error) when (MayRecover(error, spec))
         {
             Recover(ref context, error);
         }
@@ -141,6 +147,14 @@ public sealed partial class CommandExecutor
         _statistics.CountError(reply);
     }
 
+    /// <summary>Whether the node outlives a command's exception. A write that lacks memory may be half done.</summary>
+    internal static bool MayRecover(Exception error, CommandSpec? spec) => error switch
+    {
+        CorruptStateException => false,
+        OutOfMemoryException => spec is { MayWrite: false } && spec.Has(CommandFlags.ReadOnly),
+        _ => true,
+    };
+
     /// <summary>Replaces the partial reply of a command that has thrown by an error.</summary>
     internal void Recover(ref CommandContext context, Exception error)
     {
@@ -152,6 +166,14 @@ public sealed partial class CommandExecutor
         else if (error is WriteTooLongException)
         {
             context.ExceedLimit("ERR " + error.Message);
+        }
+        else if (error is RequestTooLargeException)
+        {
+            context.ExceedLimit(error.Message);
+        }
+        else if (error is OutOfMemoryException)
+        {
+            context.ExceedLimit(Errors.AllocationFailed);
         }
         else if (error is UnreadableValueException unreadable)
         {

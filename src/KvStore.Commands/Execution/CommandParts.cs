@@ -69,7 +69,8 @@ public sealed class CommandParts
                 "acllog-max-len", 0, IUsers.MaxLogLength, () => views.Users.LogLength, v => views.Users.LogLength = v),
         ]);
         Executor = new(this);
-        ScriptCaller = new(Executor, Admission, Running, Names, views.Users, limits, LongScripts);
+        ScriptCaller = new(
+            Executor, Admission, Running, Names, views.Users, limits, LongScripts, views.Replica.Writes.Account);
         Slices = new(Executor, Removals, views.Replica, views.Server, limits);
     }
 
@@ -80,7 +81,11 @@ public sealed class CommandParts
     public MemoryBudget Memory
     {
         get;
-        init => (field = value).AddGauge(() => Waiters.Bytes + Tracking.Table.Bytes + Connections.Stages.Bytes);
+        init
+        {
+            (field = value).AddGauge(() => Waiters.Bytes + Tracking.Table.Bytes + Connections.Stages.Bytes);
+            value.RoomBytes = () => Views.Replica.Writes.Account.RoomBytes;
+        }
     } = new();
 
     /// <summary>The window of published messages.</summary>

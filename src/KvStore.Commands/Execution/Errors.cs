@@ -19,6 +19,8 @@ internal static class Errors
 
     public const string OutOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 
+    public const string AllocationFailed = "OOM the node has no memory left for this read; read fewer values at once";
+
     public const string NotInTransaction = "ERR Command not allowed inside a transaction";
 
     public static ReadOnlySpan<byte> Syntax => "ERR syntax error"u8;

@@ -81,6 +81,9 @@ public sealed class MemoryBudget
     /// <summary>Returns the replies that wait in links to other nodes. Used on the store's turn.</summary>
     internal Func<long> LinkBytes { get; set; } = static () => 0;
 
+    /// <summary>Returns the memory that the node has for the running command. Used on the store's turn.</summary>
+    internal Func<long> RoomBytes { get; set; } = static () => long.MaxValue;
+
     /// <summary>More replies, or pushes, endanger the heap. A small budget alone disconnects nobody.</summary>
     internal long DangerBytes { get; }
 

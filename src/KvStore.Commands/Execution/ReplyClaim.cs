@@ -63,6 +63,9 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     public void Admit(int sizeBytes, int valueBytes, bool isDirect)
     {
         var (canWait, isRemote) = (isDirect && IsRepeatable, session.Remote is not null);
+        // No wait helps a reply that does not fit alone. Its earlier buffers and cold values are still on the heap.
+        if (sizeBytes > LargeValueBytes && sizeBytes + (3 * _outputBytes) > budget.RoomBytes())
+            throw new ReplyTooLongException { LackingBytes = sizeBytes };
         if (!isRemote && !IsPlainRead)
             _long = (Running, sizeBytes);
         if (canWait && !isRemote && !HasTurn && budget.IsShort(Bytes))

@@ -1,5 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Core.Replication.Writes;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
@@ -20,11 +21,11 @@ internal sealed class ScriptCaller : IScriptCaller
 
     public ScriptCaller(
         CommandExecutor executor, Admission admission, RunningTransaction running, CommandTable table, IUsers users,
-        RequestLimits limits, LongScripts longScripts)
+        RequestLimits limits, LongScripts longScripts, MemoryAccount account)
     {
         (_executor, _admission, _running, _table, _users) = (executor, admission, running, table, users);
         _longScripts = longScripts;
-        _output = new ReplyBuffer(limits.MaxReplyBytes);
+        _output = new ReplyBuffer(limits.MaxReplyBytes) { Claim = new ScriptReplyClaim(account) };
         _reply = new ReplyWriter(_output);
     }
 

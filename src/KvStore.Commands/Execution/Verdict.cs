@@ -53,5 +53,8 @@ internal readonly record struct NodeState(string? Closed, string? WriteRefusal)
     /// <summary>True while the batch's levels are all leader, and this node leads without an open round.</summary>
     public bool IsAtLeader { get; init; }
 
+    /// <summary>False if it refuses some commands, or if the batch has a request that may not fit its memory.</summary>
+    public bool TakesAll { get; init; } = Closed is null && WriteRefusal is null;
+
     public string? ClosedTo(CommandSpec spec) => spec.IsAnsweredWhileLoading ? null : Closed;
 }

@@ -10,6 +10,7 @@ namespace KvStore.Commands.Views;
 internal sealed class CollectionsView(ReplicaData data, int database, KeyType type) : ICollections
 {
     private byte[] _name = [];
+    private Action<long>? _chargeWrite;
 
     /// <inheritdoc/>
     public int Count(ReadOnlySpan<byte> key) => Members(key).Count;
@@ -80,6 +81,14 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     public MemberBatch NewBatch(EntryKind kind = EntryKind.Value) => data.Writes.NewBatch(type, kind);
 
     /// <inheritdoc/>
+    public MemberBatch NewReplacement()
+    {
+        var batch = NewBatch();
+        batch.Growing = _chargeWrite ??= data.Writes.Account.ChargeWrite;
+        return batch;
+    }
+
+    /// <inheritdoc/>
     public void Write(ReadOnlySpan<byte> key, MemberBatch members) =>
         data.Writes.Write(new(database, key), members, Check(key));
 
@@ -95,6 +104,7 @@ internal sealed class CollectionsView(ReplicaData data, int database, KeyType ty
     public void Replace(ReadOnlySpan<byte> key, MemberBatch members, long expiresAtMs)
     {
         WriteLimit.Check(key.Length, members.Count);
+        data.Writes.Account.ChargeWrite(members.SizeBytes);
         // A string replaces an earlier one that has not arrived yet, where collections would merge.
         if (type == KeyType.Chunks)
             data.Writes.Erase(Name(key));

@@ -29,6 +29,9 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     public int Database => database;
 
     /// <inheritdoc/>
+    public MemoryAccount Account => data.Writes.Account;
+
+    /// <inheritdoc/>
     public long Count => data.CountsOf(database).Keys;
 
     /// <inheritdoc/>
@@ -120,7 +123,9 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
         ArgumentNullException.ThrowIfNull(target);
         if (TryGet(source, out var value, out var type))
         {
-            if (target.CopiesPlain(destination, value))
+            var isPlain = target.CopiesPlain(destination, value);
+            Account.ChargeWrite(isPlain ? value.Length : value.StoredBytes);
+            if (isPlain)
                 target.Set(destination, value.Value, value.ExpiresAtMs);
             else
                 target.Store(destination, KeyType.Chunks, value.CopyChunks(), value.ExpiresAtMs);
@@ -128,6 +133,8 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
         }
         if (type == KeyType.None)
             return false;
+        // The batch would find that out only after it has read them.
+        Account.ChargeWrite(data.ColdBytesOf(Name(source)));
         var expiresAtMs = data.Live.ExpiryOfCollection(Name(source));
         var deadlines = Collections(type).Deadlines(source);
         target.Store(destination, Collections(type).Members(source), expiresAtMs, deadlines);
@@ -149,7 +156,8 @@ internal sealed class DatabaseView(ReplicaData data, int database) : IKeyspace
     public bool TryMeasure(ReadOnlySpan<byte> key, out KeyUsage usage) => data.Live.TryMeasure(Name(key), out usage);
 
     /// <inheritdoc/>
-    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) => data.Writes.SetExpiry(Name(key), expiresAtMs);
+    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs) =>
+        data.Writes.SetExpiry(Name(key), expiresAtMs, payer: Account);
 
     /// <inheritdoc/>
     public void FlushAll() => data.Writes.FlushAll();

@@ -64,6 +64,9 @@ public interface ICollections
     /// <summary>Begins a batch of values or deletions, which the caller must dispose.</summary>
     MemberBatch NewBatch(EntryKind kind = EntryKind.Value);
 
+    /// <summary>Begins a batch for <see cref="Replace"/>, which is charged to the request as it grows.</summary>
+    MemberBatch NewReplacement();
+
     /// <summary>Writes a batch. Members to delete must exist, and cannot be fields of a hash.</summary>
     void Write(ReadOnlySpan<byte> key, MemberBatch members);
 

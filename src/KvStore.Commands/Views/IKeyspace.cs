@@ -1,3 +1,4 @@
+using KvStore.Core.Replication.Writes;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
@@ -12,6 +13,9 @@ public interface IKeyspace
 {
     /// <summary>Unix milliseconds of this turn.</summary>
     long NowMs { get; }
+
+    /// <inheritdoc cref="MemoryAccount"/>
+    MemoryAccount Account { get; }
 
     /// <summary>The number of the database.</summary>
     int Database { get; }

@@ -221,6 +221,7 @@ public sealed partial class Replica : IDisposable
         _contents.Expiry.LogStep();
         Health.Tick(Quorum.Electorate.Voters, Quorum.Electorate.Size);
         _contents.Ceiling.Tick(Health);
+        Writes.Account.Tick(Health);
         Data.Writes.NoteLimits();
         // First, so that no status repeats a claim from before a pause.
         Leadership.Tick(hasPaused);

@@ -54,8 +54,11 @@ public readonly ref struct StoredString
     /// <summary>False for a plain string.</summary>
     public bool IsChunked => _chunks.Count > 0;
 
+    /// <summary>At most the bytes that it stores, without its gaps.</summary>
+    public long StoredBytes => _base.Length + ((long)_chunks.Count * Chunks.Bytes);
+
     /// <summary>True if the plain form would take more than twice the memory.</summary>
-    public bool IsSparse => 2 * (_base.Length + ((long)_chunks.Count * Chunks.Bytes)) < Length;
+    public bool IsSparse => 2 * StoredBytes < Length;
 
     /// <summary>All bytes. Chunks are copied into a new array, so prefer a method that reads a part.</summary>
     public ReadOnlySpan<byte> Value => IsChunked ? Slice(0, Length) : _base.Bytes;

@@ -1,14 +1,12 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views.Health;
+using KvStore.Core.Replication.Writes;
 
 namespace KvStore.Node.Observation;
 
 /// <summary>The memory of the machine or container, and whether <c>kv.limits.memory</c> fits into it.</summary>
 public static class MachineMemory
 {
-    /// <summary>The runtime, its code and its heap under load, without pages that the system can drop.</summary>
-    private const long RuntimeBytes = 112 << 20;
-
     /// <summary>The memory that this process may use, as of its start.</summary>
     public static long Bytes { get; } = Measure(GC.GetGCMemoryInfo());
 
@@ -20,7 +18,7 @@ public static class MachineMemory
     {
         // Half of the default budget, which is the largest share of any one use.
         var buffers = Math.Min(physicalBytes / 8, configuredBufferBytes > 0 ? configuredBufferBytes : long.MaxValue);
-        return Math.Max(physicalBytes / 2, physicalBytes - RuntimeBytes - backlogBytes - buffers);
+        return Math.Max(physicalBytes / 2, physicalBytes - MemoryAccount.RuntimeBytes - backlogBytes - buffers);
     }
 
     /// <summary>The threshold of high load is 90 % of the physical memory, whatever limit the heap has.</summary>

@@ -16,7 +16,7 @@ namespace KvStore.Protocol.Peer;
 /// </summary>
 internal static class LeaderFormats
 {
-    private const int ReportBytes = 106;
+    private const int ReportBytes = 114;
 
     public static IReadOnlyList<ByteFormat<PeerMessage>> All { get; } =
     [
@@ -64,18 +64,22 @@ internal static class LeaderFormats
         to.Flag(verdict.SenderIsBusy);
         to.Int64(verdict.BacklogMs);
         to.Int64(verdict.CeilingBytes);
-        if (verdict.DiskCeilingBytes > 0)
+        if (report.SinceProtocol >= ProtocolVersion.SafeTogether)
             to.Int64(verdict.DiskCeilingBytes);
+        if (verdict.WriteBytes > 0)
+            to.Int64(verdict.WriteBytes);
     }
 
     private static ReachReport ReadReport(ref ByteReader from) => new(
         from.Incarnation(), from.Incarnation(), from.Number(), from.Number(), from.Number(), ReadReach(ref from),
         from.Incarnations())
     {
-        Verdict = from.IsEmpty
-            ? null
-            : new(from.Flag(), from.Flag(), from.Number(), from.Number(), from.IsEmpty ? 0 : from.Number()),
+        Verdict = from.IsEmpty ? null : ReadVerdict(ref from),
     };
+
+    private static HealthVerdict ReadVerdict(ref ByteReader from) => new(
+        from.Flag(), from.Flag(), from.Number(), from.Number(), from.IsEmpty ? 0 : from.Number(),
+        from.IsEmpty ? 0 : from.Number());
 
     private static Reach ReadReach(ref ByteReader from) => new(
         (HealthState)from.Byte() is <= HealthState.Healthy and var state

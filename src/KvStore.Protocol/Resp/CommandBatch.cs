@@ -92,6 +92,7 @@ public sealed class CommandBatch
     private RequestCommand[] _commands = new RequestCommand[16];
     private ArgumentRange[] _arguments = new ArgumentRange[64];
     private Stack<byte[]>? _rented;
+    private bool _hasAddedLarge;
 
     /// <summary>Creates an empty batch whose replies stay within <paramref name="limits"/>.</summary>
     public CommandBatch(RequestLimits limits)
@@ -118,6 +119,9 @@ public sealed class CommandBatch
     /// <summary>True when no further request is taken before the batch was executed and reset.</summary>
     public bool IsFull => HasLargeRequest
         || Count >= RequestLimits.MaxCommandsPerBatch || ArgumentTotal >= RequestLimits.MaxCommandsPerBatch * 16;
+
+    /// <summary>True if a request lies in a buffer above <see cref="RequestLimits.LargeRequestBytes"/>.</summary>
+    public bool HasLargeBuffer => HasLargeRequest || _hasAddedLarge;
 
     /// <summary>True if the parser has seen the start of a request that follows these.</summary>
     public bool HasMoreInput { get; internal set; }
@@ -186,7 +190,7 @@ public sealed class CommandBatch
         Array.Clear(_commands, 0, Count);
         Count = 0;
         Next = 0;
-        HasLargeRequest = false;
+        (HasLargeRequest, _hasAddedLarge) = (false, false);
         ArgumentTotal = 0;
         if (_arguments.Length > RetainedArguments)
             _arguments = new ArgumentRange[64];
@@ -198,6 +202,7 @@ public sealed class CommandBatch
     public void Add(CommandShape command, RequestArguments arguments)
     {
         var first = ArgumentTotal;
+        _hasAddedLarge |= arguments.Buffer.Length > RequestLimits.LargeRequestBytes;
         foreach (var range in arguments.Ranges)
             AddArgument(range.Offset, range.Length);
         AddCommand(command, arguments.Buffer, first, isText: false);

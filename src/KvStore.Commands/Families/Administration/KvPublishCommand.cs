@@ -82,6 +82,8 @@ internal static class KvPublishCommand
         ref readonly CommandContext context, scoped StorageKey key, scoped ReadOnlySpan<byte> commands,
         ArgumentList words, byte[] digits, long? deadlineMs)
     {
+        // The stage was sized for the memory, and a restore could not go on after a refusal.
+        using var prepayment = context.Keyspace.Account.Prepay();
         context.Running.TryBegin();
         if (Run(in context, commands, words, digits) is { } error)
             context.Running.Exceed(error);

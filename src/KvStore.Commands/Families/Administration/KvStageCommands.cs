@@ -95,6 +95,7 @@ internal static class KvStageCommands
         var (limits, import) = (context.Limits, context.Table.FindFull("kvdata|import"u8)!);
         var least = (long)limits.MaxValueBytes + (4L * limits.MaxKeyBytes) + RequestLimits.LargeRequestBytes;
         var all = Math.Min(context.Replica.Data.LongestAtomicBytes / 4L * 3, context.Memory.StageBytes);
+        all = Math.Min(all, context.Keyspace.Account.PeerWriteBytes);
         var isOperator = context.Users.FindRefusal(import, context.Arguments, context.Session.User, 0) is null;
         return new(Math.Max(least, all), Math.Max(least, isOperator ? all : all / 2), isOperator);
     }

@@ -60,6 +60,7 @@ internal static class BitOperationCommand
         }
         if (length <= context.Keyspace.LongestPlainBytes)
         {
+            context.Keyspace.Account.ChargeWrite(length);
             using var result = new ValueCopy([], length);
             Compute(in context, operation, 0, result.Bytes);
             context.Keyspace.Set(context[2], result.Bytes);
@@ -87,7 +88,10 @@ internal static class BitOperationCommand
         for (var offset = 0; offset < length; offset += Chunks.Bytes)
         {
             if (offset % WindowBytes == 0)
+            {
+                context.Keyspace.Account.ChargeWrite((long)chunks.Count * Chunks.Bytes);
                 Compute(in context, operation, offset, window.Bytes);
+            }
             chunks.AddChunk(window.Bytes[(offset % WindowBytes)..], offset / Chunks.Bytes, length);
         }
         return chunks;

@@ -88,7 +88,7 @@ internal static class Documents
         var maxBytes = context.Limits.MaxValueBytes - JsonDump.OverheadBytes;
         if (root.Source is { } source && source.OffsetOf(root.Text.Span) == 0)
             return new(source.Text, source.PatchOf(root, maxBytes));
-        var text = new JsonOutput(maxBytes).TextOf(root);
+        var text = new JsonOutput(maxBytes) { Account = context.Keyspace.Account }.TextOf(root);
         if (root.IsOpen)
             CompactJson.CheckDepth(text.Span);
         return new(text, Patch: null);

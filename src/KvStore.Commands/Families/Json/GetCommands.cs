@@ -41,7 +41,7 @@ internal static class GetCommands
     }
 
     public static JsonOutput OutputOf(ref CommandContext context) =>
-        new(context.Limits.MaxReplyBytes, "kv.limits.reply");
+        new(context.Limits.MaxReplyBytes, "kv.limits.reply") { Account = context.Keyspace.Account };
 
     private static JsonItem? Select(JsonItem root, JsonPath path, bool isLegacy) =>
         isLegacy ? path.Find(root).FirstOrDefault() : JsonItem.ArrayOf(path.Find(root), root.Budget);

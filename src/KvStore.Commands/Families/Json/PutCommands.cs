@@ -47,6 +47,7 @@ internal static class PutCommands
             // Short paths can rewrite large documents. This keeps the write within the size of an MSET.
             if (bytes > context.Limits.MaxRequestBytes)
                 throw JsonRefusedException.Limit("the documents together exceed kv.limits.request; set fewer keys");
+            context.Keyspace.Account.ChargeWrite(bytes);
         }
         foreach (var (key, edit) in edits)
             context.Save(key, edit.Change);

@@ -59,6 +59,8 @@ internal static class SwapCommand
         var copies = new Copies(context.Replica.Data, maxBytes);
         if (first.Count + second.Count > MaxEntries || !copies.TryAdd(first) || !copies.TryAdd(second))
             return false;
+        first.Account.ChargeWrite(copies.Bytes);
+        using var prepayment = first.Account.Prepay();
         foreach (var copy in copies.All)
             copy.Source.Delete(copy.Key);
         foreach (var copy in copies.All)
@@ -92,6 +94,8 @@ internal static class SwapCommand
 
         public List<Copy> All { get; } = [];
 
+        public long Bytes => _bytes;
+
         private bool Fits => _entries <= MaxEntries && _bytes <= maxBytes;
 
         public bool TryAdd(IKeyspace source)
@@ -124,7 +128,7 @@ internal static class SwapCommand
             if (copy.Source.CopiesPlain(copy.Key, value))
             {
                 _bytes += value.Length;
-                copy.Value = value.Value.ToArray();
+                copy.Value = Fits ? value.Value.ToArray() : null;
                 return;
             }
             for (var number = value.NextChunk(0); number != int.MaxValue; number = value.NextChunk(number + 1))

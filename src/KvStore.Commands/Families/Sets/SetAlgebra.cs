@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
@@ -69,7 +70,7 @@ internal static class SetAlgebra
         for (var i = 0; i < keys; i++)
             bySize[i] = (sets.Count(context[first + i]), first + i);
         Array.Sort(bySize);
-        var count = 0;
+        var (count, copies) = (0, new CopiedMembers(context.Keyspace));
         foreach (var member in sets.Members(context[bySize[0].Argument]))
         {
             var probed = 1;
@@ -77,7 +78,7 @@ internal static class SetAlgebra
                 probed++;
             if (probed < keys)
                 continue;
-            found?.Add(member.Name.ToArray());
+            found?.Add(copies.Copy(member.Name));
             if (++count == limit)
                 break;
         }
@@ -87,12 +88,9 @@ internal static class SetAlgebra
     private static List<byte[]> Union(ref CommandContext context, int first)
     {
         var union = new HashSet<byte[]>(BytesComparer.Instance);
-        var lookup = union.GetAlternateLookup<ReadOnlySpan<byte>>();
+        var copies = new CopiedMembers(context.Keyspace);
         for (var i = first; i < context.Count; i++)
-        {
-            foreach (var member in context.Keyspace.Sets.Members(context[i]))
-                lookup.Add(member.Name);
-        }
+            copies.AddNames(context.Keyspace.Sets.Members(context[i]), union);
         return [.. union];
     }
 
@@ -102,8 +100,7 @@ internal static class SetAlgebra
         var sets = context.Keyspace.Sets;
         var rest = new HashSet<byte[]>(BytesComparer.Instance);
         var lookup = rest.GetAlternateLookup<ReadOnlySpan<byte>>();
-        foreach (var member in sets.Members(context[first]))
-            lookup.Add(member.Name);
+        new CopiedMembers(context.Keyspace).AddNames(sets.Members(context[first]), rest);
         for (var i = first + 1; i < context.Count; i++)
         {
             var other = sets.Members(context[i]);

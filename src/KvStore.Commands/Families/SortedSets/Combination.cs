@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Views;
 using KvStore.Core.Memory;
 using KvStore.Core.Storage;
 
@@ -40,7 +41,7 @@ internal sealed partial class Combination(SetOperation operation, Combination.In
     public int Intersect(ref CommandContext context, List<(byte[] Name, double Score)>? result)
     {
         var sorted = SmallestFirst();
-        var count = 0;
+        var (count, copies) = (0, new CopiedMembers(context.Keyspace));
         foreach (var member in sorted[0].Members(ref context))
         {
             var score = ZeroIfNaN(Weigh(sorted[0], sorted[0].ScoreOf(member.Value)));
@@ -49,7 +50,7 @@ internal sealed partial class Combination(SetOperation operation, Combination.In
                 score = Combine(score, Weigh(sorted[next], other));
             if (next < sorted.Length)
                 continue;
-            result?.Add((member.Name.ToArray(), score));
+            result?.Add((copies.Copy(member.Name), score));
             if (++count == _limit)
                 break;
         }
@@ -61,6 +62,7 @@ internal sealed partial class Combination(SetOperation operation, Combination.In
     private void Unite(ref CommandContext context, List<(byte[] Name, double Score)> result)
     {
         var sorted = SmallestFirst();
+        var copies = new CopiedMembers(context.Keyspace);
         var scores = new Dictionary<byte[], double>(sorted[^1].Count, BytesComparer.Instance);
         var byName = scores.GetAlternateLookup<ReadOnlySpan<byte>>();
         foreach (var input in sorted)
@@ -70,6 +72,8 @@ internal sealed partial class Combination(SetOperation operation, Combination.In
                 var score = ZeroIfNaN(Weigh(input, input.ScoreOf(member.Value)));
                 ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(byName, member.Name, out var exists);
                 total = exists ? Combine(total, score) : score;
+                if (!exists)
+                    copies.Add(member.Name.Length);
             }
         }
         result.Capacity = scores.Count;
@@ -84,18 +88,16 @@ internal sealed partial class Combination(SetOperation operation, Combination.In
         var others = inputs.Skip(1).Where(static input => input.Count > 0).ToLookup(input => input.Count < first.Count);
         Input[] larger = [.. others[false]];
         var removed = new HashSet<byte[]>(BytesComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+        var copies = new CopiedMembers(context.Keyspace);
         foreach (var smaller in others[true])
-        {
-            foreach (var member in smaller.Members(ref context))
-                removed.Add(member.Name);
-        }
+            copies.AddNames(smaller.Members(ref context), removed.Set);
         foreach (var member in first.Members(ref context))
         {
             var isRemoved = removed.Contains(member.Name);
             for (var i = 0; i < larger.Length && !isRemoved; i++)
                 isRemoved = larger[i].TryGet(ref context, member.Name, out _);
             if (!isRemoved)
-                result.Add((member.Name.ToArray(), first.ScoreOf(member.Value)));
+                result.Add((copies.Copy(member.Name), first.ScoreOf(member.Value)));
         }
     }
 

@@ -46,7 +46,7 @@ internal static class CombineCommands
     /// <summary>Replaces the key at an argument with these members, and replies with their number.</summary>
     public static void Store(ref CommandContext context, List<(byte[] Name, byte[] Value)> members, int key = 1)
     {
-        using var batch = context.Keyspace.SortedSets.NewBatch();
+        using var batch = context.Keyspace.SortedSets.NewReplacement();
         members.ForEach(member => batch.Add(member.Name, member.Value));
         Store(ref context, batch, key);
     }

@@ -18,7 +18,7 @@ internal static class RangeCommands
         var query = new Query(kind: null, isReverse: false, isStore: true);
         if (!query.TryRun(ref context, out var members, out var range))
             return;
-        using var copies = context.Keyspace.SortedSets.NewBatch();
+        using var copies = context.Keyspace.SortedSets.NewReplacement();
         copies.AddRange(members.Forward(range.First, range.Count));
         CombineCommands.Store(ref context, copies);
     }

@@ -84,6 +84,7 @@ internal static class SortCommand
                     context.ExceedLimit(Errors.StringTooLong);
                     return null;
                 }
+                context.Keyspace.Account.ChargeWrite(bytes);
                 values.Add(value.Value.ToArray());
             }
         }

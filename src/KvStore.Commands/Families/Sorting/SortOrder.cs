@@ -24,10 +24,10 @@ internal static class SortOrder
         var members = keyspace.Collections(type).Members(key);
         var (first, count) = options.Window(members.Count);
         if (options.SkipsSorting && type != KeyType.Set && options.IsDescending)
-            return Copy(members.Backward(members.Count - 1 - first, count), type);
+            return Copy(keyspace, members.Backward(members.Count - 1 - first, count), type);
         if (options.SkipsSorting && (type != KeyType.Set || (!mustRepeat && !IntegerSet.Fits(members))))
-            return Copy(members.Forward(first, count), type);
-        var elements = Copy(members.Forward(0, members.Count), type);
+            return Copy(keyspace, members.Forward(first, count), type);
+        var elements = Copy(keyspace, members.Forward(0, members.Count), type);
         if (options.SkipsSorting && !mustRepeat)
         {
             IntegerSet.SortIfFits(elements);
@@ -39,11 +39,11 @@ internal static class SortOrder
         return sorted?.Skip(first).Take(count).ToList();
     }
 
-    private static List<byte[]> Copy(MemberList.Enumerator members, KeyType type)
+    private static List<byte[]> Copy(IKeyspace keyspace, MemberList.Enumerator members, KeyType type)
     {
-        var elements = new List<byte[]>();
+        var (elements, copies) = (new List<byte[]>(), new CopiedMembers(keyspace));
         for (var member = members; member.MoveNext();)
-            elements.Add((type == KeyType.List ? member.Value : member.Name).ToArray());
+            elements.Add(copies.Copy(type == KeyType.List ? member.Value : member.Name));
         return elements;
     }
 

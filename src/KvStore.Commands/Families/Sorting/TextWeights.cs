@@ -13,6 +13,7 @@ internal sealed class TextWeights(IKeyspace keyspace, SortPattern by) : ICompare
 {
     private readonly Dictionary<byte[], Weight?> _weights = new(BytesComparer.Instance);
     private readonly ArrayBufferWriter<byte> _key = new();
+    private readonly CopiedMembers _copies = new(keyspace);
 
     /// <summary>The weight of an element; null if it is missing, which comes first.</summary>
     public Weight? Of(byte[] element)
@@ -20,7 +21,7 @@ internal sealed class TextWeights(IKeyspace keyspace, SortPattern by) : ICompare
         if (_weights.TryGetValue(element, out var known))
             return known;
         return _weights[element] = by.TryFind(keyspace, element, _key, out var found)
-            ? new(element, found.IsChunked ? null : found.Value.ToArray())
+            ? new(element, found.IsChunked ? null : _copies.Copy(found.Value))
             : null;
     }
 

@@ -12,11 +12,18 @@ internal static class DumpCommands
 {
     private const int MaxFrequency = 255;
 
+    /// <summary>Read from the disk or joined from chunks, in the payload, and in the reply.</summary>
+    private const int CopiesOfString = 3;
+
+    /// <summary>In a payload that grows by doubling, and in the reply.</summary>
+    private const int CopiesOfCollection = 4;
+
     public static void Dump(ref CommandContext context)
     {
         if (context.Keyspace.TryGet(context[1], out var entry, out var type))
         {
             context.Reply.ThrowIfTooLong(entry.Length);
+            context.Keyspace.Account.Charge((long)CopiesOfString * entry.Length);
             context.Reply.Bulk(DumpPayload.OfString(entry.Value));
             return;
         }
@@ -25,6 +32,8 @@ internal static class DumpCommands
             context.Reply.Null();
             return;
         }
+        context.Keyspace.TryMeasure(context[1], out var usage);
+        context.Keyspace.Account.Charge(CopiesOfCollection * usage.Bytes);
         context.Table.Types.OfKey(context.Keyspace, context[1], type)
             .Dump(context.Keyspace.Collections(type), context[1], context.Reply);
     }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using KvStore.Core.Replication.Writes;
 
 namespace KvStore.Commands.Values.Json;
 
@@ -7,7 +8,13 @@ namespace KvStore.Commands.Values.Json;
 /// <param name="setting">The setting to name if the text is longer.</param>
 internal sealed class JsonOutput(int maxBytes, string setting = "kv.limits.value")
 {
+    /// <summary>A text that outgrows its buffer lies in the old one and in one of twice the size.</summary>
+    private const int CopiesOfText = 3;
+
     private readonly ArrayBufferWriter<byte> _bytes = new();
+
+    /// <summary>Pays for the text as it grows; null for a text that is no longer than its source.</summary>
+    public MemoryAccount? Account { get; init; }
 
     public byte[] Indent { get; set; } = [];
 
@@ -69,6 +76,8 @@ internal sealed class JsonOutput(int maxBytes, string setting = "kv.limits.value
     {
         if (text.Length > maxBytes - _bytes.WrittenCount)
             throw TooLong(maxBytes, setting);
+        if (text.Length > _bytes.FreeCapacity)
+            Account?.Charge((long)CopiesOfText * Math.Max(_bytes.Capacity, text.Length));
         if (!text.IsEmpty)
             _bytes.Write(text);
     }

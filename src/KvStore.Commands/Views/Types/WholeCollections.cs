@@ -16,7 +16,7 @@ internal static class WholeCollections
             ReadOnlySpan<byte> key, KeyType type, IEnumerable<(byte[] Name, byte[] Value)> members, long expiresAtMs,
             IReadOnlyList<(byte[] Field, long DeadlineMs)>? deadlines = null)
         {
-            using var batch = keyspace.Collections(type).NewBatch();
+            using var batch = keyspace.Collections(type).NewReplacement();
             byte[]? last = null;
             foreach (var (name, value) in members)
                 batch.Add(type == KeyType.List ? last = ListPosition.Next(keyspace.NextStamp(), last) : name, value);
@@ -28,7 +28,7 @@ internal static class WholeCollections
             ReadOnlySpan<byte> key, in MemberList members, long expiresAtMs,
             IReadOnlyList<(byte[] Field, long DeadlineMs)> deadlines)
         {
-            using var batch = keyspace.Collections(members.Type).NewBatch();
+            using var batch = keyspace.Collections(members.Type).NewReplacement();
             byte[]? last = null;
             if (members.Type == KeyType.List)
             {

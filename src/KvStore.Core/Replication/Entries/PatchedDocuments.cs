@@ -37,9 +37,12 @@ internal sealed class PatchedDocuments(ReplicaContext context, Keyspace keyspace
     /// <summary>Makes room for a document that a patch is about to load. No savepoint may be open.</summary>
     public void OnPatching(ReadOnlySpan<byte> name)
     {
-        if (keyspace.Cold.Files is not null && keyspace.ColdEntries.TryFind(name, out _, out var entry)
-            && entry.Stored.IsCold)
-            Add(name, entry.Length);
+        if (keyspace.Cold.Files is null || !keyspace.ColdEntries.TryFind(name, out _, out var entry)
+            || !entry.Stored.IsCold)
+            return;
+        // The buffers of the earlier bases are free, and would otherwise become garbage.
+        keyspace.Cold.BeginTurn();
+        Add(name, entry.Length);
     }
 
     /// <summary>Takes a document. The latest stays in memory, since more patches of it often follow.</summary>
@@ -55,7 +58,7 @@ internal sealed class PatchedDocuments(ReplicaContext context, Keyspace keyspace
     /// <summary>Forgets a document that the cold tier has taken over.</summary>
     public void Remove(ReadOnlySpan<byte> name)
     {
-        if (_inMemory.Count > 0 && _inMemory.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(name, out _, out var bytes))
+        if (_inMemory.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(name, out _, out var bytes))
             Bytes -= bytes;
     }
 

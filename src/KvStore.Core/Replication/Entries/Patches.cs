@@ -23,7 +23,7 @@ internal sealed class Patches(Outbox log, Contents contents)
     public bool TryPrepare(Mutations message, PatchChain[] chains)
     {
         var bases = contents.Renewals.Bases;
-        var lacking = Array.FindAll(chains, chain => !chain.AppliesTo(contents.Keyspace));
+        var lacking = Array.FindAll(chains, LacksBase);
         foreach (var chain in lacking)
         {
             if (!bases.TryGet(message, chain, out var kept) || !chain.AppliesTo(kept.Version, kept.Value.Length))
@@ -59,6 +59,13 @@ internal sealed class Patches(Outbox log, Contents contents)
     {
         Note(name);
         return contents.Keyspace.Documents.TryPatch(name, version, expiresAtMs, patch);
+    }
+
+    // This reads a cold base, and reuses the buffers of the earlier ones.
+    private bool LacksBase(PatchChain chain)
+    {
+        contents.Keyspace.Cold.BeginTurn();
+        return !chain.AppliesTo(contents.Keyspace);
     }
 
     private void Note(ReadOnlySpan<byte> name) => SinceSnapshot?.Add(StorageKey.Parse(name).Owner.ToArray());

@@ -59,6 +59,9 @@ public sealed class HealthTracker
     /// <summary>This replica's <see cref="HealthVerdict.DiskCeilingBytes"/>.</summary>
     internal long DiskCeilingBytes { get; set; }
 
+    /// <summary>This replica's <see cref="HealthVerdict.WriteBytes"/>.</summary>
+    internal long WriteBytes { get; set; }
+
     /// <summary>The number of other voters that make a majority with this replica.</summary>
     internal int Needed { get; private set; } = 1;
 
@@ -233,8 +236,9 @@ public sealed class HealthTracker
 
     private void Send(PeerHealth node)
     {
-        var diskBytes = _context.ActiveProtocol >= ProtocolVersion.SafeTogether ? DiskCeilingBytes : 0;
-        var verdict = new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes, diskBytes);
+        var (diskBytes, writeBytes) =
+            _context.ActiveProtocol >= ProtocolVersion.SafeTogether ? (DiskCeilingBytes, WriteBytes) : (0L, 0L);
+        var verdict = new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes, diskBytes, writeBytes);
         if (node.Exchange is { } trips && IsProbing)
             _context.Outbox.SendWithoutData(node.Node, trips.Next(_sent.Reach, _sent.Voters, verdict));
     }

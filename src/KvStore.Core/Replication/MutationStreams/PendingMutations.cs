@@ -21,6 +21,9 @@ internal sealed class PendingMutations(IncarnationId origin)
     /// <summary>Bytes that wait.</summary>
     public int Length => _records.Length;
 
+    /// <summary>The bytes of the messages that were closed and not yet taken.</summary>
+    public long FullBytes { get; private set; }
+
     /// <summary>Records that wait.</summary>
     public int Count => _records.Count;
 
@@ -50,10 +53,14 @@ internal sealed class PendingMutations(IncarnationId origin)
     public void Skip() => Last++;
 
     /// <summary>Makes later records another message, without publishing this one.</summary>
-    public void Close() => _full.Enqueue(TakeRecords());
+    public void Close()
+    {
+        FullBytes += Length;
+        _full.Enqueue(TakeRecords());
+    }
 
     /// <summary>The next message that waits; null when nothing does.</summary>
-    public Mutations? Take() => HasFull ? _full.Dequeue() : Count == 0 ? null : TakeRecords();
+    public Mutations? Take() => HasFull ? TakeFull() : Count == 0 ? null : TakeRecords();
 
     /// <summary>The records that were queued after a savepoint, in blocks.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> RecordsAfter(Savepoint savepoint) => _full
@@ -66,6 +73,7 @@ internal sealed class PendingMutations(IncarnationId origin)
     {
         var records = HasFull ? _full.Peek().Records : Records;
         _full.Clear();
+        FullBytes = 0;
         _records = new();
         _records.Add(records.Span[..savepoint.Length], savepoint.Count);
         Last = savepoint.Last;
@@ -100,6 +108,12 @@ internal sealed class PendingMutations(IncarnationId origin)
         }
         Last -= Count - kept.Count;
         _records = kept;
+    }
+
+    private Mutations TakeFull()
+    {
+        FullBytes -= _full.Peek().Records.Length;
+        return _full.Dequeue();
     }
 
     private Mutations TakeRecords() => new(origin, Last - Count + 1, Count, _records.Take());

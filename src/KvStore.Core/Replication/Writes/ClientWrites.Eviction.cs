@@ -123,7 +123,8 @@ public sealed partial class ClientWrites
     }
 
     private bool IsWithin(long limit) => _contents.Keyspace.MemoryBytes <= limit
-        || _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.LeastExemptBytes + _contents.Coolable.Bytes;
+        || _contents.Keyspace.MemoryBytes - _contents.Coolable.Bytes
+            <= limit + _contents.TombstoneBudget.LeastExemptBytes;
 
     private bool Evict(long limit, EvictionOrder order)
     {

@@ -34,6 +34,7 @@ public sealed partial class ClientWrites
         (_context, _peers, _contents, _stream) = (context, peers, contents, stream);
         _plain = new(contents, this);
         Scope = new(context, contents, stream);
+        Account = new(context, contents.Keyspace, stream, Scope);
         Documents = new(context, contents, stream, this);
     }
 
@@ -45,6 +46,9 @@ public sealed partial class ClientWrites
 
     /// <summary>Groups the writes into transactions and drafts.</summary>
     public WriteScope Scope { get; }
+
+    /// <inheritdoc cref="MemoryAccount"/>
+    public MemoryAccount Account { get; }
 
     /// <summary>About how many bytes clients have written here, including writes that were undone.</summary>
     public long WrittenBytes { get; private set; }
@@ -155,9 +159,9 @@ public sealed partial class ClientWrites
 
     /// <summary>
     /// Changes a key's expiry (0 for none) by writing its expiry entry, and no value. A time in the past
-    /// deletes the key. False if the key is absent.
+    /// deletes the key. False if the key is absent. If the value must be written again, a payer is charged for that.
     /// </summary>
-    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs)
+    public bool SetExpiry(ReadOnlySpan<byte> key, long expiresAtMs, MemoryAccount? payer = null)
     {
         if (expiresAtMs != 0 && expiresAtMs <= _context.NowMs)
             return Delete(key);
@@ -171,6 +175,8 @@ public sealed partial class ClientWrites
         // An eviction that is in flight would take the value from under the entry.
         isAtRisk |= currentMs != 0 && expiresAtMs == 0 && MayBeEvictedByPeer;
         var mustRewrite = isAtRisk || _contents.Expiry.Planner.MayBeCollected(key, currentMs);
+        if (mustRewrite && _contents.Live.TryMeasure(key, out var rewritten))
+            payer?.ChargeWrite(rewritten.Bytes);
         using var rewrite = mustRewrite ? _contents.RenewalHistory.NoteRewrite(key, NextStamp()) : null;
         if (isString && mustRewrite)
         {

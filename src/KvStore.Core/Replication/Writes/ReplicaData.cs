@@ -45,6 +45,10 @@ public sealed class ReplicaData
     /// <summary>The keyspace itself, for the simulator's invariants.</summary>
     internal Keyspace Keyspace => _contents.Keyspace;
 
+    /// <summary>The bytes of the cold values under a storage key.</summary>
+    public long ColdBytesOf(ReadOnlySpan<byte> key) =>
+        _contents.Keyspace.Cold.Files is null ? 0 : _contents.Keyspace.ColdEntries.BytesOf(key);
+
     /// <summary>True under an LFU policy.</summary>
     public bool CountsFrequency => _context.Settings.Eviction.Order() == EvictionOrder.LeastFrequent;
 

@@ -18,6 +18,7 @@ public sealed class WriteScope
     private PendingMutations _drafted = new(IncarnationId.None);
     private PendingMutations.Savepoint? _savepoint;
     private long _compactAtBytes;
+    private long _memoryAtBegin;
 
     internal WriteScope(ReplicaContext context, Contents contents, MutationStream stream)
     {
@@ -46,6 +47,13 @@ public sealed class WriteScope
     /// <summary>The size of the open draft's mutations; 0 if none is open.</summary>
     internal int DraftBytes => _drafted.Length;
 
+    /// <summary>The size of the mutations that wait for the end of a savepoint or draft; 0 if none is open.</summary>
+    internal long HeldBytes => MayRollBack || IsDrafting ? Pending.Length + Pending.FullBytes : 0;
+
+    /// <summary>The growth of the keyspace since the outermost savepoint or draft began; 0 if none is open.</summary>
+    internal long GrownBytes =>
+        MayRollBack || IsDrafting ? Math.Max(0, _contents.Keyspace.MemoryBytes - _memoryAtBegin) : 0;
+
     private PendingMutations Pending => IsDrafting ? _drafted : _stream.Origins.Pending;
 
     // Such a draft cannot be proposed, so its further mutations are not kept.
@@ -71,6 +79,7 @@ public sealed class WriteScope
         {
             Open();
             Enter(WriteStage.Tentative);
+            _memoryAtBegin = _contents.Keyspace.MemoryBytes;
         }
         (_savepoint, _compactAtBytes) = (Pending.End, _context.Settings.LongestMessageBytes);
         _undo.Begin();
@@ -121,6 +130,7 @@ public sealed class WriteScope
         if (origin != DraftOrigin)
             _drafted = new(origin);
         (IsOpen, IsDrafting, DraftOrigin, DraftHasRoom) = (true, true, origin, hasRoom);
+        _memoryAtBegin = _contents.Keyspace.MemoryBytes;
         _contents.Live.FoundExpired = new(BytesComparer.Instance);
         Enter(WriteStage.Drafted);
         _undo.Begin();

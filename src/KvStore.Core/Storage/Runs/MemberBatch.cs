@@ -36,6 +36,12 @@ public sealed unsafe class MemberBatch : IDisposable
 
     internal int Runs => _starts.Count;
 
+    /// <summary>The size of the members as they are logged.</summary>
+    public long SizeBytes => _length;
+
+    /// <summary>Is told the size before the memory grows, and may throw.</summary>
+    public Action<long>? Growing { get; set; }
+
     /// <summary>Copies a member. Lists and streams are fastest in ascending order.</summary>
     /// <param name="name">It must differ from all others.</param>
     /// <param name="value">It is ignored in a batch of deletions.</param>
@@ -44,6 +50,7 @@ public sealed unsafe class MemberBatch : IDisposable
         var end = _length + name.Length + value.Length + MaxOverheadBytes;
         if (end > _capacity)
         {
+            Growing?.Invoke(end);
             _capacity = Math.Max(2 * end, FirstCapacity);
             _bytes = (byte*)NativeMemory.Realloc(_bytes, (nuint)_capacity);
         }

@@ -22,7 +22,7 @@ public sealed record ReachReport(
     public override byte SinceProtocol => Verdict switch
     {
         null => ProtocolVersion.LastingFaults,
-        { DiskCeilingBytes: 0 } => ProtocolVersion.PeerHealth,
+        { DiskCeilingBytes: 0, WriteBytes: 0 } => ProtocolVersion.PeerHealth,
         _ => ProtocolVersion.SafeTogether,
     };
 }
@@ -33,8 +33,10 @@ public sealed record ReachReport(
 /// <param name="BacklogMs">How long its data waits on the way to a majority. A report overtakes that data.</param>
 /// <param name="CeilingBytes">The size of the keyspace that the sender has memory for; 0 if unknown.</param>
 /// <param name="DiskCeilingBytes">The data that its disk has room for; 0 if unknown, and before protocol 19.</param>
+/// <param name="WriteBytes">The longest atomic write that it has memory for; 0 in the same cases.</param>
 public readonly record struct HealthVerdict(
-    bool ReceiverLags, bool SenderIsBusy, long BacklogMs, long CeilingBytes, long DiskCeilingBytes = 0);
+    bool ReceiverLags, bool SenderIsBusy, long BacklogMs, long CeilingBytes, long DiskCeilingBytes = 0,
+    long WriteBytes = 0);
 
 /// <summary>How well a replica is connected.</summary>
 /// <param name="State">Its own health, as a majority of the voters sees it.</param>

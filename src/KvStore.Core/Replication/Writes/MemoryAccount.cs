@@ -1,0 +1,173 @@
+using System.Runtime.CompilerServices;
+using KvStore.Core.Storage;
+using KvStore.Core.Storage.Cold;
+
+namespace KvStore.Core.Replication.Writes;
+
+/// <summary>A request would need more memory than a node has for it. Its command has changed nothing.</summary>
+/// <param name="message">The error for the client.</param>
+public sealed class RequestTooLargeException(string message) : Exception(message);
+
+/// <summary>
+/// The memory of the running request. Whatever copies data, to build a result or a write, is charged here before it
+/// begins or as it grows. The open transaction or draft is charged with it: its mutations, and all that it has added to
+/// the keyspace, such as before-images and the cold documents that it has patched.
+/// </summary>
+/// <remarks>
+/// A charge is a comparison, so nothing is given back: name the total of the command so far. Charge before the
+/// command's first write. Replicated writes are always applied, so a write must also fit the group's smallest node.
+/// </remarks>
+public sealed class MemoryAccount
+{
+    /// <summary>The runtime, its code and its heap under load, without pages that the system can drop.</summary>
+    public const long RuntimeBytes = 112 << 20;
+
+    /// <summary>Less is never refused, so that ordinary commands skip the arithmetic.</summary>
+    private const long FreeBytes = 1 << 20;
+
+    /// <summary>A node whose data fills it still has this part of its memory for a request.</summary>
+    private const int LeastRoomPart = 4;
+
+    /// <summary>In its builder, the keyspace, a message that grows by doubling, and the log's buffer.</summary>
+    private const int CopiesOfWrite = 5;
+
+    /// <summary>Without a log or a peer there is no message.</summary>
+    private const int CopiesOfLocalWrite = 2;
+
+    /// <summary>Arguments are in memory already, and their message does not grow.</summary>
+    private const int CopiesOfArguments = 3;
+
+    /// <summary>The cold values that were read last, and as many that wait to be reused.</summary>
+    private const long ColdReadBytes = 2L * RecentValues.MaxBytes;
+
+    /// <summary>A memory limit bounds a write too, but leaves room for two values of the default length.</summary>
+    private const long LeastLimitBytes = 2L * WriteLimits.DefaultValueBytes;
+
+    private readonly ReplicaContext _context;
+    private readonly Keyspace _keyspace;
+    private readonly MutationStream _stream;
+    private readonly WriteScope _scope;
+
+    // The last report of each peer. One that is silent, perhaps busy with a large write, gets the next one too.
+    private readonly ConditionalWeakTable<PeerHealth, StrongBox<long>> _reports = [];
+    private (long Bytes, string Node) _lowestPeer = (long.MaxValue, "");
+    private bool _isPrepaid;
+
+    internal MemoryAccount(ReplicaContext context, Keyspace keyspace, MutationStream stream, WriteScope scope) =>
+        (_context, _keyspace, _stream, _scope) = (context, keyspace, stream, scope);
+
+    /// <summary>The memory for the running command; <see cref="long.MaxValue"/> if unknown.</summary>
+    public long RoomBytes => Math.Max(0, RoomBesideData - TransactionBytes);
+
+    /// <summary>The longest write that every peer has memory for.</summary>
+    public long PeerWriteBytes => _lowestPeer.Bytes;
+
+    private int Copies => _stream.HasReaders ? CopiesOfWrite : CopiesOfLocalWrite;
+
+    // Beside the keyspace. The commands that grow it leave about half as much garbage on the heap.
+    private long TransactionBytes => (_scope.HeldBytes * (Copies - 1)) + (_scope.GrownBytes / 2);
+
+    private long RoomBesideData
+    {
+        get
+        {
+            var settings = _context.Settings;
+            if (settings.MachineMemoryBytes == 0)
+                return long.MaxValue;
+            // The capacity is greater if only the heap has a limit, which does not restrict the data.
+            var usableBytes = Math.Max(settings.MachineMemoryBytes - RuntimeBytes, settings.CapacityBytes);
+            usableBytes -= _keyspace.Cold.Files is null ? 0 : ColdReadBytes;
+            usableBytes -= _stream.HasPeers ? settings.BacklogBytes : 0;
+            var leastBytes = (settings.MachineMemoryBytes / LeastRoomPart) - _scope.GrownBytes;
+            // The holes that a large request has left in the arena are of no use to the heap.
+            var dataBytes = Math.Max(_keyspace.MemoryBytes, _keyspace.Memory.Reserved);
+            return Math.Clamp(usableBytes - dataBytes, leastBytes, settings.MachineMemoryBytes);
+        }
+    }
+
+    /// <summary>Charges for the bytes that a command holds beside the keyspace and its reply.</summary>
+    /// <exception cref="RequestTooLargeException">They do not fit.</exception>
+    public void Charge(long bytes)
+    {
+        if (bytes > FreeBytes && !_isPrepaid && bytes > RoomBytes)
+            throw new RequestTooLargeException(Refusal($"needs more than the {RoomBytes} bytes of free memory"));
+    }
+
+    /// <summary>Charges for the bytes that a command is about to write.</summary>
+    /// <exception cref="RequestTooLargeException">They do not fit.</exception>
+    public void ChargeWrite(long bytes)
+    {
+        if (bytes + _scope.HeldBytes + _scope.GrownBytes > FreeBytes && RefusalOfWrite(bytes) is { } refusal)
+            throw new RequestTooLargeException(refusal);
+    }
+
+    /// <summary>Charges for the open transaction, between two of its commands.</summary>
+    /// <exception cref="RequestTooLargeException">It must write no more.</exception>
+    public void ChargeTransaction()
+    {
+        if (_scope.HeldBytes + _scope.GrownBytes <= FreeBytes)
+            return;
+        // The earlier commands are done with their cold values, whose buffers would otherwise become garbage.
+        _keyspace.Cold.BeginTurn();
+        ChargeWrite(0);
+    }
+
+    /// <summary>Why so many bytes of arguments cannot be written; null if they can.</summary>
+    public string? RefusalOfArguments(long bytes) => bytes > _context.Settings.LongestMessageBytes
+        ? RefusalOfWrite(bytes * CopiesOfArguments / CopiesOfWrite)
+        : null;
+
+    /// <summary>Refuses nothing until the result is disposed, for writes whose total was checked before.</summary>
+    public Prepayment Prepay()
+    {
+        var prepayment = new Prepayment(this, _isPrepaid);
+        _isPrepaid = true;
+        return prepayment;
+    }
+
+    /// <summary>Exchanges the longest write with the group.</summary>
+    internal void Tick(HealthTracker health)
+    {
+        var settings = _context.Settings;
+        health.WriteBytes = settings.MachineMemoryBytes > 0
+            ? Math.Max(RoomBesideData / CopiesOfWrite, settings.LongestMessageBytes)
+            : 0;
+        _lowestPeer = (long.MaxValue, "");
+        foreach (var peer in health.All)
+        {
+            ref var bytes = ref _reports.GetOrCreateValue(peer).Value;
+            if (peer.Trips?.Last?.Verdict is { WriteBytes: > 0 } verdict)
+                bytes = verdict.WriteBytes;
+            if (peer.IsInGroup && bytes > 0 && bytes < _lowestPeer.Bytes)
+                _lowestPeer = (bytes, peer.Name);
+        }
+    }
+
+    private static string Refusal(string cause) =>
+        $"OOM the request {cause}; not applied. Use fewer or smaller keys at once";
+
+    private string? RefusalOfWrite(long bytes)
+    {
+        var (settings, writtenBytes) = (_context.Settings, bytes + _scope.HeldBytes);
+        // Every node must take one ordinary message, as the largest transaction of small values is.
+        if (_isPrepaid || writtenBytes + _scope.GrownBytes <= settings.LongestMessageBytes)
+            return null;
+        if (bytes * Copies >= RoomBytes)
+            return Refusal("writes more than this node has memory for");
+        if (writtenBytes > _lowestPeer.Bytes)
+            return Refusal($"writes more than node {_lowestPeer.Node} has memory for");
+        var limitBytes = Math.Max(settings.MemoryLimitBytes, LeastLimitBytes);
+        return settings.MemoryLimitBytes > 0 && Math.Max(writtenBytes, _scope.GrownBytes) > limitBytes
+            ? Refusal($"writes more than the {limitBytes} bytes that kv.limits.memory allows at once")
+            : null;
+    }
+
+    /// <summary>The span of a <see cref="Prepay"/>.</summary>
+    /// <param name="account">The account.</param>
+    /// <param name="wasPrepaid">Whether it is within another.</param>
+    public readonly struct Prepayment(MemoryAccount account, bool wasPrepaid) : IDisposable
+    {
+        /// <inheritdoc/>
+        public void Dispose() => account._isPrepaid = wasPrepaid;
+    }
+}

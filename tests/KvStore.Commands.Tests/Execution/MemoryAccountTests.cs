@@ -1,0 +1,201 @@
+using KvStore.Commands.Execution;
+using KvStore.Commands.Tests.Routing;
+using KvStore.Core.Replication.Context;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Commands.Tests.Execution;
+
+/// <summary>A node that has 6 MiB for a request, and keys of 8 MB that are mostly on its disk.</summary>
+public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClassFixture<MemoryAccountTests.Sample>
+{
+    private const int Values = 500;
+
+    private static readonly string Long = new('v', 16_000);
+    private static readonly int[] Numbers = [.. Enumerable.Range(0, Values)];
+
+    private static readonly ReplicaSettings Small = new()
+    {
+        Durable = true, ValuesInMemoryBytes = 64_000, MachineMemoryBytes = 24 << 20, LongestMessageBytes = 1 << 20,
+    };
+
+    private readonly TestStore _store = sample.Store;
+
+    [Theory]
+    [InlineData("DUMP hash")]
+    [InlineData("DUMP chunks")]
+    [InlineData("RENAME hash other")]
+    [InlineData("RENAMENX chunks other")]
+    [InlineData("COPY hash list REPLACE")]
+    [InlineData("COPY set other")]
+    [InlineData("MOVE hash 1")]
+    [InlineData("BITOP NOT other chunks")]
+    [InlineData("LCS chunks short LEN")]
+    [InlineData("SORT list GET s* STORE other")]
+    [InlineData("SORT list BY s* ALPHA")]
+    [InlineData("SORT set ALPHA")]
+    [InlineData("SUNION set")]
+    [InlineData("SDIFF set missing")]
+    [InlineData("SINTERSTORE other set set")]
+    [InlineData("ZUNION 1 set")]
+    [InlineData("ZDIFFSTORE other 1 set")]
+    [InlineData("ZINTER 1 set")]
+    public void A_command_that_cannot_fit_is_refused_and_changes_nothing(string command) =>
+        ShouldBeRefused([command], "-OOM the request ");
+
+    [Fact]
+    public void A_text_that_outgrows_its_document_is_refused() =>
+        ShouldBeRefused([$"JSON.GET wide INDENT {Long} $"], "-OOM the request ");
+
+    [Fact]
+    public void A_value_that_cannot_be_logged_is_refused_alone_and_in_a_transaction()
+    {
+        var set = $"SET other {new string('v', 3 << 20)}";
+        var request = TestStore.Encode(set.Split(' '));
+
+        // As from a socket, which never delivers so much at once.
+        (_store.Send(request[..1_000]) + _store.Send(request[1_000..])).ShouldStartWith("-OOM the request ");
+        ShouldBeRefused(["MULTI", set, "EXEC"], "-EXECABORT ");
+    }
+
+    [Fact]
+    public void A_copy_of_cold_values_is_refused_before_they_are_read()
+    {
+        var reads = _store.Replica.Cold.Counters.BlockingReads;
+
+        _store.Send("MULTI\nRENAME hash other\nEXEC\n").ShouldContain("OOM");
+
+        _store.Replica.Cold.Counters.BlockingReads.ShouldBe(reads);
+    }
+
+    [Theory]
+    [InlineData("JSON.NUMINCRBY d# .n 1")]
+    [InlineData("COPY d# copy#")]
+    public void A_transaction_is_charged_as_it_goes_and_rolled_back_whole(string command)
+    {
+        var commands = Numbers.Select(i => command.Replace("#", $"{i}", StringComparison.Ordinal));
+
+        ShouldBeRefused(["MULTI", .. commands, "EXEC"], "-EXECABORT Transaction discarded because of: OOM the request");
+
+        _store.Send("JSON.GET d0 .n\n").ShouldBe("0\n");
+    }
+
+    [Theory]
+    [InlineData("BITCOUNT chunks")]
+    [InlineData("HSCAN hash 0 COUNT 1000 MATCH none")]
+    [InlineData("SINTERCARD 1 set")]
+    [InlineData("DUMP d0")]
+    [InlineData("COPY d0 d1 REPLACE")]
+    public void What_holds_little_at_a_time_is_not_refused(string command) =>
+        _store.Resp(command.Split(' ')).ShouldNotStartWith("-");
+
+    [Fact]
+    public void A_reply_that_cannot_fit_alone_is_refused()
+    {
+        using var store = new TestStore(settings: Small, memory: new());
+        store.Batch.Output.Claim = new ReplyClaim(store.Parts.Memory, store.Batch, store.Session);
+        store.Resp("SET", "k", Long);
+
+        store.Resp(["MGET", .. Enumerable.Repeat("k", 2 * Values)])
+            .ShouldStartWith("-ERR reply exceeds the free memory of the node");
+    }
+
+    [Fact]
+    public void A_value_that_must_be_written_again_to_lose_its_deadline_is_charged()
+    {
+        var settings = Small with { MemoryLimitBytes = 1 << 30, Eviction = EvictionPolicy.VolatileLru };
+        using var nodes = TestGroups.OfDefaultGroup(settings, "n1", "n2");
+        nodes.Run(2_000);
+        var client = nodes.Connect("n1");
+        client.Resp([.. Numbers.Take(Values / 4).Select(static i => $"HSET hash {i} {Long}"), "EXPIRE hash 1000"]);
+
+        client.Resp("PERSIST hash").ShouldStartWith("-OOM the request ");
+
+        client.Resp("PEXPIRETIME hash").ShouldNotBe(":-1");
+    }
+
+    [Theory]
+    [InlineData("leader")]
+    [InlineData("linearizable")]
+    public void A_write_must_fit_the_smallest_node_of_the_group(string level)
+    {
+        using var nodes = TestGroups.OfDefaultGroup(Small with { MachineMemoryBytes = 8L << 30 }, "n1", "n2");
+        nodes.Run(2_000);
+        var client = nodes.Connect("n1");
+        client.Resp([.. Numbers.Take(Values / 4).Select(static i => $"HSET hash {i} {Long}"), $"CONSISTENCY {level}"]);
+        client.Resp("COPY hash first").ShouldBe(":1");
+
+        var told = nodes.Net.Told;
+        nodes.Net.Told = settings => told(settings) with { MachineMemoryBytes = Small.MachineMemoryBytes };
+        nodes.Start("n3", SlotMap.DefaultGroup);
+        nodes.Run(10_000);
+
+        client.Resp("COPY hash second").ShouldContain("more than node n3 has memory for; not applied");
+        nodes.Connect("n2").Resp($"SET second {new string('v', 3 << 20)}").ShouldContain("node n3 has memory for");
+
+        var silent = nodes["n3"].Replica.Incarnation;
+        nodes.Net.Loses = (from, _, _) => from == silent;
+        nodes.Run(5_000);
+
+        client.Resp("COPY hash second").ShouldContain("node n3 has memory for");
+    }
+
+    [Fact]
+    public void A_failed_allocation_ends_a_read_and_not_the_store()
+    {
+        using var store = new TestStore();
+        store.Resp("SET", "k", "v");
+        store.Parts.Executor.AddObserver(new FailingReads());
+
+        store.Resp("GET", "k").ShouldBe($"-{Errors.AllocationFailed}\r\n");
+        store.Send("MULTI\nSET k other\nGET k\nEXEC\n").ShouldContain("discarded because of: OOM");
+
+        store.Send("SET k third GET\n").ShouldBe("v\n");
+    }
+
+    private void ShouldBeRefused(string[] commands, string error)
+    {
+        var number = _store.Replica.Status.LastNumber;
+
+        commands.Select(command => _store.Resp(command.Split(' '))).ToList()[^1].ShouldStartWith(error);
+
+        _store.Replica.Status.LastNumber.ShouldBe(number);
+        _store.Send("EXISTS hash chunks set list other copy0\n").ShouldBe("4\n");
+    }
+
+    /// <summary>The data, which no test changes.</summary>
+    public sealed class Sample : IDisposable
+    {
+        public Sample()
+        {
+            Store.Upgrade();
+            foreach (var i in Numbers)
+            {
+                Store.Resp("HSET", "hash", $"{i}", Long);
+                Store.Resp("APPEND", "chunks", Long);
+                Store.Resp("SET", $"s{i}", Long);
+                Store.Resp("SADD", "set", $"{i}{Long}");
+                Store.Resp("RPUSH", "list", $"{i}");
+                Store.Resp("JSON.SET", $"d{i}", "$", $"{{\"n\":0,\"text\":\"{Long}\"}}");
+            }
+            Store.Resp("SET", "short", "v");
+            Store.Resp("JSON.SET", "wide", "$", $"[{string.Join(',', Numbers)}]");
+        }
+
+        internal TestStore Store { get; } = new(settings: Small);
+
+        public void Dispose() => Store.Dispose();
+    }
+
+    private sealed class FailingReads : ICommandObserver
+    {
+        public void OnExecuting(ref readonly CommandContext context)
+        {
+            if (context.Spec.Name == "get")
+                GC.KeepAlive(new byte[int.MaxValue]);
+        }
+
+        public void OnExecuted(ref readonly CommandContext context)
+        {
+        }
+    }
+}
