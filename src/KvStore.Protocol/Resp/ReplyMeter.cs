@@ -18,6 +18,9 @@ public struct ReplyMeter
     private long _bytes;
     private bool _hasSkipped;
 
+    /// <summary>A meter that writes every value, for a reply that is bounded otherwise.</summary>
+    public static ReplyMeter Unmeasured => new() { IsSecondPass = true };
+
     /// <summary>True once the reply was found to fit and is being written again.</summary>
     public bool IsSecondPass { get; private set; }
 

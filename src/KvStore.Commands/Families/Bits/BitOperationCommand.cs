@@ -2,6 +2,7 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Strings;
+using KvStore.Commands.Views;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
 
@@ -58,6 +59,7 @@ internal static class BitOperationCommand
             context.Reply.Integer(0);
             return;
         }
+        CheckWork(in context, operation, length);
         if (length <= context.Keyspace.LongestPlainBytes)
         {
             context.Keyspace.Account.ChargeWrite(length);
@@ -78,6 +80,20 @@ internal static class BitOperationCommand
             context.Keyspace.Store(context[2], KeyType.Chunks, chunks, expiresAtMs: 0);
         }
         context.Reply.Integer(length);
+    }
+
+    // Each source is looked up for each window. AND and ONE also go over the zeros after its end.
+    private static void CheckWork(ref readonly CommandContext context, Operation operation, int length)
+    {
+        var (repeats, bytes, distinctBytes) = (new RepeatedKeys(FirstSource), 0L, 0L);
+        for (var i = FirstSource; i < context.Count; i++)
+        {
+            context.Keyspace.TryGet(context[i], out var value);
+            bytes += operation is Operation.And or Operation.One ? length : value.Length;
+            distinctBytes += repeats.IsRepeat(in context, i) ? 0 : value.Length;
+        }
+        var lookups = (long)(context.Count - FirstSource) * (length / WindowBytes);
+        WorkLimit.CheckPasses(lookups + (bytes / WorkLimit.BytesPerStep), distinctBytes / WorkLimit.BytesPerStep);
     }
 
     private static List<(byte[] Name, byte[] Value)> ComputeChunks(

@@ -1,3 +1,4 @@
+using KvStore.Commands.Views;
 using static KvStore.Commands.Families.Geo.GeoPoint;
 
 namespace KvStore.Commands.Families.Geo;
@@ -7,6 +8,10 @@ internal sealed class GeoPolygon(GeoPoint[] vertices)
 {
     /// <summary>Each place within the bounds is compared with every edge.</summary>
     public const int MaxVertices = 4096;
+
+    private const int EdgesPerStep = 128;
+
+    private long _steps;
 
     public GeoPoint SouthWest { get; } =
         new(vertices.Min(static v => v.Longitude), vertices.Min(static v => v.Latitude));
@@ -33,6 +38,7 @@ internal sealed class GeoPolygon(GeoPoint[] vertices)
         var (x, y) = point;
         if (x < SouthWest.Longitude || x > NorthEast.Longitude || y < SouthWest.Latitude || y > NorthEast.Latitude)
             return false;
+        WorkLimit.Check(_steps += (vertices.Length - 1) / EdgesPerStep);
         var isInside = false;
         var (fromX, fromY) = vertices[^1];
         foreach (var (toX, toY) in vertices)

@@ -127,9 +127,10 @@ internal static class HyperLogLogCommands
     private static bool TryMergeKeys(ref CommandContext context, scoped Span<byte> registers, out bool anyIsDense)
     {
         anyIsDense = false;
+        var repeats = new RepeatedKeys(first: 1);
         for (var i = 1; i < context.Count; i++)
         {
-            if (!context.Keyspace.TryGet(context[i], out var entry))
+            if (repeats.IsRepeat(in context, i) || !context.Keyspace.TryGet(context[i], out var entry))
                 continue;
             var sketch = new Sketch(entry.Head(Sketch.MaxBytes));
             if (!TryMerge(ref context, sketch, registers))

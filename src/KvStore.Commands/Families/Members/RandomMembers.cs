@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -16,6 +17,8 @@ internal static class RandomMembers
     public static void Run(
         ref CommandContext context, KeyType type, ReadOnlySpan<byte> valuesOption, MemberValueWriter writeValue)
     {
+        if (SteppedRead.TryResume(ref context))
+            return;
         var collections = context.Keyspace.Collections(type);
         if (context.Count == 2)
         {
@@ -60,6 +63,11 @@ internal static class RandomMembers
         var parts = writeValue is null ? 1 : 2;
         // Even empty names take room, so this also bounds the count.
         reply.ThrowIfTooLong(Math.Min(count, int.MaxValue) * parts * ReplyMeter.SizeOf(reply, 0));
+        if (RepeatedDraws.IsWorthwhile(count, members.Count))
+        {
+            RepeatedDraws.Start(ref context, members, count, writeValue);
+            return;
+        }
         var isPaired = writeValue is not null && reply.Format == ReplyFormat.Resp3;
         var ranks = wanted > 0 && count < members.Count
             ? DrawDistinct(context.Keyspace, (int)count, members.Count)

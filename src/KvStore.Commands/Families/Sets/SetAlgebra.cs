@@ -67,16 +67,20 @@ internal static class SetAlgebra
     {
         var sets = context.Keyspace.Sets;
         var bySize = new (int Size, int Argument)[keys];
-        for (var i = 0; i < keys; i++)
-            bySize[i] = (sets.Count(context[first + i]), first + i);
-        Array.Sort(bySize);
+        var (repeats, distinct) = (new RepeatedKeys(first), 0);
+        for (var i = first; i < first + keys; i++)
+        {
+            if (!repeats.IsRepeat(in context, i))
+                bySize[distinct++] = (sets.Count(context[i]), i);
+        }
+        Array.Sort(bySize, 0, distinct);
         var (count, copies) = (0, new CopiedMembers(context.Keyspace));
         foreach (var member in sets.Members(context[bySize[0].Argument]))
         {
             var probed = 1;
-            while (probed < keys && sets.TryGet(context[bySize[probed].Argument], member.Name, out _))
+            while (probed < distinct && sets.TryGet(context[bySize[probed].Argument], member.Name, out _))
                 probed++;
-            if (probed < keys)
+            if (probed < distinct)
                 continue;
             found?.Add(copies.Copy(member.Name));
             if (++count == limit)
@@ -88,9 +92,12 @@ internal static class SetAlgebra
     private static List<byte[]> Union(ref CommandContext context, int first)
     {
         var union = new HashSet<byte[]>(BytesComparer.Instance);
-        var copies = new CopiedMembers(context.Keyspace);
+        var (copies, repeats) = (new CopiedMembers(context.Keyspace), new RepeatedKeys(first));
         for (var i = first; i < context.Count; i++)
-            copies.AddNames(context.Keyspace.Sets.Members(context[i]), union);
+        {
+            if (!repeats.IsRepeat(in context, i))
+                copies.AddNames(context.Keyspace.Sets.Members(context[i]), union);
+        }
         return [.. union];
     }
 
@@ -101,8 +108,11 @@ internal static class SetAlgebra
         var rest = new HashSet<byte[]>(BytesComparer.Instance);
         var lookup = rest.GetAlternateLookup<ReadOnlySpan<byte>>();
         new CopiedMembers(context.Keyspace).AddNames(sets.Members(context[first]), rest);
+        var repeats = new RepeatedKeys(first + 1);
         for (var i = first + 1; i < context.Count; i++)
         {
+            if (repeats.IsRepeat(in context, i))
+                continue;
             var other = sets.Members(context[i]);
             if (other.Count <= rest.Count)
             {
@@ -110,6 +120,9 @@ internal static class SetAlgebra
                     lookup.Remove(member.Name);
                 continue;
             }
+            // A walk also passes the places of removed members.
+            if (rest.Count < rest.Capacity / 4)
+                rest.TrimExcess();
             foreach (var member in rest)
             {
                 if (sets.TryGet(context[i], member, out _))

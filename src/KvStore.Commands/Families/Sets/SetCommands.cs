@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Families.Members;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
@@ -84,6 +85,8 @@ internal static class SetCommands
 
     public static void RandomMember(ref CommandContext context)
     {
+        if (SteppedRead.TryResume(ref context))
+            return;
         if (context.Count == 2)
         {
             RandomMembers.WriteOne(ref context, context.Keyspace.Sets.Members(context[1]));

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -61,7 +62,29 @@ internal sealed partial class Combination
             context.Reply.Error(error);
             return null;
         }
-        return combination;
+        return combination.LimitRepeats(in context, output);
+    }
+
+    // A repeated key changes only the scores. Those are not multiplied instead, which would round them differently.
+    private Combination LimitRepeats(ref readonly CommandContext context, CombinationOutput output)
+    {
+        var subtracts = operation == SetOperation.Difference;
+        var repeats = new RepeatedKeys(inputs[0].Argument + (subtracts ? 1 : 0));
+        List<Input> distinct = subtracts ? [inputs[0]] : [];
+        foreach (var input in inputs.AsSpan(distinct.Count))
+        {
+            if (!repeats.IsRepeat(in context, input.Argument))
+                distinct.Add(input);
+        }
+        if (distinct.Count == inputs.Length)
+            return this;
+        if (subtracts || output == CombinationOutput.Count)
+            return new(operation, [.. distinct]) { WithScores = WithScores, _limit = _limit };
+        var steps = operation == SetOperation.Union
+            ? inputs.Sum(static input => (long)input.Count)
+            : (long)inputs.Length * inputs.Min(static input => input.Count);
+        WorkLimit.CheckPasses(steps, distinct.Sum(static input => (long)input.Count));
+        return this;
     }
 
     // Leaves the index at the option's last argument. Returns an error, or nothing.

@@ -22,6 +22,8 @@ internal static class SortCommand
             context.Reply.Error(Errors.WrongType);
             return;
         }
+        if (type != KeyType.None)
+            CheckWork(options, context.Keyspace.Collections(type).Count(context[1]));
         var mustRepeat = options.Destination > 0 || context.IsNested;
         var elements = type == KeyType.None
             ? []
@@ -32,6 +34,13 @@ internal static class SortCommand
             Write(ref context, elements, options.Gets is [] ? [SortPattern.Element] : options.Gets);
         else if ((options.Gets is [] ? elements : CopyValues(ref context, elements, options.Gets)) is { } values)
             Store(ref context, context[options.Destination], values);
+    }
+
+    private static void CheckWork(SortOptions options, int elements)
+    {
+        var weighing = options.By.NamesKeys ? elements * options.By.Steps : 0;
+        var getting = options.Window(elements).Count * options.Gets.Sum(static get => get.Steps);
+        WorkLimit.CheckPasses(weighing + getting, elements);
     }
 
     private static void Write(ref CommandContext context, List<byte[]> elements, List<SortPattern> gets)

@@ -34,6 +34,9 @@ internal readonly struct SortPattern
 
     public bool NamesKeys => _star >= 0;
 
+    /// <summary>The work of finding one value, for the <see cref="WorkLimit"/>.</summary>
+    public long Steps => 1 + (_text.Length / WorkLimit.BytesPerStep);
+
     /// <summary>Whether every key that a pattern can name is in the slot of another key, or pinned with it.</summary>
     public static bool StaysInSlotOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> pattern, Groups groups, int database)
     {

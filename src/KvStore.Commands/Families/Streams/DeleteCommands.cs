@@ -26,6 +26,7 @@ internal static class DeleteCommands
             return;
 
         var deleter = new EntryDeleter(ref context, rule ?? ReferenceRule.Keep);
+        deleter.CheckWork(ids.End - ids.First);
         var (results, total) = (new List<long>(ids.End - ids.First), 0);
         for (var i = ids.First; i < ids.End; i++)
         {

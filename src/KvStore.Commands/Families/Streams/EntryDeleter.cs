@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Streams.Storage;
+using KvStore.Commands.Views;
 
 namespace KvStore.Commands.Families.Streams;
 
@@ -49,6 +50,9 @@ internal readonly ref struct EntryDeleter
 
     /// <summary>The entry, and two members for each group in which it may be pending.</summary>
     public int WritesPerEntry => 1 + (2 * _groups.Count);
+
+    /// <summary>Checks the work of looking for so many ids in every group.</summary>
+    public void CheckWork(long ids) => WorkLimit.CheckPasses(ids * _groups.Count, ids + _groups.Count);
 
     /// <summary>The rule that an argument names; null for none.</summary>
     public static ReferenceRule? RuleAt(ref readonly CommandContext context, int index) =>
