@@ -93,8 +93,8 @@ public sealed class MemoryBudget
     /// <summary>The room for the keys that are deleted during a restore.</summary>
     internal long CollectedKeysBytes => _heapLimitBytes / 16;
 
-    /// <summary>The heap for what one command gathers, and for its reply.</summary>
-    internal long ResultBytes => _heapLimitBytes / 2;
+    /// <summary>The memory for what a read in slices gathers, and for its reply.</summary>
+    internal long ResultBytes => Math.Min(_heapLimitBytes / 2, RoomBytes());
 
     internal long PushBytes => Volatile.Read(ref _pushBytes);
 

@@ -54,8 +54,9 @@ internal sealed class LabelQuery
             long values = context[i].Count((byte)',');
             bytes += FilterBytes + (sizeof(char) * context[i].Length) + (ValueBytes * values);
         }
+        context.Keyspace.Account.Charge(bytes);
         var query = new LabelQuery { SizeBytes = bytes, MaxGatheredBytes = context.Limits.MaxReplyBytes };
-        return context.HasRoomFor(bytes) && !context.Fails(query.Read(in context)) ? query : null;
+        return context.Fails(query.Read(in context)) ? null : query;
     }
 
     private string? Read(ref readonly CommandContext context)

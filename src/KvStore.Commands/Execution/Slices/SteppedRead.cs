@@ -16,7 +16,7 @@ internal enum ReplyShape
 /// <summary>
 /// A long read that is written as an iterator, which writes the elements of its reply and yields after each short step.
 /// It must keep nothing that points into the keyspace across a step. It may be dropped, and started again.
-/// It fails after the step in which its reply and what it holds outgrow the <see cref="ResultRoom"/>.
+/// It fails after the step in which its reply and what it holds exceed <see cref="MemoryBudget.ResultBytes"/>.
 /// </summary>
 internal sealed class SteppedRead
 {
@@ -57,9 +57,20 @@ internal sealed class SteppedRead
 
     public void Release(long bytes) => HeldBytes -= bytes;
 
-    // One node holds the parts of all groups at once.
-    private static long RoomOf(ref readonly CommandContext context) =>
-        ResultRoom.OfSlices(in context) / (context.IsPart ? context.Replica.Groups.Map.Groups.Count : 1);
+    private static long RoomOf(ref readonly CommandContext context)
+    {
+        var claim = context.Reply.Claim as ReplyClaim;
+        // A read that can wait for the memory of others does not fail for it.
+        var bytes = !context.IsNested && claim is { WaitsAfterSlice: true }
+            ? context.Memory.ResultBytes
+            : context.Memory.ResultBytesBeside(claim?.Bytes ?? 0);
+        // One node holds the parts of all groups at once.
+        var shares = context.IsPart ? context.Replica.Groups.Map.Groups.Count : 1;
+        return Math.Max(bytes / shares, ReplyBuffer.RetainedBytes);
+    }
+
+    private static string Refusal(long roomBytes) =>
+        $"OOM the command needs more than the {roomBytes} bytes that this node has for one result; ask for less at once";
 
     private void Run(ref CommandContext context)
     {
@@ -75,10 +86,10 @@ internal sealed class SteppedRead
                 return;
             }
             var neededBytes = HeldBytes + (SlicedReply.Copies * (_earlier.PartBytes + Reply.Since(mark).Length));
-            if (neededBytes > Math.Max(roomBytes, ReplyBuffer.RetainedBytes))
+            if (neededBytes > roomBytes)
             {
                 Reply.Rollback();
-                context.ExceedLimit(ResultRoom.Refusal(roomBytes));
+                context.ExceedLimit(Refusal(roomBytes));
                 return;
             }
             if (!slice.IsOver())

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views.Types;
+using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Bits;
@@ -58,6 +59,8 @@ internal static class BitFieldCommand
             }
             return;
         }
+        // Each operation may change another chunk.
+        context.Keyspace.Account.Charge(Math.Min(length, (long)operations.Count * Chunks.Bytes));
         using var edit = new StringEdit(context.Keyspace, context[1], entry, (int)length);
         var isChanged = edit.Length > entry.Length;
         foreach (var operation in operations)

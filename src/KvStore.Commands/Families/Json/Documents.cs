@@ -22,7 +22,7 @@ internal static class Documents
     {
         try
         {
-            method(ref context, new JsonBudget(context.Time));
+            method(ref context, new JsonBudget(context.Time, context.Keyspace.Account));
         }
         catch (JsonRefusedException refusal)
         {

@@ -42,6 +42,13 @@ internal ref struct CommonSubsequence
     /// <summary>How long it is.</summary>
     public int Length { get; }
 
+    /// <summary>The most memory that it takes: its rows of whole words, and one for each byte value.</summary>
+    public static long SizeOf(int aLength, int bLength, bool keepRows)
+    {
+        var rows = (keepRows ? aLength + 1L : 1) + Math.Min(aLength, 256);
+        return rows * ((bLength + WordBits - 1) / WordBits) * sizeof(ulong);
+    }
+
     /// <summary>The runs of equal bytes that make it up, from the last to the first.</summary>
     public readonly List<Run> Matches()
     {

@@ -31,8 +31,9 @@ internal static class CommonSubsequenceCommand
         // Beside an empty string, the limit above allows a very long one.
         if (first.Length == 0 || second.Length == 0)
             first = second = default;
-        // Chunks are joined, and the table has a bit for each pair of bytes.
-        context.Keyspace.Account.Charge(first.Length + second.Length + ((long)first.Length * second.Length / 8));
+        // Chunks are joined.
+        var tableBytes = CommonSubsequence.SizeOf(first.Length, second.Length, keepRows: !options.Length);
+        context.Keyspace.Account.Charge(tableBytes + first.Length + second.Length);
         var a = first.Value;
         var common = new CommonSubsequence(a, second.Value, keepRows: !options.Length);
         if (options.Length)

@@ -66,6 +66,7 @@ internal static class DumpCommands
         var budget =
             new DumpBudget(context[3].Length, context.Limits.MaxValueBytes, context.InitialLimits.MaxValueBytes)
             {
+                Account = context.Keyspace.Account,
                 AllowsExactNumbers = JsonType.StoresExactNumbers(context.Replica),
             };
         var value = new DumpedValue(context[3], context.Table.Types, budget);

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using KvStore.Core.Replication.Writes;
 
 namespace KvStore.Commands.Values.Json;
 
@@ -6,12 +7,15 @@ namespace KvStore.Commands.Values.Json;
 /// Bounds the time and memory of one JSON command. A bound on documents is not enough, because each segment of a path
 /// can multiply its matches.
 /// </summary>
-internal sealed class JsonBudget(TimeProvider? time = null)
+internal sealed class JsonBudget(TimeProvider? time = null, MemoryAccount? account = null)
 {
     /// <summary>A step creates or visits a value. This is enough for <c>$..name</c> on a million values.</summary>
     public const int MaxSteps = 4_000_000;
 
     private const int BytesPerStep = 32;
+
+    /// <summary>The limits are checked only this often.</summary>
+    private const int StepsPerCheck = 16_384;
 
     /// <summary>Compiling a pattern cannot be interrupted.</summary>
     private const int MaxPatternLength = 1024;
@@ -20,13 +24,14 @@ internal sealed class JsonBudget(TimeProvider? time = null)
     private static readonly TimeSpan MaxPatternTime = TimeSpan.FromSeconds(1);
 
     private TimeSpan _patternTime;
+    private long _checkedSteps = StepsPerCheck;
 
     public long Steps { get; private set; }
 
     public void Spend(long steps = 1)
     {
-        if ((Steps += steps) > MaxSteps)
-            throw JsonRefusedException.Limit($"the command needs more than {MaxSteps} steps; use a narrower path");
+        if ((Steps += steps) > _checkedSteps)
+            Check();
     }
 
     public void SpendBytes(long bytes) => Spend(1 + (bytes / BytesPerStep));
@@ -61,6 +66,15 @@ internal sealed class JsonBudget(TimeProvider? time = null)
         {
             _patternTime += time?.GetElapsedTime(start) ?? TimeSpan.Zero;
         }
+    }
+
+    // A value takes about 100 bytes, and some steps to create and to visit.
+    private void Check()
+    {
+        if (Steps > MaxSteps)
+            throw JsonRefusedException.Limit($"the command needs more than {MaxSteps} steps; use a narrower path");
+        account?.Charge(Steps * BytesPerStep);
+        _checkedSteps = Math.Min(Steps + StepsPerCheck, MaxSteps);
     }
 
     private static JsonRefusedException TooSlow() =>

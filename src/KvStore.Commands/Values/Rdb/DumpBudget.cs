@@ -1,3 +1,5 @@
+using KvStore.Core.Replication.Writes;
+
 namespace KvStore.Commands.Values.Rdb;
 
 /// <summary>
@@ -35,6 +37,9 @@ internal sealed class DumpBudget
 
     public long MaxBytes { get; }
 
+    /// <summary>Also pays for what is spent, and throws if the node lacks that; null outside a node.</summary>
+    public MemoryAccount? Account { get; init; }
+
     /// <summary>Whether a JSON document keeps the digits that a double would round.</summary>
     public bool AllowsExactNumbers { get; init; }
 
@@ -47,7 +52,13 @@ internal sealed class DumpBudget
     public bool Allows(ulong length) => !(IsTooLong |= length > (ulong)MaxLength);
 
     /// <summary>Charges for bytes before they are allocated. False if the reader must stop.</summary>
-    public bool TrySpend(long bytes) => (_spent += bytes) <= MaxBytes;
+    public bool TrySpend(long bytes)
+    {
+        if ((_spent += bytes) > MaxBytes)
+            return false;
+        Account?.Charge(_spent);
+        return true;
+    }
 
     /// <summary>Charges for elements. False if the reader must stop.</summary>
     public bool TrySpendElements(long count = 1) => TrySpend(count * ElementBytes);
