@@ -18,6 +18,7 @@ internal static class ValidCalls
 
     private static readonly Dictionary<string, string[]> ValuesByName = new(StringComparer.Ordinal)
     {
+        ["aggregators"] = ["avg"],
         ["alias"] = ["my-alias", "new-alias"],
         ["bytes"] = [Call.Stage("DEL", Call.KeyOf("own:", "string"))],
         ["filter"] = ["a=b"],
@@ -28,6 +29,7 @@ internal static class ValidCalls
         ["numkeys"] = ["1"],
         ["pattern"] = ["own:*"],
         ["query"] = ["*"],
+        ["reducer"] = ["max"],
         ["script"] = ["return redis.call('EXISTS', KEYS[1] or 'own:none')"],
         ["serialized-value"] = [Move.Parse("<dump>")[0][0], World.DumpOf(World.LibraryOf("mine", "1"))],
     };
