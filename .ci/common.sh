@@ -32,7 +32,7 @@ PATH=$PATH:$work/bin
 # clear_overrides: unsets the variables that change what a test checks, so that a commit always gets the same verdict.
 clear_overrides() {
   unset KV_SEED KV_SIM_FIRST KV_SIM_SEEDS KV_SIM_MUTANTS KV_FUZZ KV_KILL_ROUNDS KV_RACES KV_NODE_FOLDER KV_COLD_STARTS \
-    KV_PREVIOUS_BUILD KV_PREVIOUS_FOLDER KV_RELEASE KV_WRITE_PAGES KV_WRITE_BUDGET KV_BALANCER
+    KV_PREVIOUS_BUILD KV_PREVIOUS_FOLDER KV_RELEASE KV_WRITE_PAGES KV_WRITE_BUDGET KV_BALANCER KV_CROSSING_SEEDS KV_SHRINK
 }
 
 # Building the solution turns the analyzers on: see build/Analyzers.props.
@@ -63,6 +63,9 @@ tests_of() {
   must_test dotnet test "tests/KvStore.$1.Tests/bin/Release/net10.0/KvStore.$1.Tests.dll" \
     --settings build/Tests.runsettings --filter "$2" "${@:3}"
 }
+
+# cross Simulated|Real SEEDS: runs so many seeds of the crossing test, from KV_SEED on.
+cross() { KV_CROSSING_SEEDS=$2 tests_of Crossing "FullyQualifiedName~$1_nodes"; }
 
 # projects_with CATEGORY: starting the other test projects only to match nothing takes seconds each.
 projects_with() { grep -rl --include='*.cs' "\"Category\", \"$1\"" tests | cut -d. -f2 | sort -ru; }

@@ -31,10 +31,13 @@ step slow 30m "the other slow tests, except those of processes"
 step_slow() {
   local project status=0
   for project in $(projects_with Slow); do
-    is_among "$project" EndToEnd "${virtual_projects[@]}" || tests_of "$project" "$slow_filter" || status=1
+    is_among "$project" EndToEnd Crossing "${virtual_projects[@]}" || tests_of "$project" "$slow_filter" || status=1
   done
   return $status
 }
+
+step crossing 120m "mixes of settings, types, procedures and faults under hard limits: 260 simulated, and 40 real"
+step_crossing() { cross Simulated 260 && precompile_node && cross Real 40; }
 
 step processes 150m "slow tests of real processes, with more rounds of kill -9"
 step_processes() {

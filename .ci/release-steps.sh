@@ -50,6 +50,9 @@ step_recovery() {
 
 reuse swap samples
 
+step crossing 30m "mixes of settings, types, procedures and faults under hard limits: 30 simulated, and 3 real"
+step_crossing() { cross Simulated 30 && precompile_node && cross Real 3; }
+
 step queues 20m "BullMQ on three nodes whose leader is killed"
 step_queues() {
   install_queue_modules && precompile_node \

@@ -45,8 +45,7 @@ internal sealed class NodeActor(
             _log.Warning("{0}", warning);
         if (OpenPeerPort.Applies(settings, gateway: null))
             _log.Warning("{0}: {1}", OpenPeerPort.Concern.Problem, OpenPeerPort.Concern.Remedy);
-        var memory = MachineMemory.Budget(
-            settings.Gateway?.BufferBytes ?? 0, settings.Gateway?.InputBytes ?? 0, isEmbedded: settings.Heap is null);
+        var memory = MachineMemory.BudgetOf(settings);
         var clients = new ClientRegistry
         {
             IdBase = ClientRegistry.IdBaseOf(identity.Incarnation),

@@ -1,5 +1,6 @@
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
+using KvStore.Node;
 using KvStore.Simulator.Disk;
 using KvStore.Simulator.Plans;
 using KvStore.Simulator.Runtime;
@@ -28,6 +29,9 @@ internal sealed class Machine(int index, MachineClock clock, SimulatedDisk? disk
 
     /// <summary>Turns the plan's settings into its own, at each start.</summary>
     public Func<ReplicaSettings, ReplicaSettings> Configure { get; set; } = static settings => settings;
+
+    /// <summary>Its settings at the next start, in place of the plan's; null for those.</summary>
+    public NodeSettings? Settings { get; set; }
 
     /// <summary>Whether it starts as the first seed if there is no cluster.</summary>
     public bool MayFound { get; set; }

@@ -59,6 +59,9 @@ internal static class NodeInspection
     /// <summary>The keyspace of a replica.</summary>
     public static Keyspace KeyspaceOf(Replica replica) => replica.Data.Keyspace;
 
+    /// <summary>The memory that the arena of a replica has taken from the system.</summary>
+    public static long ArenaBytesOf(Replica replica) => KeyspaceOf(replica).Memory.Reserved;
+
     /// <summary>The actor that a store tells what is to be published.</summary>
     public static ClusterLink LinkOf(StoreActor store) => ClusterOf(store).Link;
 

@@ -136,7 +136,7 @@ internal sealed class SimulatedCluster
         var config = ConfigurationFactory.ParseString(Configuration(machine, seeds)).WithFallback(s_reference);
         if (_plan.HasUpgrades)
             machine.Build.Choose(machine, isOriginal: machine.Index < _plan.Nodes, _streams.Upgrades);
-        var settings = SettingsOf(machine);
+        var settings = machine.Settings ?? SettingsOf(machine);
         var engine = EngineSetup.Create()
             .WithDispatcher(new SimulatedDispatcher(_queue, _streams.Turns, lifetime))
             .WithTime(time)

@@ -26,10 +26,8 @@ public static class MachineMemory
         bytes >= highLoadBytes ? bytes : highLoadBytes * 10 / 9;
 
     /// <summary>Creates the budget of <c>kv.limits.buffers</c>, where 0 stands for a share of the memory.</summary>
-    public static MemoryBudget Budget(long configuredBytes, long inputBytes, bool isEmbedded) => new(
-        configuredBytes > 0 ? configuredBytes : Bytes / (isEmbedded ? 8 : 4),
-        GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
-        RequestShare(inputBytes, configuredBytes, Bytes));
+    public static MemoryBudget Budget(long configuredBytes, long inputBytes, bool isEmbedded) =>
+        Budget(configuredBytes, inputBytes, isEmbedded, Bytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     /// <summary>The share of large requests. Each is copied several times for the log and the peers.</summary>
     public static long RequestShare(long inputBytes, long bufferBytes, long machineBytes) =>
@@ -43,6 +41,22 @@ public static class MachineMemory
             "set kv.limits.memory to a third of the RAM, or half on a single node")
             { IsAdvice = limitBytes <= machineBytes }
         : null;
+
+    /// <summary>Creates a node's budget. If its settings state the machine's size, that is a container.</summary>
+    internal static MemoryBudget BudgetOf(NodeSettings settings)
+    {
+        var (bufferBytes, inputBytes) = (settings.Gateway?.BufferBytes ?? 0, settings.Gateway?.InputBytes ?? 0);
+        var isEmbedded = settings.Heap is null;
+        return settings.Replica.MachineMemoryBytes is > 0 and var bytes
+            ? Budget(bufferBytes, inputBytes, isEmbedded, bytes, heapBytes: bytes * 3 / 4)
+            : Budget(bufferBytes, inputBytes, isEmbedded);
+    }
+
+    private static MemoryBudget Budget(
+        long configuredBytes, long inputBytes, bool isEmbedded, long machineBytes, long heapBytes) => new(
+        configuredBytes > 0 ? configuredBytes : machineBytes / (isEmbedded ? 8 : 4),
+        heapBytes,
+        RequestShare(inputBytes, configuredBytes, machineBytes));
 
     // In a container .NET reports the limit of its heap, 75 % of the memory, but the data is outside the heap.
     // Only the threshold of high load, which is 90 to 97 % of the memory, tells that case from the others.

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace KvStore.Commands.Tests.Differential;
 
 /// <summary>
-/// Makes random commands of one family. <see cref="DifferentialTests"/> finds and runs every subclass, and mixes in
+/// Makes random commands of one family. <c>DifferentialTests</c> finds and runs every subclass, and mixes in
 /// commands on keys of any type, keys of the wrong type, and damaged arguments.
 /// </summary>
 internal abstract class CommandGenerator(Random random)

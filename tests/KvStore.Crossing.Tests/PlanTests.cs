@@ -1,0 +1,73 @@
+using KvStore.Crossing.Tests.Judging;
+using KvStore.Crossing.Tests.Operations;
+using KvStore.Crossing.Tests.Plans;
+using Xunit.Abstractions;
+
+namespace KvStore.Crossing.Tests;
+
+public sealed class PlanTests(ITestOutputHelper output)
+{
+    /// <summary>The features on which the use of memory and disk depends most.</summary>
+    private static readonly string[] MainFeatures =
+    [
+        SettingTable.Memory, SettingTable.ValuesInMemory, SettingTable.Eviction, "small disk", "three nodes",
+        "two groups", "string", "hash", "json", "huge keys", "patch", "RENAME", "DUMP", "Extreme", "Transaction",
+        "Script", "Save", "Crash", "Replace", "Return",
+    ];
+
+    [Fact]
+    public void Every_setting_has_values_to_try_or_a_reason_why_not()
+    {
+        var settings = File.ReadLines(Path.Combine(Repository.Root, "docs", "reference", "settings.md"))
+            .Where(static line => line.StartsWith("| `", StringComparison.Ordinal))
+            .Select(static line => line.Split('`')[1])
+            .ToList();
+        var varied = SettingTable.Varied.Select(static setting => setting.Name).ToList();
+        var exempt = SettingTable.Exempt.SelectMany(static row => row.Prefixes).ToList();
+
+        settings.Except(varied).Where(name => !exempt.Exists(prefix => Begins(name, prefix))).ShouldBeEmpty();
+        varied.Except(settings).ShouldBeEmpty();
+        exempt.Where(prefix => !settings.Exists(name => Begins(name, prefix))).ShouldBeEmpty();
+
+        static bool Begins(string name, string prefix) => name.StartsWith(prefix, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_seed_always_draws_the_same_plan() =>
+        PlanGenerator.Draw(7, Scale.Real).ToString().ShouldBe(PlanGenerator.Draw(7, Scale.Real).ToString());
+
+    [Fact]
+    public void In_300_seeds_each_main_feature_meets_each_other()
+    {
+        var plans = Enumerable.Range(1, 300).Select(static seed => PlanGenerator.Draw(seed, Scale.Simulated)).ToList();
+        var met = plans.SelectMany(static plan => PairsOf([.. plan.Features])).ToHashSet();
+        var all = PairsOf([.. plans.SelectMany(static plan => plan.Features).Distinct()]).ToList();
+        output.WriteLine($"{met.Count} of {all.Count} pairs of features have met. These have not:");
+        output.WriteLine(string.Join('\n', all.Except(met)));
+
+        PairsOf(MainFeatures).Except(met).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void A_shrunk_plan_keeps_only_what_breaks_the_rule()
+    {
+        var plan = Enumerable.Range(1, 100).Select(static seed => PlanGenerator.Draw(seed, Scale.Simulated))
+            .First(plan => Break(plan) is not null);
+
+        var (shrunk, _) = Shrinker.Shrink(plan, Break(plan)!, Break);
+
+        shrunk.Operations.ShouldHaveSingleItem().ShouldBeOfType<Save>();
+        shrunk.Settings.Values.Keys.ShouldBe([SettingTable.Memory]);
+
+        static Violation? Break(Plan plan) =>
+            plan.Settings.Has(SettingTable.Memory) && plan.Operations.Any(static operation => operation is Save)
+                ? new(Rule.Survival, plan.Operations.Count, "")
+                : null;
+    }
+
+    private static IEnumerable<(string, string)> PairsOf(string[] features) =>
+        from one in features
+        from other in features
+        where string.CompareOrdinal(one, other) < 0
+        select (one, other);
+}

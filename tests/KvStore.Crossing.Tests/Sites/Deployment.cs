@@ -1,0 +1,103 @@
+using System.Globalization;
+using KvStore.Core.Replication.Messages;
+using KvStore.Crossing.Tests.Plans;
+
+namespace KvStore.Crossing.Tests.Sites;
+
+/// <summary>The cluster of a plan as its operator sees it. Nodes are dealt to the groups in turn.</summary>
+internal sealed class Deployment(Plan plan, ISite site)
+{
+    private readonly SortedSet<int> _running = [];
+
+    public ISite Site => site;
+
+    /// <summary>Those with which nodes start.</summary>
+    public SettingMix Settings { get; set; } = plan.Settings;
+
+    /// <summary>Makes the voters forget a silent node soon, from each node's next start on.</summary>
+    public bool ForgetsSoon { get; init; }
+
+    public IReadOnlyCollection<int> Running => _running;
+
+    public int Starts { get; private set; }
+
+    public void StartAll()
+    {
+        for (var node = 0; node < plan.Nodes; node++)
+            Start(node);
+        Settle();
+    }
+
+    public void Start(int node)
+    {
+        var settings = new Dictionary<string, string>(Settings.Of(node), StringComparer.Ordinal)
+        {
+            ["kv.node.name"] = $"n{node + 1}",
+            ["kv.group"] = $"g{(node % plan.Groups) + 1}",
+            ["kv.consistency.voters"] = $"{plan.GroupSize}",
+            ["kv.consistency.timeout"] = "120s",
+            ["kv.scripts.time-limit"] = "120s",
+            [SettingTable.ForgetAfter] = ForgetsSoon ? "30s" : "auto",
+        };
+        site.Start(node, settings);
+        _running.Add(node);
+        Starts++;
+    }
+
+    public void Kill(int node)
+    {
+        site.Kill(node);
+        _running.Remove(node);
+    }
+
+    /// <summary>That node if it runs, and otherwise another.</summary>
+    public int RunningOr(int node) => _running.Contains(node) ? node : _running.Min;
+
+    /// <summary>Another node of the same group.</summary>
+    public int PeerOf(int node) => (node + plan.Groups) % plan.Nodes;
+
+    public RespValue Call(int node, params string[] command)
+    {
+        using var client = site.Connect(node);
+        return client.Call(command);
+    }
+
+    public Dictionary<string, string> Info(int node)
+    {
+        using var client = site.Connect(node);
+        return client.Info();
+    }
+
+    public long Figure(int node, string field) => long.Parse(Info(node)[field], CultureInfo.InvariantCulture);
+
+    /// <summary>Waits until the running nodes serve, and each group has one leader and the same data.</summary>
+    public void Settle() => site.Await(() => _running
+        .GroupBy(node => node % plan.Groups)
+        .Select(group => Unsettled([.. group]))
+        .FirstOrDefault(static missing => missing is not null));
+
+    // A node on a new disk serves before it has taken over its vote.
+    private bool KnowsAllVoters(int node) => Call(node, "KVDATA", "VOTERS").Items?.Count == plan.GroupSize
+        && Call(node, "KVDATA", "VOTERS", "PENDING").Text is null;
+
+    private string? Unsettled(int[] group)
+    {
+        var infos = Array.ConvertAll(group, Info);
+        var leader = Array.Find(infos, static info => info["is_leader"] == "1")?["node_name"];
+        (string Field, string Value)[] expected =
+        [
+            ("loading", "0"), ("kvstore_members_reachable", $"{_running.Count}"), ("leader", leader ?? "any node"),
+            ("protocol_active", $"{ProtocolVersion.Newest}"), ("writes_refused_because", ""),
+        ];
+        foreach (var info in infos)
+        {
+            foreach (var (field, value) in expected.Where(pair => info[pair.Field] != pair.Value))
+                return $"{info["node_name"]} has {field}:{info[field]}, and not {value}";
+        }
+        var isWhole = _running.Count == plan.Nodes;
+        if (isWhole && !Array.TrueForAll(group, KnowsAllVoters))
+            return "not all nodes vote";
+        var digests = Array.ConvertAll(group, node => Call(node, "DEBUG", "DIGEST"));
+        return digests.Distinct().Count() > 1 ? "the replicas differ" : null;
+    }
+}

@@ -1,0 +1,28 @@
+namespace KvStore.Crossing.Tests.Sites;
+
+/// <summary>
+/// The machines of a run, numbered from 0, with hard limits of memory and disk. Whenever it waits, a site throws a
+/// <see cref="Judging.ViolationException"/> if a node has exceeded its memory or ended by itself.
+/// </summary>
+internal interface ISite : IDisposable
+{
+    void Start(int node, IReadOnlyDictionary<string, string> settings);
+
+    /// <summary>kill -9.</summary>
+    void Kill(int node);
+
+    /// <summary>Gives a stopped node an empty disk.</summary>
+    void Wipe(int node);
+
+    /// <summary>Cuts a node off from the other nodes, or ends that. Clients still reach it.</summary>
+    void SetCutOff(int node, bool isCutOff);
+
+    /// <summary>Flips a bit of stored data.</summary>
+    void FlipBit(int node, Random random);
+
+    Caller Connect(int node);
+
+    /// <summary>Waits until nothing is missing.</summary>
+    /// <param name="missing">Describes what is; null once nothing is.</param>
+    void Await(Func<string?> missing);
+}

@@ -1,0 +1,74 @@
+using System.Text;
+using KvStore.Commands;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Crossing.Tests.Judging;
+using KvStore.Node;
+using KvStore.Node.Clients;
+using KvStore.Protocol.Resp;
+using KvStore.Simulator.Cluster;
+
+namespace KvStore.Crossing.Tests.Sites;
+
+/// <summary>Gives a simulated node the batches that its gateway would, and returns the exact replies.</summary>
+/// <param name="process">The node.</param>
+/// <param name="limits">Its limits of requests.</param>
+/// <param name="session">The connection's state.</param>
+/// <param name="runUntil">Runs the simulation until a condition holds.</param>
+internal sealed class SimulatedConnection(
+    NodeProcess process, RequestLimits limits, ClientSession session, Action<Func<bool>> runUntil)
+    : ClientBatch(limits), IDisposable
+{
+    private readonly RequestParser _parser = new(limits, StoreCommands.Table);
+    private BatchStatus? _status;
+
+    public override ClientSession Session => session;
+
+    public static ClientSession SessionOf(long id, NodeSettings settings) =>
+        new(id, $"client:{id}", "gateway", connectedAtMs: 0) { DefaultLevels = settings.Gateway!.Levels };
+
+    public RespValue[] CallAll(string[][] commands)
+    {
+        ReadOnlyMemory<byte> input = Encoding.Latin1.GetBytes(string.Concat(commands.Select(RespValue.Encode)));
+        using var output = new MemoryStream();
+        while (!input.IsEmpty)
+        {
+            input = input[_parser.Parse(input, Commands)..];
+            Execute(output);
+            Commands.Reset();
+            if (_status == BatchStatus.Close)
+                throw Closed(output);
+        }
+        output.Position = 0;
+        using var replies = new StreamReader(output, Encoding.Latin1, detectEncodingFromByteOrderMarks: false);
+        return Array.ConvertAll(commands, _ => RespValue.Read(replies));
+    }
+
+    public override void OnExecuted(BatchStatus status) => _status = status;
+
+    public void Dispose()
+    {
+        if (Session.IsRemembered)
+            process.Store.Tell(new ClientGone(Session), sender: null);
+    }
+
+    private static ViolationException Closed(MemoryStream output)
+    {
+        var lastReply = Encoding.Latin1.GetString(output.ToArray()).TrimEnd().Split('\n')[^1];
+        return new(Rule.Replies, $"the node has closed the connection after {lastReply}");
+    }
+
+    private void Execute(MemoryStream output)
+    {
+        do
+        {
+            _status = null;
+            process.Store.Tell(this, ActorRefs.NoSender);
+            runUntil(() => _status is not null);
+            output.Write(Commands.Output.Written);
+            Commands.Output.Clear();
+            (Session.Continuation as IOutsideWork)?.Run();
+        }
+        while (_status == BatchStatus.OutputFull);
+    }
+}
