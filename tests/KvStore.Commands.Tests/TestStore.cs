@@ -4,7 +4,6 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Messaging;
 using KvStore.Commands.Sessions;
-using KvStore.Commands.Tests.Differential;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Settings;
@@ -211,7 +210,7 @@ internal sealed class TestStore : IDisposable
     /// <summary>Sends one command as RESP.</summary>
     public string Resp(params string[] arguments) => Send(Encode(arguments));
 
-    public static string Encode(params string[] arguments) => RespValue.Encode(arguments);
+    public static string Encode(params string[] arguments) => TestRequest.Encode(arguments);
 
     /// <summary>Activates the newest protocol.</summary>
     public void Upgrade() => Replica.Persistence.Restore(

@@ -7,7 +7,6 @@ using KvStore.Commands.Remote;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Statistics;
-using KvStore.Core;
 using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Storage;

@@ -1,6 +1,5 @@
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Entries;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Node.Log;

@@ -6,7 +6,6 @@ using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
-using KvStore.TimeSeries.Parsing;
 using KvStore.TimeSeries.Rules;
 using KvStore.TimeSeries.Storage;
 

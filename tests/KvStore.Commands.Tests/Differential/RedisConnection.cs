@@ -31,14 +31,14 @@ internal sealed class RedisConnection(Socket socket) : IDisposable
 
     public RespValue Call(params string[] arguments)
     {
-        socket.Send(Encoding.Latin1.GetBytes(RespValue.Encode(arguments)));
+        socket.Send(Encoding.Latin1.GetBytes(TestRequest.Encode(arguments)));
         return Read();
     }
 
     /// <summary>Sends commands as one pipeline, which must be small enough for the socket's buffer.</summary>
     public RespValue[] CallAll(string[][] commands)
     {
-        socket.Send(Encoding.Latin1.GetBytes(string.Concat(commands.Select(RespValue.Encode))));
+        socket.Send(Encoding.Latin1.GetBytes(string.Concat(commands.Select(TestRequest.Encode))));
         return Array.ConvertAll(commands, _ => Read());
     }
 

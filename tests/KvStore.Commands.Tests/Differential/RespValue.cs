@@ -13,10 +13,6 @@ internal sealed record RespValue(char Type, string? Text = null, IReadOnlyList<R
     /// <summary>The scalars in it, depth first.</summary>
     public IEnumerable<string> Texts => Items?.SelectMany(static item => item.Texts) ?? (Text is null ? [] : [Text]);
 
-    /// <summary>A command as a client sends it.</summary>
-    public static string Encode(params string[] arguments) =>
-        $"*{arguments.Length}\r\n" + string.Concat(arguments.Select(static a => $"${a.Length}\r\n{a}\r\n"));
-
     public static RespValue Read(TextReader input)
     {
         var line = input.ReadLine() ?? throw new EndOfStreamException("The reply is incomplete.");

@@ -13,8 +13,10 @@ internal static class Replies
         "SWAPDB can rewrite at most",
     ];
 
-    public static bool IsRefusal(RespValue reply) =>
-        reply.IsError && Array.Exists(Refusals, text => reply.Text!.Contains(text, StringComparison.Ordinal));
+    public static bool IsRefusal(RespValue reply) => IsErrorWith(reply, Refusals);
+
+    /// <summary>Whether a request was refused because it needs the keys of several groups at once.</summary>
+    public static bool IsAcrossGroups(RespValue reply) => IsErrorWith(reply, "CROSSSLOT", "on several groups");
 
     /// <summary>Errors are compared by their codes. The differential tests compare their texts.</summary>
     public static bool AreSame(RespValue ours, RespValue theirs)
@@ -45,6 +47,9 @@ internal static class Replies
     public static string Describe(RespValue reply) => reply.Items is { } items
         ? $"{items.Count} items [{string.Join(' ', items.Take(ShownItems).Select(Describe))}]"
         : reply.Type + (reply.Text is null ? "null" : Cut(reply.Text, reply.IsError ? 2 * ShownLength : 40));
+
+    private static bool IsErrorWith(RespValue reply, params string[] texts) =>
+        reply.IsError && Array.Exists(texts, text => reply.Text!.Contains(text, StringComparison.Ordinal));
 
     private static string Cut(string text, int length) =>
         text.Length <= length ? RespValue.Quote(text) : $"{RespValue.Quote(text[..length])}...({text.Length} bytes)";

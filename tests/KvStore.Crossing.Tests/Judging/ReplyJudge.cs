@@ -62,7 +62,7 @@ internal sealed class ReplyJudge(Plan plan, Deployment deployment, Oracles oracl
 
     private bool IsRefused(Batch batch, Step step, RespValue reply)
     {
-        if (plan.Groups > 1 && reply.IsError && reply.Text!.Contains("CROSSSLOT", StringComparison.Ordinal))
+        if (plan.Groups > 1 && Replies.IsAcrossGroups(reply))
             return true;
         if (!Replies.IsRefusal(reply))
             return false;

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
+using KvStore.Commands.Tests;
 using KvStore.Crossing.Tests.Judging;
 using KvStore.Node;
 using KvStore.Node.Clients;
@@ -29,7 +30,7 @@ internal sealed class SimulatedConnection(
 
     public RespValue[] CallAll(string[][] commands)
     {
-        ReadOnlyMemory<byte> input = Encoding.Latin1.GetBytes(string.Concat(commands.Select(RespValue.Encode)));
+        ReadOnlyMemory<byte> input = Encoding.Latin1.GetBytes(string.Concat(commands.Select(TestRequest.Encode)));
         using var output = new MemoryStream();
         while (!input.IsEmpty)
         {

@@ -90,7 +90,7 @@ public sealed class DiskCeilingTests
         var node = Resize(stage, stage.Leader, DiskBytes);
         var (request, reply) = (command.Replace("LONG", new string('n', 900)), "");
 
-        for (var i = 0; i < 40 && !reply.StartsWith("OOM"); i++, stage.Run(seconds: 0.2))
+        for (var i = 0; i < 40 && !reply.StartsWith("OOM", StringComparison.Ordinal); i++, stage.Run(seconds: 0.2))
             reply = stage.Ask(node, [.. Enumerable.Range(i * 200, 200).Select(n => request.Replace("#", $"{n}"))]);
 
         reply.ShouldStartWith("OOM the data has reached");
