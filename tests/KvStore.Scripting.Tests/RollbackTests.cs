@@ -43,7 +43,7 @@ public sealed class RollbackTests : IDisposable
     [InlineData("local t = {} for i = 1, 1000 do t[i] = 'long' end redis.call('mget', unpack(t))")]
     public void A_script_that_outgrows_the_memory_of_its_node_is_undone(string excess)
     {
-        var settings = new ReplicaSettings { MachineMemoryBytes = 16 << 20, LongestMessageBytes = 1 << 20 };
+        var settings = new ReplicaSettings { MachineMemoryBytes = 32 << 20, LongestMessageBytes = 1 << 20 };
         using var store = new TestStore(settings: settings, scripts: _scripts);
         store.Resp("MSET", "k", "old", "long", new string('v', 8_000));
 

@@ -15,7 +15,7 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
 
     private static readonly ReplicaSettings Small = new()
     {
-        Durable = true, ValuesInMemoryBytes = 64_000, MachineMemoryBytes = 24 << 20, LongestMessageBytes = 1 << 20,
+        Durable = true, ValuesInMemoryBytes = 64_000, MachineMemoryBytes = 48 << 20, LongestMessageBytes = 1 << 20,
     };
 
     private readonly TestStore _store = sample.Store;

@@ -31,7 +31,7 @@ internal sealed class SmallNode : IDisposable
     /// <summary>The memory account then has 6 MiB for a request.</summary>
     private static readonly ReplicaSettings Settings = new()
     {
-        MachineMemoryBytes = 3 * HeapBytes, LongestMessageBytes = 1 << 20,
+        MachineMemoryBytes = 6 * HeapBytes, LongestMessageBytes = 1 << 20,
     };
 
     private readonly Interpreters _lua = new();

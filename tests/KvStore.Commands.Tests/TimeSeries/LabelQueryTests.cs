@@ -41,7 +41,7 @@ public sealed class LabelQueryTests : IDisposable
     {
         const string range = "TS.MRANGE - + AGGREGATION avg 1 EMPTY";
         // A node has 6 MiB for a request.
-        using var groups = new TestGroups(replicas: 1, settings: new() { MachineMemoryBytes = 24 << 20 });
+        using var groups = new TestGroups(replicas: 1, settings: new() { MachineMemoryBytes = 48 << 20 });
         groups.Run(3_000);
         var client = groups.Connect("g1-1");
         foreach (var key in (string[])[groups.KeyOf("g1"), groups.KeyOf("g2")])

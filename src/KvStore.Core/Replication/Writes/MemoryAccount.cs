@@ -25,8 +25,8 @@ public sealed class MemoryAccount
     /// <summary>Less is never refused, so that ordinary commands skip the arithmetic.</summary>
     private const long FreeBytes = 1 << 20;
 
-    /// <summary>A node whose data fills it still has this part of its memory for a request.</summary>
-    private const int LeastRoomPart = 4;
+    /// <summary>The data's ceiling leaves this part of the memory to clients, so a request always has it.</summary>
+    private const int LeastRoomPart = 8;
 
     /// <summary>In its builder, the keyspace, a message that grows by doubling, and the log's buffer.</summary>
     private const int CopiesOfWrite = 5;
