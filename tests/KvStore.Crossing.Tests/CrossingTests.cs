@@ -12,10 +12,13 @@ namespace KvStore.Crossing.Tests;
 /// </summary>
 public sealed class CrossingTests(ITestOutputHelper output)
 {
-    /// <summary><c>KV_CROSSING_SEEDS</c> is their number from <c>KV_SEED</c> on, or a list with commas.</summary>
+    /// <summary>
+    /// <c>KV_CROSSING_SEEDS</c> is their number from <c>KV_SEED</c> on, or a list with commas. The default ones rename
+    /// a huge key, replay patched documents, return with much data and fill a disk. They must find this test's mutants.
+    /// </summary>
     public static TheoryData<int> Seeds => Environment.GetEnvironmentVariable("KV_CROSSING_SEEDS") switch
     {
-        null or "" => [.. Enumerable.Range(TestSeed.Value, 4)],
+        null or "" => [6, 26, 50, 436],
         var list when list.Contains(',') => [.. list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Number)],
         var count => [.. Enumerable.Range(TestSeed.Value, Number(count))],
     };

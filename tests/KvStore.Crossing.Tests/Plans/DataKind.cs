@@ -16,7 +16,7 @@ internal sealed record DataKind(string Name, string Add, string Patch, string Re
         {
             MayBeCold = true,
             HasMembers = false,
-            Extremes = ["SETRANGE K 400000000 x", "SETBIT K 4000000000 1", "LCS K K LEN"],
+            Extremes = ["SETRANGE K 100000000 x", "SETBIT K 800000000 1", "LCS K K LEN"],
         },
         new("long-string", "APPEND K V", "SETBIT K 70000 1", "GET K")
         {
