@@ -105,7 +105,8 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         var isShort = log.Shortage is not null || log.IsBlocked;
         Fits = free >= leftBytes;
         IsTight = isShort || roomBytes < dataBytes / 8;
-        NeedsSnapshot = IsTight && Fits && (IsWorthSnapshot(dataBytes) || (isShort && log.Segments > 1));
+        var wouldFreeSpace = IsWorthSnapshot(dataBytes) || (isShort && log.Segments > 1);
+        NeedsSnapshot = IsTight && Fits && wouldFreeSpace;
         var isFreeing = snapshot.IsActive || NeedsSnapshot || !isSettled;
         HoldsWriters = roomBytes < 0 && isFreeing;
         Report(free, isFreeing || replica.ElapsedMs < _freeingUntilMs);

@@ -1,6 +1,5 @@
 using KvStore.Commands.Views;
 using KvStore.Core.Log;
-using KvStore.Core.Log.Scrubbing;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
@@ -14,7 +13,7 @@ namespace KvStore.Node.Log;
 /// The store's data folder. It runs <see cref="StartupRecovery"/>, then opens the <see cref="WriteAheadLog"/> and the
 /// <see cref="Snapshotter"/>, and routes their messages.
 /// </summary>
-internal sealed class StoreDisk : IStoreLog
+internal sealed partial class StoreDisk : IStoreLog
 {
     private readonly IDisk _disk;
     private readonly DurabilitySettings _settings;
@@ -269,89 +268,6 @@ internal sealed class StoreDisk : IStoreLog
         _snapshots?.Step();
         Log.Calls.End();
         Log.Room?.Refresh();
-    }
-
-    private void OnRecoverStep()
-    {
-        if (Recovery.Reader is null)
-        {
-            StepRepair();
-            return;
-        }
-        if (Recovery.Step() is not { } tail)
-        {
-            new Reminder(_store, RecoverStep.Instance).TellAtEndOfRound();
-            return;
-        }
-        if (_repair.Begin(tail, Recovery.Report!))
-            StepRepair();
-        else
-            OpenLog(tail);
-    }
-
-    private void StepRepair()
-    {
-        _isRepairStepQueued = _repair.Step(Log);
-        if (_isRepairStepQueued)
-            new Reminder(_store, RecoverStep.Instance).TellAtEndOfRound();
-    }
-
-    private void ResumeRecovery()
-    {
-        _repair.OnReconstructed();
-        Recovery.Resume();
-        _store.Tell(RecoverStep.Instance, _store);
-    }
-
-    private void OpenLog(LogTail tail)
-    {
-        var report = Recovery.Report!;
-        _operatorLog.Recovered(report, Recovery.Duration, _settings.Folder, _disk is FileDisk { WasUsed: true });
-        SetColdMark();
-        var writer = Log.Open(tail);
-        var file = new SnapshotWriter(_disk, writer, tail) { Stored = _replica.Cold.OnSnapshotBlock };
-        Log.Room = new(_disk, _settings.Folder, _replica, writer, file);
-        var schedule = new SnapshotSchedule(Log.Room, _settings, _replica, writer, report.LogBytes);
-        _snapshots = new(file, schedule, writer, _replica, _operatorLog, _time, _timers!)
-        {
-            Latency = Log.Latency,
-            Calls = Log.Calls,
-            Markers = Log.Markers,
-        };
-        var scrubIntervalMs = (long)_settings.ScrubInterval.TotalMilliseconds;
-        var scrubber = new Scrubber(_disk, writer, file, scrubIntervalMs);
-        // The file is intact again, but the place that has failed once is not trusted.
-        if (_repair.Record.Reconstructed is { } damage)
-            scrubber.Report(file: null, damage.Finding);
-        _scrub = new(scrubber, _snapshots, _replica, _operatorLog, _archive);
-        // A snapshot removes the skipped damage from the folder before anything builds on what is left.
-        if (report.AcceptedDamage)
-            _snapshots.Request();
-        if (_disk is IHistoryDisk disk)
-            OpenHistory(disk, writer);
-        _replica.Persistence.IsRecovering = false;
-    }
-
-    private void SetColdMark() =>
-        _isColdMarkDue = _disk is FileDisk disk && !ColdMark.TrySet(disk, isPresent: _replica.Cold.IsOpen);
-
-    private void OpenHistory(IHistoryDisk disk, LogWriter writer)
-    {
-        var reach = new HistoryReach(disk, _settings.HistoryRetention, _replica, Log.Markers, _operatorLog);
-        _retention = new(disk, _settings, _replica, Log, _snapshots!, reach, _archive);
-        _history = new(_settings, Log, _retention, _replica.Persistence.Folder);
-        writer.KeptAtMs = file =>
-            Log.Markers.IsActive && !_retention.KeepsNothing && !_scrub!.IsUseless(file) ? _replica.NowMs : null;
-        // History was turned off, or the last run ended before its purge did.
-        if ((_replica.Persistence.HasTimeMarkers && !Log.Markers.IsActive) || _replica.Persistence.HasDiscardedHistory)
-            _retention.BeginPurge();
-    }
-
-    // From the damage until the end of the repair, the log lacks writes that clients have seen.
-    private void PurgeForRepair()
-    {
-        if (_settings.HistoryRetention > TimeSpan.Zero)
-            _retention?.BeginPurge();
     }
 
     private void OnDone(DiskDone done)

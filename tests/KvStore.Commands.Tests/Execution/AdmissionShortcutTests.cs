@@ -49,6 +49,7 @@ public sealed class AdmissionShortcutTests
             batch.Reset();
             parser.Parse(Encoding.ASCII.GetBytes(TestStore.Encode([spec.Name, .. words])), batch);
             var context = store.Parts.Executor.ContextFor(session, batch.Reply);
+            context.Spec = spec;
             context.Point(batch.ArgumentsOf(in batch[0]));
             if (admission.ChecksFor(spec, in context, in state) != Checks.None)
                 continue;
