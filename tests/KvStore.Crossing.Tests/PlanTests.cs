@@ -45,7 +45,8 @@ public sealed class PlanTests(ITestOutputHelper output)
         output.WriteLine($"{met.Count} of {all.Count} pairs of features have met. These have not:");
         output.WriteLine(string.Join('\n', all.Except(met)));
 
-        PairsOf(MainFeatures).Except(met).ShouldBeEmpty();
+        // A node that is cut off reaches no other group, so an oracle could not predict its clients' replies.
+        PairsOf(MainFeatures).Except(met).ShouldBe([("Return", "two groups")]);
     }
 
     [Fact]

@@ -64,10 +64,10 @@ internal static class LeaderFormats
         to.Flag(verdict.SenderIsBusy);
         to.Int64(verdict.BacklogMs);
         to.Int64(verdict.CeilingBytes);
-        if (report.SinceProtocol >= ProtocolVersion.SafeTogether)
-            to.Int64(verdict.DiskCeilingBytes);
-        if (verdict.WriteBytes > 0)
-            to.Int64(verdict.WriteBytes);
+        if (report.SinceProtocol < ProtocolVersion.SafeTogether)
+            return;
+        to.Int64(verdict.DiskCeilingBytes);
+        to.Int64(verdict.WriteBytes);
     }
 
     private static ReachReport ReadReport(ref ByteReader from) => new(
@@ -77,9 +77,11 @@ internal static class LeaderFormats
         Verdict = from.IsEmpty ? null : ReadVerdict(ref from),
     };
 
-    private static HealthVerdict ReadVerdict(ref ByteReader from) => new(
-        from.Flag(), from.Flag(), from.Number(), from.Number(), from.IsEmpty ? 0 : from.Number(),
-        from.IsEmpty ? 0 : from.Number());
+    private static HealthVerdict ReadVerdict(ref ByteReader from)
+    {
+        var verdict = new HealthVerdict(from.Flag(), from.Flag(), from.Number(), from.Number());
+        return from.IsEmpty ? verdict : verdict with { DiskCeilingBytes = from.Number(), WriteBytes = from.Number() };
+    }
 
     private static Reach ReadReach(ref ByteReader from) => new(
         (HealthState)from.Byte() is <= HealthState.Healthy and var state

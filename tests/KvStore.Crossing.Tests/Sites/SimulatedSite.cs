@@ -121,7 +121,8 @@ internal sealed class SimulatedSite : ISite
         while (missing() is { } what)
         {
             if (_queue.Now > end)
-                throw new ViolationException(Rule.Progress, string.Join('\n', [what, .. _cluster.Warnings.TakeLast(5)]));
+                throw new ViolationException(
+                    Rule.Progress, string.Join('\n', [what, .. _cluster.Warnings.TakeLast(5)]));
             Pass(PollInterval);
         }
     }
