@@ -11,7 +11,8 @@ namespace KvStore.Protocol.Peer;
 /// load  replica 8, batches per second 8
 /// disk  replica 8, condition 1, delay-ms 8, is-stuck 1, asks-peers 1
 /// reach replica 8, receiver 8, sequence 8, sent 8, echo 8, state 1, is in core 1, coverage 4 × 4, followers 4,
-///       majority leader 8, voters; from protocol 17: receiver lags 1, sender is busy 1, backlog-ms 8
+///       majority leader 8, voters; from protocol 17: receiver lags 1, sender is busy 1, backlog-ms 8,
+///       memory ceiling 8; from protocol 19: disk ceiling 8, longest write 8
 /// </code>
 /// </summary>
 internal static class LeaderFormats
