@@ -78,7 +78,7 @@ internal sealed class PlanGenerator
         if (_random.OneIn(4))
             yield return new Sweep(Node, fill.Set, Sweep.Expire, Wrapping.Pipeline);
         if (_random.OneIn(3) && MayIndex(fill.Set))
-            yield return new IndexQuery(Node, fill.Set);
+            yield return Query(fill.Set);
     }
 
     private IEnumerable<Func<Operation>> Procedures()
@@ -117,7 +117,7 @@ internal sealed class PlanGenerator
         {
             < 3 => RandomCommands(),
             < 8 when set.Kind.Extremes.Count > 0 => new Extreme(Node, set, _random.OneOf(set.Kind.Extremes), Wrap()),
-            < 10 when MayIndex(set) => new IndexQuery(Node, set),
+            < 10 when MayIndex(set) => Query(set),
             10 => new Fill(Node, set, Wrapping.Pipeline),
             11 => NewData(Wrap()),
             12 => new Swap(Node, set.Database),
@@ -128,6 +128,10 @@ internal sealed class PlanGenerator
 
     private bool MayIndex(DataSet set) =>
         set.Kind.Index is not null && set.Database == 0 && _plan.ModuleDatabase == 0;
+
+    // An index works on threads of its own, and the simulator's queue of events is for one thread.
+    private Request Query(DataSet set) =>
+        Scale.IsReal ? new IndexQuery(Node, set) : new Sweep(Node, set, set.Kind.Read, Wrapping.Pipeline);
 
     private Request Removal(DataSet set)
     {
