@@ -17,7 +17,7 @@ internal sealed class Trial : IDisposable
     public Trial(Plan plan)
     {
         (Plan, Demand, Oracles) = (plan, new(plan), new(plan));
-        Deployment = new(plan, plan.Scale.IsReal ? new ProcessSite(plan) : SimulatedSite.Of(plan))
+        Deployment = new(plan, ISite.Of(plan))
         {
             ForgetsSoon = plan.Operations.Any(static operation => operation is Partition { IsBrief: false }),
         };

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Waits;
 using KvStore.Core;
@@ -43,6 +44,9 @@ internal static class NodeInspection
 
     /// <summary>The batches that wait on a store.</summary>
     public static ReadyQueue ReadyOf(StoreActor store) => ServicesOf(store).Commands.Ready;
+
+    /// <summary>The memory that a store holds for its clients.</summary>
+    public static MemoryBudget BudgetOf(StoreActor store) => ServicesOf(store).Commands.Memory;
 
     /// <summary>The membership events that a store has seen.</summary>
     public static ClusterEventLog EventsOf(StoreActor store) => ClusterOf(store).Events;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using KvStore.Actors.Remoting;
+using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Waits;
 using KvStore.Core;
@@ -101,6 +102,9 @@ internal sealed class NodeProcess
 
     /// <summary>The batches that wait on the store; null before it has been made.</summary>
     public ReadyQueue? Ready => _store is { } store ? NodeInspection.ReadyOf(store) : null;
+
+    /// <summary>The memory for its clients; null before the store has been made.</summary>
+    public MemoryBudget? Budget => _store is { } store ? NodeInspection.BudgetOf(store) : null;
 
     /// <summary>What its remoting counts.</summary>
     public RemotingCounters Remoting => RemotingCounters.Of(_system);

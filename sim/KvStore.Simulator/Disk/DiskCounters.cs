@@ -11,6 +11,9 @@ internal sealed class DiskCounters
     /// <summary>Bytes that they wrote.</summary>
     public long BytesWritten { get; set; }
 
+    /// <summary>Bytes of the heap that the simulation has allocated to store and to copy files.</summary>
+    public long AllocatedBytes { get; set; }
+
     /// <summary>Files that were synced, by whatever request.</summary>
     public long Syncs { get; set; }
 

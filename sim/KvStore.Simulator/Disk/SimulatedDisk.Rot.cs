@@ -82,7 +82,9 @@ internal sealed partial class SimulatedDisk
     {
         if (_folder.Find(KeepDamagedFiles.Marker) is not null)
             return;
+        var allocatedBytes = GC.GetAllocatedBytesForCurrentThread();
         Kept = _folder.Clone([]);
+        Counters.AllocatedBytes += GC.GetAllocatedBytesForCurrentThread() - allocatedBytes;
         _folder.Link(KeepDamagedFiles.Marker, new FileContent());
     }
 }

@@ -158,7 +158,9 @@ internal sealed partial class SimulatedDisk
     {
         Counters.Writes++;
         Counters.BytesWritten += bytes.Length;
+        var allocatedBytes = GC.GetAllocatedBytesForCurrentThread();
         content.Write(offset, bytes);
+        Counters.AllocatedBytes += GC.GetAllocatedBytesForCurrentThread() - allocatedBytes;
         if (Capacity != long.MaxValue && HistoryBytes > FreeBytes)
             History = History.Clear();
     }

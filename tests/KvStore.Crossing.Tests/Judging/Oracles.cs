@@ -9,19 +9,25 @@ namespace KvStore.Crossing.Tests.Judging;
 /// </summary>
 internal sealed class Oracles : IDisposable
 {
-    private const long PlainMemoryBytes = 64L << 30;
+    private const long PlainMemoryBytes = 8L << 30;
 
     private readonly Plan _plan;
     private readonly RedisProcess _redis;
-    private readonly SimulatedSite _plain;
+    private readonly ISite _plain;
 
     public Oracles(Plan plan)
     {
         _plan = plan;
         _redis = RedisProcess.StartAsync(plan.Redis).Result;
-        _plain = new(plan.Seed, groups: 1, nodes: 1, PlainMemoryBytes, diskBytes: null);
-        var settings = new SettingMix(SettingMix.Default.Values.Add(SettingTable.Durability, ["off"]));
-        new Deployment(plan with { Groups = 1, GroupSize = 1, Settings = settings }, _plain).StartAll();
+        var plain = plan with
+        {
+            Groups = 1,
+            GroupSize = 1,
+            Scale = plan.Scale with { MemoryBytes = PlainMemoryBytes },
+            Settings = new(SettingMix.Default.Values.Add(SettingTable.Durability, ["off"])),
+        };
+        _plain = ISite.Of(plain);
+        new Deployment(plain, _plain).StartAll();
     }
 
     /// <summary>Connects to the oracle of a database, and selects that.</summary>

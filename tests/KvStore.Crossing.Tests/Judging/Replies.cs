@@ -9,7 +9,7 @@ internal static class Replies
     /// <summary>The errors by which a node says that something does not fit.</summary>
     private static readonly string[] Refusals =
     [
-        "OOM ", "MISCONF ", "reply exceeds", "transaction exceeds", "request exceeds", "not enough memory",
+        "OOM ", "MISCONF ", "reply exceeds", "ERR transaction of ", "ERR request of ", "not enough memory",
         "SWAPDB can rewrite at most",
     ];
 

@@ -1,3 +1,5 @@
+using KvStore.Crossing.Tests.Plans;
+
 namespace KvStore.Crossing.Tests.Sites;
 
 /// <summary>
@@ -6,6 +8,8 @@ namespace KvStore.Crossing.Tests.Sites;
 /// </summary>
 internal interface ISite : IDisposable
 {
+    static ISite Of(Plan plan) => plan.Scale.IsReal ? new ProcessSite(plan) : SimulatedSite.Of(plan);
+
     void Start(int node, IReadOnlyDictionary<string, string> settings);
 
     /// <summary>kill -9.</summary>

@@ -15,15 +15,12 @@ internal sealed class LimitedProcess : ProductProcess
     private static readonly string OutputFolder = Path.GetRelativePath(
         Path.Combine(Repository.Root, "tests", "KvStore.Crossing.Tests"), AppContext.BaseDirectory);
 
-    private static readonly string Build = Environment.GetEnvironmentVariable("KV_NODE_FOLDER")
-        ?? Path.Combine(Repository.Root, "src", "KvStore.Host", OutputFolder);
-
     private readonly long _limitBytes;
     private long _peakBytes;
 
     /// <summary>Starts the server, or the <c>kv</c> beside it.</summary>
     public LimitedProcess(string program, IEnumerable<string> arguments, string[] launcher, long limitBytes)
-        : base(program, arguments, [.. launcher, "env", .. Variables(limitBytes)], Build)
+        : base(program, arguments, [.. launcher, "env", .. Variables(limitBytes)], BuildOf(program))
     {
         _limitBytes = limitBytes;
         Watch = WatchAsync();
@@ -37,6 +34,13 @@ internal sealed class LimitedProcess : ProductProcess
     public bool HasExceeded => PeakBytes > _limitBytes;
 
     public string LastOutput => string.Join('\n', Output.Split('\n').TakeLast(25));
+
+    // A published node has kv only as a library.
+    private static string BuildOf(string program) =>
+        Environment.GetEnvironmentVariable("KV_NODE_FOLDER") is { } published
+        && File.Exists(Path.Combine(published, $"{program}.runtimeconfig.json"))
+            ? published
+            : Path.Combine(Repository.Root, "src", "KvStore.Host", OutputFolder);
 
     // In a container, .NET limits its heap to three quarters.
     private static string[] Variables(long limitBytes) =>

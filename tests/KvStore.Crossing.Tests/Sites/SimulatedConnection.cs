@@ -32,6 +32,7 @@ internal sealed class SimulatedConnection(
     {
         ReadOnlyMemory<byte> input = Encoding.Latin1.GetBytes(string.Concat(commands.Select(TestRequest.Encode)));
         using var output = new MemoryStream();
+        Commands.Output.Claim ??= new ReplyClaim(process.Budget!, Commands, session);
         while (!input.IsEmpty)
         {
             input = input[_parser.Parse(input, Commands)..];
@@ -49,6 +50,7 @@ internal sealed class SimulatedConnection(
 
     public void Dispose()
     {
+        (Commands.Output.Claim as ReplyClaim)?.Release();
         if (Session.IsRemembered)
             process.Store.Tell(new ClientGone(Session), sender: null);
     }

@@ -166,8 +166,9 @@ internal sealed class SimulatedSite : ISite
         }
     });
 
-    // A simulated disk allocates what is written to it, and what that replaces.
-    private long AllocatedBytes() => GC.GetAllocatedBytesForCurrentThread() - (2 * WrittenBytes());
+    // What a simulated disk stores is not its node's memory.
+    private long AllocatedBytes() => GC.GetAllocatedBytesForCurrentThread()
+        - _cluster.Machines.Sum(static machine => machine.Disk?.Counters.AllocatedBytes ?? 0);
 
     private long WrittenBytes() => _cluster.Machines.Sum(static machine => machine.Disk?.Counters.BytesWritten ?? 0);
 
