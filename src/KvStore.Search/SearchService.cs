@@ -31,7 +31,7 @@ public sealed partial class SearchService : ISearch, IDisposable
         ArgumentNullException.ThrowIfNull(parts);
         var replica = parts.Views.Replica;
         (_parts, _catalog, _runs) = (parts, new(replica), new(host, parts.Views.Time));
-        _cursors = new(parts.Views.Time, replica.Incarnation.GetHashCode(), _catalog.Has);
+        _cursors = new(parts.Views.Time, replica.Incarnation.GetHashCode(), _catalog.Has, QueryMemory.CursorsBytes);
         parts.Memory.AddGauge(() => _cursors.Bytes);
         _indexes = new(_catalog, parts.Views, host);
         var served = replica.Groups.Served;

@@ -82,7 +82,7 @@ internal sealed class AggregateRequest : IRequest
         new(schema, args, cursors, user);
 
     public Action<ReplyWriter> Answer(Hits hits, Budget budget) =>
-        Answer(Plan.Run(hits, new(budget, Plan.MaxBytes)), budget);
+        Answer(Plan.Run(hits, new(budget, QueryMemory.RowsBytes)), budget);
 
     public Action<ReplyWriter> Answer(Table table, Budget budget)
     {

@@ -10,7 +10,7 @@ namespace KvStore.Search.Aggregation;
 /// <param name="seed">Must differ between nodes and starts, so that an id from elsewhere is not found here.</param>
 /// <param name="isDefined">False once an index is dropped or altered.</param>
 /// <param name="maxBytes">Bounds the rows and keys of all cursors.</param>
-internal sealed class Cursors(TimeProvider time, int seed, Func<IndexSchema, bool> isDefined, long maxBytes = 256 << 20)
+internal sealed class Cursors(TimeProvider time, int seed, Func<IndexSchema, bool> isDefined, long maxBytes)
 {
     /// <summary>Each tick visits all cursors.</summary>
     public const int MaxCount = 1024;

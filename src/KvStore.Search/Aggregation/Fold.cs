@@ -25,7 +25,7 @@ internal sealed class Fold : IPageSink<Table>
 
     public void Add(List<Hit> hits, Budget budget)
     {
-        var (kept, temporary) = (new Allowance(budget, Plan.MaxBytes, Bytes), new Allowance(budget));
+        var (kept, temporary) = (new Allowance(budget, QueryMemory.RowsBytes, Bytes), new Allowance(budget));
         foreach (var hit in hits)
         {
             temporary.Free(temporary.Bytes);
@@ -40,7 +40,7 @@ internal sealed class Fold : IPageSink<Table>
 
     public Table Finish(Budget budget)
     {
-        var allowance = new Allowance(budget, Plan.MaxBytes, Bytes);
+        var allowance = new Allowance(budget, QueryMemory.RowsBytes, Bytes);
         return _plan.Steps.Skip(_streaming.Length + 1)
             .Aggregate(_collector.Finish(_rows, allowance), (table, step) => step.Run(table, allowance));
     }

@@ -21,7 +21,7 @@ internal sealed class KeySorter(Selection selection) : IPageSink<(KeyList Keys, 
 
     public void Add(List<Hit> hits, Budget budget)
     {
-        var allowance = new Allowance(budget, Plan.MaxBytes, Bytes);
+        var allowance = new Allowance(budget, QueryMemory.RowsBytes, Bytes);
         foreach (var hit in hits)
         {
             allowance.Allocate(EntryBytes + hit.Key.Length);

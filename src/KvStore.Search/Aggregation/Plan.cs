@@ -6,9 +6,6 @@ namespace KvStore.Search.Aggregation;
 /// <summary>A selection, and the steps that its hits go through.</summary>
 internal sealed record Plan(Selection Selection, HitColumns Input, List<Step> Steps)
 {
-    /// <summary>Bounds the groups and rows that the steps keep, with their loaded values.</summary>
-    public const long MaxBytes = 2 * Allowance.MaxBytes;
-
     /// <summary>True if it reads all matches, and a <see cref="Fold"/> can take them page by page.</summary>
     public bool IsScan =>
         Selection is { Offset: 0, Limit: int.MaxValue, Order.Kind: OrderKind.Key } && !Selection.UsesVectors();

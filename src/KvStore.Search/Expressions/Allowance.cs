@@ -3,12 +3,14 @@ using KvStore.Search.Model;
 namespace KvStore.Search.Expressions;
 
 /// <summary>Bounds the time and the memory of one computation on values.</summary>
-internal sealed class Allowance(Budget budget, long maxBytes = Allowance.MaxBytes, long usedBytes = 0)
+internal sealed class Allowance(Budget budget, long maxBytes, long usedBytes = 0)
 {
-    /// <summary>Enough for a million rows. Nested calls of format() could otherwise fill any memory.</summary>
-    public const long MaxBytes = 256 << 20;
-
     private const int BytesPerStep = 32;
+
+    public Allowance(Budget budget)
+        : this(budget, QueryMemory.ValuesBytes)
+    {
+    }
 
     public long Bytes { get; private set; } = usedBytes;
 

@@ -33,7 +33,8 @@ internal sealed class AggregateQuery(AggregateRequest request, Cursors cursors, 
         if (plan.IsScan)
             return Scan(run, source, () => new Fold(plan), finish);
         return source.Get(new(FetchKind.Select, plan.Selection.Limit))
-            .Concat(run.Await(budget => finish(plan.Run(source.Read(budget), new(budget, Plan.MaxBytes)), budget)));
+            .Concat(run.Await(
+                budget => finish(plan.Run(source.Read(budget), new(budget, QueryMemory.RowsBytes)), budget)));
     }
 
     private static IEnumerable<Until> Scan<T>(

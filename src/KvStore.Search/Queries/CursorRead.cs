@@ -67,7 +67,7 @@ internal sealed class CursorRead(QueryRun run, IHitSource source, Cursors cursor
     }
 
     private Results Print(Budget budget) =>
-        new(new(_cursor.Total, _rows), _cursor.Request.Plan.Input, new Allowance(budget, Plan.MaxBytes));
+        new(new(_cursor.Total, _rows), _cursor.Request.Plan.Input, new Allowance(budget, QueryMemory.RowsBytes));
 
     private IEnumerable<Until> LoadRows(Func<bool> mayContinue)
     {

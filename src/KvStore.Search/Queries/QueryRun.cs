@@ -169,7 +169,7 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
         if (Bytes > all.MaxBytesOf(this))
         {
             throw new SearchException(
-                $"ERR the results of running queries exceed {QueryRuns.MaxBytes} bytes; load fewer values");
+                $"ERR the results of running queries exceed {QueryMemory.RowsBytes} bytes; load fewer values");
         }
     }
 

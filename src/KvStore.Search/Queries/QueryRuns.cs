@@ -1,13 +1,11 @@
 using KvStore.Search.Jobs;
+using KvStore.Search.Model;
 
 namespace KvStore.Search.Queries;
 
 /// <summary>The queries that wait for a later turn: at most one for each connection.</summary>
 internal sealed class QueryRuns(ISearchHost host, TimeProvider time)
 {
-    /// <summary>The results of all queries: enough for a few million rows, or an eighth of a small heap.</summary>
-    public static readonly long MaxBytes = Math.Min(512 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8);
-
     /// <summary>Each query may keep this much in any case, so that a large one does not fail the small ones.</summary>
     private const long FreeBytes = 256 * 1024;
 
@@ -32,7 +30,7 @@ internal sealed class QueryRuns(ISearchHost host, TimeProvider time)
     public long MaxBytesOf(QueryRun running) => running.Bytes <= FreeBytes ? FreeBytes : BytesLeftFor(running);
 
     public long BytesLeftFor(QueryRun running) =>
-        MaxBytes - _waiting.Sum(run => run == running || run.IsOver ? 0 : run.Bytes);
+        QueryMemory.RowsBytes - _waiting.Sum(run => run == running || run.IsOver ? 0 : run.Bytes);
 
     public Until NextTurn()
     {

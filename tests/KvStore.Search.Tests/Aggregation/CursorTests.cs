@@ -11,7 +11,7 @@ public sealed class CursorTests : IDisposable
     private readonly TestStore _store = new();
     private readonly Shop _shop;
 
-    public CursorTests() => _shop = new() { Cursors = new(_store.Time, seed: 1, _ => true) };
+    public CursorTests() => _shop = new() { Cursors = new(_store.Time, seed: 1, _ => true, long.MaxValue) };
 
     public void Dispose() => _store.Dispose();
 
@@ -33,7 +33,8 @@ public sealed class CursorTests : IDisposable
     public void A_cursor_belongs_to_its_user_index_and_node()
     {
         var id = IdOf(_shop.Run("WITHCURSOR COUNT 1"));
-        var elsewhere = IdOf(new Shop { Cursors = new(_store.Time, seed: 2, _ => true) }.Run("WITHCURSOR COUNT 1"));
+        var other = new Shop { Cursors = new(_store.Time, seed: 2, _ => true, long.MaxValue) };
+        var elsewhere = IdOf(other.Run("WITHCURSOR COUNT 1"));
 
         Send($"READ shop {id}", user: "bob").ShouldStartWith("Cursor not found");
         Send($"DEL shop {id}", user: "bob").ShouldBe("Cursor does not exist");
