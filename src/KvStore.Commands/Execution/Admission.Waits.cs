@@ -41,7 +41,7 @@ internal sealed partial class Admission
     private Verdict? ForColdValues(CommandBatch batch, ref CommandContext context)
     {
         var (spec, session) = (context.Spec, context.Session);
-        if (session.Continuation is not null)
+        if (session.Continuation is not null || spec.ValueUse == ValueUse.Unnamed)
             return null;
         var fetch = ColdKeys.Fetch(spec, context.Arguments, batch, session);
         return !session.IsInRounds && ColdKeys.Bounded(fetch.Wait, session) is { } wait ? context.Await(wait) : null;

@@ -38,6 +38,9 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     private bool _hasFoundKey;
     private long _stepBytes;
 
+    // Set in a walk that only looks ahead for another.
+    private BackupFetch? _ahead;
+
     // The next chunk of the first chunked string, and the number of its next part.
     private (int Chunk, int Part) _next;
 
@@ -78,6 +81,21 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
         (_pass, _within) = ((int)(rest % Passes), (ulong)(rest / Passes));
         _parts = copies.Unsent.Take((uint)ticket) ?? [];
         return ticket == 0 || HasParts;
+    }
+
+    /// <summary>Begins to read the cold values of the next steps. Returns what to wait for, or null.</summary>
+    /// <param name="ahead">Reads them.</param>
+    /// <param name="bytes">How far to look, in bytes of entries.</param>
+    /// <param name="cost">The same in the cost of steps.</param>
+    public Wait? FetchAhead(BackupFetch ahead, long bytes, int cost)
+    {
+        var walk = new BackupWalk(data, output, format, onlyRange)
+        {
+            _range = _range, _pass = _pass, _within = _within, _ahead = ahead,
+        };
+        while (!walk.IsOver && ahead.Bytes < bytes && cost > 0)
+            cost -= walk.Step();
+        return ahead.Wait;
     }
 
     /// <summary>Visits the next few entries. Returns the cost, which is 1 for a step that finds one entry.</summary>
@@ -126,7 +144,9 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     {
         _hasFoundKey = true;
         // Reading chunks may expire some, which a visitor must not do.
-        if (type == KeyType.Chunks)
+        if (type == KeyType.Chunks && _ahead is not null)
+            _ahead.AddChunks(key);
+        else if (type == KeyType.Chunks)
             _chunked.Enqueue(key.ToArray());
         else if (type == KeyType.String && data.Live.TryGetOwn(key, out var entry))
             Show(key, key, entry);
@@ -135,6 +155,11 @@ public sealed class BackupWalk(ReplicaData data, IEntryVisitor output, long form
     // A page or a bucket with cold values may stand for very many bytes.
     private void Show(ReadOnlySpan<byte> name, ReadOnlySpan<byte> storageKey, in EntryView entry)
     {
+        if (_ahead is not null)
+        {
+            _ahead.Add(storageKey, entry);
+            return;
+        }
         if (IsStill && _stepBytes >= BytesPerStep)
         {
             _postponed.Enqueue((name.ToArray(), storageKey.ToArray(), entry.ExpiresAtMs));

@@ -1,3 +1,4 @@
+using KvStore.Core.Backup;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Tiering;
 
@@ -48,6 +49,9 @@ public sealed class ColdReadTests : IDisposable
     [InlineData("GET c", 5)]
     [InlineData("GETRANGE c 1000 1030", 2)]
     [InlineData("SETBIT c 8200 1", 1)]
+    [InlineData("RPUSH l s t; SORT l BY * ALPHA LIMIT 0 0", 2)]
+    [InlineData("RPUSH l s t c; SORT l ALPHA LIMIT 0 2 GET * STORE other", 6)]
+    [InlineData("SADD l h; SORT l BY *->f ALPHA GET *->g GET #", 2)]
     public void A_command_waits_for_only_the_values_that_it_needs_and_never_blocks_the_store(string commands, int reads)
     {
         Ask(commands).ShouldNotContain("-ERR");
@@ -69,11 +73,27 @@ public sealed class ColdReadTests : IDisposable
     }
 
     [Fact]
-    public void A_key_that_no_argument_names_is_read_at_once()
+    public void A_key_that_no_argument_of_a_transaction_names_is_read_at_once()
     {
-        Ask("RPUSH l 0; SORT l GET filler*").ShouldEndWith(Long);
+        Ask("RPUSH l 0; MULTI; SORT l GET filler*; EXEC").ShouldContain(Long);
 
         Tier.Counters.BlockingReads.ShouldBe(1);
+    }
+
+    [Fact]
+    public void A_backup_that_is_not_exact_waits_for_its_values()
+    {
+        var (cursor, values) = ("0", 0);
+        do
+        {
+            var page = _store.Resp("KVDATA", "EXPORT", cursor, "FORMAT", $"{BackupFormat.Version}");
+            (cursor, values) = (page.Split("\r\n")[2], values + page.Split(Long).Length - 1);
+        }
+        while (cursor != "0");
+
+        values.ShouldBe(10 + (2 * Resident));
+        Tier.Counters.Reads.ShouldBeGreaterThan(Resident);
+        Tier.Counters.BlockingReads.ShouldBe(0);
     }
 
     [Fact]

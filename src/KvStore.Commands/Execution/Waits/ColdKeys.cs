@@ -11,7 +11,7 @@ namespace KvStore.Commands.Execution.Waits;
 internal sealed class ColdKeys(ColdTier tier)
 {
     /// <summary>Half of what is kept of recent reads.</summary>
-    private const int MaxBytes = 8 << 20;
+    public const int MaxBytes = 8 << 20;
 
     /// <summary>The bound for a key of which a command may need little, and for the commands behind it.</summary>
     private const int FewBytes = 256 * 1024;
@@ -47,7 +47,7 @@ internal sealed class ColdKeys(ColdTier tier)
     {
         var fetch = new ColdFetch(MaxBytes);
         Fetch(spec, arguments, session, ref fetch);
-        if (session.ColdWaits == 0 && spec.ValueUse != ValueUse.Unnamed)
+        if (session.ColdWaits == 0)
         {
             tier.Counters.Misses += fetch.HasColdValues ? 1 : 0;
             tier.Counters.Hits += fetch.HasColdValues ? 0 : 1;
@@ -106,6 +106,19 @@ internal sealed class ColdKeys(ColdTier tier)
     {
         session.ColdWaits = wait is null || session.ColdWaits == MaxWaits ? 0 : session.ColdWaits + 1;
         return session.ColdWaits == 0 ? null : wait;
+    }
+
+    /// <summary>Whether a command that finds its cold values itself may fetch them, and wait.</summary>
+    public static bool MayAwait(ref readonly CommandContext context) =>
+        context is { Replica.Cold.IsInUse: true, IsNested: false, Session.IsInRounds: false };
+
+    /// <summary>Suspends such a command, which has changed nothing yet. False if it should go on.</summary>
+    public static bool TryAwait(ref CommandContext context, Wait? read)
+    {
+        if (read is null || Bounded(read, context.Session) is null)
+            return false;
+        context.Await(read);
+        return true;
     }
 
     private static ValueUse UseOf(CommandSpec spec, in RequestArguments arguments)

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Waits;
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;
@@ -88,6 +89,8 @@ internal static class KvExportCommand
                 context.Reply.Error("TRYAGAIN the node no longer has the long string at this cursor; start again");
                 return;
             }
+            if (AwaitsColdValues(ref context, walk))
+                return;
             for (var steps = 0; !walk.IsOver && HasRoom(page, walk, steps);)
                 steps += walk.Step();
             if (page.FormatNeeded > format)
@@ -104,6 +107,15 @@ internal static class KvExportCommand
         {
             page.Dispose();
         }
+    }
+
+    // The parts of a string have been taken from the node, so a walk that has some must go on.
+    private static bool AwaitsColdValues(ref CommandContext context, BackupWalk walk)
+    {
+        if (walk.HasParts || !ColdKeys.MayAwait(in context))
+            return false;
+        var fetch = new BackupFetch(context.Replica.Cold, ColdKeys.MaxBytes);
+        return ColdKeys.TryAwait(ref context, walk.FetchAhead(fetch, PageBytes, EntriesPerCall));
     }
 
     private static bool HasRoom(Page page, BackupWalk walk, int steps) =>

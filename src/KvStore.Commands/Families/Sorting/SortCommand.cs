@@ -24,13 +24,21 @@ internal static class SortCommand
         }
         if (type != KeyType.None)
             CheckWork(options, context.Keyspace.Collections(type).Count(context[1]));
+        var fetches = SortFetches.For(in context);
+        if (fetches?.AwaitsWeights(ref context, type, options.By) == true)
+            return;
         var mustRepeat = options.Destination > 0 || context.IsNested;
         var elements = type == KeyType.None
             ? []
             : SortOrder.Select(context.Keyspace, context[1], type, options, mustRepeat);
         if (elements is null)
+        {
             context.Reply.Error("ERR One or more scores can't be converted into double"u8);
-        else if (options.Destination == 0)
+            return;
+        }
+        if (fetches?.AwaitsValues(ref context, elements, options.Gets) == true)
+            return;
+        if (options.Destination == 0)
             Write(ref context, elements, options.Gets is [] ? [SortPattern.Element] : options.Gets);
         else if ((options.Gets is [] ? elements : CopyValues(ref context, elements, options.Gets)) is { } values)
             Store(ref context, context[options.Destination], values);

@@ -65,13 +65,7 @@ internal readonly struct SortPattern
             value = new(element, expiresAtMs: 0);
             return true;
         }
-        if (!NamesKeys)
-            return false;
-        key.ResetWrittenCount();
-        key.Write(_text.AsSpan(0, _star));
-        key.Write(element);
-        key.Write(_text.AsSpan((_star + 1).._keyEnd));
-        if (key.WrittenCount > RequestLimits.LongestKeyBytes)
+        if (!TryWriteKey(element, key))
             return false;
         var isString = keyspace.TryGet(key.WrittenSpan, out var text, out var type);
         if (_keyEnd == _text.Length)
@@ -84,5 +78,26 @@ internal readonly struct SortPattern
             return false;
         value = new(field.Value, expiresAtMs: 0);
         return true;
+    }
+
+    /// <summary>The storage key of an element's value; null if the pattern names none.</summary>
+    public byte[]? NameOf(int database, ReadOnlySpan<byte> element, ArrayBufferWriter<byte> key)
+    {
+        if (!TryWriteKey(element, key))
+            return null;
+        return _keyEnd == _text.Length
+            ? new StorageKey(database, key.WrittenSpan).ToArray()
+            : new StorageKey(database, key.WrittenSpan, KeyType.Hash, _text.AsSpan(_keyEnd + 2)).ToArray();
+    }
+
+    private bool TryWriteKey(ReadOnlySpan<byte> element, ArrayBufferWriter<byte> key)
+    {
+        if (!NamesKeys)
+            return false;
+        key.ResetWrittenCount();
+        key.Write(_text.AsSpan(0, _star));
+        key.Write(element);
+        key.Write(_text.AsSpan((_star + 1).._keyEnd));
+        return key.WrittenCount <= RequestLimits.LongestKeyBytes;
     }
 }
