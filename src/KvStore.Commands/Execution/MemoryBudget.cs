@@ -90,6 +90,9 @@ public sealed class MemoryBudget
     /// <summary>The heap for stages. Publishing one takes some more copies of it, for the log and the peers.</summary>
     internal long StageBytes => _heapLimitBytes / 8;
 
+    /// <summary>A stage that fits into memory with those copies, even if the data is at its ceiling.</summary>
+    internal long AdvisedStageBytes => StageBytes / Copies;
+
     /// <summary>The room for the keys that are deleted during a restore.</summary>
     internal long CollectedKeysBytes => _heapLimitBytes / 16;
 

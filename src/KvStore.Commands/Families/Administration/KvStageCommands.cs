@@ -39,7 +39,7 @@ internal static class KvStageCommands
         context.Reply.Array(4);
         context.Reply.Bulk(MarkOf(in context));
         // The limit leaves room for the longest value, which a small heap may not have for every large key.
-        var advisedBytes = Math.Max(context.Memory.StageBytes, LeastAdvisedBytes);
+        var advisedBytes = Math.Max(context.Memory.AdvisedStageBytes, LeastAdvisedBytes);
         context.Reply.Integer(Math.Min(RoomOf(in context).UserBytes, advisedBytes));
         context.Reply.Integer(
             Math.Min(MaxPieceBytes, Math.Min(context.Limits.MaxValueBytes, context.Limits.MaxRequestBytes / 4)));
