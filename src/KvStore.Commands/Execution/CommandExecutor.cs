@@ -78,9 +78,10 @@ public sealed partial class CommandExecutor
         var outer = reply.BeginNested();
         try
         {
+            _account.ReleaseReads();
             // Before the command, since a script may catch the error and keep its writes.
             if (spec.Writes)
-                _account.ChargeTransaction();
+                _account.ChargeWrite(0);
             Call(spec, ref context);
         }
         catch (Exception error) when (MayRecover(error, spec))

@@ -31,6 +31,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
     private (long AtMs, long LogBytes) _next;
     private (long Last, long Current, long EndMs) _capacity;
     private long _measuredLogBytes;
+    private long _begunLogBytes;
 
     // The most that was logged between two measurements lately. One large value may take that much again.
     private long _burstBytes;
@@ -60,6 +61,8 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         ? (bytes - Math.Min(SpareBytes, bytes / 2)) / Parts
         : 0;
 
+    private long NextSnapshotBytes => replica.Data.Writes.Disk.SnapshotBytes + replica.Returns.HeldBytes;
+
     /// <summary>Measures the disk if that is due. Call it after each write of the log.</summary>
     public void Update()
     {
@@ -76,7 +79,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
 
     public void OnBegun()
     {
-        _begunBytes = replica.Data.Writes.Disk.SnapshotBytes;
+        (_begunBytes, _begunLogBytes) = (NextSnapshotBytes, log.Counters.BytesWritten);
         Measure();
     }
 
@@ -85,9 +88,8 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
 
     private void Measure()
     {
-        var (free, dataBytes) = (disk.FreeBytes, replica.Data.Writes.Disk.SnapshotBytes);
-        var leftBytes = TrailerBytes
-            + (snapshot.IsActive ? Math.Max(0, Math.Max(dataBytes, _begunBytes) - snapshot.WrittenBytes) : dataBytes);
+        var (free, dataBytes) = (disk.FreeBytes, NextSnapshotBytes);
+        var leftBytes = TrailerBytes + (snapshot.IsActive ? LeftOfSnapshot(dataBytes) : dataBytes);
         // A replica that is loading serves nobody, and may use the whole disk.
         log.SnapshotBytes = replica.Ready || snapshot.IsActive ? leftBytes + (leftBytes / 16) : 0;
         if (log.Shortage is not null)
@@ -106,12 +108,19 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         Fits = free >= leftBytes;
         IsTight = isShort || roomBytes < dataBytes / 8;
         var wouldFreeSpace = IsWorthSnapshot(dataBytes) || (isShort && log.Segments > 1);
-        NeedsSnapshot = IsTight && Fits && wouldFreeSpace;
+        NeedsSnapshot = IsTight && Fits && wouldFreeSpace && !replica.Returns.IsRepeatingCopy;
         var isFreeing = snapshot.IsActive || NeedsSnapshot || !isSettled;
         HoldsWriters = roomBytes < 0 && isFreeing;
-        Report(free, isFreeing || replica.ElapsedMs < _freeingUntilMs);
+        Report(free, leftBytes, isFreeing || replica.ElapsedMs < _freeingUntilMs);
         var stepBytes = Math.Max(LeastStepBytes, Math.Min(roomBytes, replica.Data.Writes.Disk.Bytes) / 64);
         _next = (replica.ElapsedMs + IntervalMs, log.Counters.BytesWritten + stepBytes);
+    }
+
+    // What is written during a snapshot may move ahead of its cursor, and then the snapshot copies it again.
+    private long LeftOfSnapshot(long dataBytes)
+    {
+        var movedBytes = Math.Min(log.Counters.BytesWritten - _begunLogBytes, dataBytes);
+        return Math.Max(0, Math.Max(dataBytes, _begunBytes) + movedBytes - snapshot.WrittenBytes);
     }
 
     // Files that are being created or deleted would be missing from both the free space and the folder's size.
@@ -139,7 +148,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
             >= Math.Max(LeastGainBytes, dataBytes / 8);
 
     // Above the ceiling the eviction policy decides, unless no eviction would let a snapshot fit.
-    private void Report(long free, bool isFreeing)
+    private void Report(long free, long leftBytes, bool isFreeing)
     {
         var (writes, ceiling, isTooFull) = (replica.Data.Writes, CeilingBytes, _tooFullSinceMs is not null);
         // A cache that has lost space for good gives up to half of its keys, so that a snapshot fits again.
@@ -152,7 +161,12 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
             ? $"MISCONF the log can't be written: {log.Shortage ?? "the disk is too full for the next snapshot"}. "
                 + $"Writes that add data are refused until there is space in {folder}. Free some, or delete keys."
             : null;
-        writes.ObserveDisk(
-            new(ceiling) { IsTooFull = isTooFull, AwaitsSnapshot = isStuck && isFreeing, Refusal = Refusal });
+        writes.ObserveDisk(new(ceiling)
+        {
+            IsTooFull = isTooFull,
+            AwaitsSnapshot = isStuck && isFreeing,
+            Refusal = Refusal,
+            WriteBytes = free == long.MaxValue ? null : Math.Max(0, free + log.UnusedBytes - leftBytes),
+        });
     }
 }

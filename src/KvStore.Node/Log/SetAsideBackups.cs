@@ -26,6 +26,9 @@ internal sealed class SetAsideBackups(
     /// <summary>How often a failed backup is retried, and the folder is listed while it has backups.</summary>
     private const long IntervalMs = 5_000;
 
+    /// <summary>The record of a merge may take this part of the space that the next snapshot leaves.</summary>
+    private const int RecordPart = 4;
+
     private readonly Reminder _nextStep = new(store, SetAsideStep.Instance);
     private SetAsideWriter? _writer;
     private CreateFile? _marker;
@@ -61,7 +64,7 @@ internal sealed class SetAsideBackups(
         if (replica.Returns.MustSetAside)
             SetAside();
         else if (replica.Returns.UnsavedReturn is { } held)
-            Begin(NameOf(held.Item), SetAsideCause.Of(held.Item.Obstacle), held);
+            Save(held);
     }
 
     /// <summary>Writes the next part of the backup.</summary>
@@ -98,6 +101,19 @@ internal sealed class SetAsideBackups(
     private static string NameOf(ReturnItem item) => item.Obstacle == MergeObstacle.None
         ? MergedName
         : $"{Prefix}{~item.Id.Value:x16}{BackupFormat.Extension}";
+
+    // A mere record must not take the space that the data needs.
+    private void Save(HeldReturn held)
+    {
+        var name = NameOf(held.Item);
+        if (name == MergedName && held.Bytes > replica.Data.Writes.Disk.Own.WriteBytes / RecordPart)
+        {
+            replica.Returns.Release(held);
+            log.Merged(Path.Combine(folder, name), entries: 0, "the disk has too little free space");
+            return;
+        }
+        Begin(name, SetAsideCause.Of(held.Item.Obstacle), held);
+    }
 
     // Every rebuild has a new replica id, and gets no writes until it loads. So a backup of this name is from before a
     // restart, and may have values that a wrong clock has expired since. The start has synced the folder.

@@ -29,7 +29,9 @@ internal sealed class BatchLimits(CommandParts parts)
     /// <param name="turn">The claim that it has just been granted, if any.</param>
     public Claim? Find(CommandBatch batch, ClientSession session, Claim? turn)
     {
-        if (session.IsResumed || session.Closing)
+        // A command that has only waited for its cold values has not begun.
+        var hasBegun = session.IsResumed && session.ColdWaits == 0;
+        if (hasBegun || session.Closing)
             return null;
         var limits = Limits;
         for (var at = turn is null ? 0 : session.NextLimit; at < limits.Length; at++)

@@ -14,6 +14,9 @@ public readonly record struct DiskSpace(long CeilingBytes)
 
     /// <summary>The error for those writes if no snapshot will; null otherwise.</summary>
     public string? Refusal { get; init; }
+
+    /// <summary>The longest write that the log can take and still leave room for a snapshot; null if unknown.</summary>
+    public long? WriteBytes { get; init; }
 }
 
 /// <summary>

@@ -14,7 +14,9 @@ internal sealed class HeldPages(IHeldValues? source = null)
 
     private readonly List<(ReadOnlyMemory<byte> Writes, IHeldValues? Source)> _pages = [];
     private ByteWriter? _open;
-    private long _bytes;
+
+    /// <summary>The size of the closed pages, with their values.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>The number of closed pages.</summary>
     public int Count => _pages.Count;
@@ -80,6 +82,7 @@ internal sealed class HeldPages(IHeldValues? source = null)
     {
         if (_open is not null)
             _pages.Add((_open.ToArray(), source));
+        Bytes += _open?.Length ?? 0;
         _open = null;
         return this;
     }
@@ -87,8 +90,8 @@ internal sealed class HeldPages(IHeldValues? source = null)
     /// <summary>Adds a whole page that is logged. Beyond the first step, only its outline stays in memory.</summary>
     public void AddLogged(ReadOnlyMemory<byte> page, HeldStorage? storage)
     {
-        _bytes += page.Length;
-        if (storage is null || _bytes <= storage.StepBytes)
+        Bytes += page.Length;
+        if (storage is null || Bytes <= storage.StepBytes)
         {
             _pages.Add((page, null));
             return;

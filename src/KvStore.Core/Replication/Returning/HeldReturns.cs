@@ -8,6 +8,12 @@ public sealed class HeldReturn
     /// <summary>Its identity and state.</summary>
     public ReturnItem Item { get; internal set; }
 
+    /// <summary>The size of its logged writes.</summary>
+    public long Bytes => Pages.Bytes;
+
+    /// <summary>True once a snapshot has made the copy of its values begin again.</summary>
+    internal bool IsCopyRepeated { get; set; }
+
     /// <summary>Empty while it <see cref="IsInKeyspace"/>.</summary>
     internal HeldPages Pages { get; set; }
 
@@ -72,6 +78,8 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
     /// <summary>The items of all returns as they are now. A cold page is read when its turn comes.</summary>
     public IEnumerable<LogItem> BeginSnapshot()
     {
+        if (_copy is not null && Uncopied is { } held)
+            held.IsCopyRepeated = true;
         _copy = null;
         return _all.ConvertAll(static held => held.Items).SelectMany(static items => items);
     }

@@ -64,6 +64,12 @@ public sealed class Returns
     /// <summary>The last failed read of the running return, which waits until it succeeds; null for none.</summary>
     public string? ReadFailure => _run?.Failure ?? Held.CopyFailure;
 
+    /// <summary>The bytes of held writes that a snapshot has beside the keyspace.</summary>
+    public long HeldBytes => Held.All.Count == 0 ? 0 : Held.All.Sum(static held => held.Bytes);
+
+    /// <summary>True if another snapshot would free only the copy of a return, which would begin again.</summary>
+    public bool IsRepeatingCopy => Held.Uncopied is { IsCopyRepeated: true };
+
     internal HeldReturns Held { get; }
 
     internal Rebuild Rebuild { get; }

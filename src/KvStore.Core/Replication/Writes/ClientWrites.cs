@@ -34,7 +34,7 @@ public sealed partial class ClientWrites
         (_context, _peers, _contents, _stream) = (context, peers, contents, stream);
         _plain = new(contents, this);
         Scope = new(context, contents, stream);
-        Account = new(context, contents.Keyspace, stream, Scope);
+        Account = new(context, contents, stream, Scope);
         Documents = new(context, contents, stream, this);
     }
 
@@ -51,7 +51,7 @@ public sealed partial class ClientWrites
     public MemoryAccount Account { get; }
 
     /// <summary>About how many bytes clients have written here, including writes that were undone.</summary>
-    public long WrittenBytes { get; private set; }
+    public long WrittenBytes { get; internal set; }
 
     /// <summary>False while writes should wait for the clock reservation to reach the disk.</summary>
     public bool MayStamp => _context.Reservation.MayStamp;

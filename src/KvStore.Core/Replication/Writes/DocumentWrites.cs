@@ -51,6 +51,9 @@ public sealed class DocumentWrites
             _writes.Set(name, patch.ApplyTo(old.Value), expiresAtMs);
             return;
         }
+        // It must be stored whole before it can be cold again, so its writer is slowed as for that much.
+        if (old.Stored.IsCold)
+            _writes.WrittenBytes += old.Length;
         // The clock right after a key's last write is reserved for its eviction.
         _writes.NextStamp();
         var version = _writes.NextStamp();

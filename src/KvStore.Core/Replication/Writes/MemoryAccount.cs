@@ -45,6 +45,7 @@ public sealed class MemoryAccount
 
     private readonly ReplicaContext _context;
     private readonly Keyspace _keyspace;
+    private readonly DiskCeiling _disk;
     private readonly MutationStream _stream;
     private readonly WriteScope _scope;
 
@@ -53,8 +54,11 @@ public sealed class MemoryAccount
     private (long Bytes, string Node) _lowestPeer = (long.MaxValue, "");
     private bool _isPrepaid;
 
-    internal MemoryAccount(ReplicaContext context, Keyspace keyspace, MutationStream stream, WriteScope scope) =>
-        (_context, _keyspace, _stream, _scope) = (context, keyspace, stream, scope);
+    internal MemoryAccount(ReplicaContext context, Contents contents, MutationStream stream, WriteScope scope)
+    {
+        (_context, _stream, _scope) = (context, stream, scope);
+        (_keyspace, _disk) = (contents.Keyspace, contents.Ceiling.Disk);
+    }
 
     /// <summary>The memory for the running command; <see cref="long.MaxValue"/> if unknown.</summary>
     public long RoomBytes => Math.Max(0, RoomBesideData - TransactionBytes);
@@ -93,29 +97,25 @@ public sealed class MemoryAccount
             throw new RequestTooLargeException(Refusal($"needs more than the {RoomBytes} bytes of free memory"));
     }
 
-    /// <summary>Charges for the bytes that a command is about to write.</summary>
+    /// <summary>Charges for the bytes that a command is about to write, and for its open transaction.</summary>
     /// <exception cref="RequestTooLargeException">They do not fit.</exception>
     public void ChargeWrite(long bytes)
     {
-        if (bytes + _scope.HeldBytes + _scope.GrownBytes > FreeBytes && RefusalOfWrite(bytes) is { } refusal)
+        if (bytes + _scope.HeldBytes + _scope.GrownBytes <= FreeBytes)
+            return;
+        if ((RefusalOfWrite(bytes) ?? RefusalByDisk(bytes)) is { } refusal)
             throw new RequestTooLargeException(refusal);
     }
 
-    /// <summary>Charges for the open transaction, between two of its commands.</summary>
-    /// <exception cref="RequestTooLargeException">It must write no more.</exception>
-    public void ChargeTransaction()
-    {
-        if (_scope.HeldBytes + _scope.GrownBytes <= FreeBytes)
-            return;
-        // The earlier commands are done with their cold values, whose buffers would otherwise become garbage.
-        _keyspace.Cold.BeginTurn();
-        ChargeWrite(0);
-    }
+    /// <summary>Reuses the buffers of the cold values that earlier commands of this turn have read.</summary>
+    public void ReleaseReads() => _keyspace.Cold.BeginTurn();
 
     /// <summary>Why so many bytes of arguments cannot be written; null if they can.</summary>
-    public string? RefusalOfArguments(long bytes) => bytes > _context.Settings.LongestMessageBytes
-        ? RefusalOfWrite(bytes * CopiesOfArguments / CopiesOfWrite)
-        : null;
+    public string? RefusalOfArguments(long bytes)
+    {
+        var isLong = bytes > _context.Settings.LongestMessageBytes;
+        return (isLong ? RefusalOfWrite(bytes * CopiesOfArguments / CopiesOfWrite) : null) ?? RefusalByDisk(bytes);
+    }
 
     /// <summary>Refuses nothing until the result is disposed, for writes whose total was checked before.</summary>
     public Prepayment Prepay()
@@ -145,6 +145,15 @@ public sealed class MemoryAccount
 
     private static string Refusal(string cause) =>
         $"OOM the request {cause}; not applied. Use fewer or smaller keys at once";
+
+    // A write that is applied and then finds no space in the log could be neither acknowledged nor refused.
+    private string? RefusalByDisk(long bytes)
+    {
+        var writtenBytes = bytes + _scope.HeldBytes;
+        return !_isPrepaid && writtenBytes > FreeBytes && writtenBytes > _disk.Own.WriteBytes
+            ? Refusal($"writes more than the {_disk.Own.WriteBytes} bytes that this node's disk has room for")
+            : null;
+    }
 
     private string? RefusalOfWrite(long bytes)
     {
