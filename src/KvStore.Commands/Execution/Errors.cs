@@ -112,9 +112,11 @@ internal static class Errors
 
     public const string Unblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
-    public static string ReplyTooLong(int limit, long lackingBytes = 0) => lackingBytes > 0
-        ? $"ERR reply exceeds the free memory of the node ({lackingBytes} bytes needed); read fewer values at once"
-        : $"ERR reply exceeds kv.limits.reply ({limit} bytes)";
+    public static string ReplyTooLong(int limit, long lackingBytes = 0) =>
+        lackingBytes > 0 ? ReplyLacksMemory(lackingBytes) : $"ERR reply exceeds kv.limits.reply ({limit} bytes)";
+
+    public static string ReplyLacksMemory(long bytes) =>
+        $"ERR reply exceeds the free memory of the node ({bytes} bytes needed); read fewer values at once";
 
     public static string PatternTooLong(int length) =>
         $"ERR pattern of {length} bytes exceeds the limit of {GlobPattern.MaxBytes} bytes";

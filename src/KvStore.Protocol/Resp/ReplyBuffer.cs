@@ -171,19 +171,38 @@ public sealed class ReplyBuffer
         header[..length].CopyTo(_bytes.AsSpan(mark));
     }
 
+    /// <summary>Within a long reply, makes room for a nested one that is too short to ask the claim itself.</summary>
+    /// <exception cref="ReplyTooLongException">The node lacks the memory.</exception>
+    internal void ReserveForNested()
+    {
+        var replyBytes = Length - ReplyStart;
+        // Near the limit the nested reply must grow the buffer itself, since that is when the limit is checked.
+        var isNearLimit = replyBytes > _maxReplyBytes - RetainedBytes;
+        if (replyBytes > RetainedBytes && !isNearLimit && _bytes.Length - Length < RetainedBytes)
+            EnlargeIfAdmitted(RetainedBytes, isDirect: false);
+    }
+
     [MethodImpl(MethodImplOptions.NoInlining)]
     private void Grow(int count)
     {
         var needed = (long)Length + count;
         ThrowIfTooLong(needed - ReplyStart);
-        var (size, isLong) = (SizeFor(needed), needed - ReplyStart > RetainedBytes);
-        if (isLong)
-            Claim?.Admit(size, count, isDirect: _limitedFrom is null);
+        if (needed - ReplyStart > RetainedBytes)
+            EnlargeIfAdmitted(count, isDirect: _limitedFrom is null);
+        else
+            Enlarge(needed);
+    }
+
+    private void EnlargeIfAdmitted(int count, bool isDirect)
+    {
+        var needed = (long)Length + count;
+        var size = SizeFor(needed);
+        Claim?.Admit(size, count, isDirect);
         try
         {
             Enlarge(needed);
         }
-        catch (OutOfMemoryException) when (isLong)
+        catch (OutOfMemoryException)
         {
             // The heap may be full of things that no budget counts. The buffer is intact, so only this reply fails.
             throw new ReplyTooLongException { LackingBytes = size };

@@ -33,7 +33,10 @@ public sealed partial class ReplyWriter
         return outer;
     }
 
-    /// <summary>Ends it, and goes on with the outer one.</summary>
+    /// <inheritdoc cref="ReplyBuffer.ReserveForNested"/>
+    public void ReserveForNested() => _buffer.ReserveForNested();
+
+    /// <summary>Ends a nested reply, and goes on with the outer one.</summary>
     public void EndNested(OuterReply outer)
     {
         _buffer.EndNested(outer.Place);

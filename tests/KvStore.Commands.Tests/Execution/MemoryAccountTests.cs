@@ -39,6 +39,7 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
     [InlineData("ZUNION 1 set")]
     [InlineData("ZDIFFSTORE other 1 set")]
     [InlineData("ZINTER 1 set")]
+    [InlineData("GEOSEARCHSTORE other places FROMLONLAT 1 1 BYRADIUS 1 km")]
     public void A_command_that_cannot_fit_is_refused_and_changes_nothing(string command) =>
         ShouldBeRefused([command], "-OOM the request ");
 
@@ -97,6 +98,36 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
 
         store.Resp(["MGET", .. Enumerable.Repeat("k", 2 * Values)])
             .ShouldStartWith("-ERR reply exceeds the free memory of the node");
+    }
+
+    [Theory]
+    [InlineData("GET other")]
+    [InlineData("SET other v")]
+    public void A_transaction_whose_short_replies_add_up_beyond_the_memory_is_discarded(string first)
+    {
+        using var store = new TestStore(settings: Small, memory: new());
+        store.Batch.Output.Claim = new ReplyClaim(store.Parts.Memory, store.Batch, store.Session);
+        store.Resp("SET", "k", Long);
+        foreach (var command in (string[])["MULTI", first, .. Enumerable.Repeat("GET k", 2 * Values)])
+            store.Resp(command.Split(' '));
+
+        store.Resp("EXEC").ShouldStartWith("-EXECABORT Transaction discarded because of: reply exceeds the free");
+
+        store.Resp("EXISTS", "other").ShouldBe(":0\r\n");
+    }
+
+    [Fact]
+    public void A_write_that_the_log_has_no_room_for_is_refused()
+    {
+        using var store = new TestStore(settings: Small with { MachineMemoryBytes = 8L << 30 });
+        foreach (var i in Numbers)
+            store.Resp("HSET", "hash", $"{i}", Long);
+        store.Replica.Data.Writes.ObserveDisk(new(CeilingBytes: 1 << 30) { WriteBytes = 4 << 20 });
+
+        store.Resp("RENAME", "hash", "other").ShouldContain("that this node's disk has room for; not applied");
+
+        store.Replica.Data.Writes.ObserveDisk(new(CeilingBytes: 1 << 30) { WriteBytes = 16 << 20 });
+        store.Resp("RENAME", "hash", "other").ShouldBe("+OK\r\n");
     }
 
     [Fact]
@@ -174,6 +205,7 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
                 Store.Resp("APPEND", "chunks", Long);
                 Store.Resp("SET", $"s{i}", Long);
                 Store.Resp("SADD", "set", $"{i}{Long}");
+                Store.Resp("GEOADD", "places", "1", "1", $"{i}{Long}");
                 Store.Resp("RPUSH", "list", $"{i}");
                 Store.Resp("JSON.SET", $"d{i}", "$", $"{{\"n\":0,\"text\":\"{Long}\"}}");
             }

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.SortedSets;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
@@ -9,6 +10,9 @@ namespace KvStore.Commands.Families.Geo;
 /// <summary>GEOSEARCH and GEORADIUS in all their forms.</summary>
 internal static class GeoSearch
 {
+    /// <summary>A match takes 16 bytes, in a full list and in one of twice the size.</summary>
+    private const long GrowthBytes = 3 * 16;
+
     public static CommandMethod Of(GeoForm form) => (ref CommandContext context) =>
     {
         var source = form == GeoForm.SearchAndStore ? 2 : 1;
@@ -16,7 +20,7 @@ internal static class GeoSearch
         if (!query.TryRead(ref context))
             return;
         var places = context.Keyspace.SortedSets.Members(context[source]);
-        var found = CollectionsMarshal.AsSpan(Find(places, query));
+        var found = CollectionsMarshal.AsSpan(Find(places, query, context.Keyspace));
         if (query.Order != 0)
             found.Sort();
         if (query.Count > 0 && query.Count < found.Length)
@@ -24,11 +28,11 @@ internal static class GeoSearch
         if (query.Destination == 0)
             Write(context.Reply, places, found, query);
         else
-            CombineCommands.Store(ref context, Copy(places, found, query), query.Destination);
+            CombineCommands.Store(ref context, Copy(places, found, query, new(context.Keyspace)), query.Destination);
     };
 
     // Gives ranks, so that only the names of the results are read. A distance is negative for a descending order.
-    private static List<(double Meters, int Rank)> Find(MemberList places, GeoQuery query)
+    private static List<(double Meters, int Rank)> Find(MemberList places, GeoQuery query, IKeyspace keyspace)
     {
         List<(double Meters, int Rank)> found = [];
         Span<byte> bound = stackalloc byte[Score.Size];
@@ -41,6 +45,8 @@ internal static class GeoSearch
                 var score = Score.Read(place.Value);
                 if (score >= end)
                     break;
+                if (found.Count == found.Capacity)
+                    keyspace.Account.Charge(found.Count * GrowthBytes);
                 if (area.Contains(GeoPoint.OfScore(score), out var meters))
                     found.Add((query.Order < 0 ? -meters : meters, rank));
                 if (query.TakesAny && found.Count == query.Count)
@@ -73,14 +79,14 @@ internal static class GeoSearch
     }
 
     private static List<(byte[] Name, byte[] Value)> Copy(
-        MemberList places, ReadOnlySpan<(double Meters, int Rank)> found, GeoQuery query)
+        MemberList places, ReadOnlySpan<(double Meters, int Rank)> found, GeoQuery query, CopiedMembers copies)
     {
         var members = new List<(byte[] Name, byte[] Value)>(found.Length);
         foreach (var (meters, rank) in found)
         {
             var place = places[rank];
             var score = query.StoresDistance ? Math.Abs(meters) / query.UnitMeters : Score.Read(place.Value);
-            members.Add((place.Name.ToArray(), Score.ToArray(score)));
+            members.Add((copies.Copy(place.Name), Score.ToArray(score)));
         }
 
         return members;

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Transactions;
 
@@ -63,8 +64,15 @@ internal static class TransactionCommands
         var database = session.Database;
         reply.Array(transaction.Count);
         var isUndoable = transaction.MayWrite && running.TryBegin();
+        string? refusal = null;
         foreach (ref readonly var command in transaction.Commands)
         {
+            refusal = RefusalByMemory(reply);
+            if (refusal is not null)
+                running.Exceed(refusal);
+            // One that has committed some of its writes must run to its end.
+            if (isUndoable ? running.Excess is not null : refusal is not null)
+                break;
             // HELLO may have changed it.
             reply.SwitchTo(session.Format);
             context.Executor.CallInTransaction(
@@ -72,7 +80,7 @@ internal static class TransactionCommands
             if (running.Excess is not null)
                 break;
         }
-        if (isUndoable && running.End() is { } excess)
+        if ((isUndoable ? running.End() : refusal) is { } excess)
         {
             session.Database = database;
             reply.Rollback();
@@ -80,5 +88,19 @@ internal static class TransactionCommands
         }
         // What follows in the batch is for the database that a SELECT in the transaction may have chosen.
         context.Select(context.Session.Database);
+    }
+
+    // Many short replies add up to a long one.
+    private static string? RefusalByMemory(ReplyWriter reply)
+    {
+        try
+        {
+            reply.ReserveForNested();
+            return null;
+        }
+        catch (ReplyTooLongException error)
+        {
+            return Errors.ReplyLacksMemory(error.LackingBytes);
+        }
     }
 }
