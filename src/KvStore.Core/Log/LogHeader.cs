@@ -84,7 +84,7 @@ public readonly record struct LogHeader(
         if (bytes.Length < Size || !bytes[..VersionAt].SequenceEqual(Magic(kind)))
             return false;
         var version = BinaryPrimitives.ReadInt32LittleEndian(bytes[VersionAt..]);
-        if (version > LogFormat.Version)
+        if (version > LogFormat.Version && !HasDamagedVersion(bytes))
         {
             throw new CorruptLogException(
                 name,
@@ -127,6 +127,20 @@ public readonly record struct LogHeader(
         return file.Read(0, bytes) == Size && BinaryPrimitives.ReadUInt32LittleEndian(bytes[CrcAt..]) == Crc(bytes)
             ? new ReplicaId(BinaryPrimitives.ReadUInt64LittleEndian(bytes[20..]))
             : null;
+    }
+
+    // A later format may have its checksum elsewhere. But if ours fits a known version, only that field has changed.
+    private static bool HasDamagedVersion(ReadOnlySpan<byte> bytes)
+    {
+        Span<byte> mended = stackalloc byte[Size];
+        bytes[..Size].CopyTo(mended);
+        for (var version = 1; version <= LogFormat.Version; version++)
+        {
+            BinaryPrimitives.WriteInt32LittleEndian(mended[VersionAt..], version);
+            if (BinaryPrimitives.ReadUInt32LittleEndian(mended[CrcAt..]) == Crc(mended))
+                return true;
+        }
+        return false;
     }
 
     private static ReadOnlySpan<byte> Magic(LogFileKind kind) =>

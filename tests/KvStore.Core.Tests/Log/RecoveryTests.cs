@@ -97,10 +97,27 @@ public sealed class RecoveryTests
     {
         Fill(segments: 1);
         var bytes = _disk.Read(LogFormat.SegmentName(1));
-        bytes[8] = LogFormat.Version + 1;
+        new LogHeader(LogFileKind.Segment, 1, new(0xabcd), default) { Version = LogFormat.Version + 1 }
+            .ToArray().CopyTo(bytes, 0);
         _disk.Put(LogFormat.SegmentName(1), bytes);
         Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk, acceptDamage: true)).Message.ShouldContain(
             "it has format version 9, but this release supports versions up to 8");
+    }
+
+    [Fact]
+    public void A_flipped_bit_in_the_version_is_damage_and_no_later_release()
+    {
+        Fill(segments: 2);
+        var name = LogFormat.SegmentName(1);
+        var intact = _disk.Read(name).ToArray();
+        for (var bit = 0; bit < 32; bit++)
+        {
+            var bytes = intact.ToArray();
+            bytes[8 + (bit / 8)] ^= (byte)(1 << (bit % 8));
+            _disk.Put(name, bytes);
+
+            Should.Throw<CorruptLogException>(() => TestLog.Recover(_disk)).Message.ShouldNotContain("release");
+        }
     }
 
     [Fact]

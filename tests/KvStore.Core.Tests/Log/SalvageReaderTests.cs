@@ -25,7 +25,6 @@ public sealed class SalvageReaderTests
     {
         foreach (var name in _log.Disk.Files)
         {
-            // This stride misses the format version, whose damage looks like a newer release.
             for (var at = 0; at < _log.Disk.Read(name).Length; at += 13)
             {
                 var (disk, bytes) = (_log.Disk.Killed(), _log.Disk.Read(name));

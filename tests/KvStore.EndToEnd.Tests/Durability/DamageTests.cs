@@ -175,7 +175,7 @@ public sealed class DamageTests
                 System.Text.Encoding.ASCII.GetString(bytes)
                     .Replace("version 1", "version 7", StringComparison.Ordinal));
         else
-            bytes[8] = 99;
+            (bytes[8], bytes[60]) = (99, (byte)~bytes[60]); // With the old checksum it would be damage.
         await File.WriteAllBytesAsync(path, bytes);
 
         await ShouldNotStartAsync(files, says);
