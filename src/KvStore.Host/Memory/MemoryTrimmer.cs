@@ -38,6 +38,8 @@ internal sealed class MemoryTrimmer : IDisposable
         _timer = time.CreateTimer(static trimmer => ((MemoryTrimmer)trimmer!).Check(), this, Interval, Interval);
     }
 
+    private static bool IsHeapSmall => ProcessHeap.Current.SizeBytes <= MaxCompactedBytes;
+
     public void Dispose() => _timer.Dispose();
 
     /// <summary>The shared pool has no way to clear it, and drops arrays only over many full collections.</summary>
@@ -50,6 +52,15 @@ internal sealed class MemoryTrimmer : IDisposable
             while (GC.GetAllocatedBytesForCurrentThread() - before < size)
                 _ = pool.Rent(size);
         }
+    }
+
+    /// <summary>Gives the heap's garbage back: at once if the heap is small, and otherwise in the background.</summary>
+    internal static void Collect()
+    {
+        if (IsHeapSmall)
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        else
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
     }
 
     private Activity ActivityOf(NodeStatus status) => new(
@@ -81,18 +92,13 @@ internal sealed class MemoryTrimmer : IDisposable
 
     private void Trim()
     {
-        var isSmall = ProcessHeap.Current.SizeBytes <= MaxCompactedBytes;
+        var isSmall = IsHeapSmall;
         Empty(ArrayPool<byte>.Shared);
-        if (!isSmall && !_hasCollectedInBackground)
-        {
-            // Most of it may be garbage. The next check sees what is left.
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
-            _hasCollectedInBackground = true;
-            return;
-        }
-        if (isSmall)
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        _hasCollectedInBackground = false;
-        _schedule.OnTrimmed();
+        if (isSmall || !_hasCollectedInBackground)
+            Collect();
+        // Most of a large heap may be garbage. The next check sees what is left.
+        _hasCollectedInBackground = !isSmall && !_hasCollectedInBackground;
+        if (!_hasCollectedInBackground)
+            _schedule.OnTrimmed();
     }
 }
