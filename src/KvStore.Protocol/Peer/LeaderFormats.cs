@@ -12,7 +12,7 @@ namespace KvStore.Protocol.Peer;
 /// disk  replica 8, condition 1, delay-ms 8, is-stuck 1, asks-peers 1
 /// reach replica 8, receiver 8, sequence 8, sent 8, echo 8, state 1, is in core 1, coverage 4 × 4, followers 4,
 ///       majority leader 8, voters; from protocol 17: receiver lags 1, sender is busy 1, backlog-ms 8,
-///       memory ceiling 8; from protocol 19: disk ceiling 8, longest write 8
+///       memory ceiling 8; from protocol 19: disk ceiling 8, longest write 8, has fixed ceiling 1
 /// </code>
 /// </summary>
 internal static class LeaderFormats
@@ -69,6 +69,7 @@ internal static class LeaderFormats
             return;
         to.Int64(verdict.DiskCeilingBytes);
         to.Int64(verdict.WriteBytes);
+        to.Flag(verdict.HasFixedCeiling);
     }
 
     private static ReachReport ReadReport(ref ByteReader from) => new(
@@ -81,7 +82,12 @@ internal static class LeaderFormats
     private static HealthVerdict ReadVerdict(ref ByteReader from)
     {
         var verdict = new HealthVerdict(from.Flag(), from.Flag(), from.Number(), from.Number());
-        return from.IsEmpty ? verdict : verdict with { DiskCeilingBytes = from.Number(), WriteBytes = from.Number() };
+        if (from.IsEmpty)
+            return verdict;
+        return verdict with
+        {
+            DiskCeilingBytes = from.Number(), WriteBytes = from.Number(), HasFixedCeiling = from.Flag(),
+        };
     }
 
     private static Reach ReadReach(ref ByteReader from) => new(

@@ -33,26 +33,33 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
     public bool IsExceeded => Bytes is > 0 and var bytes && keyspace.MemoryBytes > bytes
         && keyspace.MemoryBytes > bytes + tombstones.MostExemptBytes;
 
-    /// <summary>Exchanges ceilings with the group. An absent peer restricts nobody.</summary>
+    /// <summary>Exchanges ceilings with the group.</summary>
     public void Tick(HealthTracker health)
     {
         var (own, cold) = (OwnBytes(), keyspace.ColdBytes);
         // As if further data were as cold as the present. That is exact when the memory is full.
         health.CeilingBytes = own + (long)((double)cold * own / keyspace.MemoryBytes);
-        var peer = LowestOf(health, static verdict => verdict.CeilingBytes);
+        health.HasFixedCeiling = keyspace.Cold.Files is null;
+        // The ceiling of a peer with cold values rises with them, so an old report of it says nothing.
+        var peer = LowestOf(
+            health, static (verdict, isCurrent) => isCurrent || verdict.HasFixedCeiling ? verdict.CeilingBytes : 0);
         var isPeerLower = peer.Bytes > 0 && (own == 0 || peer.Bytes - cold < own);
         (LowestBytes, Node) = isPeerLower ? (Math.Max(1, peer.Bytes - cold), peer.Node) : (own, context.Identity.Name);
         health.DiskCeilingBytes = Disk.ReportedBytes;
-        Disk.Tick(LowestOf(health, static verdict => verdict.DiskCeilingBytes));
+        Disk.Tick(LowestOf(health, static (verdict, _) => verdict.DiskCeilingBytes));
     }
 
-    private static (long Bytes, string Node) LowestOf(HealthTracker health, Func<HealthVerdict, long> ceilingOf)
+    // An absent peer does not restrict a majority. But what a minority writes, the majority must apply later.
+    private static (long Bytes, string Node) LowestOf(HealthTracker health, Func<HealthVerdict, bool, long> ceilingOf)
     {
         var lowest = (Bytes: 0L, Node: "");
+        var isCutOff = health.Own == HealthState.Absent;
         foreach (var peer in health.All)
         {
-            if (peer is { IsInGroup: true, IsPresent: true, Trips.Last.Verdict: { } verdict }
-                && ceilingOf(verdict) is > 0 and var bytes && (lowest.Bytes == 0 || bytes < lowest.Bytes))
+            var isCurrent = peer is { IsPresent: true, Trips.Last.Verdict: not null };
+            if (peer is not { IsInGroup: true, LastVerdict: { } verdict } || !(isCurrent || isCutOff))
+                continue;
+            if (ceilingOf(verdict, isCurrent) is > 0 and var bytes && (lowest.Bytes == 0 || bytes < lowest.Bytes))
                 lowest = (bytes, peer.Name);
         }
         return lowest;

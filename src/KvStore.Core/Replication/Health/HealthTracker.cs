@@ -59,6 +59,9 @@ public sealed class HealthTracker
     /// <summary>This replica's <see cref="HealthVerdict.DiskCeilingBytes"/>.</summary>
     internal long DiskCeilingBytes { get; set; }
 
+    /// <summary>This replica's <see cref="HealthVerdict.HasFixedCeiling"/>.</summary>
+    internal bool HasFixedCeiling { get; set; }
+
     /// <summary>This replica's <see cref="HealthVerdict.WriteBytes"/>.</summary>
     internal long WriteBytes { get; set; }
 
@@ -236,9 +239,9 @@ public sealed class HealthTracker
 
     private void Send(PeerHealth node)
     {
-        var (diskBytes, writeBytes) =
-            _context.ActiveProtocol >= ProtocolVersion.SafeTogether ? (DiskCeilingBytes, WriteBytes) : (0L, 0L);
-        var verdict = new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes, diskBytes, writeBytes);
+        var verdict = _context.ActiveProtocol >= ProtocolVersion.SafeTogether
+            ? new(node.Lags, IsBusy, _backlogMs, CeilingBytes, DiskCeilingBytes, WriteBytes, HasFixedCeiling)
+            : new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes);
         if (node.Exchange is { } trips && IsProbing)
             _context.Outbox.SendWithoutData(node.Node, trips.Next(_sent.Reach, _sent.Voters, verdict));
     }

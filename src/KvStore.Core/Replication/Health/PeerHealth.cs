@@ -91,6 +91,9 @@ public sealed class PeerHealth
     /// <summary>Its cluster member; null once that is removed, or runs another incarnation.</summary>
     internal string? Member { get; set; }
 
+    /// <summary>Its limits as it last reported them, however long ago.</summary>
+    internal HealthVerdict? LastVerdict { get; private set; }
+
     internal bool IsInGroup => _statusMs is not null;
 
     /// <summary>True if its last status offered to lead this database.</summary>
@@ -182,6 +185,7 @@ public sealed class PeerHealth
     /// <param name="ownLogMoves">Whether this replica's last sync was quick.</param>
     internal void Judge(long passedMs, HealthState own, long usualMs, bool ownLogMoves)
     {
+        LastVerdict = Trips?.Last?.Verdict ?? LastVerdict;
         IsStuck = Disk is { IsStuck: true } && ownLogMoves;
         var isSlow = own == HealthState.Healthy && !_context.IsUneven
             && (IsBusy ? BacklogMs : DelayMs) > (HealthTimes.SlowFactor * usualMs) + Times.JitterMs;

@@ -234,6 +234,18 @@ public sealed class MemoryLimitTests
         large.Writes.MakeRoom().ShouldBeTrue();
     }
 
+    [Fact]
+    public void A_replica_that_is_cut_off_keeps_to_the_ceiling_of_its_majority()
+    {
+        using var cluster = Machines(8 * Limit, 8 * Limit, Limit);
+        var large = cluster.Replicas[0];
+
+        cluster.Loses = (from, to, _) => from == large.Incarnation || to == large.Incarnation;
+        cluster.Run(10_000);
+
+        large.Status.MemoryCeiling.ShouldBe((Limit, "m2"));
+    }
+
     private static ReplicaCluster Machines(params long[] capacities)
     {
         var cluster = new ReplicaCluster(0, new() { Eviction = EvictionPolicy.AllKeysLru });
