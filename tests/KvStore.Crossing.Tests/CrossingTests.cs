@@ -14,11 +14,12 @@ public sealed class CrossingTests(ITestOutputHelper output)
 {
     /// <summary>
     /// <c>KV_CROSSING_SEEDS</c> is their number from <c>KV_SEED</c> on, or a list with commas. The default ones rename
-    /// a huge key, replay patched documents, return with much data and fill a disk. They must find this test's mutants.
+    /// a huge key, replay patched documents, return with much data, and fill a disk in several ways. They must find
+    /// this test's mutants.
     /// </summary>
     public static TheoryData<int> Seeds => Environment.GetEnvironmentVariable("KV_CROSSING_SEEDS") switch
     {
-        null or "" => [6, 26, 50, 436],
+        null or "" => [6, 26, 50, 436, 1110, 1124, 3041, 3130],
         var list when list.Contains(',') => [.. list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Number)],
         var count => [.. Enumerable.Range(TestSeed.Value, Number(count))],
     };

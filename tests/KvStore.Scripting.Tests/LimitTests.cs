@@ -132,6 +132,19 @@ public sealed class LimitTests : IDisposable
     }
 
     [Fact]
+    public void A_script_gets_no_more_memory_than_a_small_node_has_for_a_request()
+    {
+        using var scripts = Scripts.Create();
+        using var store = new TestStore(settings: new() { MachineMemoryBytes = 64 << 20 }, scripts: scripts);
+        store.Replica.Tick();
+        const string script = "local t = {} for i = 1, ARGV[1] do t[i] = string.rep('x', 1000) .. i end return #t";
+
+        store.Resp("EVAL", script, "0", "20000").ShouldStartWith("-ERR not enough memory (the node has ");
+
+        store.Resp("EVAL", script, "0", "1000").ShouldBe(":1000\r\n");
+    }
+
+    [Fact]
     public void A_table_within_itself_is_answered_to_a_depth()
     {
         var store = Store(NoTimeLimit, out _);

@@ -226,13 +226,23 @@ internal sealed partial class Admission(
         if (checks.Has(Checks.Node)
             && (place.IsInGroup ? RefusalByNode(spec, in state) : state.ClosedTo(spec)) is { } refusal)
             return Verdict.Refuse(refusal);
-        if (!state.TakesAll && place.IsInGroup && spec.NeedsRoom
-            && _writes.Account.RefusalOfArguments(SizeOf(context.Arguments)) is { } tooLarge)
+        var mayBeLarge = !state.TakesAll || spec.Role == TransactionRole.Executes;
+        if (mayBeLarge && RefusalByMemory(place, spec, in context) is { } tooLarge)
             return Reject(tooLarge, spec.Role);
         return place.IsInGroup && checks.Has(Checks.OwnLevel)
             && CommandLevels.RefusalOf(spec, context.Arguments, context.Session.Levels) is { } unsupported
                 ? Verdict.Refuse(unsupported, spec.Role)
                 : null;
+    }
+
+    // The copies of a large request: for the node or round that runs it, and for the log.
+    private string? RefusalByMemory(Place place, CommandSpec spec, ref readonly CommandContext context)
+    {
+        var bytes = SizeOf(context.Arguments);
+        var isSent = place.Kind != VerdictKind.Run && context.Session.Continuation is null;
+        var sentBytes = bytes + (spec.Role == TransactionRole.Executes ? context.Session.QueuedBytes : 0);
+        return (isSent ? _writes.Account.RefusalOfForwarding(sentBytes) : null)
+            ?? (place.IsInGroup && spec.NeedsRoom ? _writes.Account.RefusalOfArguments(bytes) : null);
     }
 
     private Verdict DecideOnQueueing(
@@ -246,6 +256,8 @@ internal sealed partial class Admission(
             : bytes > limits().MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits()).Message
             : null;
         refusal ??= isRouted || !spec.NeedsRoom ? null : _writes.Account.RefusalOfArguments(bytes);
+        if (bytes > RequestLimits.LargeRequestBytes && bytes > _writes.Account.LongestRequestBytes)
+            refusal ??= RequestError.LacksMemory(_writes.Account.LongestRequestBytes).Message;
         // Permissions are checked when a command is queued, and again when it runs.
         if (spec.Name == "select" && AsciiInteger.TryParse(arguments[1], out var index) && index == (int)index)
             transaction.Database = (int)index;

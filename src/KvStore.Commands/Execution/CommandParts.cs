@@ -85,6 +85,7 @@ public sealed class CommandParts
         {
             (field = value).AddGauge(() => Waiters.Bytes + Tracking.Table.Bytes + Connections.Stages.Bytes);
             value.RoomBytes = () => Views.Replica.Writes.Account.RoomBytes;
+            value.LongestRequestBytes = () => Views.Replica.Writes.Account.LongestRequestBytes;
         }
     } = new();
 

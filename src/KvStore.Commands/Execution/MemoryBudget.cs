@@ -78,6 +78,9 @@ public sealed class MemoryBudget
     /// <summary>The input of the one pipeline that may exceed its share.</summary>
     public long PipelineBytes => LimitBytes / 2;
 
+    /// <summary>Returns the longest request that the node has the memory to receive.</summary>
+    public Func<long> LongestRequestBytes { get; internal set; } = static () => long.MaxValue;
+
     /// <summary>Returns the replies that wait in links to other nodes. Used on the store's turn.</summary>
     internal Func<long> LinkBytes { get; set; } = static () => 0;
 

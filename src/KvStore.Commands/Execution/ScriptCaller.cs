@@ -14,6 +14,7 @@ internal sealed class ScriptCaller : IScriptCaller
     private readonly CommandTable _table;
     private readonly IUsers _users;
     private readonly LongScripts _longScripts;
+    private readonly MemoryAccount _account;
     private readonly ReplyBuffer _output;
     private readonly ReplyWriter _reply;
     private readonly ScriptScope _scope = new();
@@ -24,7 +25,7 @@ internal sealed class ScriptCaller : IScriptCaller
         RequestLimits limits, LongScripts longScripts, MemoryAccount account)
     {
         (_executor, _admission, _running, _table, _users) = (executor, admission, running, table, users);
-        _longScripts = longScripts;
+        (_longScripts, _account) = (longScripts, account);
         _output = new ReplyBuffer(limits.MaxReplyBytes) { Claim = new ScriptReplyClaim(account) };
         _reply = new ReplyWriter(_output);
     }
@@ -37,6 +38,9 @@ internal sealed class ScriptCaller : IScriptCaller
 
     /// <inheritdoc/>
     public long BusyAfterMs => _longScripts.ThresholdMs;
+
+    /// <summary>The other half is for its calls.</summary>
+    public long RoomBytes => _account.RecentRoomBytes / 2;
 
     /// <inheritdoc/>
     public bool ServeOthers(long elapsedMs) => _longScripts.ServeOthers(_scope, elapsedMs);

@@ -60,6 +60,9 @@ public interface IScriptCaller
     /// <summary>After how long a script must begin to call <see cref="ServeOthers"/>; 0 for never.</summary>
     long BusyAfterMs { get; }
 
+    /// <summary>The memory that the node has for the script's own values.</summary>
+    long RoomBytes { get; }
+
     /// <summary>Answers other clients, between two commands of the script. False if one has killed it.</summary>
     bool ServeOthers(long elapsedMs);
 

@@ -61,6 +61,13 @@ sealed class ByteWriter(int capacity = ByteWriter.InitialBytes)
         return span;
     }
 
+    /// <summary>Grows once, for <paramref name="count"/> bytes that will be written in pieces.</summary>
+    public void Reserve(int count)
+    {
+        if (_bytes.Length - Length < count)
+            Grow(count);
+    }
+
     /// <summary>One byte.</summary>
     public void Byte(byte value) => Append(1)[0] = value;
 

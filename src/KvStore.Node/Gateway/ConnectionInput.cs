@@ -31,8 +31,11 @@ internal sealed partial class ConnectionInput(
     /// <summary>A send to a client that does read may stall for a moment too.</summary>
     private static readonly TimeSpan LeastStall = TimeSpan.FromMilliseconds(50);
 
-    private readonly RequestParser _parser =
-        new(gateway.Limits, commands) { IsRespOnly = gateway.Settings.IsRespOnly };
+    private readonly RequestParser _parser = new(gateway.Limits, commands)
+    {
+        IsRespOnly = gateway.Settings.IsRespOnly,
+        RoomBytes = () => gateway.Clients.Memory.LongestRequestBytes(),
+    };
 
     private readonly List<Received> _chunks = [];
 

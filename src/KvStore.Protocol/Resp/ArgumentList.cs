@@ -58,7 +58,8 @@ public sealed class ArgumentList
         _ranges = [];
     }
 
-    private void Reserve(long bytes, int arguments)
+    /// <summary>Makes room for so many more arguments, with so many bytes in all.</summary>
+    public void Reserve(long bytes, int arguments)
     {
         var needed = checked((int)(_length + bytes));
         // The options after a large value must not double the array.

@@ -108,6 +108,11 @@ public sealed record RequestError(RequestErrorKind Kind, string Message)
             RequestErrorKind.Limit,
             $"ERR request of at least {bytes} bytes exceeds kv.limits.request ({limits.MaxRequestBytes} bytes)");
 
+    /// <summary>A request or transaction is within the limits, but the node has no memory to receive it.</summary>
+    public static RequestError LacksMemory(long roomBytes) => new(
+        RequestErrorKind.Limit,
+        $"OOM the request is longer than the {roomBytes} bytes that this node has memory for; not applied");
+
     internal static RequestError LineTooLong(RequestLimits limits) =>
         new(RequestErrorKind.Limit, $"ERR line exceeds kv.limits.line ({limits.MaxLineBytes} bytes)");
 

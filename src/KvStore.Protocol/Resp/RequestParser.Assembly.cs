@@ -167,7 +167,11 @@ public sealed partial class RequestParser
     // The limit that an argument of this length would break, judged before a byte of it is kept.
     private RequestError? Refusal(long length) =>
         RequestError.OfArgument(_command, (int)(_announced - _awaited), (int)_announced, length, _limits)
-        ?? (_requestBytes > _limits.MaxRequestBytes ? RequestError.RequestTooLong(_requestBytes, _limits) : null);
+        ?? (_requestBytes > _limits.MaxRequestBytes ? RequestError.RequestTooLong(_requestBytes, _limits) : null)
+        ?? (_requestBytes > RequestLimits.LargeRequestBytes ? RefusalByMemory() : null);
+
+    private RequestError? RefusalByMemory() =>
+        RoomBytes() is var roomBytes && _requestBytes > roomBytes ? RequestError.LacksMemory(roomBytes) : null;
 
     // Answered at the header, since the client may never send the body. What it does send is skipped.
     private void Refuse(RequestError error, CommandBatch batch)

@@ -15,6 +15,9 @@ public sealed partial class RequestParser
     private bool _hasSentLine;
     private bool _hasSentBareLine;
 
+    /// <summary>Returns the longest request that there is memory for. It is asked only about large ones.</summary>
+    public Func<long> RoomBytes { get; init; } = static () => long.MaxValue;
+
     /// <summary>Lets go of the request in the making; the parser has <see cref="Failed"/> from then on.</summary>
     public void Abandon()
     {
@@ -48,6 +51,9 @@ public sealed partial class RequestParser
     private void GrowScratch(int needed, long expected)
     {
         var size = GrownBytes(needed, expected);
+        // A request that would fill more is refused.
+        if (size > RequestLimits.LargeRequestBytes)
+            size = (int)Math.Min(size, Math.Max(RoomBytes(), _partialBytes + Math.Max(expected, needed)));
         var grown = IsPooled(size) ? ArrayPool<byte>.Shared.Rent(size) : GC.AllocateUninitializedArray<byte>(size);
         _scratch.AsSpan(_scratchUsed, _partialBytes).CopyTo(grown);
         if (_scratchUsed == 0 && _scratch is not null && IsPooled(_scratch.Length))

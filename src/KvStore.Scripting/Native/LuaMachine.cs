@@ -50,7 +50,7 @@ internal sealed unsafe class LuaMachine : IDisposable
     public LuaMachine(TimeProvider time, long memoryLimit)
     {
         Clock = new(time);
-        _memoryLimit = memoryLimit;
+        LimitBytes = _memoryLimit = memoryLimit;
         _state = new LuaStateHandle(this);
         _memory = _state.Memory;
         Stack = new LuaStack(_state.DangerousGetHandle());
@@ -63,6 +63,9 @@ internal sealed unsafe class LuaMachine : IDisposable
 
     /// <summary>Bytes in use.</summary>
     public long MemoryBytes => _memory->Used;
+
+    /// <summary>The limit of the current or last call. It is lower than the setting if the node lacks memory.</summary>
+    public long LimitBytes { get; private set; }
 
     /// <inheritdoc cref="LuaMemory.Allocated"/>
     public long AllocatedBytes => _memory->Allocated;
@@ -174,7 +177,8 @@ internal sealed unsafe class LuaMachine : IDisposable
         Clock.Start(timeLimit, caller);
         _memory->Interval.Running = Stack.State;
         WatchTime(Stack.State);
-        _memory->Limit = isTrusted ? long.MaxValue : _memoryLimit;
+        LimitBytes = caller is null ? _memoryLimit : Math.Min(_memoryLimit, MemoryBytes + caller.RoomBytes);
+        _memory->Limit = isTrusted ? long.MaxValue : LimitBytes;
         var status = LuaApi.Call(Stack.State, arguments, results, handler, 0, 0);
         _memory->Limit = long.MaxValue;
         _memory->Interval.Running = 0;
@@ -194,7 +198,7 @@ internal sealed unsafe class LuaMachine : IDisposable
     public void Tidy()
     {
         _lastingBytes = Math.Min(_lastingBytes, MemoryBytes);
-        if (MemoryBytes - _lastingBytes < _memoryLimit / 4)
+        if (MemoryBytes - _lastingBytes < LimitBytes / 4)
             return;
         LuaApi.Collect(Stack.State, LuaApi.CollectAll);
         _lastingBytes = MemoryBytes;
@@ -213,12 +217,12 @@ internal sealed unsafe class LuaMachine : IDisposable
     /// <param name="more">Bytes that the function is about to take, in Lua or in a buffer of its own.</param>
     public void CheckMemory(long more = 0)
     {
-        if (_memory->Used + more <= _memoryLimit)
+        if (_memory->Used + more <= LimitBytes)
             return;
         // As in Lua's own allocations, garbage does not count. The collection takes long, so the clock is read next.
         LuaApi.Collect(Stack.State, LuaApi.CollectAll);
         _memory->Interval.End();
-        if (_memory->Used + more <= _memoryLimit)
+        if (_memory->Used + more <= LimitBytes)
             return;
         _memory->WasRefused = true;
         throw new LuaException(NotEnoughMemory);

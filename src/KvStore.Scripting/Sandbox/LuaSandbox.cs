@@ -67,7 +67,9 @@ internal sealed partial class LuaSandbox : IDisposable
 
     private LuaStack Stack => _machine.Stack;
 
-    private string OutOfMemory => $"ERR not enough memory (kv.scripts.memory is {_settings.MemoryBytes} bytes)";
+    private string OutOfMemory => _machine.LimitBytes < _settings.MemoryBytes
+        ? $"ERR not enough memory (the node has {_machine.LimitBytes} bytes for scripts)"
+        : $"ERR not enough memory (kv.scripts.memory is {_settings.MemoryBytes} bytes)";
 
     /// <inheritdoc/>
     public void Dispose() => _machine.Dispose();

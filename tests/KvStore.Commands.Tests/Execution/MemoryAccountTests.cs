@@ -59,6 +59,42 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
     }
 
     [Fact]
+    public void A_reply_that_exceeds_the_limit_is_refused_before_most_of_its_cold_values_are_read()
+    {
+        using var store = new TestStore(new() { MaxReplyBytes = 12 << 20 }, Small);
+        foreach (var i in Enumerable.Range(0, 2 * Values))
+            store.Resp("HSET", "hash", $"{i}", Long);
+
+        store.Resp("HVALS", "hash").ShouldContain("exceeds kv.limits.reply");
+
+        store.Replica.Cold.Counters.BlockingReads.ShouldBeLessThan(20);
+    }
+
+    [Fact]
+    public void A_transaction_is_not_queued_beyond_the_memory_even_if_it_writes_nothing()
+    {
+        using var store = new TestStore(settings: Small);
+        store.Replica.Tick();
+        store.Resp("MULTI");
+
+        var replies = Numbers.Select(_ => store.Resp("ECHO", Long)).ToList();
+
+        replies.First(static reply => reply != "+QUEUED\r\n").ShouldStartWith("-OOM the request is longer than");
+    }
+
+    [Fact]
+    public void A_request_that_cannot_be_forwarded_is_refused_before_it_is_copied()
+    {
+        using var nodes = TestGroups.OfDefaultGroup(Small, "n1", "n2");
+        nodes.Run(2_000);
+        var client = nodes.Connect("n1");
+        client.Resp("CONSISTENCY linearizable");
+        client.Resp(["MULTI", .. Numbers.Take(Values / 4).Select(static i => $"HDEL hash {i}{Long}")]);
+
+        client.Resp("EXEC").ShouldContain("longer than this node has memory to forward; not applied");
+    }
+
+    [Fact]
     public void A_copy_of_cold_values_is_refused_before_they_are_read()
     {
         var reads = _store.Replica.Cold.Counters.BlockingReads;

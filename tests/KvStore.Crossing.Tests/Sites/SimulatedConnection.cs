@@ -20,7 +20,9 @@ internal sealed class SimulatedConnection(
     NodeProcess process, RequestLimits limits, ClientSession session, Action<Func<bool>> runUntil)
     : ClientBatch(limits), IDisposable
 {
-    private readonly RequestParser _parser = new(limits, StoreCommands.Table);
+    private readonly RequestParser _parser =
+        new(limits, StoreCommands.Table) { RoomBytes = process.Budget!.LongestRequestBytes };
+
     private BatchStatus? _status;
 
     public override ClientSession Session => session;

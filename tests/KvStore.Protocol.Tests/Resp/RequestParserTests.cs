@@ -115,6 +115,23 @@ public sealed class RequestParserTests
     }
 
     [Fact]
+    public void A_request_beyond_the_memory_of_the_node_is_skipped_and_the_next_one_is_parsed()
+    {
+        var parser = new RequestParser(RequestLimits.Default, TestCommands.All) { RoomBytes = () => 2 << 20 };
+        var batch = new CommandBatch(RequestLimits.Default);
+        var argument = $"$100000\r\n{new string('v', 100_000)}\r\n";
+
+        parser.Parse(ParsedRequests.Bytes("*31\r\n$4\r\nECHO\r\n"), batch);
+        for (var i = 0; i < 30; i++)
+            parser.Parse(ParsedRequests.Bytes(argument), batch);
+        parser.Parse(ParsedRequests.Bytes("PING\r\n"), batch);
+
+        batch.Count.ShouldBe(2);
+        batch[0].Error.ShouldNotBeNull().Message.ShouldStartWith("OOM the request is longer than the 2097152 bytes");
+        batch[1].Error.ShouldBeNull();
+    }
+
+    [Fact]
     public void After_a_line_of_HTTP_the_parser_says_so_and_takes_nothing()
     {
         var parser = new RequestParser(RequestLimits.Default, TestCommands.All);

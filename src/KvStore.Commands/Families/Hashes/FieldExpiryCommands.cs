@@ -133,7 +133,7 @@ internal static class FieldExpiryCommands
             {
                 if (context.Keyspace.Hashes.TryGet(context[1], context[i], out var entry)
                     && seen?.Add(context[i].ToArray()) != false)
-                    meter.Bulk(context.Reply, entry.Value);
+                    meter.Value(context.Reply, entry);
                 else
                     context.Reply.Null();
             }

@@ -54,7 +54,7 @@ internal static class HashCommands
             for (var i = 2; i < context.Count; i++)
             {
                 if (context.Keyspace.Hashes.TryGet(context[1], context[i], out var entry))
-                    meter.Bulk(context.Reply, entry.Value);
+                    meter.Value(context.Reply, entry);
                 else
                     context.Reply.Null();
             }

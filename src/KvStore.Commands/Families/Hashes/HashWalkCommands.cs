@@ -66,7 +66,7 @@ internal static class HashWalkCommands
             if (parts.HasFlag(Parts.Fields))
                 _meter.Bulk(reply, key);
             if (parts.HasFlag(Parts.Values))
-                _meter.Bulk(reply, entry.Value);
+                _meter.Value(reply, entry);
         }
     }
 }

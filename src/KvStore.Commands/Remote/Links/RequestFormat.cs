@@ -71,6 +71,9 @@ internal static class RequestFormat
     /// <summary>Takes the place of the database unless the caller has the first 16 and no others.</summary>
     public const int HasFurtherDatabases = 0x3F;
 
+    /// <summary>A longer command is measured first, since buffers that double for it would triple its memory.</summary>
+    private const int ManyArguments = 64;
+
     /// <summary>Whether a command in a transaction runs on the callee. The rest concern the client's node.</summary>
     public static bool RunsRemotely(CommandSpec spec) =>
         spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
@@ -79,6 +82,8 @@ internal static class RequestFormat
 
     public static void WriteCommand(ByteWriter to, RequestArguments arguments)
     {
+        if (arguments.Count > ManyArguments)
+            to.Reserve(SizeOf(arguments));
         to.Int32(arguments.Count);
         for (var i = 0; i < arguments.Count; i++)
             to.Block(arguments[i]);
@@ -110,8 +115,27 @@ internal static class RequestFormat
         var (first, count) = (arguments.Count, from.Count(sizeof(int)));
         if (count == 0)
             throw from.Malformed("a command without a name");
+        if (count > ManyArguments)
+            arguments.Reserve(BytesOf(from, count), count);
         for (var i = 0; i < count; i++)
             arguments.Add(from.Take(from.Count(itemBytes: 1)));
         return arguments.Take(first, count);
+    }
+
+    private static int SizeOf(RequestArguments arguments)
+    {
+        var bytes = sizeof(int);
+        for (var i = 0; i < arguments.Count; i++)
+            bytes += sizeof(int) + arguments[i].Length;
+        return bytes;
+    }
+
+    // It reads ahead in a copy of the reader.
+    private static long BytesOf(ByteReader from, int count)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < count; i++)
+            bytes += from.Take(from.Count(itemBytes: 1)).Length;
+        return bytes;
     }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Cold;
 
@@ -37,6 +36,9 @@ public sealed class MemoryAccount
     /// <summary>Arguments are in memory already, and their message does not grow.</summary>
     private const int CopiesOfArguments = 3;
 
+    /// <summary>Its frame, a copy to repeat, its segments, and at the other end its frame and its arguments.</summary>
+    private const int CopiesOfForwarded = 5;
+
     /// <summary>The cold values that were read last, and as many that wait to be reused.</summary>
     private const long ColdReadBytes = 2L * RecentValues.MaxBytes;
 
@@ -49,8 +51,6 @@ public sealed class MemoryAccount
     private readonly MutationStream _stream;
     private readonly WriteScope _scope;
 
-    // The last report of each peer. One that is silent, perhaps busy with a large write, gets the next one too.
-    private readonly ConditionalWeakTable<PeerHealth, StrongBox<long>> _reports = [];
     private (long Bytes, string Node) _lowestPeer = (long.MaxValue, "");
     private bool _isPrepaid;
 
@@ -62,6 +62,13 @@ public sealed class MemoryAccount
 
     /// <summary>The memory for the running command; <see cref="long.MaxValue"/> if unknown.</summary>
     public long RoomBytes => Math.Max(0, RoomBesideData - TransactionBytes);
+
+    /// <summary>The memory for a request at the last tick, which is cheaper to read.</summary>
+    public long RecentRoomBytes { get; private set; } = long.MaxValue;
+
+    /// <summary>The longest request or transaction that the node has the memory to receive. Any thread.</summary>
+    public long LongestRequestBytes =>
+        Math.Max(_context.Settings.LongestMessageBytes, RecentRoomBytes / CopiesOfArguments);
 
     /// <summary>The longest write that every peer has memory for.</summary>
     public long PeerWriteBytes => _lowestPeer.Bytes;
@@ -117,6 +124,12 @@ public sealed class MemoryAccount
         return (isLong ? RefusalOfWrite(bytes * CopiesOfArguments / CopiesOfWrite) : null) ?? RefusalByDisk(bytes);
     }
 
+    /// <summary>Why a request of so many bytes cannot be sent to another node, or to a round; null if it can.</summary>
+    public string? RefusalOfForwarding(long bytes) =>
+        bytes > _context.Settings.LongestMessageBytes && bytes * CopiesOfForwarded > RoomBytes
+            ? Refusal("is longer than this node has memory to forward")
+            : null;
+
     /// <summary>Refuses nothing until the result is disposed, for writes whose total was checked before.</summary>
     public Prepayment Prepay()
     {
@@ -129,16 +142,15 @@ public sealed class MemoryAccount
     internal void Tick(HealthTracker health)
     {
         var settings = _context.Settings;
+        RecentRoomBytes = RoomBesideData;
         health.WriteBytes = settings.MachineMemoryBytes > 0
-            ? Math.Max(RoomBesideData / CopiesOfWrite, settings.LongestMessageBytes)
+            ? Math.Max(RecentRoomBytes / CopiesOfWrite, settings.LongestMessageBytes)
             : 0;
         _lowestPeer = (long.MaxValue, "");
+        // A peer that is silent, perhaps busy with a large write, gets the next one too.
         foreach (var peer in health.All)
         {
-            ref var bytes = ref _reports.GetOrCreateValue(peer).Value;
-            if (peer.Trips?.Last?.Verdict is { WriteBytes: > 0 } verdict)
-                bytes = verdict.WriteBytes;
-            if (peer.IsInGroup && bytes > 0 && bytes < _lowestPeer.Bytes)
+            if (peer is { IsInGroup: true, LastVerdict.WriteBytes: > 0 and var bytes } && bytes < _lowestPeer.Bytes)
                 _lowestPeer = (bytes, peer.Name);
         }
     }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using KvStore.Core.Memory;
 
 namespace KvStore.Core.Storage.Pages;
@@ -203,7 +204,8 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
         (offset, bound) = (0, median < members.Length ? members[median] >> 32 : 0);
         if (median == members.Length)
             return false;
-        var copy = codec.Scratch.Take(page->Length);
+        // A page of long values is split at every insertion, and its copies must not pile up as garbage.
+        var copy = new Span<byte>(NativeMemory.Alloc((nuint)page->Length), page->Length);
         var length = 0;
         foreach (var member in members)
         {
@@ -213,6 +215,7 @@ internal sealed unsafe class PageWriter(PageStore store, MemberCodec codec, ulon
             offset = member >> 32 < bound ? length : offset;
         }
         copy.CopyTo(new Span<byte>(view.Start, length));
+        NativeMemory.Free(Unsafe.AsPointer(ref copy[0]));
         return true;
     }
 
