@@ -7,6 +7,9 @@ namespace KvStore.Core.Backup;
 /// <summary>Writes the held writes of a returning replica as a backup.</summary>
 public static class HeldWritesWalk
 {
+    /// <summary>A part of a chunked string is in memory about five times while it is written.</summary>
+    private const int PartBytes = 1 << 20;
+
     /// <summary>Adds one write in each step, and yields its cost as <see cref="BackupWalk.Step"/> does.</summary>
     /// <param name="held">The writes.</param>
     /// <param name="backup">Its format must have deletions.</param>
@@ -52,7 +55,7 @@ public static class HeldWritesWalk
                 var chunk = chunks[at].Load();
                 StringPart.Add(part, newest.Version, chunk.Name.Span[^Chunks.NameBytes..], chunk.Value.Span);
             }
-            while (++at < chunks.Count && StringPart.HasRoom(part, longestValueBytes));
+            while (++at < chunks.Count && StringPart.HasRoom(part, Math.Min(longestValueBytes, PartBytes)));
             Chunks.NameOf(index, name.AsSpan(^Chunks.NameBytes));
             backup.Add(RecordOf(name, newest, StringPart.Complete(part, isLast: at == chunks.Count)));
             yield return 1;

@@ -40,6 +40,8 @@ internal sealed class PatchedDocuments(ReplicaContext context, Keyspace keyspace
         if (keyspace.Cold.Files is null || !keyspace.ColdEntries.TryFind(name, out _, out var entry)
             || !entry.Stored.IsCold)
             return;
+        if (context.Stage.IsRecovering)
+            keyspace.Cold.DropRecent();
         // The buffers of the earlier bases are free, and would otherwise become garbage.
         keyspace.Cold.BeginTurn();
         Add(name, entry.Length);

@@ -96,6 +96,9 @@ internal sealed partial class ColdReader(Keyspace keyspace) : IDisposable
             _recent.BeginTurn();
     }
 
+    /// <summary>Drops the values that were read last, because nobody will use them.</summary>
+    public void DropRecent() => _recent.DropBefore(long.MaxValue);
+
     public void Tick() => _recent.DropBefore(_time.GetTimestamp() - (KeptSeconds * _time.TimestampFrequency));
 
     public void Dispose() => Files?.Dispose();
