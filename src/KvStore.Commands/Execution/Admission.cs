@@ -235,16 +235,6 @@ internal sealed partial class Admission(
                 : null;
     }
 
-    // The copies of a large request: for the node or round that runs it, and for the log.
-    private string? RefusalByMemory(Place place, CommandSpec spec, ref readonly CommandContext context)
-    {
-        var bytes = SizeOf(context.Arguments);
-        var isSent = place.Kind != VerdictKind.Run && context.Session.Continuation is null;
-        var sentBytes = bytes + (spec.Role == TransactionRole.Executes ? context.Session.QueuedBytes : 0);
-        return (isSent ? _writes.Account.RefusalOfForwarding(sentBytes) : null)
-            ?? (place.IsInGroup && spec.NeedsRoom ? _writes.Account.RefusalOfArguments(bytes) : null);
-    }
-
     private Verdict DecideOnQueueing(
         CommandSpec spec, RequestArguments arguments, ClientSession session, Transaction transaction,
         ref readonly NodeState state)
@@ -255,9 +245,7 @@ internal sealed partial class Admission(
             : (isRouted ? state.ClosedTo(spec) : RefusalByNode(spec, in state)) is { } closed ? closed
             : bytes > limits().MaxTransactionBytes ? RequestError.TransactionTooLong(bytes, limits()).Message
             : null;
-        refusal ??= isRouted || !spec.NeedsRoom ? null : _writes.Account.RefusalOfArguments(bytes);
-        if (bytes > RequestLimits.LargeRequestBytes && bytes > _writes.Account.LongestRequestBytes)
-            refusal ??= RequestError.LacksMemory(_writes.Account.LongestRequestBytes).Message;
+        refusal ??= RefusalToQueue(bytes, isStoredHere: !isRouted && spec.NeedsRoom);
         // Permissions are checked when a command is queued, and again when it runs.
         if (spec.Name == "select" && AsciiInteger.TryParse(arguments[1], out var index) && index == (int)index)
             transaction.Database = (int)index;
@@ -280,14 +268,6 @@ internal sealed partial class Admission(
             // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
             _ => views.Replica.Definitions.IsRestoring || _groups.AwaitsUsers,
         };
-    }
-
-    private static long SizeOf(RequestArguments arguments)
-    {
-        var bytes = 0L;
-        for (var i = 0; i < arguments.Count; i++)
-            bytes += arguments[i].Length;
-        return bytes;
     }
 
     private string? Exceeding(string? refusal)
