@@ -20,6 +20,9 @@ internal sealed class SimulatedConnection(
     NodeProcess process, RequestLimits limits, ClientSession session, Action<Func<bool>> runUntil)
     : ClientBatch(limits), IDisposable
 {
+    /// <summary>A socket never delivers a large request at once, and the limits on those rely on that.</summary>
+    private const int ReadBytes = 512 * 1024;
+
     private readonly RequestParser _parser =
         new(limits, StoreCommands.Table) { RoomBytes = process.Budget!.LongestRequestBytes };
 
@@ -37,8 +40,9 @@ internal sealed class SimulatedConnection(
         Commands.Output.Claim ??= new ReplyClaim(process.Budget!, Commands, session);
         while (!input.IsEmpty)
         {
-            input = input[_parser.Parse(input, Commands)..];
-            Execute(output);
+            input = Parse(input);
+            if (Commands.Count > 0)
+                Execute(output);
             Commands.Reset();
             if (_status == BatchStatus.Close)
                 throw Closed(output);
@@ -61,6 +65,20 @@ internal sealed class SimulatedConnection(
     {
         var lastReply = Encoding.Latin1.GetString(output.ToArray()).TrimEnd().Split('\n')[^1];
         return new(Rule.Replies, $"the node has closed the connection after {lastReply}");
+    }
+
+    // Fills the batch, and returns the rest.
+    private ReadOnlyMemory<byte> Parse(ReadOnlyMemory<byte> input)
+    {
+        while (!input.IsEmpty && !Commands.IsFull)
+        {
+            var read = input[..Math.Min(input.Length, ReadBytes)];
+            var parsedBytes = _parser.Parse(read, Commands);
+            input = input[parsedBytes..];
+            if (parsedBytes < read.Length)
+                break;
+        }
+        return input;
     }
 
     private void Execute(MemoryStream output)
