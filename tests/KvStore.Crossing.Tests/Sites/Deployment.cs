@@ -76,8 +76,15 @@ internal sealed class Deployment(Plan plan, ISite site)
         .Select(group => Unsettled([.. group]))
         .FirstOrDefault(static missing => missing is not null));
 
-    // A node on a new disk serves before it has taken over its vote.
-    private bool KnowsAllVoters(int node) => Call(node, "KVDATA", "VOTERS").Items?.Count == plan.GroupSize
+    private static bool IsLiveVoter(RespValue replica)
+    {
+        var fields = replica.Items!.Chunk(2).Select(static pair => (pair[0].Text, pair[1].Text)).ToList();
+        return fields.Contains(("state", "live")) && fields.Contains(("votes", "1"));
+    }
+
+    // A node that has lost its data serves before it has taken over its vote.
+    private bool KnowsAllVoters(int node) =>
+        Call(node, "KVDATA", "REPLICAS").Items?.Count(IsLiveVoter) == plan.GroupSize
         && Call(node, "KVDATA", "VOTERS", "PENDING").Text is null;
 
     private string? Unsettled(int[] group)
