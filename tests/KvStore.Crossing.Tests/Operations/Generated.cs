@@ -39,7 +39,7 @@ internal sealed record Generated(int Node, int Database, Type Family, int Seed, 
         for (var batch = 0; batch < Batches; batch++)
         {
             var steps = Enumerable.Range(0, StepsPerBatch).Select(_ => (random.OneIn(8) ? keys : family).Next());
-            var suited = steps.Where(IsSuited).ToList();
+            var suited = steps.Where(step => IsSuited(step, trial.Plan)).ToList();
             trial.Replies.Run(Node, new(Database, suited, Wrapping) { Keys = CommandGenerator.Keys });
         }
     }
@@ -47,10 +47,12 @@ internal sealed record Generated(int Node, int Database, Type Family, int Seed, 
     protected override string Describe() =>
         $"{Family.Name} with seed {Seed} in database {Database}, in each {Wrapping} at n{Node + 1}";
 
-    private bool IsSuited(Step step) => step switch
+    private bool IsSuited(Step step, Plan plan) => step switch
     {
         // In a small list, Redis 7.4 cuts such an index to 32 bits.
         { Arguments: ["LSET", _, { Length: > 10 }, _] } => false,
+        // Without a source, Redis lets a user write a key that its patterns exclude.
+        { Arguments: ["PFMERGE", _] } => !plan.IsConfined,
         // A page has all keys only in a small database.
         { Arguments: ["SCAN", ..] } => false,
         { InTransaction: true } => Wrapping == Wrapping.Transaction,
