@@ -16,6 +16,9 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>Above the longest value before protocol 16, with its header. Shorter ones are never refused.</summary>
     private const int LargeValueBytes = (8 * 1024 * 1024) + 1024;
 
+    /// <summary>In its buffer, its frame and the link's segments, and again where those are joined.</summary>
+    private const long CopiesOfRemoteReply = 4;
+
     /// <summary>Fewer than the retries of a caller, which would blame a moving slot.</summary>
     private const int MaxHandBacks = 45;
 
@@ -64,7 +67,8 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     {
         var (canWait, isRemote) = (isDirect && IsRepeatable, session.Remote is not null);
         // No wait helps a reply that does not fit alone. Its earlier buffers and cold values are still on the heap.
-        if (sizeBytes > LargeValueBytes && sizeBytes + (3 * _outputBytes) > budget.RoomBytes())
+        var neededBytes = isRemote ? CopiesOfRemoteReply * sizeBytes : sizeBytes + (3 * _outputBytes);
+        if (sizeBytes > LargeValueBytes && neededBytes > budget.RoomBytes())
             throw new ReplyTooLongException { LackingBytes = sizeBytes };
         if (!isRemote && !IsPlainRead)
             _long = (Running, sizeBytes);

@@ -71,6 +71,17 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
     }
 
     [Fact]
+    public void A_reply_to_another_node_needs_room_for_its_copies()
+    {
+        using var nodes = TestGroups.OfDefaultGroup(Small with { MachineMemoryBytes = 200 << 20 }, "n1", "n2");
+        nodes.Run(2_000);
+        var client = nodes.Connect("n1");
+        client.Resp($"SETRANGE sparse {20 << 20} x", "CONSISTENCY linearizable", "MULTI", "SET other v", "GET sparse");
+
+        client.Resp("EXEC").ShouldContain("reply exceeds the free memory of the node");
+    }
+
+    [Fact]
     public void A_transaction_is_not_queued_beyond_the_memory_even_if_it_writes_nothing()
     {
         using var store = new TestStore(settings: Small);
