@@ -21,7 +21,7 @@ internal sealed class Shop
         "kind=nut name=Pecan p=8",
     ];
 
-    public Cursors Cursors { get; init; } = new(new TestTime(), seed: 1, _ => true);
+    public Cursors Cursors { get; init; } = new(new TestTime(), seed: 1, _ => true, long.MaxValue);
 
     public static string Written(Action<ReplyWriter> write, ReplyFormat format = ReplyFormat.Resp2, int limit = 1 << 24)
     {
