@@ -4,6 +4,7 @@ using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Types;
 using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Transfers;
 
@@ -12,8 +13,8 @@ internal static class DumpCommands
 {
     private const int MaxFrequency = 255;
 
-    /// <summary>Read from the disk or joined from chunks, in the payload, and in the reply.</summary>
-    private const int CopiesOfString = 3;
+    /// <summary>Read from the disk, and in the reply.</summary>
+    private const int CopiesOfString = 2;
 
     /// <summary>In a payload that grows by doubling, and in the reply.</summary>
     private const int CopiesOfCollection = 4;
@@ -24,7 +25,7 @@ internal static class DumpCommands
         {
             context.Reply.ThrowIfTooLong(entry.Length);
             context.Keyspace.Account.Charge((long)CopiesOfString * entry.Length);
-            context.Reply.Bulk(DumpPayload.OfString(entry.Value));
+            DumpString(context.Reply, entry);
             return;
         }
         if (type == KeyType.None)
@@ -84,6 +85,22 @@ internal static class DumpCommands
         else
             context.Keyspace.Store(context[1], value.Type, value.Members, expiresAtMs, value.Deadlines);
         context.Reply.Ok();
+    }
+
+    private static void DumpString(ReplyWriter reply, in StoredString value)
+    {
+        if (value.Length < Chunks.Bytes || reply.Format == ReplyFormat.Text)
+        {
+            reply.Bulk(DumpPayload.OfString(value.Value));
+            return;
+        }
+        // In place, since a script may dump many long strings in one turn.
+        var head = DumpPayload.Begin(DumpPayload.StringType);
+        RdbText.WriteLength(head, value.Length);
+        var payload = reply.BulkToFill(head.WrittenCount + value.Length + DumpPayload.FooterBytes);
+        head.WrittenSpan.CopyTo(payload);
+        value.CopyTo(offset: 0, payload.Slice(head.WrittenCount, value.Length));
+        DumpPayload.FillFooter(payload);
     }
 
     private static bool MayStore(ref CommandContext context, scoped DumpedValue value, DumpBudget budget)

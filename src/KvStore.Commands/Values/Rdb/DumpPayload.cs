@@ -53,12 +53,16 @@ internal static class DumpPayload
     /// <summary>Appends the version and the checksum, and returns the payload.</summary>
     public static ReadOnlySpan<byte> Seal(ArrayBufferWriter<byte> output, ushort version = FormatVersion)
     {
-        BinaryPrimitives.WriteUInt16LittleEndian(output.GetSpan(VersionBytes), version);
-        output.Advance(VersionBytes);
-        var checksum = Crc64.Of(output.WrittenSpan);
-        BinaryPrimitives.WriteUInt64LittleEndian(output.GetSpan(sizeof(ulong)), checksum);
-        output.Advance(sizeof(ulong));
+        output.Write(stackalloc byte[FooterBytes]);
+        FillFooter(MemoryMarshal.AsMemory(output.WrittenMemory).Span, version);
         return output.WrittenSpan;
+    }
+
+    /// <summary>Writes the version and the checksum into the last bytes of a payload.</summary>
+    public static void FillFooter(Span<byte> payload, ushort version = FormatVersion)
+    {
+        BinaryPrimitives.WriteUInt16LittleEndian(payload[^FooterBytes..], version);
+        BinaryPrimitives.WriteUInt64LittleEndian(payload[^sizeof(ulong)..], Crc64.Of(payload[..^sizeof(ulong)]));
     }
 }
 
