@@ -44,6 +44,19 @@ public sealed class MemoryAccountTests(MemoryAccountTests.Sample sample) : IClas
         ShouldBeRefused([command], "-OOM the request ");
 
     [Fact]
+    public void The_places_that_a_search_sorts_are_charged()
+    {
+        using var store = new TestStore(settings: new() { MachineMemoryBytes = 8 << 20 });
+        foreach (var batch in Enumerable.Range(0, 70_000).Chunk(1_000))
+            store.Resp(["GEOADD", "places", .. batch.SelectMany(static i => (string[])["1", "1", $"{i}"])]);
+        var search = "GEOSEARCH places FROMLONLAT 1 1 BYRADIUS 1 km COUNT 1".Split(' ');
+
+        store.Resp(search).ShouldStartWith("-OOM the request ");
+
+        store.Resp([.. search, "ANY"]).ShouldStartWith("*1");
+    }
+
+    [Fact]
     public void A_text_that_outgrows_its_document_is_refused() =>
         ShouldBeRefused([$"JSON.GET wide INDENT {Long} $"], "-OOM the request ");
 
