@@ -69,7 +69,7 @@ internal static class LeaderFormats
             return;
         to.Int64(verdict.DiskCeilingBytes);
         to.Int64(verdict.WriteBytes);
-        to.Flag(verdict.HasFixedCeiling);
+        to.Int64(verdict.HotCeilingBytes);
     }
 
     private static ReachReport ReadReport(ref ByteReader from) => new(
@@ -86,7 +86,7 @@ internal static class LeaderFormats
             return verdict;
         return verdict with
         {
-            DiskCeilingBytes = from.Number(), WriteBytes = from.Number(), HasFixedCeiling = from.Flag(),
+            DiskCeilingBytes = from.Number(), WriteBytes = from.Number(), HotCeilingBytes = from.Number(),
         };
     }
 

@@ -40,7 +40,7 @@ internal sealed class Contents : IDisposable
         Patched = new(context, Keyspace);
         Coolable = new(Keyspace);
         TombstoneBudget = new(context, this);
-        Ceiling = new(context, Keyspace, TombstoneBudget);
+        Ceiling = new(context, Keyspace, TombstoneBudget, Coolable);
     }
 
     public Keyspace Keyspace { get; }

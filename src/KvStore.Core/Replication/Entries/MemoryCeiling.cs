@@ -7,7 +7,8 @@ namespace KvStore.Core.Replication.Entries;
 /// so each replica reports its own ceiling, and all refuse their clients' writes at the lowest. Nothing is evicted.
 /// Replicas differ in their cold values, so a reported ceiling includes those.
 /// </summary>
-internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, TombstoneBudget tombstones)
+internal sealed class MemoryCeiling(
+    ReplicaContext context, Keyspace keyspace, TombstoneBudget tombstones, CoolableMemory coolable)
 {
     /// <summary>Holes in slabs, and the tombstones of deletions, may exceed the capacity by this part of it.</summary>
     private const int SlackPart = 16;
@@ -39,27 +40,36 @@ internal sealed class MemoryCeiling(ReplicaContext context, Keyspace keyspace, T
         var (own, cold) = (OwnBytes(), keyspace.ColdBytes);
         // As if further data were as cold as the present. That is exact when the memory is full.
         health.CeilingBytes = own + (long)((double)cold * own / keyspace.MemoryBytes);
-        health.HasFixedCeiling = keyspace.Cold.Files is null;
-        // The ceiling of a peer with cold values rises with them, so an old report of it says nothing.
-        var peer = LowestOf(
-            health, static (verdict, isCurrent) => isCurrent || verdict.HasFixedCeiling ? verdict.CeilingBytes : 0);
-        var isPeerLower = peer.Bytes > 0 && (own == 0 || peer.Bytes - cold < own);
-        (LowestBytes, Node) = isPeerLower ? (Math.Max(1, peer.Bytes - cold), peer.Node) : (own, context.Identity.Name);
+        health.HotCeilingBytes =
+            keyspace.Cold.HasColdValues ? Math.Max(0, own - context.Settings.ValuesInMemoryBytes) : 0;
+        var peer = LowestOf(health, verdict => RoomOf(verdict, cold));
+        var isPeerLower = peer.Bytes > 0 && (own == 0 || peer.Bytes < own);
+        (LowestBytes, Node) = isPeerLower ? peer : (own, context.Identity.Name);
         health.DiskCeilingBytes = Disk.ReportedBytes;
-        Disk.Tick(LowestOf(health, static (verdict, _) => verdict.DiskCeilingBytes));
+        Disk.Tick(LowestOf(health, static verdict => verdict.DiskCeilingBytes));
+    }
+
+    // The size of this keyspace up to which a peer has room for it. Either bound is safe. The estimate for all data
+    // is too low until the peer has the cold values too; the bound for the hot data does not depend on them.
+    private long RoomOf(HealthVerdict verdict, long coldBytes)
+    {
+        if (verdict.CeilingBytes == 0)
+            return 0;
+        var byHotData = verdict.HotCeilingBytes > 0 ? verdict.HotCeilingBytes + coolable.Bytes : 0;
+        return Math.Max(1, Math.Max(verdict.CeilingBytes - coldBytes, byHotData));
     }
 
     // An absent peer does not restrict a majority. But what a minority writes, the majority must apply later.
-    private static (long Bytes, string Node) LowestOf(HealthTracker health, Func<HealthVerdict, bool, long> ceilingOf)
+    private (long Bytes, string Node) LowestOf(HealthTracker health, Func<HealthVerdict, long> ceilingOf)
     {
         var lowest = (Bytes: 0L, Node: "");
-        var isCutOff = health.Own == HealthState.Absent;
+        var isCutOff = health.Own == HealthState.Absent && context.ActiveProtocol >= ProtocolVersion.SafeTogether;
         foreach (var peer in health.All)
         {
             var isCurrent = peer is { IsPresent: true, Trips.Last.Verdict: not null };
             if (peer is not { IsInGroup: true, LastVerdict: { } verdict } || !(isCurrent || isCutOff))
                 continue;
-            if (ceilingOf(verdict, isCurrent) is > 0 and var bytes && (lowest.Bytes == 0 || bytes < lowest.Bytes))
+            if (ceilingOf(verdict) is > 0 and var bytes && (lowest.Bytes == 0 || bytes < lowest.Bytes))
                 lowest = (bytes, peer.Name);
         }
         return lowest;

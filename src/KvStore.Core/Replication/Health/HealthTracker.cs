@@ -59,8 +59,8 @@ public sealed class HealthTracker
     /// <summary>This replica's <see cref="HealthVerdict.DiskCeilingBytes"/>.</summary>
     internal long DiskCeilingBytes { get; set; }
 
-    /// <summary>This replica's <see cref="HealthVerdict.HasFixedCeiling"/>.</summary>
-    internal bool HasFixedCeiling { get; set; }
+    /// <summary>This replica's <see cref="HealthVerdict.HotCeilingBytes"/>.</summary>
+    internal long HotCeilingBytes { get; set; }
 
     /// <summary>This replica's <see cref="HealthVerdict.WriteBytes"/>.</summary>
     internal long WriteBytes { get; set; }
@@ -240,7 +240,7 @@ public sealed class HealthTracker
     private void Send(PeerHealth node)
     {
         var verdict = _context.ActiveProtocol >= ProtocolVersion.SafeTogether
-            ? new(node.Lags, IsBusy, _backlogMs, CeilingBytes, DiskCeilingBytes, WriteBytes, HasFixedCeiling)
+            ? new(node.Lags, IsBusy, _backlogMs, CeilingBytes, DiskCeilingBytes, WriteBytes, HotCeilingBytes)
             : new HealthVerdict(node.Lags, IsBusy, _backlogMs, CeilingBytes);
         if (node.Exchange is { } trips && IsProbing)
             _context.Outbox.SendWithoutData(node.Node, trips.Next(_sent.Reach, _sent.Voters, verdict));

@@ -24,8 +24,11 @@ internal sealed partial class ColdReader(Keyspace keyspace) : IDisposable
     private TimeProvider _time = TimeProvider.System;
     private (int Reads, long Bytes) _inFlight;
 
-    /// <summary>Null unless values may leave memory.</summary>
+    /// <summary>Null without a data folder.</summary>
     public ValueFiles? Files { get; private set; }
+
+    /// <summary>True if the keyspace's values may leave memory. Otherwise only those of a return do.</summary>
+    public bool HasColdValues { get; set; }
 
     /// <summary>The loaded reads that have a <see cref="ValueRead.WarmedName"/>. Their owner empties this.</summary>
     public Queue<ValueRead> ToWarm { get; } = new();

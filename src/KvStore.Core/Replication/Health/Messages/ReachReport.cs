@@ -22,7 +22,7 @@ public sealed record ReachReport(
     public override byte SinceProtocol => Verdict switch
     {
         null => ProtocolVersion.LastingFaults,
-        { DiskCeilingBytes: 0, WriteBytes: 0, HasFixedCeiling: false } => ProtocolVersion.PeerHealth,
+        { DiskCeilingBytes: 0, WriteBytes: 0, HotCeilingBytes: 0 } => ProtocolVersion.PeerHealth,
         _ => ProtocolVersion.SafeTogether,
     };
 }
@@ -34,10 +34,10 @@ public sealed record ReachReport(
 /// <param name="CeilingBytes">The size of the keyspace that the sender has memory for; 0 if unknown.</param>
 /// <param name="DiskCeilingBytes">The data that its disk has room for; 0 if unknown, and before protocol 19.</param>
 /// <param name="WriteBytes">The longest atomic write that it has memory for; 0 in the same cases.</param>
-/// <param name="HasFixedCeiling">True if it keeps all its values in memory; false before protocol 19.</param>
+/// <param name="HotCeilingBytes">Its room for data that can't be cold; 0 without cold values, and before 19.</param>
 public readonly record struct HealthVerdict(
     bool ReceiverLags, bool SenderIsBusy, long BacklogMs, long CeilingBytes, long DiskCeilingBytes = 0,
-    long WriteBytes = 0, bool HasFixedCeiling = false);
+    long WriteBytes = 0, long HotCeilingBytes = 0);
 
 /// <summary>How well a replica is connected.</summary>
 /// <param name="State">Its own health, as a majority of the voters sees it.</param>
