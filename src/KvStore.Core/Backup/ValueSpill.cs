@@ -36,6 +36,7 @@ internal sealed class ValueSpill : IDisk, IDiskFile
     {
         (_keyspace, _file) = (keyspace, file);
         keyspace.Cold.Open(this, TimeProvider.System);
+        keyspace.Cold.HasColdValues = true;
     }
 
     public string Name => "a temporary file";

@@ -68,7 +68,7 @@ public sealed unsafe partial class Keyspace
     public long NativeBytes => _arena.UsedBytes + _arena.BucketBytes;
 
     /// <summary>The bytes of the values that are only on disk.</summary>
-    public long ColdBytes => Cold.Files is null ? 0 : Sum(static p => p.Counts.ColdBytes);
+    public long ColdBytes => Cold.HasColdValues ? Sum(static p => p.Counts.ColdBytes) : 0;
 
     /// <summary>Bytes in records and cold values, and the number of members: of all, and of tombstones.</summary>
     internal ((long Bytes, long Members) All, (long Bytes, long Members) Dead) Stored

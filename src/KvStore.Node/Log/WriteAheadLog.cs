@@ -132,7 +132,7 @@ internal sealed class WriteAheadLog(IDisk disk, DurabilitySettings settings, Rep
         Writer = new LogWriter(
             disk, tail, new LogSettings { SegmentBytes = settings.SegmentBytes, TellsOnlyClaimed = !SyncsAlways })
         {
-            Stored = replica.Cold.IsOpen ? replica.Cold.OnLogged : null,
+            Stored = replica.Cold.OnLogged,
         };
         foreach (var item in _itemsBeforeOpen)
             Append(Writer, item);

@@ -14,9 +14,10 @@ public sealed class LargeReturnTests : IDisposable
 {
     private const int ValuesInMemory = 100_000;
     private const int ValueBytes = 16_000;
-    private const int Keys = 40;
 
-    private readonly FaultyDiskStage _stage = new(3, forgetAfterMs: 5_000, valuesInMemoryBytes: ValuesInMemory);
+    private FaultyDiskStage _stage = new(3, forgetAfterMs: 5_000, valuesInMemoryBytes: ValuesInMemory);
+
+    private int Keys { get; set; } = 40;
 
     private Machine Node => _stage.Cluster.Machines[0];
 
@@ -26,10 +27,14 @@ public sealed class LargeReturnTests : IDisposable
 
     public void Dispose() => _stage.Dispose();
 
-    [Fact]
-    public void The_values_go_to_the_log_in_steps_and_are_merged_from_there()
+    [Theory]
+    [InlineData(true, ValuesInMemory)]
+    [InlineData(false, 4 << 20)]
+    public void The_values_go_to_the_log_in_steps_and_are_merged_from_there(bool hasColdValues, int stepBytes)
     {
         var mostBytes = 0L;
+        if (!hasColdValues)
+            KeepValuesInMemory();
         Return();
 
         RunUntil(() =>
@@ -39,9 +44,24 @@ public sealed class LargeReturnTests : IDisposable
             return Node.Disk!.Files.Contains(SetAsideBackups.MergedName);
         });
 
-        mostBytes.ShouldBeInRange(1, ValuesInMemory);
+        mostBytes.ShouldBeInRange(1, stepBytes);
         AllIsMerged();
         Contents(SetAsideBackups.MergedName).ShouldContain(Value(Keys - 1));
+    }
+
+    [Fact]
+    public void Without_cold_values_a_snapshot_and_a_kill_lose_none_of_the_logged_values()
+    {
+        KeepValuesInMemory();
+        Return();
+        RunUntil(() => Held is { Pages.IsCold: true });
+        SnapshotWhileCutOff();
+
+        _stage.Cluster.Kill(Node);
+        _stage.Cluster.Network.MendAll();
+        _stage.Cluster.Start(Node);
+
+        AllIsMerged();
     }
 
     [Theory]
@@ -124,6 +144,13 @@ public sealed class LargeReturnTests : IDisposable
     }
 
     private static string Value(int key) => $"<{key}>".PadRight(ValueBytes, 'x');
+
+    // Such a node takes larger steps, so it needs more keys.
+    private void KeepValuesInMemory()
+    {
+        _stage.Dispose();
+        (_stage, Keys) = (new(3, forgetAfterMs: 5_000), 200);
+    }
 
     private void Return(string first = "PING")
     {

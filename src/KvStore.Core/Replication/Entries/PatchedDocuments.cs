@@ -37,7 +37,7 @@ internal sealed class PatchedDocuments(ReplicaContext context, Keyspace keyspace
     /// <summary>Makes room for a document that a patch is about to load. No savepoint may be open.</summary>
     public void OnPatching(ReadOnlySpan<byte> name)
     {
-        if (keyspace.Cold.Files is null || !keyspace.ColdEntries.TryFind(name, out _, out var entry)
+        if (!keyspace.Cold.HasColdValues || !keyspace.ColdEntries.TryFind(name, out _, out var entry)
             || !entry.Stored.IsCold)
             return;
         if (context.Stage.IsRecovering)

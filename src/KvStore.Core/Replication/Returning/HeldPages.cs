@@ -91,7 +91,7 @@ internal sealed class HeldPages(IHeldValues? source = null)
     public void AddLogged(ReadOnlyMemory<byte> page, HeldStorage? storage)
     {
         Bytes += page.Length;
-        if (storage is null || Bytes <= storage.StepBytes)
+        if (storage is not { Blocks.IsOpen: true } || Bytes <= storage.StepBytes)
         {
             _pages.Add((page, null));
             return;
@@ -121,7 +121,7 @@ internal sealed class HeldPages(IHeldValues? source = null)
     }
 }
 
-/// <summary>Decides which held writes leave memory. None do without a cold tier, since they all were in it.</summary>
+/// <summary>Decides which held writes leave memory. None do without a data folder.</summary>
 internal sealed class HeldStorage(ReplicaContext context, ColdTier tier)
 {
     /// <summary>A few milliseconds of reading and logging.</summary>
@@ -133,7 +133,7 @@ internal sealed class HeldStorage(ReplicaContext context, ColdTier tier)
     /// <summary>So much is logged at a time, and so much of a return stays in memory.</summary>
     public long StepBytes => tier.IsOpen
         ? Math.Min(Math.Max(tier.LimitBytes, (long)LeastStepValues * LeastColdBytes), MaxStepBytes)
-        : long.MaxValue;
+        : MaxStepBytes;
 
     public int LeastColdBytes => context.Settings.LeastColdBytes;
 

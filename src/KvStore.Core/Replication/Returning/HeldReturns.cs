@@ -61,9 +61,9 @@ internal sealed class HeldReturns(ReplicaContext context, HeldStorage storage)
         ? null
         : _all.Find(static held => held.Item.Phase == ReturnPhase.Saving && !held.NeedsCopy);
 
-    /// <summary>True while the only durable copy of some writes is the old keyspace, so it must stay.</summary>
+    /// <summary>True while some writes, or their only durable copy, are in the old keyspace, so it must stay.</summary>
     public bool BlocksLoading =>
-        context.Settings.Durable && _all.Exists(static held => !held.IsLogged || held.IsInKeyspace);
+        _all.Exists(held => (context.Settings.Durable && !held.IsLogged) || held.IsInKeyspace);
 
     /// <summary>True if some pages are only on disk.</summary>
     public bool IsCold => _all.Exists(static held => held.Pages.IsCold);

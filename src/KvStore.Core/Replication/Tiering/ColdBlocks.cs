@@ -45,6 +45,9 @@ internal sealed class ColdBlocks(Keyspace keyspace)
 {
     private readonly Dictionary<(ulong Hash, int Length), ColdBlock> _blocks = [];
 
+    /// <summary>False without a data folder.</summary>
+    public bool IsOpen => keyspace.Cold.Files is not null;
+
     /// <summary>Takes the bytes of an item that is about to be logged, or is being replayed.</summary>
     public ColdBlock Add(ReadOnlyMemory<byte> bytes)
     {

@@ -6,7 +6,7 @@ namespace KvStore.Core.Replication.Tiering;
 
 /// <summary>
 /// Keeps the long values within <c>kv.limits.values-in-memory</c>. The others are read from the log and the snapshot;
-/// see docs/internals/cold-values.md. Without that limit, or before <see cref="Open"/>, it does nothing.
+/// see docs/internals/cold-values.md. Without that limit, only the pages of a large return leave memory.
 /// </summary>
 /// <remarks>
 /// Invariants: a value leaves memory only if a segment or a published snapshot has its bytes. A snapshot is published
@@ -78,9 +78,12 @@ public sealed unsafe class ColdTier
     /// <summary>Begins to use a data folder, before its recovery. A second call does nothing.</summary>
     public void Open(IDisk disk, TimeProvider time)
     {
-        if (LimitBytes == 0 || IsOpen)
+        if (Reader.Files is not null)
             return;
         Reader.Open(disk, time);
+        if (LimitBytes == 0)
+            return;
+        Reader.HasColdValues = true;
         _placement = new(_keyspace, Reader.Files!, _residents, _context.Settings.LeastColdBytes);
     }
 
@@ -184,10 +187,9 @@ public sealed unsafe class ColdTier
 
     internal void Tick()
     {
-        if (!IsOpen)
-            return;
         Reader.Tick();
-        _repairs.Tick();
+        if (IsOpen)
+            _repairs.Tick();
     }
 
     private bool HasExcess(long slackBytes) =>

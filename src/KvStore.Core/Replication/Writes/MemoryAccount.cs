@@ -87,7 +87,7 @@ public sealed class MemoryAccount
                 return long.MaxValue;
             // The capacity is greater if only the heap has a limit, which does not restrict the data.
             var usableBytes = Math.Max(settings.MachineMemoryBytes - RuntimeBytes, settings.CapacityBytes);
-            usableBytes -= _keyspace.Cold.Files is null ? 0 : ColdReadBytes;
+            usableBytes -= _keyspace.Cold.HasColdValues ? ColdReadBytes : 0;
             usableBytes -= _stream.HasPeers ? settings.BacklogBytes : 0;
             var leastBytes = (settings.MachineMemoryBytes / LeastRoomPart) - _scope.GrownBytes;
             // The holes that a large request has left in the arena are of no use to the heap.

@@ -47,7 +47,7 @@ public sealed class ReplicaData
 
     /// <summary>The bytes of the cold values under a storage key.</summary>
     public long ColdBytesOf(ReadOnlySpan<byte> key) =>
-        _contents.Keyspace.Cold.Files is null ? 0 : _contents.Keyspace.ColdEntries.BytesOf(key);
+        _contents.Keyspace.Cold.HasColdValues ? _contents.Keyspace.ColdEntries.BytesOf(key) : 0;
 
     /// <summary>True under an LFU policy.</summary>
     public bool CountsFrequency => _context.Settings.Eviction.Order() == EvictionOrder.LeastFrequent;
