@@ -34,6 +34,10 @@ internal sealed class MemoryCeiling(
     public bool IsExceeded => Bytes is > 0 and var bytes && keyspace.MemoryBytes > bytes
         && keyspace.MemoryBytes > bytes + tombstones.MostExemptBytes;
 
+    /// <summary>True if the ceiling is exceeded only because of this replica's holes, which compaction frees.</summary>
+    public bool IsExceededByHoles => IsExceeded && Node == context.Identity.Name
+        && keyspace.MemoryBytes <= context.Settings.CapacityBytes - Derived.Bytes;
+
     /// <summary>Exchanges ceilings with the group.</summary>
     public void Tick(HealthTracker health)
     {

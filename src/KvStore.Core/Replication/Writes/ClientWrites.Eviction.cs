@@ -20,6 +20,7 @@ public sealed partial class ClientWrites
     private byte[] _evicted = [];
     private long? _fullSinceMs;
     private long? _missedSinceMs;
+    private long? _fragmentedSinceMs;
     private long? _awaitsDiskSinceMs;
     private long? _missedForDiskSinceMs;
     private long _retryAtMs;
@@ -92,7 +93,7 @@ public sealed partial class ClientWrites
     /// <summary>Call it when a ceiling may have changed.</summary>
     internal void NoteLimits()
     {
-        _mustAsk = _missedSinceMs is not null || Disk.IsNear;
+        _mustAsk = _missedSinceMs is not null || _fragmentedSinceMs is not null || Disk.IsNear;
         if (!Disk.IsNear)
             (DiskRefusal, _awaitsDiskSinceMs, _missedForDiskSinceMs) = (null, null, null);
     }
@@ -116,10 +117,19 @@ public sealed partial class ClientWrites
         if (limit == 0 || IsWithin(limit))
         {
             _missedSinceMs = null;
-            return !_contents.Ceiling.IsExceeded;
+            return IsBelowCeiling();
         }
         return (_context.Settings.Eviction.Order() is { } order && Evict(limit, order))
             || _contents.Keyspace.MemoryBytes <= limit + _contents.TombstoneBudget.MostExemptBytes;
+    }
+
+    private bool IsBelowCeiling()
+    {
+        if (_contents.Ceiling.IsExceededByHoles)
+            TryPause(ref _fragmentedSinceMs, CollectionPatienceMs);
+        else
+            _fragmentedSinceMs = null;
+        return !_contents.Ceiling.IsExceeded;
     }
 
     private bool IsWithin(long limit) => _contents.Keyspace.MemoryBytes <= limit

@@ -218,6 +218,7 @@ public sealed class MemoryLimitTests
         replica.Writes.Set("large"u8, new byte[4 * Limit]);
         cluster.Tick();
         replica.Writes.MakeRoom().ShouldBeFalse();
+        replica.Writes.IsMakingRoom.ShouldBeTrue();
         cluster.Run(2_000);
         replica.Writes.MakeRoom().ShouldBeTrue();
     }
