@@ -19,7 +19,7 @@ public sealed class CrossingTests(ITestOutputHelper output)
     /// </summary>
     public static TheoryData<int> Seeds => Environment.GetEnvironmentVariable("KV_CROSSING_SEEDS") switch
     {
-        null or "" => [6, 26, 50, 436, 1110, 1124, 3041, 3130, 8031],
+        null or "" => [6, 26, 50, 436, 1110, 1124, 3041, 3130, 8031, 8082],
         var list when list.Contains(',') => [.. list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Number)],
         var count => [.. Enumerable.Range(TestSeed.Value, Number(count))],
     };

@@ -5,12 +5,15 @@ using KvStore.Core.Replication.Messages;
 namespace KvStore.Node.Log;
 
 /// <summary>
-/// Divides the disk between the last snapshot, the log and the next snapshot, a third each. That is the data's ceiling.
+/// Divides the disk into equal parts for the last snapshot, the log and the next snapshot. One is the data's ceiling.
 /// When the log reaches the space of the next snapshot, one is taken, and writers wait for it.
 /// </summary>
 internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWriter log, SnapshotWriter snapshot)
 {
-    private const int Parts = 3;
+    private const int PartsAlone = 3;
+
+    /// <summary>One more for the copy that a node makes of its own writes when it returns to its peers.</summary>
+    private const int PartsWithPeers = PartsAlone + 1;
 
     /// <summary>Two small segments, and the writes in flight.</summary>
     private const long SpareBytes = 4 << 20;
@@ -56,6 +59,8 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
 
     /// <summary>The error for writes that add data, while the disk is too full for a snapshot; else null.</summary>
     public string? Refusal { get; private set; }
+
+    private int Parts => replica.Status.Registry.Entries.Count > 1 ? PartsWithPeers : PartsAlone;
 
     private long CeilingBytes => Math.Max(_capacity.Last, _capacity.Current) is var bytes and not long.MaxValue
         ? (bytes - Math.Min(SpareBytes, bytes / 2)) / Parts
@@ -165,6 +170,7 @@ internal sealed class DiskRoom(IDisk disk, string folder, Replica replica, LogWr
         {
             IsTooFull = isTooFull,
             AwaitsSnapshot = isStuck && isFreeing,
+            HoldsWriters = HoldsWriters,
             Refusal = Refusal,
             WriteBytes = free == long.MaxValue ? null : Math.Max(0, free + log.UnusedBytes - leftBytes),
         });

@@ -103,7 +103,7 @@ public sealed class DiskCeilingTests
         using var stage = new FaultyDiskStage(3);
         var small = Resize(stage, stage.Followers[0], DiskBytes);
 
-        Fill(stage, stage.Leader).Error.ShouldNotBeNull().ShouldContain($"that the disk of {small} has room for");
+        Fill(stage, stage.Leader).Error.ShouldNotBeNull().ShouldContain($"3 MiB that the disk of {small} has");
 
         stage.Ask(small, "SAVE").ShouldBe("OK");
     }

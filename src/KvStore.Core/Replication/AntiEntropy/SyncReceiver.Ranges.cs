@@ -16,6 +16,12 @@ internal sealed partial class SyncReceiver
 {
     private void Request(SyncSession session, SyncRange range)
     {
+        // Only a snapshot frees the files of a discarded keyspace, so a load must not take its space.
+        if (!context.Stage.IsComplete && contents.Ceiling.Disk.Own.HoldsWriters)
+        {
+            (range.IsPausing, range.UntilMs) = (true, context.ElapsedMs);
+            return;
+        }
         range.Part = 0;
         range.IsPausing = false;
         range.Marker = default;

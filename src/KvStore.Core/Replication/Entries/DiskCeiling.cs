@@ -12,7 +12,10 @@ public readonly record struct DiskSpace(long CeilingBytes)
     /// <summary>True while writes that add data should wait for a snapshot to make room.</summary>
     public bool AwaitsSnapshot { get; init; }
 
-    /// <summary>The error for those writes if no snapshot will; null otherwise.</summary>
+    /// <summary>True while the log has reached the space of the next snapshot, and one is making room.</summary>
+    public bool HoldsWriters { get; init; }
+
+    /// <summary>The error for writes that add data if no snapshot will make room; null otherwise.</summary>
     public string? Refusal { get; init; }
 
     /// <summary>The longest write that the log can take and still leave room for a snapshot; null if unknown.</summary>

@@ -81,6 +81,9 @@ public sealed class Returns
         && !_peers.All.Any(peer => peer.Health.IsHeard && _peers.IsReachable(peer)
             && majority.Exists(entry => entry.Name == peer.Name));
 
+    // A return writes as much as a client could, so it must leave the next snapshot its space too.
+    private bool AwaitsDiskRoom => _contents.Ceiling.Disk.Own.HoldsWriters;
+
     // Further slices would pile up in the buffers of the log or of the peers.
     private bool IsBehind => _stream.Window.IsFull || _peers.Health.Disks.Own.Condition == DiskCondition.Full;
 
@@ -121,7 +124,8 @@ public sealed class Returns
         if (held.Outline is null && _context.Stage.Salvage is not null)
             Held.SetAside(held, MergeObstacle.UnknownCutoff);
         held.Outline = WritesOf(held);
-        Held.CopyStep(held);
+        if (!AwaitsDiskRoom)
+            Held.CopyStep(held);
     }
 
     /// <summary>Drops the history of the renewals that no return can need.</summary>
@@ -165,6 +169,8 @@ public sealed class Returns
             Held.Enter(next, ReturnPhase.Done);
             return null;
         }
+        if (AwaitsDiskRoom)
+            return null;
         if (_context.ElapsedMs < _nextSliceMs || !_peers.Registrations.IsRegistered || !_writes.MayStampOrExtend()
             || (_run ??= Start(next, map)) is not { } run || _context.ElapsedMs < _nextSliceMs)
             return null;
