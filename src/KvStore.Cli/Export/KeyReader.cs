@@ -32,9 +32,9 @@ internal sealed class KeyReader(NodeConnection connection)
                 return (await AskAsync(command, key, wordsFor(count)), count);
             }
             catch (RefusedException error)
-                when (count > 1 && error.Message.Contains("kv.limits.reply", StringComparison.Ordinal))
+                when (count > 1 && error.Message.Contains("reply exceeds", StringComparison.Ordinal))
             {
-                // Ask again.
+                // It exceeds kv.limits.reply, or the node's free memory.
             }
         }
     }
