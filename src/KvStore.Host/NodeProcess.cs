@@ -22,7 +22,7 @@ internal static class NodeProcess
         {
             using var reload = new ReloadSignal();
             using var stop = new StopSignal(isChild);
-            using var memory = new MemoryWatch(TimeProvider.System);
+            using var memory = new MemoryWatch();
             var plan = PlanOf(arguments);
             var collector = MetricsExport.Collector(plan.Config);
             stopRequested = Task.WhenAny(stop.Requested, serviceStop ?? stop.Requested);

@@ -10,16 +10,22 @@ namespace KvStore.Host.Memory;
 internal sealed class MemoryWatch : IDisposable
 {
     private readonly MemoryPressure _pressure = new(MachineMemory.PhysicalBytes);
-    private readonly ITimer _timer;
+    private readonly ManualResetEventSlim _stop = new(initialState: false, spinCount: 0);
+    private readonly Thread _thread;
 
-    public MemoryWatch(TimeProvider time)
+    // Not a timer: at a start, its callback may wait for a thread of the pool while a replay fills the memory.
+    public MemoryWatch()
     {
-        var never = Timeout.InfiniteTimeSpan;
-        _timer = time.CreateTimer(static watch => ((MemoryWatch)watch!).Check(), this, never, never);
-        _timer.Change(_pressure.IntervalAt(residentBytes: 0), never);
+        _thread = new(Run) { IsBackground = true, Name = "kv-memory" };
+        _thread.Start();
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _stop.Set();
+        _thread.Join();
+        _stop.Dispose();
+    }
 
     // Without the pages of files, which the system can drop.
     private static long ResidentBytes()
@@ -40,16 +46,22 @@ internal sealed class MemoryWatch : IDisposable
         static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
     }
 
-    private void Check()
+    private void Run()
+    {
+        for (var residentBytes = 0L; !_stop.Wait(_pressure.IntervalAt(residentBytes));)
+            residentBytes = Check();
+    }
+
+    // Returns the resident size afterwards.
+    private long Check()
     {
         var residentBytes = ResidentBytes();
-        if (_pressure.IsDue(residentBytes))
-        {
-            NativeHeap.Trim();
-            if (_pressure.IsDue(ResidentBytes()))
-                MemoryTrimmer.Collect();
-            _pressure.OnReleased(residentBytes = ResidentBytes());
-        }
-        _timer.Change(_pressure.IntervalAt(residentBytes), Timeout.InfiniteTimeSpan);
+        if (!_pressure.IsDue(residentBytes))
+            return residentBytes;
+        NativeHeap.Trim();
+        if (_pressure.IsDue(ResidentBytes()))
+            MemoryTrimmer.Collect();
+        _pressure.OnReleased(residentBytes = ResidentBytes());
+        return residentBytes;
     }
 }
