@@ -71,7 +71,7 @@ internal sealed class DataJudge(Deployment deployment, Oracles oracles, Demand d
             var commands = Array.ConvertAll(reads, static read => read.Command);
             foreach (var (read, ours, theirs) in reads.Zip(node.CallAll(commands), oracle.CallAll(commands)))
             {
-                if (!Replies.AreSame(ours, theirs))
+                if (!KeyReads.AreSame(read.Command, ours, theirs))
                     yield return (read.Key, ReplyJudge.Describe(read.Command, ours, theirs));
             }
         }

@@ -29,6 +29,22 @@ internal static class KeyReads
         }
     }
 
+    /// <summary>Whether two replies to one of these commands show the same data.</summary>
+    public static bool AreSame(string[] command, RespValue ours, RespValue theirs) => command[0] == "ZRANGE"
+        ? Replies.AreSame(WithExactScores(ours), WithExactScores(theirs))
+        : Replies.AreSame(ours, theirs);
+
+    // Redis's text of a score depends on the set's encoding: only a large set keeps the sign of -0.
+    private static RespValue WithExactScores(RespValue range) => range with
+    {
+        Items = range.Items?.Select(static (item, at) => at % 2 == 0 ? item : item with { Text = Exact(item.Text!) })
+            .ToList(),
+    };
+
+    private static string Exact(string score) => double.TryParse(score, CultureInfo.InvariantCulture, out var number)
+        ? (number == 0 ? 0 : number).ToString("R", CultureInfo.InvariantCulture)
+        : score;
+
     private static string[] Outline(string key, string type) => type switch
     {
         "string" => ["EVAL_RO", StringOutline, "1", key],

@@ -48,6 +48,13 @@ internal static class Replies
         ? $"{items.Count} items [{string.Join(' ', items.Take(ShownItems).Select(Describe))}]"
         : reply.Type + (reply.Text is null ? "null" : Cut(reply.Text, reply.IsError ? 2 * ShownLength : 40));
 
+    /// <summary>Names the first items of two arrays that differ, since a description may end before them.</summary>
+    public static string DescribeDifference(RespValue ours, RespValue theirs) =>
+        (ours.Items ?? []).Zip(theirs.Items ?? [], Enumerable.Range(0, int.MaxValue))
+            .Where(static item => !AreSame(item.First, item.Second))
+            .Select(static item => $"\n  item {item.Third}: {Describe(item.First)}, not {Describe(item.Second)}")
+            .FirstOrDefault("");
+
     private static bool IsErrorWith(RespValue reply, params string[] texts) =>
         reply.IsError && Array.Exists(texts, text => reply.Text!.Contains(text, StringComparison.Ordinal));
 

@@ -22,7 +22,8 @@ internal sealed class ReplyJudge(Plan plan, Deployment deployment, Oracles oracl
     public bool IsLocal { get; set; }
 
     public static string Describe(string[] command, RespValue ours, RespValue theirs) =>
-        $"{Replies.Describe(command)}\n  the node:   {Replies.Describe(ours)}\n  the oracle: {Replies.Describe(theirs)}";
+        $"{Replies.Describe(command)}\n  the node:   {Replies.Describe(ours)}\n  the oracle: {Replies.Describe(theirs)}"
+        + Replies.DescribeDifference(ours, theirs);
 
     /// <summary>Runs a batch. Returns false if any of it was refused.</summary>
     public bool Run(int node, Batch batch)
