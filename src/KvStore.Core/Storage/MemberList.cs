@@ -181,6 +181,9 @@ public readonly unsafe struct MemberList
         /// <summary>The current member's value, without the cost of unpacking its name.</summary>
         public readonly ReadOnlySpan<byte> Value => _codec.ValueOf(_walk.Page, _walk.Header);
 
+        /// <summary>The length of the current member's value, which this does not read if it is cold.</summary>
+        public readonly int ValueLength => Stored.Length;
+
         internal readonly StoredValue Stored => _codec.StoredOf(_walk.Page, _walk.Header);
 
         internal readonly Scratch Scratch => _codec.Scratch;

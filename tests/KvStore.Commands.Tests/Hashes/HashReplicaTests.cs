@@ -66,6 +66,30 @@ public sealed class HashReplicaTests
     }
 
     [Theory]
+    [InlineData("HSET k # LONG", "HSCAN", 2)]
+    [InlineData("SADD k #LONG", "SSCAN", 1)]
+    [InlineData("ZADD k 1 #LONG", "ZSCAN", 2)]
+    public void A_few_long_members_are_scanned_in_the_pages_that_count_asks_for(string add, string scan, int lines)
+    {
+        using var store = new TestStore();
+        var text = new string('v', 16_000);
+        for (var i = 0; i < 400; i++)
+            store.Resp(add.Replace("#", $"{i}").Replace("LONG", text).Split(' '));
+        var (pages, cursor) = (new List<int>(), "0");
+
+        do
+        {
+            var reply = store.Send($"{scan} k {cursor} COUNT 10\n").Split('\n', StringSplitOptions.RemoveEmptyEntries);
+            cursor = reply[0];
+            pages.Add((reply.Length - 1) / lines);
+        }
+        while (cursor != "0");
+
+        pages.Sum().ShouldBe(400);
+        pages[0].ShouldBeLessThanOrEqualTo(10 + 48);
+    }
+
+    [Theory]
     [InlineData("HRANDFIELD h")]
     [InlineData("HRANDFIELD h 3 WITHVALUES")]
     [InlineData("HRANDFIELD h -3 WITHVALUES")]

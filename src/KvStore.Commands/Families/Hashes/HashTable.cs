@@ -123,7 +123,7 @@ internal static class HashTable
         },
         new(Group, "hscan", -3, ReadOnly | Routed, OneKey, HashWalkCommands.Scan)
         {
-            Difference = "COUNT is treated as at least 512.",
+            Difference = "COUNT is treated as at least 512, unless so many fields exceed 4 MiB.",
             Syntax = "key cursor [MATCH pattern] [COUNT count] [NOVALUES]",
             Summary = "Incrementally iterate hash fields and associated values",
             Since = "2.8.0",

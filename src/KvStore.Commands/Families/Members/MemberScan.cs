@@ -17,6 +17,9 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
     /// <summary>A collection up to this size is one page whatever COUNT says, as a packed one is in Redis.</summary>
     public const int SinglePageMembers = 512;
 
+    /// <summary>A longer page has no more members than COUNT asks for, so that long ones can be read in parts.</summary>
+    private const int MaxRaisedBytes = 4 << 20;
+
     private readonly ScanOptions _options = options;
 
     public MemberList Members => members;
@@ -48,8 +51,7 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
     public void Write(ReplyWriter reply, MemberValueWriter? writeValue, int minCount = 1)
     {
         writeValue = _options.OmitsValues ? null : writeValue;
-        var wanted = Math.Max(_options.Count, members.Count <= SinglePageMembers ? SinglePageMembers : minCount);
-        var page = members.Page(CursorTag.Remove(cursor, replica.Incarnation, start: 0), wanted, out var next);
+        var page = FindPage(minCount, hasValues: writeValue is not null, out var next);
         var meter = default(ReplyMeter);
         int mark, matches;
         do
@@ -68,5 +70,26 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
         if (next != 0)
             next = CursorTag.Add(next, replica.Incarnation);
         reply.EndDeferredScan(mark, next, writeValue is null ? matches : 2 * matches);
+    }
+
+    private static bool IsLong(MemberList.Enumerator page, bool hasValues)
+    {
+        var bytes = 0L;
+        while (bytes <= MaxRaisedBytes && page.MoveNext())
+            bytes += page.Name.Length + (hasValues ? page.ValueLength : 0);
+        return bytes > MaxRaisedBytes;
+    }
+
+    private MemberList.Enumerator FindPage(int minCount, bool hasValues, out ulong next)
+    {
+        var start = CursorTag.Remove(cursor, replica.Incarnation, start: 0);
+        var raisedCount = members.Count <= SinglePageMembers ? SinglePageMembers : minCount;
+        if (raisedCount > _options.Count)
+        {
+            var page = members.Page(start, raisedCount, out next);
+            if (!IsLong(page, hasValues))
+                return page;
+        }
+        return members.Page(start, _options.Count, out next);
     }
 }

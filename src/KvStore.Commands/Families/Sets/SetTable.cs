@@ -73,7 +73,7 @@ internal static class SetTable
         },
         new(Group, "sscan", -3, ReadOnly | Routed, OneKey, SetCommands.Scan)
         {
-            Difference = "A set of up to 512 members is one page.",
+            Difference = "A set of up to 512 members and 4 MiB is one page.",
             Syntax = "key cursor [MATCH pattern] [COUNT count]",
             Summary = "List the members of a set page by page",
             Since = "2.8.0",
