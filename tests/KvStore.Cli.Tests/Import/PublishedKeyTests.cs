@@ -120,5 +120,17 @@ public sealed class PublishedKeyTests : IDisposable
         _server.Contents().ShouldBe([Whole]);
     }
 
+    [Fact]
+    public async Task A_string_beyond_a_stage_is_sent_in_parts_although_it_is_within_the_limit_of_a_value()
+    {
+        var text = new string('v', 30_000);
+        _server.Intercept = static words => Is(words, "MARK") ? "*1\r\n*3\r\n+g=1\r\n:20000\r\n:10000\r\n" : null;
+        _server.BeforeCommand = static words => words.Sum(static word => word.Length) < 20_000;
+
+        (await _server.ImportAsync($$"""{"key":"long","type":"string","value":"{{text}}"}""")).ShouldBe(0);
+
+        _server.Call("GET", "long").ToString().ShouldBe(text);
+    }
+
     private static bool Is(string[] words, string step) => words is ["KVDATA", var given, ..] && given == step;
 }

@@ -19,11 +19,12 @@ internal sealed partial class KeyWriter
     private MemberBuffer? _members;
     private StreamBuffer? _stream;
     private ILargeKey? _large;
+    private KeyPublisher? _publisher;
     private string? _skipReason;
     private bool _isLarge;
     private long _shortLived;
 
-    private KeyPublisher Publisher => field ??= _pipeline.OpenPublisher(text => OnWarning?.Invoke(text));
+    private KeyPublisher Publisher => _publisher ??= _pipeline.OpenPublisher(text => OnWarning?.Invoke(text));
 
     private RecordKey Key => new(_key.Database, _key.Name, _key.ExpiresAtMs);
 

@@ -49,12 +49,13 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     {
         // Unlike SET, RESTORE and APPEND store no long runs of zeros.
         var isSparse = _target.MayRestore && value.Length <= MaxValueBytes && Chunks.IsSparse(value);
-        if (isSparse && DumpPayload.OfString(value) is var payload && payload.Length <= _target.MaxPayloadBytes)
+        var isLong = value.Length > MaxValueBytes || ExceedsAdvice(value.Length);
+        if (isSparse && !isLong && DumpPayload.OfString(value) is var payload && payload.Length <= _target.MaxPayloadBytes)
         {
             Dump(key, payload);
             return;
         }
-        if ((isSparse || value.Length > MaxValueBytes) && value.Length <= ((IRecordSink)this).MaxStringBytes)
+        if ((isSparse || isLong) && value.Length <= ((IRecordSink)this).MaxStringBytes)
         {
             Begin(key, CollectionKind.String);
             Item(value);
@@ -124,6 +125,16 @@ internal sealed partial class KeyWriter : IRecordSink, IDisposable
     {
         _duplicates?.Dispose();
         _stream?.Dispose();
+    }
+
+    // A node with little memory refuses a request that its limits would allow.
+    private bool ExceedsAdvice(int valueBytes)
+    {
+        if (valueBytes <= _target.ChunkBytes || !_target.MayRestore || _options.IsDryRun)
+            return false;
+        if (_publisher is null)
+            _pipeline.Drain();
+        return Publisher.Obstacle is null && valueBytes > Publisher.StageBytes;
     }
 
     // Also selects the key's database.
