@@ -146,9 +146,14 @@ internal sealed class ReplicaSnapshot(
     // A key's own entry is read after its document. It may cover that version, but not a later patch of it.
     private void RepeatIfPatched(ReadOnlySpan<byte> key, ref ChunkWriter writer)
     {
-        if (contents.Patches.SinceSnapshot is { Count: > 0 } patched
-            && patched.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(key)
-            && DocumentStore.NameOf(key) is var name && contents.Keyspace.TryGet(name, out var document))
+        if (contents.Patches.SinceSnapshot is not { Count: > 0 } keys)
+            return;
+        var patched = keys.GetAlternateLookup<ReadOnlySpan<byte>>();
+        // Its patches so far were just written. Repeating it for those could double the snapshot.
+        if (StorageKey.Parse(key) is { Collection: KeyType.Json } parsed)
+            patched.Remove(parsed.Owner.ToArray());
+        else if (patched.Contains(key) && DocumentStore.NameOf(key) is var name
+            && contents.Keyspace.TryGet(name, out var document))
             writer.Visit(name, document);
     }
 

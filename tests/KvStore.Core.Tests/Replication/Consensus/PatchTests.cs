@@ -189,6 +189,22 @@ public sealed class PatchTests : IDisposable
     }
 
     [Fact]
+    public void A_snapshot_writes_a_document_once_if_it_was_patched_before_its_turn()
+    {
+        var (persistence, cursor, copies) = (_stage.N1.Persistence, 0UL, 0);
+        LoseBase(_stage.N1, "delete");
+        Cluster.Turn(_stage.N1, static r => Set(r, "base"));
+        persistence.BeginSnapshot();
+        Cluster.Turn(_stage.N1, Prepend);
+
+        do
+            copies += persistence.SnapshotChunk(ref cursor, maxBytes: 1).Records.Span.Count("+base"u8);
+        while (cursor != 0);
+
+        copies.ShouldBe(1);
+    }
+
+    [Fact]
     public void A_rollback_undoes_a_patch_whose_result_has_expired()
     {
         Cluster.Turn(_stage.N1, static r =>
