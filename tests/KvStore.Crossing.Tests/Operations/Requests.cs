@@ -60,7 +60,7 @@ internal sealed record Fill(int Node, DataSet Set, Wrapping Wrapping) : DataRequ
     {
         trial.Add(Set);
         var commands = Enumerable.Range(1, Set.Keys).SelectMany(CommandsFor);
-        Send(trial, commands.Select(static command => new Step(command)), Set.ValueBytes);
+        Send(trial, commands.Select(static command => new Step(command)), Set.ValueBytes + Set.Kind.RewrittenBytes);
     }
 
     protected override string Describe() => $"{Set.Kind.Add}, {Where}, for {Set}";

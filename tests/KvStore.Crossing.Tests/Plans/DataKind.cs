@@ -21,6 +21,7 @@ internal sealed record DataKind(string Name, string Add, string Patch, string Re
         new("long-string", "APPEND K V", "SETBIT K 70000 1", "GET K")
         {
             MayBeCold = true,
+            RewrittenBytes = 1024,
             Extremes = ["BITOP NOT {K}2 K", "BITCOUNT K", "BITPOS K 1 -1", "GETRANGE K 0 9000000000"],
         },
         new("hash", "HSET K N V", "HINCRBY K count 1", "HGETALL K")
@@ -69,6 +70,9 @@ internal sealed record DataKind(string Name, string Add, string Patch, string Re
     public bool IsInRedis { get; init; } = true;
 
     public bool MayBeCold { get; init; }
+
+    /// <summary>What <see cref="Add"/> writes again beside its own value: a long string's last chunk.</summary>
+    public int RewrittenBytes { get; init; }
 
     /// <summary>False if a key has a single value.</summary>
     public bool HasMembers { get; init; } = true;
