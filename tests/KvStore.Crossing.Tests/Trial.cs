@@ -68,7 +68,7 @@ internal sealed class Trial : IDisposable
         }
         catch (ViolationException broken)
         {
-            return new(broken.Rule, Operation, broken.Message);
+            return new(broken.Rule, Operation, broken.Message + Deployment.Site.Logs);
         }
     }
 

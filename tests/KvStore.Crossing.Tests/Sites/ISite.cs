@@ -10,6 +10,9 @@ internal interface ISite : IDisposable
 {
     static ISite Of(Plan plan) => plan.Scale.IsReal ? new ProcessSite(plan) : SimulatedSite.Of(plan);
 
+    /// <summary>The last lines that the running nodes have logged; empty where a seed repeats a run exactly.</summary>
+    string Logs => "";
+
     void Start(int node, IReadOnlyDictionary<string, string> settings);
 
     /// <summary>kill -9.</summary>

@@ -32,6 +32,8 @@ internal sealed class ProcessSite : ISite
     /// <summary>A folder for backups and exports, which is on no node's disk.</summary>
     public string Folder { get; } = DataFolders.Next();
 
+    public string Logs => string.Concat(_processes.Select(static process => $"\n\n{process?.LastOutput}"));
+
     public string RdbFileOf(int node) => Path.Combine(Folder, $"n{node + 1}.rdb");
 
     public void Start(int node, IReadOnlyDictionary<string, string> settings)
@@ -130,7 +132,7 @@ internal sealed class ProcessSite : ISite
         }
         catch (TimeoutException)
         {
-            throw new ViolationException(Rule.Progress, $"{what}\n{Outputs()}");
+            throw new ViolationException(Rule.Progress, what!);
         }
 
         bool IsDone()
@@ -191,7 +193,7 @@ internal sealed class ProcessSite : ISite
         {
             Task.WaitAny([.. _processes.OfType<LimitedProcess>().Select(static p => p.Watch)], ExitPatience);
             CheckNodes();
-            throw new ViolationException(Rule.Survival, $"a connection has broken: {error.Message}\n{Outputs()}");
+            throw new ViolationException(Rule.Survival, $"a connection has broken: {error.Message}");
         }
     }
 
@@ -202,9 +204,7 @@ internal sealed class ProcessSite : ISite
             if (process is { HasExceeded: true })
                 throw new ViolationException(Rule.Limits, $"n{node + 1} has taken {process.PeakBytes >> 20} MiB");
             if (process is { HasExited: true })
-                throw new ViolationException(Rule.Survival, $"n{node + 1} has ended:\n{process.LastOutput}");
+                throw new ViolationException(Rule.Survival, $"n{node + 1} has ended");
         }
     }
-
-    private string Outputs() => string.Join("\n\n", _processes.Select(static process => process?.LastOutput));
 }
