@@ -73,6 +73,22 @@ public sealed class ColdReadTests : IDisposable
     }
 
     [Fact]
+    public void A_write_that_has_waited_for_its_value_also_waits_for_a_log_that_has_filled_meanwhile()
+    {
+        const int heavyBytes = 200_000;
+        var log = _store.Replica.Window.Log;
+        Folder.IsStalled = true;
+        _store.Resp("APPEND", "s", new('x', heavyBytes)).ShouldBeEmpty();
+
+        log.Report(long.MaxValue / 2);
+        Folder.IsStalled = false;
+
+        _store.Resume().ShouldBeEmpty();
+        log.Report(0);
+        _store.Resume().ShouldBe($":{Long.Length + heavyBytes}\r\n");
+    }
+
+    [Fact]
     public void A_key_that_no_argument_of_a_transaction_names_is_read_at_once()
     {
         Ask("RPUSH l 0; MULTI; SORT l GET filler*; EXEC").ShouldContain(Long);

@@ -119,6 +119,18 @@ public sealed class LargeReturnTests : IDisposable
     }
 
     [Fact]
+    public void A_disk_that_has_shrunk_does_not_restart_the_copy_with_one_snapshot_after_another()
+    {
+        Keys = 150;
+        Return();
+
+        // Three times the data, where the ceiling expects four.
+        Node.Disk!.Capacity = (3L * 2 * Keys * ValueBytes) + (4 << 20);
+
+        AllIsMerged();
+    }
+
+    [Fact]
     public void A_value_that_cannot_be_read_is_waited_for()
     {
         Return();
