@@ -17,7 +17,7 @@ internal readonly ref struct MemberScan(MemberList members, ulong cursor, ScanOp
     /// <summary>A collection up to this size is one page whatever COUNT says, as a packed one is in Redis.</summary>
     public const int SinglePageMembers = 512;
 
-    /// <summary>A longer page has no more members than COUNT asks for, so that long ones can be read in parts.</summary>
+    /// <summary>A longer page has at most COUNT members, so that long ones can be read in parts.</summary>
     private const int MaxRaisedBytes = 4 << 20;
 
     private readonly ScanOptions _options = options;
