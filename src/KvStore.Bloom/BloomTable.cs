@@ -39,7 +39,7 @@ internal static class BloomTable
     private static CommandSpec Of(
         string name, int arity, CommandFlags flags, CommandMethod method, string syntax, string summary,
         byte sinceProtocol = ProtocolVersion.PeerHealth) =>
-        new("bloom", "bf." + name, arity, flags | Extension, KeyPositions.OneKey, method)
+        new(new("bloom"), "bf." + name, arity, flags | Extension, KeyPositions.OneKey, method)
         {
             Syntax = syntax,
             Summary = summary,

@@ -55,7 +55,7 @@ internal static class SeriesTable
         Of("mrevrange", -4, ReadOnly, NoKey, LabelSearch.Run, Ranges, "Get ranges by labels, latest first", Scans),
 
         // Tools send this once MODULE LIST shows the module.
-        new("timeseries", "timeseries.refreshcluster", 1, Fast | Extension, NoKey,
+        new(new("timeseries"), "timeseries.refreshcluster", 1, Fast | Extension, NoKey,
             static (ref context) => context.Reply.Ok())
         {
             Summary = "Do nothing; every node knows the groups",
@@ -67,7 +67,7 @@ internal static class SeriesTable
     private static CommandSpec Of(
         string name, int arity, CommandFlags flags, KeyPositions keys, CommandMethod method, string syntax,
         string summary, string complexity = "O(1)") =>
-        new("timeseries", "ts." + name, arity, flags | Extension, keys, method)
+        new(new("timeseries"), "ts." + name, arity, flags | Extension, keys, method)
         {
             Syntax = syntax,
             Summary = summary,

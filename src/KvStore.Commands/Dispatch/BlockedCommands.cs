@@ -68,7 +68,7 @@ internal sealed class BlockedCommands(BlockedClients blocked, Replica replica)
     {
         if (doubt.Group != replica.Groups.Name)
             return true;
-        foreach (var i in KeyAccess.KeysOf(context.Spec, context.Arguments))
+        foreach (var i in context.Spec.DeclaredKeysIn(context.Arguments))
         {
             var key = new StorageKey(context.Session.Database, context[i]).ToArray();
             if (replica.Leadership.MayHaveWritten(doubt.Leader, doubt.Number, key))

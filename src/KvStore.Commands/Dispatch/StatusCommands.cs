@@ -1,4 +1,3 @@
-using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Protocol.Resp;
 
@@ -22,13 +21,6 @@ public static class StatusCommands
         return true;
     }
 
-    private static bool Includes(CommandSpec spec, RequestArguments arguments) => spec.Name switch
-    {
-        "ping" or "hello" or "auth" or "client" or "info" or "role" or "sentinel" or "kvnode" => true,
-        "kvcluster" => Has(arguments, 1, "SHOW"u8) || (Has(arguments, 1, "ON"u8) && Has(arguments, 3, "INFO"u8)),
-        _ => false,
-    };
-
-    private static bool Has(RequestArguments arguments, int index, ReadOnlySpan<byte> word) =>
-        index < arguments.Count && Ascii.EqualsIgnoreCase(arguments[index], word);
+    private static bool Includes(CommandSpec spec, RequestArguments arguments) =>
+        spec.Has(CommandTraits.Status) || spec.Resolve(arguments)?.Has(CommandTraits.Status, arguments) == true;
 }

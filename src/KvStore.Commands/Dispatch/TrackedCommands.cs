@@ -37,8 +37,8 @@ internal sealed class TrackedCommands : ICommandObserver
         var session = context.Session;
         if (!session.IsResumed)
         {
-            var isClient = spec is { Name: "client" } && context.Count > 1
-                && spec.FindSubcommand(context[1]) is not null;
+            var isClient = spec?.Has(CommandTraits.KeepsCaching) == true
+                && spec.Resolve(context.Arguments) is { IsSubcommand: true };
             session.Tracking!.BeginCommand(isClient, session.Transaction is not null);
         }
         _tracking.Flush();
@@ -87,7 +87,7 @@ internal sealed class TrackedCommands : ICommandObserver
     private static HashSet<byte[]> DeclaredKeys(ref readonly CommandContext context)
     {
         var keys = new HashSet<byte[]>(BytesComparer.Instance);
-        foreach (var i in KeyAccess.KeysOf(context.Spec, context.Arguments))
+        foreach (var i in context.Spec.DeclaredKeysIn(context.Arguments))
         {
             if (context[i].Length <= context.Limits.MaxKeyBytes)
                 keys.Add(context[i].ToArray());

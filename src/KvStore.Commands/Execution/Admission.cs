@@ -124,15 +124,10 @@ internal sealed partial class Admission(
         && !(_groups.IsActive && placement.Moves.Holds(spec, arguments, session))
         && (session.User.MayDoAll || views.Users.FindRefusal(spec, arguments, session.User, session.Database) is null);
 
-    /// <summary>The keys of a command, or a script's KEYS.</summary>
-    public static CommandKeys DeclaredKeys(CommandSpec spec, RequestArguments arguments) => spec.IsScript
-        ? new CommandKeys(KeyPositions.NoKey, KeyPositions.Counted(arguments, index: 2), arguments.Count)
-        : spec.KeysIn(arguments);
-
     /// <summary>The removal that locks a key of a command, or one of a script's KEYS; null if none.</summary>
     public Removal? RemovalLocking(CommandSpec spec, RequestArguments arguments)
     {
-        foreach (var i in DeclaredKeys(spec, arguments))
+        foreach (var i in spec.DeclaredKeysIn(arguments))
         {
             if (removals.Find(arguments[i]) is { } removal)
                 return removal;
@@ -191,7 +186,7 @@ internal sealed partial class Admission(
     {
         if (state.Closed is not null && !spec.IsAnsweredWhileLoading)
             return state.Closed;
-        if (state.WriteRefusal is not null && spec.Writes && !(spec.Name == "flushall" && views.Server.TakesFlush))
+        if (state.WriteRefusal is not null && spec.Writes && !(spec.FlushesAll && views.Server.TakesFlush))
             return state.WriteRefusal;
         if (!spec.NeedsRoom || _eviction.IsActive || views.Databases[0].MakeRoom())
             return null;
@@ -210,7 +205,7 @@ internal sealed partial class Admission(
         if (checks.Has(Checks.Permission)
             && Denial(spec, context.Arguments, session, CommandOrigin.Connection) is { } denial)
             return Reject(denial, role);
-        if (checks.Has(Checks.Node) && state.Closed is not null && MustWaitForUsers(spec, context.Count, session))
+        if (checks.Has(Checks.Node) && state.Closed is not null && MustWaitForUsers(spec, context.Arguments, session))
             return Verdict.Refuse(Errors.Loading);
         if (checks.Has(Checks.Listener) && RefusalForListener(spec, in context) is { } barred)
             return Reject(barred, TransactionRole.Queued);
@@ -247,27 +242,26 @@ internal sealed partial class Admission(
             : null;
         refusal ??= RefusalToQueue(bytes, isStoredHere: !isRouted && spec.NeedsRoom);
         // Permissions are checked when a command is queued, and again when it runs.
-        if (spec.Name == "select" && AsciiInteger.TryParse(arguments[1], out var index) && index == (int)index)
+        if (spec.Has(CommandTraits.Selects) && AsciiInteger.TryParse(arguments[1], out var index)
+            && index == (int)index)
             transaction.Database = (int)index;
         return refusal is null ? new Verdict(VerdictKind.Queue) : Verdict.Refuse(refusal);
     }
 
     // Until the stored users are loaded, a default user that has a password still looks open.
-    private bool MustWaitForUsers(CommandSpec spec, int argumentCount, ClientSession session)
+    private bool MustWaitForUsers(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
         if (!spec.Has(CommandFlags.Admin) || !views.Server.Loading || views.Users.IsConfigured(session.User.Name))
             return false;
-        return spec.Name switch
-        {
-            "shutdown" or "config|set" or "config|rewrite" or "acl|save" => true,
-            // Tools need these to report that the node is loading. They show no keys.
-            "kvcluster|show" or "kvcluster|status" or "kvcluster|members" or "kvdata|nodes" => false,
-            "kvshards|status" => false,
-            "kvdata|digest" when argumentCount == 2 => false,
-            "kvdata|keep" when views.Replica.Definitions.IsConfirmed => false,
-            // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
-            _ => views.Replica.Definitions.IsRestoring || _groups.AwaitsUsers,
-        };
+        if (spec.Has(CommandTraits.NeedsStoredUsers))
+            return true;
+        var definitions = views.Replica.Definitions;
+        if (spec.Has(CommandTraits.ReportsLoading, arguments))
+            return false;
+        if (spec.Has(CommandTraits.EndsLoading) && definitions.IsConfirmed)
+            return false;
+        // Once the disk is read, the node may load until an operator joins it to a cluster or removes a member.
+        return definitions.IsRestoring || _groups.AwaitsUsers;
     }
 
     private string? Exceeding(string? refusal)
@@ -293,7 +287,7 @@ internal sealed partial class Admission(
         && session.Remote is null && views.Replica.Upgrades.Active < ProtocolVersion.OneRedis;
 
     private string? RefusalByDatabase(CommandSpec spec, ClientSession session, CommandOrigin origin) =>
-        spec is { Group: "connection" or "pubsub" } or { Name: "info" } ? null
+        spec.Has(CommandTraits.IgnoresDatabase) ? null
         : origin == CommandOrigin.Connection && IsComing(ProtocolVersion.OneRedis) ? Errors.Loading
         : views.Databases.RefusalByProtocol(session.Database);
 

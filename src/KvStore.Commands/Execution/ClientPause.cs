@@ -63,7 +63,7 @@ internal sealed class ClientPause(CommandViews views, FunctionLibraries librarie
             return false;
         }
         // Redis keeps CLIENT UNPAUSE waiting too, so that a pause can't be ended that is too long.
-        return session is { Continuation: null, Remote: null } && spec.Name != "client|unpause"
+        return session is { Continuation: null, Remote: null } && !spec.Has(CommandTraits.EndsPause)
             // A client that has not logged in must not have libraries compiled.
             && (!_isForWrites || (session.User != User.Anonymous && Replicates(spec, arguments, session)));
     }
@@ -73,7 +73,7 @@ internal sealed class ClientPause(CommandViews views, FunctionLibraries librarie
     {
         if (spec.Role != TransactionRole.Executes)
         {
-            return spec.Name is "publish" or "spublish" or "pfcount"
+            return spec.Has(CommandTraits.Publishes | CommandTraits.MayReplicate)
                 || (spec.MayWrite && !FlagsOf(spec, arguments).HasFlag(ScriptFlags.NoWrites));
         }
         foreach (ref readonly var command in session.Transaction is { } queued ? queued.Commands : [])
@@ -84,11 +84,11 @@ internal sealed class ClientPause(CommandViews views, FunctionLibraries librarie
         return false;
     }
 
-    private ScriptFlags FlagsOf(CommandSpec spec, RequestArguments arguments) => spec.Name switch
+    private ScriptFlags FlagsOf(CommandSpec spec, RequestArguments arguments) => spec.Script switch
     {
-        "eval" => views.Scripts.FlagsOf(arguments[1]),
-        "evalsha" => views.Scripts.Find(arguments[1])?.Flags,
-        "fcall" => libraries.Find(arguments[1], views.Replica.ElapsedMs)?.Flags,
+        ScriptSource.Text => views.Scripts.FlagsOf(arguments[1]),
+        ScriptSource.Digest => views.Scripts.Find(arguments[1])?.Flags,
+        ScriptSource.Function => libraries.Find(arguments[1], views.Replica.ElapsedMs)?.Flags,
         _ => null,
     } ?? ScriptFlags.None;
 }

@@ -91,10 +91,12 @@ public sealed partial class CommandExecutor
             _parts.Budget.SpendTime(microseconds * (isSampled ? CallsPerSample : 1));
         _statistics.Latency.Record(
             spec.Has(CommandFlags.Fast) ? LatencyMonitor.FastCommand : LatencyMonitor.Command, microseconds / 1000);
-        // What a transaction executes is there by itself. A blocked command is logged when it is served.
-        if (_statistics.SlowLog.Takes(microseconds) && spec.Name != "exec" && context.Waiter is null)
+        // The commands of a transaction are logged one by one. A blocked command is logged when it is served.
+        if (spec.Role == TransactionRole.Executes)
+            return;
+        if (_statistics.SlowLog.Takes(microseconds) && context.Waiter is null)
             _statistics.SlowLog.Add(SlowCommand.Describe(ref context, (long)microseconds));
-        if (_statistics.LogsSizes && spec.Name != "exec")
+        if (_statistics.LogsSizes)
         {
             LogSize(_statistics.LargeRequests, in context, SlowCommand.SizeOf(in context).Request);
             LogSize(_statistics.LargeReplies, in context, context.Reply.WrittenBytes);

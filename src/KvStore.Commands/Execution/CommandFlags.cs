@@ -69,6 +69,9 @@ public enum CommandFlags
     /// <summary>A write that does not depend on what it finds, and so takes the write level.</summary>
     Blind = 131072,
 
+    /// <summary>Takes constant time with any arguments, so only a sample of its calls is timed.</summary>
+    ConstantTime = 1 << 18,
+
     /// <summary>WATCH. It runs on the node that will run the transaction.</summary>
     Watches = 1 << 22,
 

@@ -46,13 +46,13 @@ public sealed class CommandParts
         Connections = new(views, Watched, Tracking);
         Libraries = new(views.Replica.Definitions, views.Scripts);
         Pause = new(views, Libraries);
-        Placement = new(table, views.Replica, views.Databases, views.Server);
+        Placement = new(views.Replica, views.Databases, views.Server);
         Budget = new(views.Replica);
         Removals = new(views.Replica.Groups);
         Fallback = new(views);
         Admission = new(
             views, () => Limits, () => IsRebuildingIndexes, Pause, Removals, Waiters, Placement, Statistics.Counters,
-            Running, Budget, Fallback, FollowerReads = new(views, table, Placement, Statistics));
+            Running, Budget, Fallback, FollowerReads = new(views, table, Statistics));
         BatchLimits = new(this);
         Sentinel = new(views.Replica);
         LongScripts = new(views.Replica);

@@ -30,36 +30,36 @@ public enum TransactionRole
 /// One entry of the command table: everything that is known about a command, and the method that executes it.
 /// Name lookup, arity check, gates, key positions, help and introspection all read it here.
 /// </summary>
-public sealed class CommandSpec : CommandShape
+public sealed partial class CommandSpec : CommandShape
 {
     // The most that a mutation record takes beside its key and value.
     private const int RecordOverheadBytes = 64;
 
+    private readonly CommandGroup _group;
     private readonly CommandMethod _method;
 
     /// <summary>Creates an entry.</summary>
-    /// <param name="group">Where the documentation lists it: string, generic, connection, server or cluster.</param>
+    /// <param name="group">Where the documentation lists it.</param>
     /// <param name="name">The name in lower case, as Redis reports it; a subcommand's is <c>container|sub</c>.</param>
     /// <param name="arity">The number of arguments, the name included; negative for at least so many.</param>
     /// <param name="flags">What it is like.</param>
     /// <param name="keys">Which of its arguments are keys.</param>
     /// <param name="method">What executes it.</param>
     public CommandSpec(
-        string group, string name, int arity, CommandFlags flags, KeyPositions keys, CommandMethod method)
+        CommandGroup group, string name, int arity, CommandFlags flags, KeyPositions keys, CommandMethod method)
     {
-        Group = group;
+        _group = group;
         Name = name;
         Arity = arity;
         Flags = flags;
         Keys = keys;
-        _method = method;
-        Method = Wrap();
+        Method = _method = method;
         var bar = name.IndexOf('|', StringComparison.Ordinal);
         LookupName = Encoding.ASCII.GetBytes(bar < 0 ? name : name[(bar + 1)..]);
     }
 
     /// <summary>Where the documentation lists it: string, generic, connection, server or cluster.</summary>
-    public string Group { get; }
+    public string Group => _group.Name;
 
     /// <summary>The name in lower case; <c>container|sub</c> for a subcommand.</summary>
     public string Name { get; }
@@ -77,15 +77,7 @@ public sealed class CommandSpec : CommandShape
     /// Finds the keys, besides <see cref="Keys"/>, whose positions depend on the arguments, as after a count or STORE.
     /// It returns <see cref="KeyPositions.NoKey"/> if the arguments are malformed.
     /// </summary>
-    internal Func<RequestArguments, KeyPositions>? MovableKeys
-    {
-        get;
-        init
-        {
-            field = value;
-            Method = Wrap();
-        }
-    }
+    internal Func<RequestArguments, KeyPositions>? MovableKeys { get; init; }
 
     /// <summary>
     /// Set for a read of the whole database. Each group runs it with <see cref="CommandContext.IsPart"/>, and this
@@ -126,7 +118,7 @@ public sealed class CommandSpec : CommandShape
     /// <inheritdoc/>
     public override bool IsOrderedRead => Has(CommandFlags.Leader) && Has(CommandFlags.ReadOnly);
 
-    /// <summary>What it costs.</summary>
+    /// <summary>What it costs, as help prints it.</summary>
     public string Complexity { get; init; } = "O(1)";
 
     /// <summary>
@@ -147,9 +139,6 @@ public sealed class CommandSpec : CommandShape
     /// <summary>True when it executes other commands, and so may write though its own flags don't say so.</summary>
     public bool ExecutesOthers { get; init; }
 
-    /// <summary>True for EVAL, FCALL and their variants.</summary>
-    internal bool IsScript => Name is "eval" or "eval_ro" or "evalsha" or "evalsha_ro" or "fcall" or "fcall_ro";
-
     /// <summary>For a write that depends on what it finds only with some options: whether it has one of them.</summary>
     internal Func<RequestArguments, bool>? IsConditional { get; init; }
 
@@ -165,7 +154,7 @@ public sealed class CommandSpec : CommandShape
 
     internal bool Writes => Has(CommandFlags.Write);
 
-    internal CommandMethod Method { get; private init; }
+    internal CommandMethod Method { get; private set; }
 
     /// <summary>Its place in the table, where what is counted of it stands too.</summary>
     internal int Ordinal { get; private set; }
@@ -179,8 +168,6 @@ public sealed class CommandSpec : CommandShape
     /// <summary>The checks that apply to every call of it.</summary>
     internal Checks Checks { get; private set; }
 
-    internal ValueUse ValueUse { get; private set; }
-
     internal bool HasSubcommands { get; private set; }
 
     internal bool IsAnsweredWhileLoading => Has(CommandFlags.Loading);
@@ -189,12 +176,19 @@ public sealed class CommandSpec : CommandShape
 
     internal byte[] LookupName { get; }
 
+    internal bool IsSubcommand => LookupName.Length < Name.Length;
+
     /// <inheritdoc/>
     public override bool IsKey(int index, int count) => Keys.Contains(index, count);
 
     /// <summary>The fixed and movable keys of a call that satisfies the arity.</summary>
     internal CommandKeys KeysIn(RequestArguments arguments) =>
         new(Keys, MovableKeys?.Invoke(arguments) ?? KeyPositions.NoKey, arguments.Count);
+
+    /// <summary>As <see cref="KeysIn"/>, and for a script its KEYS.</summary>
+    internal CommandKeys DeclaredKeysIn(RequestArguments arguments) => IsScript
+        ? new(KeyPositions.NoKey, KeyPositions.Counted(arguments, index: 2), arguments.Count)
+        : KeysIn(arguments);
 
     /// <summary>True when any of these flags holds for it.</summary>
     public bool Has(CommandFlags any) => (Flags & any) != CommandFlags.None;
@@ -225,7 +219,8 @@ public sealed class CommandSpec : CommandShape
     internal void Enter(int ordinal)
     {
         (Ordinal, HasSubcommands) = (ordinal, Subcommands.Count > 0);
-        ValueUse = ValueUses.Of(this);
+        FillInDefaults();
+        Method = MethodWrappers.Around(this, _method);
         Checks = If(SinceProtocol != 0, Checks.Permission)
             | If(Has(CommandFlags.Routed), Checks.Routing)
             | If(MayUseSeveralKeys, Checks.SeveralKeys)
@@ -234,10 +229,7 @@ public sealed class CommandSpec : CommandShape
             | If(Has(CommandFlags.Blocking), Checks.Blocking)
             // EXEC and FLUSHALL, which have no keys, may change definitions too.
             | If(Has(CommandFlags.Defines) || !HasKeys, Checks.Definitions);
-        MaxQuickArguments = Has(CommandFlags.Admin) ? 0
-            : Complexity == "O(1)" ? int.MaxValue
-            : Writes && (IsQuick || Has(CommandFlags.Fast)) && !MayUseSeveralKeys ? Math.Abs(Arity)
-            : 0;
+        MaxQuickArguments = CountQuickArguments();
 
         static Checks If(bool applies, Checks check) => applies ? check : Checks.None;
     }
@@ -252,18 +244,17 @@ public sealed class CommandSpec : CommandShape
         return null;
     }
 
-    private CommandMethod Wrap()
+    /// <summary>The subcommand that a call names, or else this command; null if that subcommand is unknown.</summary>
+    internal CommandSpec? Resolve(RequestArguments arguments) =>
+        HasSubcommands && arguments.Count > 1 ? FindSubcommand(arguments[1]) : this;
+
+    private int CountQuickArguments()
     {
-        // The keys of OBJECT and MEMORY are not counted, because the lookup would count as a use for eviction.
-        var isCounted = Has(CommandFlags.ReadOnly) && !Has(CommandFlags.CountsKeys)
-            && (Keys.First == 1 || MovableKeys is not null || Group == "stream");
-        var method = isCounted ? KeyCounting.Before(_method) : Audit.Of(Name, _method);
-        if (Name is "exists" or "type" or "ttl" or "pttl" or "expiretime" or "pexpiretime")
-            method = NoTouch.Around(method);
-        var hasSeveralKeys = Keys.Last != Keys.First || Name is "move" or "swapdb";
-        if (Writes && (Has(CommandFlags.Leader) || hasSeveralKeys || Group == "hash" || Name == "restore"))
-            method = AtomicWrites.Around(method);
-        var writesInSubcommand = Writes && HasKeys && Name.Contains('|', StringComparison.Ordinal);
-        return MovableKeys is not null || writesInSubcommand ? KeyLengthCheck.Before(method) : method;
+        if (Has(CommandFlags.Admin))
+            return 0;
+        if (Has(CommandFlags.ConstantTime))
+            return int.MaxValue;
+        var isFastWrite = Writes && (IsQuick || Has(CommandFlags.Fast));
+        return isFastWrite && !MayUseSeveralKeys ? Math.Abs(Arity) : 0;
     }
 }

@@ -28,7 +28,7 @@ internal static class ContainerCommands
     /// <param name="since">The version that brought it.</param>
     /// <param name="flags">What it is like.</param>
     public static CommandSpec HelpOf(
-        string group, string container, string since, CommandFlags flags = CommandFlags.Always) =>
+        CommandGroup group, string container, string since, CommandFlags flags = CommandFlags.Always) =>
         new(group, container + "|help", 2, flags, KeyPositions.NoKey, Help)
         {
             Summary = "Prints this help",

@@ -13,12 +13,11 @@ internal sealed class CrossingWatch
     private readonly Replica _replica;
     private readonly ScopeFinder _scopes;
     private readonly ScopeFinder _noting;
-    private readonly Reach[] _reaches;
     private string _command = "";
 
-    public CrossingWatch(Replica replica, Reach[] reaches, ScopeFinder scopes)
+    public CrossingWatch(Replica replica, ScopeFinder scopes)
     {
-        (_replica, _scopes, _reaches) = (replica, scopes, reaches);
+        (_replica, _scopes) = (replica, scopes);
         _noting = scopes.Reporting(
             (database, key) => replica.Groups.Crossings.Note(_command, database, key, replica.ElapsedMs));
     }
@@ -26,7 +25,7 @@ internal sealed class CrossingWatch
     /// <summary>Looks at a command of a connection.</summary>
     public void OnCommand(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
-        if (_reaches[spec.Ordinal] is not (Reach.Keys or Reach.Transfer or Reach.Transaction or Reach.Swap)
+        if (spec.Reach is not (Reach.Keys or Reach.Transfer or Reach.Transaction or Reach.Swap)
             || _scopes.Of(spec, arguments, session).Slot != SlotScope.Several)
             return;
         _command = spec.Name;

@@ -42,7 +42,7 @@ internal sealed class Fallback(CommandViews views)
     public bool MayRepeat(string group, CommandSpec spec, in RequestArguments arguments, ClientSession session) =>
         CommandLevels.Of(spec, arguments, session, session.Levels) == ConsistencyLevel.One
         && PreferredLevel(group, spec, arguments, session) == ConsistencyLevel.Leader
-        && (spec.HasKeys || spec.Name != "swapdb")
+        && spec.Reach != Reach.Swap
         && !(IsOrderedDelete(spec, session) && (group != OwnGroup || FindsOrderedType(spec, arguments, session)));
 
     // An operator's command, such as an import, is meant for the node that gets it.

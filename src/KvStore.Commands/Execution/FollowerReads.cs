@@ -12,13 +12,11 @@ namespace KvStore.Commands.Execution;
 /// Runs linearizable reads on the follower that has received them. They wait for the <see cref="ReadIndex"/>, and go
 /// to a round of the leader only if their answer is not certain here. Used on the store's turn.
 /// </summary>
-internal sealed class FollowerReads(
-    CommandViews views, CommandTable table, Placement placement, CallStatistics statistics)
+internal sealed class FollowerReads(CommandViews views, CommandTable table, CallStatistics statistics)
 {
     private readonly Replica _replica = views.Replica;
     private readonly ReadIndex _index = views.Replica.Quorum.Reads;
-    private readonly bool[] _isEligible =
-        [.. table.WithSubcommands.Select(spec => IsEligible(spec, placement.ReachOf(spec)))];
+    private readonly bool[] _isEligible = [.. table.WithSubcommands.Select(IsEligible)];
 
     // One for each question that has not ended.
     private readonly Queue<ReadWait> _waiting = new();
@@ -75,10 +73,13 @@ internal sealed class FollowerReads(
     }
 
     // The others depend on the leader's clock, on a cursor, or on keys that they do not name.
-    private static bool IsEligible(CommandSpec spec, Reach reach) =>
-        reach is Reach.Keys or Reach.EachKey && spec.Has(CommandFlags.ReadOnly) && !spec.MayWrite
-        && !spec.Has(CommandFlags.Blocking | CommandFlags.Watches)
-        && spec.Name.Split('|')[0] is not ("ttl" or "pttl" or "xpending" or "xinfo" or "sort_ro");
+    private static bool IsEligible(CommandSpec spec)
+    {
+        var onlyReads = spec.Has(CommandFlags.ReadOnly) && !spec.MayWrite;
+        var needsLeader = spec.Has(CommandFlags.Blocking | CommandFlags.Watches)
+            || spec.Has(CommandTraits.ReadsOnLeader);
+        return onlyReads && !needsLeader && spec.Reach is Reach.Keys or Reach.EachKey;
+    }
 
     private ReadWait Join()
     {

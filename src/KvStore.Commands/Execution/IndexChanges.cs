@@ -26,7 +26,7 @@ internal static class IndexChanges
     /// <summary>Whether the command is a flush that has indexes to drop.</summary>
     public static bool DropsAll(ref readonly CommandContext context) =>
         context.Replica.Definitions.Current.HasIndexes
-        && (context.Spec.Name == "flushall" || (context.Spec.Name == "flushdb" && context.Keyspace.Database == 0))
+        && (context.Spec.FlushesAll || (context.Spec.FlushesSelected && context.Keyspace.Database == 0))
         && !KeepsIndexes(in context);
 
     /// <summary>Whether a flush has the option with which tools replace only the keys.</summary>

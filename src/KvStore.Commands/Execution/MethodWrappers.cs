@@ -1,10 +1,42 @@
-using System.Collections.Frozen;
 using System.Text;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
+
+/// <summary>Surrounds the method of a command with what its traits ask for.</summary>
+internal static class MethodWrappers
+{
+    public static CommandMethod Around(CommandSpec spec, CommandMethod method)
+    {
+        if (NeedsCounting(spec))
+            method = KeyCounting.Before(method);
+        if (spec.Has(CommandTraits.Audited) || spec.TraitsOfCall is not null)
+            method = Audit.After(method);
+        if (spec.Has(CommandTraits.NoTouch))
+            method = NoTouch.Around(method);
+        if (spec.Writes && MayWriteSeveralEntries(spec))
+            method = AtomicWrites.Around(method);
+        if (HasKeysUnknownToParser(spec))
+            method = KeyLengthCheck.Before(method);
+        return method;
+    }
+
+    // The keys of OBJECT and MEMORY are not counted, because the lookup would count as a use for eviction.
+    private static bool NeedsCounting(CommandSpec spec)
+    {
+        if (!spec.Has(CommandFlags.ReadOnly) || spec.Has(CommandFlags.CountsKeys))
+            return false;
+        return spec.Keys.First == 1 || spec.MovableKeys is not null || spec.Has(CommandTraits.CountsLookup);
+    }
+
+    private static bool MayWriteSeveralEntries(CommandSpec spec) =>
+        spec.Has(CommandFlags.Leader) || spec.Has(CommandTraits.Atomic) || spec.Keys.Last != spec.Keys.First;
+
+    private static bool HasKeysUnknownToParser(CommandSpec spec) =>
+        spec.MovableKeys is not null || spec is { Writes: true, HasKeys: true, IsSubcommand: true };
+}
 
 /// <summary>
 /// Counts the keys that a command reads as hits and misses. Redis does so in its lookup, which here is one for reads
@@ -88,47 +120,25 @@ internal static class AtomicWrites
     };
 }
 
-/// <summary>
-/// Logs who ran a command that changes users, settings, members or all data at once. Queries are not logged.
-/// </summary>
+/// <summary>Logs who ran a call that is <see cref="CommandTraits.Audited"/>.</summary>
 internal static class Audit
 {
     private const int MaxCharacters = 400;
 
-    private static readonly FrozenSet<string> Names = new[]
+    public static CommandMethod After(CommandMethod method) => (ref CommandContext context) =>
     {
-        "acl|deluser", "acl|load", "acl|setuser", "client|kill", "client|pause", "config|rewrite", "config|set",
-        "flushall", "flushdb", "kvcluster|down", "kvcluster|heal", "kvcluster|join", "kvcluster|leader",
-        "kvcluster|leave", "kvdata|forget", "kvdata|repair", "kvdata|voters", "kvshards|cancel", "kvshards|start",
-        "kvshards|throttle", "monitor", "shutdown", "swapdb", "kvcluster|down-unreachable", "kvcluster|remove", "sync",
-        "kvhistory|purge",
-    }.ToFrozenSet(StringComparer.Ordinal);
-
-    /// <summary>Wraps the method of an audited command so that it is logged after it runs.</summary>
-    public static CommandMethod Of(string name, CommandMethod method) => !Names.Contains(name) ? method
-        : (ref CommandContext context) =>
-        {
-            method(ref context);
-            // The method of a command that has begun a removal does not run again.
-            if ((!context.IsSuspended || context.Session.Continuation is Removal) && !IsQuery(in context))
-                context.Server.OnAdministered(context.Session, Describe(in context));
-        };
-
-    // These commands also have forms that change nothing, which kv polls.
-    private static bool IsQuery(ref readonly CommandContext context) => context.Spec.Name switch
-    {
-        "kvcluster|leader" => context.Count == 2,
-        "kvcluster|remove" => context.Count > 3,
-        "kvdata|voters" => context.Count == 2 || context.Is(2, "PENDING"u8),
-        "kvdata|repair" => context.Count > 2 && context.Is(2, "STATUS"u8),
-        _ => false,
+        method(ref context);
+        // The method of a command that has begun a removal does not run again.
+        var isLastRun = !context.IsSuspended || context.Session.Continuation is Removal;
+        if (isLastRun && context.Spec.Has(CommandTraits.Audited, context.Arguments))
+            context.Server.OnAdministered(context.Session, Describe(in context));
     };
 
     private static string Describe(ref readonly CommandContext context)
     {
         var text = new StringBuilder(context.Spec.Name.Replace('|', ' ').ToUpperInvariant());
         // The first argument says what it is about: a user, a setting, a node.
-        var first = context.Spec.Name.Contains('|', StringComparison.Ordinal) ? 2 : 1;
+        var first = context.Spec.IsSubcommand ? 2 : 1;
         for (var i = first; i < context.Count; i++)
             text.Append(' ').Append(i > first && SlowCommand.IsSecret(in context, i) ? "(redacted)" : context.Text(i));
         return text.Length <= MaxCharacters ? text.ToString() : text.ToString(0, MaxCharacters) + "…";

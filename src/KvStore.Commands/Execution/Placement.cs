@@ -8,55 +8,6 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 
-/// <summary>How a command finds its data among groups.</summary>
-internal enum Reach : byte
-{
-    /// <summary>It uses no keys, and runs on its client's node.</summary>
-    None,
-
-    /// <summary>Its keys must be in one slot.</summary>
-    Keys,
-
-    /// <summary>COPY and MOVE, whose second key may be in another database.</summary>
-    Transfer,
-
-    /// <summary>It treats each key separately, so it can be split among groups.</summary>
-    EachKey,
-
-    /// <summary>A script, whose KEYS must be in one slot.</summary>
-    Script,
-
-    /// <summary>EXEC.</summary>
-    Transaction,
-
-    /// <summary>It covers all keys, and every group runs it on its own.</summary>
-    Database,
-
-    /// <summary>It covers all keys at once, so one group must own them.</summary>
-    Swap,
-
-    /// <summary>SCAN, whose cursor names a range.</summary>
-    Cursor,
-
-    /// <summary>KVDATA IMPORT, STAGE and PUBLISH, which take a storage key.</summary>
-    Import,
-
-    /// <summary>HSCAN, SSCAN and ZSCAN: one key, and a cursor.</summary>
-    MemberCursor,
-
-    /// <summary>WAIT and WAITAOF, which cover the groups that the connection has written to.</summary>
-    Wait,
-
-    /// <summary>SESSION, which covers the groups that the connection has used.</summary>
-    Session,
-
-    /// <summary>KVCLUSTER ON, which names its node.</summary>
-    Node,
-
-    /// <summary>It is about connections, of which every node has some.</summary>
-    AllNodes,
-}
-
 /// <summary>
 /// Finds the slots of a command, and whether it may run on this node. Every path that runs a command asks in the same
 /// turn, if <see cref="Groups.IsActive"/>. Used on the store's turn.
@@ -66,14 +17,12 @@ internal sealed class Placement
     private readonly Replica _replica;
     private readonly IServerInfo _server;
     private readonly Groups _groups;
-    private readonly Reach[] _reaches;
 
-    public Placement(CommandTable table, Replica replica, DatabaseViews databases, IServerInfo server)
+    public Placement(Replica replica, DatabaseViews databases, IServerInfo server)
     {
         (_replica, _server, _groups) = (replica, server, replica.Groups);
-        _reaches = [.. table.WithSubcommands.Select(Classify)];
-        Scopes = new(_groups, databases, _reaches);
-        Crossings = new(replica, _reaches, Scopes);
+        Scopes = new(_groups, databases);
+        Crossings = new(replica, Scopes);
         Moves = new(_groups, Scopes, server);
     }
 
@@ -83,18 +32,16 @@ internal sealed class Placement
 
     public MoveWaits Moves { get; }
 
-    public Reach ReachOf(CommandSpec spec) => _reaches[spec.Ordinal];
-
     /// <summary>The scope of a connection's command that satisfies its arity. That of SCAN is its next page.</summary>
     public SlotScope Of(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        ReachOf(spec) == Reach.Cursor
+        spec.Reach == Reach.Cursor
             ? Scopes.OfRegion(new ScanOrder(_groups, session.Database).PartOf(CursorOf(spec, arguments, session)))
             : Scopes.Of(spec, arguments, session);
 
     /// <summary>Whether a command may run here now.</summary>
     public bool RunsHere(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
-        var reach = ReachOf(spec);
+        var reach = spec.Reach;
         // The command covers all that the group owns, so not while a fence hides keys that the sender sees as moved.
         if (!session.ExpectedRegion.IsEmpty)
             return session.ExpectedRegion == _groups.Served && _groups.Served == _groups.Owned;
@@ -118,7 +65,7 @@ internal sealed class Placement
         _server.IsClusterMode && session is { WantsForwarding: false, Remote: null };
 
     /// <summary>Whether a client's command needs other nodes, wherever its keys are.</summary>
-    public bool NeedsOthers(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
+    public bool NeedsOthers(CommandSpec spec, RequestArguments arguments, ClientSession session) => spec.Reach switch
     {
         Reach.Cursor when IsClusterClient(session) => false,
         Reach.Cursor or Reach.MemberCursor => CursorOf(spec, arguments, session) is var cursor
@@ -138,7 +85,7 @@ internal sealed class Placement
     /// <summary>Whether a command must be refused because it uses several slots at once.</summary>
     public bool IsCrossSlot(CommandSpec spec, SlotScope scope) =>
         scope.Slot == SlotScope.Several && _groups.IsSplit
-        && ReachOf(spec) is not (Reach.EachKey or Reach.Database or Reach.Cursor);
+        && spec.Reach is not (Reach.EachKey or Reach.Database or Reach.Cursor);
 
     /// <summary>Why a script may not call a command; null if it may.</summary>
     public string? RefusalInScript(CommandSpec spec, RequestArguments arguments, ScriptScope script)
@@ -154,7 +101,7 @@ internal sealed class Placement
     }
 
     /// <summary>The cursor of a scan; 0 if there is none, or it is malformed, which the command reports.</summary>
-    public ulong CursorOf(CommandSpec spec, RequestArguments arguments, ClientSession session) => ReachOf(spec) switch
+    public ulong CursorOf(CommandSpec spec, RequestArguments arguments, ClientSession session) => spec.Reach switch
     {
         Reach.Cursor when CursorTag.TryParse(arguments[1], out var cursor) =>
             new ScanOrder(_groups, session.Database).Decode(cursor),
@@ -163,23 +110,4 @@ internal sealed class Placement
     };
 
     private bool Serves(SlotScope scope) => scope.IsEmpty || (scope.Owner == _groups.Name && !scope.IsFenced);
-
-    private static Reach Classify(CommandSpec spec) => spec.Name switch
-    {
-        "mget" or "mset" or "del" or "unlink" or "exists" or "touch" or "json.mget" => Reach.EachKey,
-        "dbsize" or "keys" or "randomkey" or "flushdb" or "flushall" or "kvdata|mark" => Reach.Database,
-        _ when spec.Has(CommandFlags.Query) || spec.Join is not null => Reach.Database,
-        "copy" or "move" => Reach.Transfer,
-        "swapdb" => Reach.Swap,
-        "scan" => Reach.Cursor,
-        "hscan" or "sscan" or "zscan" => Reach.MemberCursor,
-        "wait" or "waitaof" => Reach.Wait,
-        "session" => Reach.Session,
-        "exec" => Reach.Transaction,
-        _ when spec.IsScript => Reach.Script,
-        "kvcluster|on" => Reach.Node,
-        "client|list" or "client|kill" or "client|unblock" => Reach.AllNodes,
-        "kvdata|import" or "kvdata|stage" or "kvdata|publish" => Reach.Import,
-        _ => spec.HasKeys && !spec.Has(CommandFlags.PubSub | CommandFlags.OwnReplica) ? Reach.Keys : Reach.None,
-    };
 }

@@ -12,17 +12,16 @@ namespace KvStore.Commands.Execution;
 /// <summary>Finds where the keys of a command are in the current slot map.</summary>
 /// <param name="groups">The map.</param>
 /// <param name="databases">Says which databases a transaction can select.</param>
-/// <param name="reaches">The reach of each command, by its ordinal.</param>
 /// <param name="onKey">Gets each key with its database, or an empty one for a whole database.</param>
 internal sealed class ScopeFinder(
-    Groups groups, DatabaseViews databases, Reach[] reaches, Action<int, ReadOnlySpan<byte>>? onKey = null)
+    Groups groups, DatabaseViews databases, Action<int, ReadOnlySpan<byte>>? onKey = null)
 {
     /// <summary>A finder that also reports each key.</summary>
-    public ScopeFinder Reporting(Action<int, ReadOnlySpan<byte>> report) => new(groups, databases, reaches, report);
+    public ScopeFinder Reporting(Action<int, ReadOnlySpan<byte>> report) => new(groups, databases, report);
 
     /// <summary>The scope of a command that satisfies its arity.</summary>
     public SlotScope Of(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        reaches[spec.Ordinal] switch
+        spec.Reach switch
         {
             // WATCH inside MULTI is an error on the client's node.
             Reach.Keys when spec.Has(CommandFlags.Watches) && session.Transaction is not null => default,
@@ -72,17 +71,17 @@ internal sealed class ScopeFinder(
             ? number
             : otherwise;
 
-    private SlotScope Of(CommandSpec spec, RequestArguments arguments, int database) => reaches[spec.Ordinal] switch
+    private SlotScope Of(CommandSpec spec, RequestArguments arguments, int database) => spec.Reach switch
     {
         Reach.Keys or Reach.MemberCursor => OfKeys(spec.KeysIn(arguments), arguments, database),
-        Reach.Transfer => OfTransfer(arguments, isCopy: spec.Name == "copy", database),
+        Reach.Transfer => OfTransfer(arguments, isCopy: spec.Databases == DatabaseUse.Option, database),
         // A key without its value is a syntax error on any node.
         Reach.EachKey when (arguments.Count - 1) % spec.Keys.Step == 0 =>
             OfKeys(spec.KeysIn(arguments), arguments, database),
         // While one group has all keys, a script need not declare them.
         Reach.Script when onKey is null && !groups.IsSplit => OfRegion(groups.Map.Pins.Everything),
         Reach.Script => OfScript(arguments, database),
-        Reach.Database when spec.Name is "flushall" or "kvdata|mark" => OfRegion(groups.Map.Pins.Everything),
+        Reach.Database when spec.Has(CommandTraits.SpansDatabases) => OfRegion(groups.Map.Pins.Everything),
         Reach.Database when spec.Has(CommandFlags.Query) => OfDatabase(0),
         Reach.Database or Reach.Cursor => OfDatabase(database),
         Reach.Swap =>
@@ -103,10 +102,10 @@ internal sealed class ScopeFinder(
         {
             var (spec, arguments) = ((CommandSpec)command.Command, transaction.ArgumentsOf(command));
             // After a SELECT that fails, the others run in the same database as before.
-            if (spec.Name == "select")
+            if (spec.Has(CommandTraits.Selects))
                 database = IsSelectable(arguments[1], session, out var number) ? (int)number : database;
             // Unsplit, a script's calls are checked as they run.
-            else if (reaches[spec.Ordinal] == Reach.Script && !groups.IsRouting)
+            else if (spec.Reach == Reach.Script && !groups.IsRouting)
                 scope = scope.With(OfScript(arguments, database));
             else
                 scope = scope.With(Of(spec, arguments, database));

@@ -29,15 +29,8 @@ internal static class SlowCommand
     }
 
     /// <summary>True where argument <paramref name="index"/> may be a name or a password.</summary>
-    public static bool IsSecret(ref readonly CommandContext context, int index) => context.Spec.Name switch
-    {
-        "auth" => index > 0,
-        "acl|setuser" => index > 1,
-        "config|set" => index > 2 && index % 2 == 1 && IsSecretSetting(context.Text(index - 1)),
-        // Behind the word wherever it stands: a client may call itself so, and then more is hidden than need be.
-        "hello" => index > 2 && (context.Is(index - 1, "AUTH"u8) || context.Is(index - 2, "AUTH"u8)),
-        _ => false,
-    };
+    public static bool IsSecret(ref readonly CommandContext context, int index) =>
+        context.Spec.IsSecret?.Invoke(context.Arguments, index) == true;
 
     /// <summary>The bytes of the request as RESP, and of its arguments alone.</summary>
     public static (long Request, long Arguments) SizeOf(ref readonly CommandContext context)
@@ -51,11 +44,6 @@ internal static class SlowCommand
         }
         return (frames + arguments, arguments);
     }
-
-    private static bool IsSecretSetting(string name) =>
-        name.Contains("pass", StringComparison.OrdinalIgnoreCase)
-        || name.Contains("secret", StringComparison.OrdinalIgnoreCase)
-        || name.StartsWith("master", StringComparison.OrdinalIgnoreCase);
 
     private static byte[] Cut(ReadOnlySpan<byte> argument)
     {

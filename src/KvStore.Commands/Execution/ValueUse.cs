@@ -1,5 +1,3 @@
-using System.Collections.Frozen;
-
 namespace KvStore.Commands.Execution;
 
 /// <summary>
@@ -31,31 +29,7 @@ internal enum ValueUse
 
     /// <summary>Those of keys that no argument names. If one is unreadable, a second run does no harm.</summary>
     Unnamed,
-}
 
-internal static class ValueUses
-{
-    private static readonly FrozenDictionary<string, ValueUse> ByName = new (ValueUse Use, string Names)[]
-    {
-        (ValueUse.None, "del unlink exists type touch ttl pttl expiretime pexpiretime expire pexpire expireat "
-            + "pexpireat persist restore put setnx setex psetex mset msetnx msetex strlen object|freq object|idletime "
-            + "object|refcount hset hmset hsetnx hsetex hdel hlen hkeys hexists hstrlen httl hpttl hexpiretime "
-            + "hpexpiretime"),
-        (ValueUse.Some, "append bitfield bitfield_ro hscan hrandfield"),
-        (ValueUse.Fields, "hget hmget hgetex hgetdel hincrby hincrbyfloat hexpire hpexpire hexpireat hpexpireat "
-            + "hpersist"),
-        (ValueUse.Offset, "getrange substr setrange"),
-        (ValueUse.Bit, "getbit setbit"),
-        (ValueUse.ByOption, "set"),
-        (ValueUse.ByPath, "json.set json.mset json.del json.forget"),
-        (ValueUse.Unnamed, "sort sort_ro ft.search ft.aggregate ft.tagvals ft.cursor|read ft.dropindex ft.drop"),
-    }.SelectMany(static row => row.Names.Split(' ').Select(name => KeyValuePair.Create(name, row.Use)))
-        .ToFrozenDictionary(StringComparer.Ordinal);
-
-    public static ValueUse Of(CommandSpec spec) =>
-        ByName.TryGetValue(spec.Name, out var use) ? use
-        : spec.ExecutesOthers ? ValueUse.Some
-        : spec is { HasKeys: true, Group: "string" or "bitmap" or "hyperloglog" or "hash" or "json" or "generic" }
-            ? ValueUse.All
-            : ValueUse.None;
+    /// <summary>Not declared. The table replaces it with the default of the command's group.</summary>
+    OfGroup,
 }

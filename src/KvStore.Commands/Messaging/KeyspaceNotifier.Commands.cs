@@ -59,7 +59,7 @@ public sealed partial class KeyspaceNotifier
     private void FindAbsent(ref readonly CommandContext context)
     {
         var spec = context.Spec;
-        var reads = spec.Has(CommandFlags.ReadOnly) || spec.Name is "getex" or "getdel" or "getset";
+        var reads = spec.Has(CommandFlags.ReadOnly) || spec.Has(CommandTraits.NotifiesMiss);
         foreach (var i in spec.KeysIn(context.Arguments))
         {
             if (context.Keyspace.TypeOf(context[i]) != KeyType.None)

@@ -9,10 +9,6 @@ namespace KvStore.Commands.Users;
 /// <summary>Finds what a user may not do of what a command does.</summary>
 internal sealed class AccessCheck(CommandTable table)
 {
-    // By command, for each of its keys, the last for all that follow.
-    private readonly KeyUse[][] _uses =
-        [.. table.WithSubcommands.Select(static c => KeyAccess.Of(c).Select(KeyUse.Parse).ToArray())];
-
     private readonly bool[] _usesSelected = [.. table.WithSubcommands.Select(DatabaseAccess.UsesSelected)];
 
     /// <summary>The first thing that the user may not do in the selected database; null where there is none.</summary>
@@ -62,83 +58,61 @@ internal sealed class AccessCheck(CommandTable table)
         if (!spec.Has(CommandFlags.NoAuth) && !rules.Allows(spec.Ordinal)
             && !(arguments.Count > 1 && rules.Allows(spec.Ordinal, arguments[1])))
             return new(RefusalKind.Command, Encoding.ASCII.GetBytes(spec.Name));
-        if (FlagNames.IsPubSub(spec))
+        if (spec.Has(CommandFlags.PubSub))
             return rules.HasAllChannels ? null : FindChannel(spec, arguments, rules);
         return rules.HasAllKeys ? null : FindKey(spec, arguments, rules);
     }
 
-    private Refusal? FindKey(CommandSpec spec, RequestArguments arguments, UserRules rules)
+    private static Refusal? FindKey(CommandSpec spec, RequestArguments arguments, UserRules rules)
     {
-        var uses = _uses[spec.Ordinal];
         if (DatabaseAccess.IsAboutAllKeys(spec))
             return new(RefusalKind.Key, Encoding.ASCII.GetBytes("*"));
-        var keys = KeyAccess.KeysOf(spec, arguments);
+        var keys = spec.DeclaredKeysIn(arguments);
         for (var number = 0; keys.MoveNext(); number++)
         {
-            var i = keys.Current;
-            var use = spec.Name == "set" ? KeyUse.OfSet(arguments)
-                : uses[Math.Min(keys.IsMovable ? KeyAccess.Movable : number, uses.Length - 1)];
-            if (!MayUse(rules, arguments[i], use))
-                return new(RefusalKind.Key, arguments[i].ToArray());
+            var key = arguments[keys.Current];
+            if (!MayUse(rules, key, spec.UseOfKey(number, keys.IsMovable, arguments)))
+                return new(RefusalKind.Key, key.ToArray());
         }
         return null;
     }
 
     private static bool MayUse(UserRules rules, ReadOnlySpan<byte> key, KeyUse use)
     {
+        var reads = (use & KeyUse.Access) != KeyUse.None;
+        var writes = (use & (KeyUse.Insert | KeyUse.Update | KeyUse.Delete)) != KeyUse.None;
         // By index: an enumerator of the interface would be allocated for every key.
         for (var i = 0; i < rules.Keys.Count; i++)
         {
             var pattern = rules.Keys[i];
-            if ((pattern.Reads || !use.Reads)
-                && (pattern.Writes || !use.Writes)
-                && GlobPattern.IsMatch(pattern.Pattern, key))
+            var isEnough = (pattern.Reads || !reads) && (pattern.Writes || !writes);
+            if (isEnough && GlobPattern.IsMatch(pattern.Pattern, key))
                 return true;
         }
         return false;
     }
 
-    // Who may subscribe to a pattern is allowed that very pattern: what it matches can't be compared.
     private static Refusal? FindChannel(CommandSpec spec, RequestArguments arguments, UserRules rules)
     {
-        var count = spec.Name switch
+        if (!spec.Has(CommandTraits.Publishes | CommandTraits.Subscribes))
+            return null;
+        var end = spec.Has(CommandTraits.Publishes) ? 2 : arguments.Count;
+        for (var i = 1; i < end; i++)
         {
-            "publish" or "spublish" => 2,
-            "subscribe" or "ssubscribe" or "psubscribe" => arguments.Count,
-            _ => 0,
-        };
-        for (var i = 1; i < count; i++)
-        {
-            var isAllowed = false;
-            foreach (var pattern in rules.Channels)
-            {
-                isAllowed |= spec.Name == "psubscribe"
-                    ? arguments[i].SequenceEqual(pattern)
-                    : GlobPattern.IsMatch(pattern, arguments[i]);
-            }
-            if (!isAllowed)
+            if (!MayUseChannel(rules, arguments[i], isPattern: spec.Has(CommandTraits.SubscribesToPatterns)))
                 return new(RefusalKind.Channel, arguments[i].ToArray());
         }
         return null;
     }
 
-    /// <summary>What a command does with a key, as far as users are allowed one or the other.</summary>
-    private readonly record struct KeyUse(bool Reads, bool Writes)
+    // A user may subscribe only to the very patterns of its rules, since what two patterns match can't be compared.
+    private static bool MayUseChannel(UserRules rules, ReadOnlySpan<byte> channel, bool isPattern)
     {
-        /// <summary>Reads the words of COMMAND INFO.</summary>
-        public static KeyUse Parse(string access)
+        foreach (var allowed in rules.Channels)
         {
-            var words = access.Split(' ');
-            return new(words.Contains("access"), words.Any(static w => w is "insert" or "update" or "delete"));
+            if (isPattern ? channel.SequenceEqual(allowed) : GlobPattern.IsMatch(allowed, channel))
+                return true;
         }
-
-        /// <summary>SET reads the old value where it is told to answer it.</summary>
-        public static KeyUse OfSet(RequestArguments arguments)
-        {
-            var reads = false;
-            for (var i = 3; i < arguments.Count; i++)
-                reads |= Ascii.EqualsIgnoreCase(arguments[i], "GET"u8);
-            return new(reads, Writes: true);
-        }
+        return false;
     }
 }

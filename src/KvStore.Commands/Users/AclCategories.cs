@@ -3,8 +3,7 @@ using KvStore.Commands.Execution;
 namespace KvStore.Commands.Users;
 
 /// <summary>
-/// The categories into which Redis sorts commands. They follow from what a command is like and from the group that
-/// documents it, but for a few that are named here.
+/// The categories into which Redis sorts commands. Some follow from a command's flags, and it declares the others.
 /// </summary>
 internal static class AclCategories
 {
@@ -20,32 +19,19 @@ internal static class AclCategories
     public static IEnumerable<string> Of(CommandSpec spec) => All.Where(category => Contains(category, spec));
 
     /// <summary>True when the command is in the category.</summary>
-    public static bool Contains(string category, CommandSpec spec) => category switch
+    public static bool Contains(string category, CommandSpec spec) =>
+        FollowsFromFlags(category, spec) || spec.Categories!.Contains(category, StringComparer.Ordinal);
+
+    private static bool FollowsFromFlags(string category, CommandSpec spec) => category switch
     {
-        // What an operator copies a whole database with comes with no category of data.
+        // The commands with which an operator copies a whole database are in no category of data.
         "write" => spec.Has(CommandFlags.Write) && (!spec.Has(CommandFlags.Admin) || spec.HasKeys),
-        "read" => spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin) && spec.Group != "scripting",
+        "read" => spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Admin) && !spec.IsScript,
         "fast" => spec.Has(CommandFlags.Fast),
         "slow" => !spec.Has(CommandFlags.Fast),
-        "admin" => spec.Has(CommandFlags.Admin) || spec.Name is "lastsave" or "role",
-        "dangerous" => spec.Has(CommandFlags.Admin | CommandFlags.Dangerous)
-            || spec.Name is "role" or "restore" or "sort" or "sort_ro" or "swapdb",
-        "keyspace" => spec.Name is "dbsize" or "flushall" or "flushdb" or "swapdb" or "restore-asking"
-            || (IsOf(spec, "generic") && spec.Name is not ("wait" or "waitaof" or "sort" or "sort_ro")),
-        "connection" => IsOf(spec, "connection")
-            || spec.Name is "wait" or "waitaof" or "asking" or "readonly" or "readwrite"
-            || IsAboutCommands(spec),
-        "transaction" => IsOf(spec, "transactions"),
-        "set" or "list" => IsOf(spec, category) || FlagNames.IsSort(spec),
-        "sortedset" => IsOf(spec, "sorted-set") || FlagNames.IsSort(spec),
+        "admin" => spec.Has(CommandFlags.Admin),
+        "dangerous" => spec.Has(CommandFlags.Admin | CommandFlags.Dangerous),
         "blocking" => FlagNames.IsBlocking(spec),
-        "pubsub" => FlagNames.IsPubSub(spec),
-        _ => IsOf(spec, category),
+        _ => false,
     };
-
-    // A container is in no category but by its flags.
-    private static bool IsOf(CommandSpec spec, string group) => spec.Group == group && spec.Subcommands.Count == 0;
-
-    private static bool IsAboutCommands(CommandSpec spec) =>
-        spec.Name == "command" || spec.Name.StartsWith("command|", StringComparison.Ordinal);
 }

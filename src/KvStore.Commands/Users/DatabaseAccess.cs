@@ -10,11 +10,13 @@ namespace KvStore.Commands.Users;
 internal static class DatabaseAccess
 {
     /// <summary>Whether it uses the connection's database. As in Valkey, every script and every write does.</summary>
-    public static bool UsesSelected(CommandSpec spec) =>
-        spec.Name is not ("swapdb" or "kvdata|mark" or "kvdata|stage" or "kvdata|publish")
-        && !FlagNames.IsPubSub(spec)
-        && (spec.HasKeys || spec.IsScript || spec.Has(CommandFlags.ReadOnly | CommandFlags.Write)
-            || AclCategories.Contains("keyspace", spec));
+    public static bool UsesSelected(CommandSpec spec)
+    {
+        if (spec.Has(CommandTraits.SkipsSelectedDatabase) || spec.Has(CommandFlags.PubSub))
+            return false;
+        var usesData = spec.HasKeys || spec.Has(CommandFlags.ReadOnly | CommandFlags.Write);
+        return usesData || spec.IsScript || AclCategories.Contains("keyspace", spec);
+    }
 
     /// <summary>Whether a command of operators reads or writes entries without naming their keys.</summary>
     public static bool IsAboutAllKeys(CommandSpec spec) =>
@@ -25,18 +27,17 @@ internal static class DatabaseAccess
     /// the command's name if the call gives none; null if there is none.
     /// </summary>
     public static byte[]? FindOther(CommandSpec spec, RequestArguments arguments, IReadOnlySet<int> allowed) =>
-        spec.Name switch
+        spec.Databases switch
         {
-            "select" => Named(arguments[1], allowed),
-            "move" or "kvshards|pin" or "kvshards|unpin" => Named(arguments[2], allowed),
-            "swapdb" => Named(arguments[1], allowed) ?? Named(arguments[2], allowed),
-            "copy" => Named(TargetOfCopy(arguments), allowed),
-            // KVDATA MARK asks about these two without arguments.
-            "kvdata|stage" or "kvdata|publish" when arguments.Count > 2 =>
+            DatabaseUse.FirstArgument => Named(arguments[1], allowed),
+            DatabaseUse.SecondArgument => Named(arguments[2], allowed),
+            DatabaseUse.BothArguments => Named(arguments[1], allowed) ?? Named(arguments[2], allowed),
+            DatabaseUse.Option => Named(TargetOfCopy(arguments), allowed),
+            // KVDATA MARK asks about these commands without arguments.
+            DatabaseUse.StorageKey when arguments.Count > 2 =>
                 Numbered(StorageKey.Parse(arguments[2]).Database, allowed),
-            // Indexes cover database 0, whichever is selected.
-            _ when spec.Group == "search" => Numbered(0, allowed),
-            _ => UsesAll(spec, arguments.Count) ? Encoding.ASCII.GetBytes(spec.Name) : null,
+            DatabaseUse.Zero => Numbered(0, allowed),
+            _ => UsesAll(spec, arguments) ? Encoding.ASCII.GetBytes(spec.Name) : null,
         };
 
     /// <summary>
@@ -51,20 +52,15 @@ internal static class DatabaseAccess
         var (arguments, number) = (new ArgumentList(), Encoding.ASCII.GetBytes($"{database}"));
         arguments.Add("select"u8);
         arguments.Add(number);
-        if (context.Names.Find("select"u8) is { Name: "select" } select
+        if (context.Names.Find("select"u8) is { } select && select.Has(CommandTraits.Selects)
             && context.Users.FindRefusal(select, arguments.Take(0, 2), context.Session.User, database) is null)
             return null;
         context.Users.OnRefused(context.Session, new(RefusalKind.Database, number));
         return $"NOPERM No permissions to access database {database}: this connection may not SELECT it";
     }
 
-    private static bool UsesAll(CommandSpec spec, int argumentCount) => spec.Name switch
-    {
-        "flushall" or "sync" or "kvshards|crossings" => true,
-        "kvhistory|files" or "kvhistory|read" or "kvhistory|purge" => true,
-        "kvdata|digest" => argumentCount > 2,
-        _ => IsAboutAllKeys(spec),
-    };
+    private static bool UsesAll(CommandSpec spec, RequestArguments arguments) =>
+        spec.Has(CommandTraits.NeedsAllDatabases, arguments) || IsAboutAllKeys(spec);
 
     // The last DB counts.
     private static ReadOnlySpan<byte> TargetOfCopy(RequestArguments arguments)

@@ -56,7 +56,7 @@ internal abstract class SketchModule<THeader>(byte kind, string typeName, string
     protected CommandSpec Command(
         string name, int arity, CommandFlags flags, CommandMethod method, string syntax, string summary,
         string complexity = "O(1)", int argumentBytes = 32) =>
-        new(group, $"{group}.{name}", arity, flags | Extension, KeyPositions.OneKey, method)
+        new(new(group), $"{group}.{name}", arity, flags | Extension, KeyPositions.OneKey, method)
         {
             Syntax = syntax,
             Summary = summary,

@@ -9,7 +9,8 @@ public sealed class ProtocolGateTests
     public void A_new_command_is_refused_until_its_protocol_is_active()
     {
         var novel = new CommandSpec(
-            "server", "novel", 1, CommandFlags.None, KeyPositions.NoKey, static (ref context) => context.Reply.Ok())
+            new("server"), "novel", 1, CommandFlags.None, KeyPositions.NoKey,
+            static (ref context) => context.Reply.Ok())
         {
             SinceProtocol = 99,
         };

@@ -137,11 +137,13 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
     }
 
     // Not pushes, XACK, scripts or transactions: a busy queue would get one of them through for each round trip.
-    private static bool FollowsWaiters(CommandSpec spec) =>
-        (spec.Writes && spec.Has(CommandFlags.Blocking))
-        || spec.Name is "lmove" or "rpoplpush"
-        || (spec.Has(CommandFlags.Write | CommandFlags.ReadOnly) && !spec.Has(CommandFlags.DenyOom)
-            && spec.Group != "stream");
+    private static bool FollowsWaiters(CommandSpec spec)
+    {
+        if (spec.Has(CommandTraits.TakesElement) || (spec.Writes && spec.Has(CommandFlags.Blocking)))
+            return true;
+        var usesData = spec.Has(CommandFlags.Write | CommandFlags.ReadOnly);
+        return usesData && !spec.NeedsRoom && !spec.Has(CommandTraits.PassesWaiters);
+    }
 
     private KeyQueue? QueueOf(ReadOnlySpan<byte> key)
     {

@@ -41,22 +41,17 @@ internal sealed class DueFields(Replica replica)
 
     private bool RunSlice(CommandShape command, RequestArguments arguments, ClientSession session)
     {
-        var spec = command as CommandSpec;
-        if (spec is { Subcommands.Count: > 0 } && arguments.Count > 1)
-            spec = spec.FindSubcommand(arguments[1]);
+        var spec = (command as CommandSpec)?.Resolve(arguments);
         if (spec is null || !spec.Accepts(arguments.Count))
             return false;
-        foreach (var i in Admission.DeclaredKeys(spec, arguments))
+        foreach (var i in spec.DeclaredKeysIn(arguments))
         {
             var key = new StorageKey(session.Database, arguments[i]).In(ref _name);
             if (_data.Live.ExpireFieldSlice(key)
                 || (session.IsInRounds && replica.Groups.Owns(key)
-                    && _data.Writes.ConfirmFieldSlice(key, Lists(spec))))
+                    && _data.Writes.ConfirmFieldSlice(key, spec.Has(CommandTraits.ListsFields))))
                 return true;
         }
         return false;
     }
-
-    private static bool Lists(CommandSpec spec) =>
-        spec.Name is "hlen" or "hgetall" or "hkeys" or "hvals" or "hscan" or "hrandfield" or "object|encoding";
 }

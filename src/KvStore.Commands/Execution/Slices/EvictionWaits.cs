@@ -51,11 +51,10 @@ internal sealed class EvictionWaits(ClientWrites writes)
             return false;
         if (spec.Role == TransactionRole.Executes)
             return transaction is not null && MayGrow(transaction);
-        if (spec.Subcommands.Count > 0 && arguments.Count > 1)
-            spec = spec.FindSubcommand(arguments[1]) ?? spec;
+        spec = spec.Resolve(arguments) ?? spec;
         // An import asks for room itself.
-        return spec.NeedsRoom || (spec.IsScript && spec.MayWrite)
-            || (spec.Writes && (spec.Has(CommandFlags.Admin) || spec.Name == "kvdata|publish"));
+        var isImport = spec.Writes && (spec.Has(CommandFlags.Admin) || spec.Has(CommandTraits.MakesRoom));
+        return spec.NeedsRoom || isImport || spec is { IsScript: true, MayWrite: true };
     }
 
     private static bool MayGrow(Transaction transaction)

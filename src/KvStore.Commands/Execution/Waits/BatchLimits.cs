@@ -95,7 +95,7 @@ internal sealed class BatchLimits(CommandParts parts)
         for (var at = batch.Next; at < batch.Count; at++)
         {
             if (batch[at].Command is CommandSpec spec
-                && (spec.Name is "publish" or "spublish" || (spec.ExecutesOthers && session.HasPublished)))
+                && (spec.Has(CommandTraits.Publishes) || (spec.ExecutesOthers && session.HasPublished)))
                 return true;
         }
         return false;

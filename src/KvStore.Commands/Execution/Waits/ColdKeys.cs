@@ -166,7 +166,7 @@ internal sealed class ColdKeys(ColdTier tier)
             foreach (ref readonly var queued in transaction.Commands)
                 Fetch(queued.Command as CommandSpec, transaction.ArgumentsOf(queued), session, ref fetch);
         }
-        foreach (var i in Admission.DeclaredKeys(spec, arguments))
+        foreach (var i in spec.DeclaredKeysIn(arguments))
         {
             var key = new StorageKey(session.Database, arguments[i]);
             var bytes = tier.BytesOf(key.In(ref _name));

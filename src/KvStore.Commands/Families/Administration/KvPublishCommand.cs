@@ -112,7 +112,7 @@ internal static class KvPublishCommand
                 return "ERR the staged commands are malformed";
             var arguments = words.Take(0, words.Count);
             if (SpecOf(in context, arguments) is not { Writes: true } spec || !spec.Accepts(arguments.Count)
-                || !UsesOnly(key, spec, arguments, context.Placement.ReachOf(spec)))
+                || !UsesOnly(key, spec, arguments))
                 return $"ERR staged command {count + 1} is not a write to this key alone";
             if (context.Admission.RefusalInStage(spec, arguments, context.Session) is { } refusal)
                 return refusal;
@@ -125,9 +125,9 @@ internal static class KvPublishCommand
         return needsSelect ? DatabaseAccess.RefusalToSelect(in context, key.Database) : null;
     }
 
-    private static bool UsesOnly(scoped StorageKey key, CommandSpec spec, RequestArguments arguments, Reach reach)
+    private static bool UsesOnly(scoped StorageKey key, CommandSpec spec, RequestArguments arguments)
     {
-        if (spec.Name == "kvdata|import")
+        if (spec.Has(CommandTraits.ImportsEntry))
         {
             var entry = StorageKey.Parse(arguments[2]);
             return arguments.Count > 3 && entry.Database == key.Database && entry.Key.SequenceEqual(key.Key);
@@ -139,13 +139,11 @@ internal static class KvPublishCommand
                 return false;
             hasKey = true;
         }
-        return hasKey && reach is Reach.Keys or Reach.EachKey && !spec.Has(CommandFlags.NoMulti);
+        return hasKey && spec.Reach is Reach.Keys or Reach.EachKey && !spec.Has(CommandFlags.NoMulti);
     }
 
     private static CommandSpec? SpecOf(ref readonly CommandContext context, RequestArguments arguments) =>
-        context.Names.Find(arguments[0]) is var spec && spec is { HasSubcommands: true } && arguments.Count > 1
-            ? spec.FindSubcommand(arguments[1])
-            : spec;
+        context.Names.Find(arguments[0])?.Resolve(arguments);
 
     // Returns the first error.
     private static string? Run(

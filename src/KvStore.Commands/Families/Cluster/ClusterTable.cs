@@ -1,7 +1,7 @@
 using KvStore.Commands.Execution;
-using KvStore.Core.Replication.Messages;
 using static KvStore.Commands.Execution.CommandFlags;
 using static KvStore.Commands.Execution.KeyPositions;
+using ProtocolVersion = KvStore.Core.Replication.Messages.ProtocolVersion;
 
 namespace KvStore.Commands.Families.Cluster;
 
@@ -11,7 +11,7 @@ namespace KvStore.Commands.Families.Cluster;
 /// </summary>
 internal static class ClusterTable
 {
-    private const string Group = "cluster";
+    private static readonly CommandGroup Group = CommandGroup.Cluster;
     private const CommandFlags Changes = Admin | Stale | NoAsyncLoading;
     private const CommandFlags ForOperators = Admin | NoScript | Always | Extension;
 
@@ -25,11 +25,15 @@ internal static class ClusterTable
             Difference = "Subcommands that are not listed here return an error. Use kv to change the cluster.",
             Subcommands = [.. ClusterSubcommands(), .. TopologySubcommands()],
         },
-        Mode("readonly", Always | Fast, ClusterCommands.ReadOnly, "In cluster mode, read without asking the leader"),
-        Mode("readwrite", Always | Fast, ClusterCommands.ReadWrite, "Undo READONLY"),
-        Mode("asking", Fast, ClusterCommands.Asking, "Follow an ASK redirection, which is never sent"),
+        Mode("readonly", Always | Fast, ClusterCommands.ReadOnly, "In cluster mode, read without asking the leader")
+            .With(categories: ["connection"]),
+        Mode("readwrite", Always | Fast, ClusterCommands.ReadWrite, "Undo READONLY")
+            .With(categories: ["connection"]),
+        Mode("asking", Fast, ClusterCommands.Asking, "Follow an ASK redirection, which is never sent")
+            .With(categories: ["connection"]),
         new(Group, "kvcluster", -2, Extension, NoKey, ContainerCommands.Container)
         {
+            Traits = CommandTraits.PassesClosedNode,
             Summary = "A container for cluster membership commands",
             Since = "0.1.0",
             Subcommands = [.. ClientSubcommands(), .. KvClusterSubcommands()],
@@ -123,6 +127,8 @@ internal static class ClusterTable
     private static CommandSpec RemoveSubcommand() =>
         new(Group, "kvcluster|remove", -3, ForOperators | NoMulti, NoKey, KvClusterCommands.Remove)
         {
+            Traits = CommandTraits.OnAnyNode,
+            TraitsOfCall = static call => call.Count <= 3 ? CommandTraits.Audited : default,
             Syntax = "name [STATUS]",
             Summary = "Retire a running node of this group without losing a write, or return the progress of that",
             Since = "0.5.0",
@@ -134,27 +140,33 @@ internal static class ClusterTable
     [
         new(Group, "kvcluster|show", 2, ForOperators, NoKey, KvClusterCommands.Show)
         {
+            Traits = CommandTraits.ReportsLoading | CommandTraits.Status,
             Summary = "Return every member with its name, address, roles, status and reachability",
             Since = "0.1.0",
         },
         new(Group, "kvcluster|status", 2, ForOperators, NoKey, KvClusterCommands.Status)
         {
+            Traits = CommandTraits.ReportsLoading,
             Summary = "Return the membership of this node",
             Since = "0.1.0",
         },
         new(Group, "kvcluster|members", 2, ForOperators, NoKey, KvClusterCommands.Members)
         {
+            Traits = CommandTraits.ReportsLoading,
             Summary = "Return the addresses of the members",
             Since = "0.1.0",
         },
         new(Group, "kvcluster|leader", -2, ForOperators, NoKey, KvClusterCommands.Leader)
         {
+            Traits = CommandTraits.OnAnyNode,
+            TraitsOfCall = static call => call.Count != 2 ? CommandTraits.Audited : default,
             Syntax = "[name]",
             Summary = "Return the name of the command leader, or ask it to hand over to the named node",
             Since = "0.1.0",
         },
         new(Group, "kvcluster|leave", 3, ForOperators, NoKey, KvClusterCommands.Leave)
         {
+            Traits = CommandTraits.Audited,
             Syntax = "node",
             Summary = "Ask a member, by its name or address, to leave gracefully",
             Since = "0.1.0",
@@ -162,12 +174,14 @@ internal static class ClusterTable
         RemoveSubcommand(),
         new(Group, "kvcluster|down", 3, ForOperators, NoKey, KvClusterCommands.Down)
         {
+            Traits = CommandTraits.Audited,
             Syntax = "node",
             Summary = "Remove a dead member by name or address",
             Since = "0.1.0",
         },
         new(Group, "kvcluster|down-unreachable", -2, ForOperators | NoMulti, NoKey, KvClusterCommands.DownUnreachable)
         {
+            Traits = CommandTraits.Audited,
             Syntax = "[FORCE]",
             Summary = "Remove all unreachable members that are out of contact; a majority only with FORCE",
             Since = "0.4.0",
@@ -176,12 +190,14 @@ internal static class ClusterTable
         },
         new(Group, "kvcluster|join", 3, ForOperators, NoKey, KvClusterCommands.Join)
         {
+            Traits = CommandTraits.Audited,
             Syntax = "address",
             Summary = "Join another node's cluster, if this node is not yet in one",
             Since = "0.1.0",
         },
         new(Group, "kvcluster|heal", 2, ForOperators, NoKey, KvClusterCommands.Heal)
         {
+            Traits = CommandTraits.Audited,
             Summary = "Merge a split cluster by moving the nodes of the smaller side",
             Since = "0.1.0",
         },
@@ -193,6 +209,8 @@ internal static class ClusterTable
         },
         new(Group, "kvcluster|on", -4, ForOperators | NoMulti | Routed, NoKey, OnNodeCommand.On)
         {
+            TraitsOfCall = static call => call.Has(3, "INFO"u8) ? CommandTraits.Status : default,
+            Reach = Reach.Node,
             Syntax = "node command [arg [arg ...]]",
             Summary = "Run a command that is about one node on the named node, and return its reply",
             Since = "0.1.0",

@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
@@ -11,22 +10,11 @@ namespace KvStore.Commands.Families.Cluster;
 /// </summary>
 internal static class OnNodeCommand
 {
-    // Each is about one node, and leaves no state in its connection. Only KVHISTORY waits.
-    private static readonly FrozenSet<string> Allowed = new[]
-    {
-        "client|kill", "client|list", "conflicts", "info", "kvcluster|leader", "kvdata|export", "kvdata|forget",
-        "kvdata|keep", "kvdata|repair", "kvdata|replicas", "kvdata|version", "slowlog|get", "slowlog|help",
-        "slowlog|len", "slowlog|reset", "commandlog|get", "commandlog|help", "commandlog|len", "commandlog|reset",
-        "kvcluster|remove", "kvhistory|files", "kvhistory|read", "kvhistory|purge",
-    }.ToFrozenSet(StringComparer.Ordinal);
-
     public static void On(ref CommandContext context)
     {
         var arguments = context.Arguments.From(3);
-        var spec = context.Names.Find(ref arguments);
-        if (spec is { Subcommands.Count: > 0 } && arguments.Count > 1)
-            spec = spec.FindSubcommand(arguments[1]);
-        if (spec is null || !Allowed.Contains(spec.Name))
+        var spec = context.Names.Find(ref arguments)?.Resolve(arguments);
+        if (spec is null || !spec.Has(CommandTraits.OnAnyNode))
         {
             context.Reply.Error(
                 "ERR KVCLUSTER ON runs only INFO, SLOWLOG, CONFLICTS, CLIENT LIST|KILL, KVCLUSTER LEADER|REMOVE"
@@ -36,7 +24,7 @@ internal static class OnNodeCommand
         {
             context.Executor.RefuseNested(spec, refusal, context.Reply);
         }
-        else if (spec.Name.StartsWith("kvhistory|", StringComparison.Ordinal))
+        else if (spec.Has(CommandTraits.WaitsOnNode))
         {
             // A nested command cannot wait.
             var inner = context with { Spec = spec };

@@ -7,7 +7,7 @@ namespace KvStore.Commands.Families.Connection;
 /// <summary>The subcommands of CLIENT.</summary>
 internal static class ClientTable
 {
-    private const string Group = "connection";
+    private static readonly CommandGroup Group = CommandGroup.Connection;
     private const string Each = "O(N) where N is the number of client connections";
     private const CommandFlags OnSelf = NoScript | Always;
     private const CommandFlags OnOthers = Admin | NoScript | Always;
@@ -81,6 +81,8 @@ internal static class ClientTable
     [
         new(Group, "client|list", -2, OnOthers | Routed, NoKey, ClientCommands.List)
         {
+            Traits = CommandTraits.OnAnyNode,
+            Reach = Reach.AllNodes,
             Syntax = "[TYPE <NORMAL | MASTER | REPLICA | PUBSUB>] [ID client-id [client-id ...]]",
             Summary = "Return information about client connections",
             Since = "2.4.0",
@@ -89,6 +91,8 @@ internal static class ClientTable
         },
         new(Group, "client|kill", -3, OnOthers | Routed, NoKey, ClientKillCommand.Kill)
         {
+            Traits = CommandTraits.OnAnyNode | CommandTraits.Audited,
+            Reach = Reach.AllNodes,
             Syntax = "<ip:port | [ID client-id] [TYPE <NORMAL | MASTER | REPLICA | PUBSUB>] [USER username] "
                 + "[ADDR ip:port] [LADDR ip:port] [SKIPME <YES | NO>] [MAXAGE maxage]>",
             Summary = "Close connections",
@@ -97,6 +101,7 @@ internal static class ClientTable
         },
         new(Group, "client|pause", -3, OnOthers, NoKey, ClientCommands.Pause)
         {
+            Traits = CommandTraits.Audited,
             Syntax = "milliseconds [WRITE | ALL]",
             Summary = "Stop processing commands from clients for some time",
             Since = "2.9.50",
@@ -104,12 +109,14 @@ internal static class ClientTable
         },
         new(Group, "client|unpause", 2, OnOthers, NoKey, ClientCommands.Unpause)
         {
+            Traits = CommandTraits.EndsPause,
             Summary = "Resume processing of clients that were paused",
             Since = "6.2.0",
             Complexity = "O(N) Where N is the number of paused clients",
         },
         new(Group, "client|unblock", -3, OnOthers | Routed, NoKey, ClientCommands.Unblock)
         {
+            Reach = Reach.AllNodes,
             Syntax = "client-id [TIMEOUT | ERROR]",
             Summary = "Unblock a client blocked in a blocking command from a different connection",
             Since = "5.0.0",
@@ -120,6 +127,7 @@ internal static class ClientTable
     [
         new(Group, "client|tracking", -3, OnSelf, NoKey, ClientTrackingCommands.Tracking)
         {
+            Traits = CommandTraits.ChangesTracking,
             Syntax = "<ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] "
                 + "[NOLOOP]",
             Summary = "Enable or disable server assisted client side caching support",
@@ -138,6 +146,7 @@ internal static class ClientTable
         },
         new(Group, "client|caching", 3, OnSelf, NoKey, ClientTrackingCommands.Caching)
         {
+            Traits = CommandTraits.ChangesTracking,
             Syntax = "<YES | NO>",
             Summary = "Instruct the server about tracking or not keys in the next request",
             Since = "6.0.0",

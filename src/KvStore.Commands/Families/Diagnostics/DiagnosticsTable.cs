@@ -9,7 +9,7 @@ namespace KvStore.Commands.Families.Diagnostics;
 /// <summary>The commands by which an operator finds out what takes time and memory.</summary>
 internal static class DiagnosticsTable
 {
-    private const string Group = "server";
+    private static readonly CommandGroup Group = CommandGroup.Server;
     private const string LogType = "<SLOW | LARGE-REQUEST | LARGE-REPLY>";
     private const CommandFlags ForOperators = Admin | NoScript | Always;
     private const CommandFlags OfNode = ForOperators | NoMulti | Extension;
@@ -25,12 +25,14 @@ internal static class DiagnosticsTable
         },
         new(Group, "monitor", 1, ForOperators, NoKey, MonitorCommand.Monitor)
         {
+            Traits = CommandTraits.Audited,
             Summary = "Listen for all requests received by the server in real time",
             Difference = "Shows this node's clients and their scripts' commands (up to 16 MiB for a forwarded "
                 + "request), and on the leader all forwarded commands; a slow monitor is disconnected.",
         },
         new(Group, "kvnode", -2, Extension, NoKey, ContainerCommands.Container)
         {
+            Traits = CommandTraits.Status,
             Summary = "A container for commands that show a node's actors, peers and log",
             Since = "0.4.0",
             SinceProtocol = ProtocolVersion.LastingFaults,
@@ -106,6 +108,7 @@ internal static class DiagnosticsTable
     [
         new(Group, "slowlog|get", -2, Admin | Always, NoKey, SlowLogCommands.Get)
         {
+            Traits = CommandTraits.OnAnyNode,
             Syntax = "[count]",
             Summary = "Return recent slow commands, newest first",
             Since = "2.2.12",
@@ -114,39 +117,46 @@ internal static class DiagnosticsTable
         },
         new(Group, "slowlog|len", 2, Admin | Always, NoKey, SlowLogCommands.Length)
         {
+            Traits = CommandTraits.OnAnyNode,
             Summary = "Return the number of entries in the slow log",
             Since = "2.2.12",
         },
         new(Group, "slowlog|reset", 2, Admin | Always, NoKey, SlowLogCommands.Reset)
         {
+            Traits = CommandTraits.OnAnyNode,
             Summary = "Clear all entries from the slow log",
             Since = "2.2.12",
             Complexity = "O(N) where N is the number of entries in the slowlog",
         },
-        ContainerCommands.HelpOf(Group, "slowlog", "6.2.0"),
+        ContainerCommands.HelpOf(Group, "slowlog", "6.2.0")
+            .With(CommandTraits.OnAnyNode),
     ];
 
     private static CommandSpec[] CommandLogSubcommands() =>
     [
         new(Group, "commandlog|get", 4, Admin | Always, NoKey, SlowLogCommands.Get)
         {
+            Traits = CommandTraits.OnAnyNode,
             Syntax = $"count {LogType}",
             Summary = "Return recent slow or large commands, newest first",
             Since = "8.1.0",
         },
         new(Group, "commandlog|len", 3, Admin | Always, NoKey, SlowLogCommands.Length)
         {
+            Traits = CommandTraits.OnAnyNode,
             Syntax = LogType,
             Summary = "Count the entries of a command log",
             Since = "8.1.0",
         },
         new(Group, "commandlog|reset", 3, Admin | Always, NoKey, SlowLogCommands.Reset)
         {
+            Traits = CommandTraits.OnAnyNode,
             Syntax = LogType,
             Summary = "Clear a command log",
             Since = "8.1.0",
         },
-        ContainerCommands.HelpOf(Group, "commandlog", "8.1.0"),
+        ContainerCommands.HelpOf(Group, "commandlog", "8.1.0")
+            .With(CommandTraits.OnAnyNode),
     ];
 
     private static CommandSpec[] LatencySubcommands() =>
@@ -192,6 +202,7 @@ internal static class DiagnosticsTable
     [
         new(Group, "memory|usage", -3, ReadOnly, new KeyPositions(2, 2, 1), ObjectCommands.MemoryUsage)
         {
+            KeyUses = [KeyUse.Inspects],
             Syntax = "key [SAMPLES count]",
             Summary = "Estimate the memory usage of a key",
             Since = "4.0.0",

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Families.Functions;
 /// <summary>The commands that store function libraries and call their functions.</summary>
 internal static class FunctionTable
 {
-    private const string Group = "scripting";
+    private static readonly CommandGroup Group = CommandGroup.Scripting;
     private const string CallSyntax = "function numkeys [key [key ...]] [arg [arg ...]]";
     private const string DependsOnFunction = "Depends on the function that is executed.";
     private const string AllCode = "O(N) where N is the size of all libraries";
@@ -20,6 +20,7 @@ internal static class FunctionTable
     [
         new(Group, "fcall", -3, NoScript | Stale, NoKey, EvalCommands.Call)
         {
+            Script = ScriptSource.Function,
             ExecutesOthers = true,
             Syntax = CallSyntax,
             Summary = "Call a function of a library",
@@ -28,6 +29,7 @@ internal static class FunctionTable
         },
         new(Group, "fcall_ro", -3, NoScript | Stale | ReadOnly, NoKey, EvalCommands.CallReadOnly)
         {
+            Script = ScriptSource.Function,
             Syntax = CallSyntax,
             Summary = "Call a function that has the flag no-writes",
             Since = "7.0.0",

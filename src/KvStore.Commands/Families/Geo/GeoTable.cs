@@ -7,7 +7,7 @@ namespace KvStore.Commands.Families.Geo;
 /// <summary>The geospatial commands.</summary>
 internal static class GeoTable
 {
-    private const string Group = "geo";
+    private static readonly CommandGroup Group = CommandGroup.Geo;
     private const CommandFlags Stores = Write | DenyOom | Leader;
     private const string PerPlace = "O(log N) for each place named.";
     private const string PerSearch = "O(log N + M log M) for M places in and near the area.";
@@ -25,6 +25,7 @@ internal static class GeoTable
     [
         new(Group, "geoadd", -5, Stores, OneKey, GeoCommands.Add)
         {
+            KeyUses = [KeyUse.Changes],
             Syntax = "key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]",
             Summary = "Add places to a sorted set",
             Since = "3.2.0",
@@ -65,6 +66,7 @@ internal static class GeoTable
         },
         new(Group, "geosearchstore", -8, Stores, new(1, 2, 1), GeoSearch.Of(GeoForm.SearchAndStore))
         {
+            KeyUses = [KeyUse.Replaces, KeyUse.Reads],
             Syntax = $"destination source {Area} {Order} [STOREDIST]",
             Summary = "Store the places in a circle or box",
             Since = "6.2.0",
@@ -72,6 +74,8 @@ internal static class GeoTable
         },
         new(Group, "georadius", -6, Stores, OneKey, GeoSearch.Of(GeoForm.Radius))
         {
+            KeyUses = [KeyUse.Reads, KeyUse.Replaces, KeyUse.Replaces],
+            KeySearches = [new("STORE", From: 6), new("STOREDIST", From: 6)],
             MovableKeys = GeoQuery.FindDestination,
             Syntax = $"key longitude latitude radius {Unit} {Details} {Order} [STORE key] [STOREDIST key]",
             Summary = "Find or store the places around a point",
@@ -87,6 +91,8 @@ internal static class GeoTable
         },
         new(Group, "georadiusbymember", -5, Stores, OneKey, GeoSearch.Of(GeoForm.RadiusByMember))
         {
+            KeyUses = [KeyUse.Reads, KeyUse.Replaces, KeyUse.Replaces],
+            KeySearches = [new("STORE", From: 5), new("STOREDIST", From: 5)],
             MovableKeys = GeoQuery.FindDestination,
             Syntax = $"key member radius {Unit} {Details} {Order} [STORE key] [STOREDIST key]",
             Summary = "Find or store the places around another",

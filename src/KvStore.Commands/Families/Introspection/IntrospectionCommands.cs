@@ -107,7 +107,7 @@ internal static class IntrospectionCommands
             spec = count > 1 ? spec.FindSubcommand(context[3]) : spec;
         if (spec is null)
             context.Reply.Error("ERR Invalid command specified"u8);
-        else if (!spec.HasKeys && !FlagNames.IsScript(spec))
+        else if (!spec.HasKeys && !spec.IsScript)
             context.Reply.Error("ERR The command has no key arguments"u8);
         else if (!spec.Accepts(count))
             context.Reply.Error("ERR Invalid number of arguments specified for command"u8);
@@ -118,23 +118,20 @@ internal static class IntrospectionCommands
     private static void WriteKeys(ref CommandContext context, CommandSpec spec, bool withFlags)
     {
         var arguments = context.Arguments.From(2);
-        if (!FlagNames.IsSort(spec) && spec.MovableKeys?.Invoke(arguments).First == 0)
+        if (!spec.Has(CommandTraits.ReadsByPattern) && spec.MovableKeys?.Invoke(arguments).First == 0)
         {
             context.Reply.Error("ERR Invalid arguments specified for command"u8);
             return;
         }
-        var reads = false;
-        for (var i = 3; i < arguments.Count; i++)
-            reads |= context.Is(i + 2, "GET"u8);
         var mark = context.Reply.BeginDeferred();
         var count = 0;
-        for (var keys = KeyAccess.KeysOf(spec, arguments); keys.MoveNext(); count++)
+        for (var keys = spec.DeclaredKeysIn(arguments); keys.MoveNext(); count++)
         {
             if (withFlags)
                 context.Reply.Array(2);
             context.Reply.Bulk(arguments[keys.Current]);
             if (withFlags)
-                context.Reply.Names(KeyAccess.Of(spec, keys.IsMovable ? KeyAccess.Movable : count, reads).Split(' '));
+                context.Reply.Names(KeyUseNames.Of(spec.UseOfKey(count, keys.IsMovable, arguments)));
         }
         context.Reply.EndDeferredArray(mark, count);
     }

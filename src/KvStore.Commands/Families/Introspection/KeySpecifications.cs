@@ -12,24 +12,30 @@ internal static class KeySpecifications
 {
     public static void Write(ReplyWriter reply, CommandSpec spec)
     {
-        var access = spec.HasKeys || FlagNames.IsScript(spec) ? KeyAccess.Of(spec) : [];
-        var hasMovable = spec.MovableKeys is not null || FlagNames.IsScript(spec);
-        reply.Set(access.Length);
-        for (var i = 0; i < access.Length; i++)
+        var uses = spec.HasKeys || spec.IsScript ? spec.KeyUses : [];
+        reply.Set(uses.Count);
+        foreach (var (number, use) in uses.Index())
         {
             reply.Map(3);
             reply.Bulk("flags"u8);
-            reply.Names(access[i].Split(' '));
-            var isLast = i == access.Length - 1;
-            if (i > 0 && FlagNames.IsSort(spec))
-                WriteUnknown(reply);
-            else if (i > 0 && hasMovable && spec.Group == "geo")
-                WriteKeyword(reply, isLast ? "STOREDIST" : "STORE", from: -spec.Arity, last: 0, limit: 0);
-            else if (isLast && hasMovable)
-                WriteMovable(reply, spec);
-            else
-                WriteFixed(reply, spec.Keys.First + i, isLast ? spec.Keys.Last : spec.Keys.First + i, spec.Keys.Step);
+            reply.Names(KeyUseNames.Of(use));
+            WriteSearch(reply, spec, number);
         }
+    }
+
+    private static void WriteSearch(ReplyWriter reply, CommandSpec spec, int number)
+    {
+        var fromEnd = spec.KeyUses.Count - number;
+        var search = fromEnd <= spec.KeySearches.Count ? spec.KeySearches[^fromEnd] : null;
+        var (isLast, first) = (fromEnd == 1, spec.Keys.First + number);
+        if (number > 0 && spec.Has(CommandTraits.ReadsByPattern))
+            WriteUnknown(reply);
+        else if (search is { Keyword: { } keyword })
+            WriteKeyword(reply, keyword, search);
+        else if (isLast && (spec.MovableKeys is not null || spec.IsScript))
+            WriteCounted(reply, spec, search?.Step ?? 1);
+        else
+            WriteFixed(reply, first, isLast ? spec.Keys.Last : first, spec.Keys.Step);
     }
 
     private static void WriteFixed(ReplyWriter reply, int first, int last, int step)
@@ -39,27 +45,24 @@ internal static class KeySpecifications
         WriteRange(reply, last < 0 ? last : last - first, step, limit: 0);
     }
 
-    private static void WriteMovable(ReplyWriter reply, CommandSpec spec)
+    private static void WriteCounted(ReplyWriter reply, CommandSpec spec, int step)
     {
-        if (spec.Group == "stream")
-        {
-            // Half of the remaining arguments are keys, and the others their ids.
-            WriteKeyword(reply, "STREAMS", from: spec.Name == "xreadgroup" ? 4 : 1, last: -1, limit: 2);
-            return;
-        }
         WriteIndex(reply, 1 + Array.IndexOf(spec.Syntax.Split(' '), "numkeys"));
         WritePart(reply, "find_keys"u8, "keynum"u8, fields: 3);
         reply.Field("keynumidx", 0);
         reply.Field("firstkey", 1);
-        reply.Field("keystep", spec.Name == "msetex" ? 2 : 1);
+        reply.Field("keystep", step);
     }
 
-    private static void WriteKeyword(ReplyWriter reply, string keyword, int from, int last, int limit)
+    private static void WriteKeyword(ReplyWriter reply, string keyword, KeySearch search)
     {
         WritePart(reply, "begin_search"u8, "keyword"u8, fields: 2);
         reply.Field("keyword", keyword);
-        reply.Field("startfrom", from);
-        WriteRange(reply, last, step: 1, limit);
+        reply.Field("startfrom", search.From);
+        if (search.TakesHalf)
+            WriteRange(reply, last: -1, step: 1, limit: 2);
+        else
+            WriteRange(reply, last: 0, step: 1, limit: 0);
     }
 
     private static void WriteUnknown(ReplyWriter reply)

@@ -6,7 +6,7 @@ namespace KvStore.Commands.Families.Json;
 /// <summary>The commands on JSON documents.</summary>
 internal static class JsonTable
 {
-    private const string Group = "json";
+    private static readonly CommandGroup Group = CommandGroup.Json;
     private const string AnyPath = "key [path]";
     private const string WithNumber = "key path number";
     private const CommandFlags Changes = Write | Leader;
@@ -20,7 +20,8 @@ internal static class JsonTable
             "key [INDENT indent] [NEWLINE newline] [SPACE space] [FORMAT format] [path [path ...]]",
             "Get values as JSON text"),
         Of("mget", -3, ReadOnly, GetCommands.MultiGet,
-            "key [key ...] path", "Get a path of several JSON documents", new(1, -2, 1)),
+            "key [key ...] path", "Get a path of several JSON documents", new(1, -2, 1))
+            .With(routing: (Reach.EachKey, ResponsePolicy.ValuePerKey)),
         Of("type", -2, ReadOnly, QueryCommands.Type, AnyPath, "Get the types of JSON values"),
         Of("strlen", -2, ReadOnly, QueryCommands.StringLength, AnyPath, "Get the lengths of JSON strings in bytes"),
         Of("arrlen", -2, ReadOnly, QueryCommands.ArrayLength, AnyPath, "Get the lengths of JSON arrays"),
@@ -44,12 +45,16 @@ internal static class JsonTable
     private static CommandSpec[] Writes() =>
     [
         Of("set", -4, Grows, PutCommands.Set,
-            "key path value [NX | XX] [FPHA type]", "Set a JSON document or values in it"),
+            "key path value [NX | XX] [FPHA type]", "Set a JSON document or values in it")
+            .With(values: ValueUse.ByPath),
         Of("mset", -4, Grows, PutCommands.MultiSet,
-            "key path value [key path value ...]", "Set values in several JSON documents", new(1, -1, 3)),
+            "key path value [key path value ...]", "Set values in several JSON documents", new(1, -1, 3))
+            .With(values: ValueUse.ByPath),
         Of("merge", -4, Grows, PutCommands.Merge, "key path value", "Apply a JSON Merge Patch"),
-        Of("del", -2, Changes, PutCommands.Delete, AnyPath, "Delete JSON values"),
-        Of("forget", -2, Changes, PutCommands.Delete, AnyPath, "Delete JSON values, as JSON.DEL does"),
+        Of("del", -2, Changes, PutCommands.Delete, AnyPath, "Delete JSON values")
+            .With(values: ValueUse.ByPath),
+        Of("forget", -2, Changes, PutCommands.Delete, AnyPath, "Delete JSON values, as JSON.DEL does")
+            .With(values: ValueUse.ByPath),
         Of("clear", -2, Changes, PutCommands.Clear, AnyPath, "Empty JSON arrays and objects, and set numbers to 0"),
         Of("numincrby", 4, Changes, ScalarCommands.Increment, WithNumber, "Add to JSON numbers"),
         Of("nummultby", 4, Changes, ScalarCommands.Multiply, WithNumber, "Multiply JSON numbers"),

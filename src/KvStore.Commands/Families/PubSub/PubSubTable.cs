@@ -7,7 +7,7 @@ namespace KvStore.Commands.Families.PubSub;
 /// <summary>The commands on channels and their messages.</summary>
 internal static class PubSubTable
 {
-    private const string Group = "pubsub";
+    private static readonly CommandGroup Group = CommandGroup.PubSub;
     private const CommandFlags Publishes = CommandFlags.PubSub | Always | Fast;
     private const CommandFlags Subscribes = CommandFlags.PubSub | NoScript | Always | Subscribed;
     private const CommandFlags Asks = CommandFlags.PubSub | Always;
@@ -16,6 +16,7 @@ internal static class PubSubTable
     [
         new(Group, "publish", 3, Publishes, NoKey, MessageCommands.Publish)
         {
+            Traits = CommandTraits.Publishes,
             Difference = "Delivers to all nodes, after earlier writes; counts the receivers on reachable nodes.",
             Syntax = "channel message",
             Summary = "Post a message to a channel, on all nodes",
@@ -24,6 +25,8 @@ internal static class PubSubTable
         },
         new(Group, "spublish", 3, Publishes, OneKey, MessageCommands.PublishSharded)
         {
+            Traits = CommandTraits.Publishes,
+            KeyUses = [KeyUse.NotKey],
             Syntax = "shardchannel message",
             Summary = "Post a message to a shard channel, on all nodes",
             Since = "7.0.0",
@@ -35,7 +38,8 @@ internal static class PubSubTable
             NoKey,
             SubscriptionCommands.Subscribe,
             "channel [channel ...]",
-            "Listen for messages on channels"),
+            "Listen for messages on channels")
+            .With(CommandTraits.Subscribes),
         Subscription(
             "unsubscribe",
             -1,
@@ -49,7 +53,8 @@ internal static class PubSubTable
             NoKey,
             SubscriptionCommands.SubscribePattern,
             "pattern [pattern ...]",
-            "Listen for messages on the channels that match a pattern"),
+            "Listen for messages on the channels that match a pattern")
+            .With(CommandTraits.Subscribes | CommandTraits.SubscribesToPatterns),
         Subscription(
             "punsubscribe",
             -1,
@@ -63,14 +68,16 @@ internal static class PubSubTable
             AllKeys,
             SubscriptionCommands.SubscribeSharded,
             "shardchannel [shardchannel ...]",
-            "Listen for messages on shard channels"),
+            "Listen for messages on shard channels")
+            .With(CommandTraits.Subscribes, keys: [KeyUse.NotKey]),
         Subscription(
             "sunsubscribe",
             -1,
             AllKeys,
             SubscriptionCommands.UnsubscribeSharded,
             "[shardchannel [shardchannel ...]]",
-            "Stop listening on shard channels"),
+            "Stop listening on shard channels")
+            .With(keys: [KeyUse.NotKey]),
         new(Group, "pubsub", -2, None, NoKey, ContainerCommands.Container)
         {
             Summary = "A container for Pub/Sub introspection commands",
@@ -124,6 +131,7 @@ internal static class PubSubTable
             Since = "7.0.0",
             Complexity = "O(N) where N is the number of shard channels asked for",
         },
-        ContainerCommands.HelpOf(Group, "pubsub", "6.2.0"),
+        ContainerCommands.HelpOf(Group, "pubsub", "6.2.0")
+            .With(categories: []),
     ];
 }

@@ -7,7 +7,7 @@ namespace KvStore.Commands.Families.Scripts;
 /// <summary>The commands that run scripts, and keep them.</summary>
 internal static class ScriptTable
 {
-    private const string Group = "scripting";
+    private static readonly CommandGroup Group = CommandGroup.Scripting;
     private const string EvalSyntax = "script numkeys [key [key ...]] [arg [arg ...]]";
     private const string EvalShaSyntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]";
     private const string DependsOnScript = "Depends on the script that is executed.";
@@ -16,6 +16,7 @@ internal static class ScriptTable
     [
         new(Group, "eval", -3, NoScript | Stale, NoKey, EvalCommands.Eval)
         {
+            Script = ScriptSource.Text,
             ExecutesOthers = true,
             Syntax = EvalSyntax,
             Summary = "Execute a Lua script server side",
@@ -24,6 +25,7 @@ internal static class ScriptTable
         },
         new(Group, "eval_ro", -3, NoScript | Stale | ReadOnly, NoKey, EvalCommands.EvalReadOnly)
         {
+            Script = ScriptSource.Text,
             Syntax = EvalSyntax,
             Summary = "Execute a read-only Lua script server side",
             Since = "7.0.0",
@@ -31,6 +33,7 @@ internal static class ScriptTable
         },
         new(Group, "evalsha", -3, NoScript | Stale, NoKey, EvalCommands.EvalSha)
         {
+            Script = ScriptSource.Digest,
             ExecutesOthers = true,
             Syntax = EvalShaSyntax,
             Summary = "Execute a Lua script server side",
@@ -39,6 +42,7 @@ internal static class ScriptTable
         },
         new(Group, "evalsha_ro", -3, NoScript | Stale | ReadOnly, NoKey, EvalCommands.EvalShaReadOnly)
         {
+            Script = ScriptSource.Digest,
             Syntax = EvalShaSyntax,
             Summary = "Execute a read-only Lua script server side",
             Since = "7.0.0",

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Families.Sentinel;
 /// <summary>The commands that clients send to Redis Sentinel.</summary>
 internal static class SentinelTable
 {
-    private const string Group = "cluster";
+    private static readonly CommandGroup Group = CommandGroup.Cluster;
     private const string Since = "0.2.0";
 
     // Also while loading, because Predis does not ask another sentinel after LOADING.
@@ -18,6 +18,7 @@ internal static class SentinelTable
     [
         new(Group, "sentinel", -2, Extension, NoKey, ContainerCommands.Container)
         {
+            Traits = CommandTraits.Status,
             Summary = "A container for the commands by which Sentinel clients find a node",
             Since = Since,
             Subcommands =

@@ -8,7 +8,7 @@ namespace KvStore.Commands.Families.Server;
 /// <summary>The commands about the process: what it reports, its settings, its snapshots and its commands.</summary>
 internal static class ServerTable
 {
-    private const string Group = "server";
+    private static readonly CommandGroup Group = CommandGroup.Server;
     private const string WritesRdb = "Only a node in a Redis's place also writes [an RDB file](rdb-file.md).";
     private const string Peers = "NO ONE returns OK; anything else is an error, because nodes are peers.";
 
@@ -16,25 +16,28 @@ internal static class ServerTable
     [
         new(Group, "info", -1, Always | Dangerous, NoKey, InfoCommand.Info)
         {
+            Traits = CommandTraits.IgnoresDatabase | CommandTraits.OnAnyNode | CommandTraits.Status,
             Syntax = "[section [section ...]]",
             Summary = "Get information about the server",
             Difference = "Omits the fields for the internals of Redis; see [INFO](protocol.md#info).",
         },
         .. Snapshots(),
         .. Replication(),
-        new(Group, "time", 1, Always | Fast, NoKey, ServerCommands.Time)
+        new(Group, "time", 1, Always | Fast | ConstantTime, NoKey, ServerCommands.Time)
         {
             Summary = "Return the current server time",
             Since = "2.6.0",
         },
-        new(Group, "role", 1, NoScript | Always | Fast, NoKey, ServerCommands.Role)
+        new(Group, "role", 1, NoScript | Always | Fast | ConstantTime, NoKey, ServerCommands.Role)
         {
+            Traits = CommandTraits.Status,
+            Categories = ["admin", "dangerous"],
             Summary = "Return the role of the instance in the context of replication",
             Since = "2.8.12",
             Difference = "Every node is a master without replicas, except for a follower in cluster mode. The offset "
                 + "counts the mutations that it accepted.",
         },
-        new(Group, "lolwut", -1, ReadOnly | Fast, NoKey, ServerCommands.Lolwut)
+        new(Group, "lolwut", -1, ReadOnly | Fast | ConstantTime, NoKey, ServerCommands.Lolwut)
         {
             Syntax = "[VERSION version]",
             Summary = "Display the version",
@@ -43,6 +46,7 @@ internal static class ServerTable
         },
         new(Group, "shutdown", -1, Admin | NoScript | Always | NoMulti | AllowBusy, NoKey, ShutdownCommand.Shutdown)
         {
+            Traits = CommandTraits.NeedsStoredUsers | CommandTraits.Audited,
             Syntax = "[NOSAVE | SAVE] [NOW] [FORCE] [ABORT]",
             Summary = "Stop this node",
             Difference = "Stops this node as SIGTERM does, and cannot be aborted. It syncs the log, and writes no "
@@ -84,8 +88,9 @@ internal static class ServerTable
             Summary = "Compact the log by writing a snapshot in the background",
             Difference = "Writes no AOF. Older log segments are deleted after a snapshot.",
         },
-        new(Group, "lastsave", 1, Always | Fast | Dangerous, NoKey, SnapshotCommands.LastSave)
+        new(Group, "lastsave", 1, Always | Fast | Dangerous | ConstantTime, NoKey, SnapshotCommands.LastSave)
         {
+            Categories = ["admin"],
             Summary = "Get the UNIX time stamp of the last snapshot that was written",
         },
     ];
@@ -116,6 +121,7 @@ internal static class ServerTable
         },
         new(Group, "sync", 1, Admin | NoScript | NoAsyncLoading | NoMulti, NoKey, SyncCommands.Sync)
         {
+            Traits = CommandTraits.NeedsAllDatabases | CommandTraits.Audited,
             Summary = "Export all keys as an RDB file, and close the connection",
             Complexity = "O(N) where N is the total number of keys",
             Difference = "Only for `redis-cli --rdb`.",
@@ -146,6 +152,8 @@ internal static class ServerTable
         },
         new(Group, "config|set", -4, Admin | NoScript | Always, NoKey, ConfigCommands.Set)
         {
+            Traits = CommandTraits.NeedsStoredUsers | CommandTraits.Audited,
+            IsSecret = Secrets.IsValueOfSetting,
             Syntax = "setting value [setting value ...]",
             Summary = "Change settings",
             Since = "2.0.0",
@@ -167,6 +175,7 @@ internal static class ServerTable
         },
         new(Group, "config|rewrite", 2, Admin | NoScript | Always | NoMulti, NoKey, ConfigRewrite.Rewrite)
         {
+            Traits = CommandTraits.NeedsStoredUsers | CommandTraits.Audited,
             Summary = "Save CONFIG SET changes to the configuration file",
             Since = "2.8.0",
             Difference = "Appends the changed settings to the file and leaves the rest unchanged.",

@@ -7,7 +7,7 @@ namespace KvStore.Commands.Families.Sets;
 /// <summary>The commands on sets.</summary>
 internal static class SetTable
 {
-    private const string Group = "set";
+    private static readonly CommandGroup Group = CommandGroup.Sets;
 
     public static CommandSpec[] Commands { get; } = [.. OnNamedMembers(), .. OnOneSet(), .. OnSeveralSets()];
 
@@ -15,6 +15,7 @@ internal static class SetTable
     [
         new(Group, "sadd", -3, Write | DenyOom | Fast | Blind | Leader, OneKey, SetCommands.Add)
         {
+            KeyUses = [KeyUse.Adds],
             Difference = "Adding an existing member writes nothing, so it does not outlast a removal on the other side of a partition.",
             Syntax = "key member [member ...]",
             Summary = "Add members to a set",
@@ -22,12 +23,14 @@ internal static class SetTable
         },
         new(Group, "srem", -3, Write | Fast | Blind | Leader, OneKey, SetCommands.Remove)
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = "key member [member ...]",
             Summary = "Remove members from a set",
             Complexity = "O(M log N) for M members named and a set of N.",
         },
-        new(Group, "sismember", 3, ReadOnly | Fast, OneKey, SetCommands.IsMember)
+        new(Group, "sismember", 3, ReadOnly | Fast | ConstantTime, OneKey, SetCommands.IsMember)
         {
+            KeyUses = [KeyUse.Inspects],
             Syntax = "key member",
             Summary = "Test whether a set has a member",
         },
@@ -38,8 +41,9 @@ internal static class SetTable
             Since = "6.2.0",
             Complexity = "O(M) for M members named.",
         },
-        new(Group, "smove", 4, Write | Fast | Leader, new(1, 2, 1), SetCommands.Move)
+        new(Group, "smove", 4, Write | Fast | Leader | ConstantTime, new(1, 2, 1), SetCommands.Move)
         {
+            KeyUses = [KeyUse.Takes, KeyUse.Adds],
             Syntax = "source destination member",
             Summary = "Move a member to another set",
         },
@@ -47,8 +51,9 @@ internal static class SetTable
 
     private static CommandSpec[] OnOneSet() =>
     [
-        new(Group, "scard", 2, ReadOnly | Fast, OneKey, SetCommands.Count)
+        new(Group, "scard", 2, ReadOnly | Fast | ConstantTime, OneKey, SetCommands.Count)
         {
+            KeyUses = [KeyUse.Inspects],
             Syntax = "key",
             Summary = "Count the members of a set",
         },
@@ -60,6 +65,7 @@ internal static class SetTable
         },
         new(Group, "spop", -2, Write | Fast | Leader, OneKey, SetCommands.Pop)
         {
+            KeyUses = [KeyUse.Takes],
             Difference = "During a partition, both sides may pop the same member.",
             Syntax = "key [count]",
             Summary = "Remove and return random members of a set",
@@ -73,6 +79,7 @@ internal static class SetTable
         },
         new(Group, "sscan", -3, ReadOnly | Routed, OneKey, SetCommands.Scan)
         {
+            Reach = Reach.MemberCursor,
             Difference = "A set of up to 512 members and 4 MiB is one page.",
             Syntax = "key cursor [MATCH pattern] [COUNT count]",
             Summary = "List the members of a set page by page",
@@ -99,6 +106,7 @@ internal static class SetTable
         },
         new(Group, "sinterstore", -3, Write | DenyOom | Leader, AllKeys, SetAlgebra.StoreIntersection)
         {
+            KeyUses = [KeyUse.Changes, KeyUse.Reads],
             Syntax = "destination key [key ...]",
             Summary = "Store the members that all sets have",
             Complexity = "O(N*K) for K sets of which the smallest has N members.",
@@ -111,6 +119,7 @@ internal static class SetTable
         },
         new(Group, "sunionstore", -3, Write | DenyOom | Leader, AllKeys, SetAlgebra.StoreUnion)
         {
+            KeyUses = [KeyUse.Replaces, KeyUse.Reads],
             Syntax = "destination key [key ...]",
             Summary = "Store the members that any of the sets has",
             Complexity = "O(N) for N members in all sets.",
@@ -123,6 +132,7 @@ internal static class SetTable
         },
         new(Group, "sdiffstore", -3, Write | DenyOom | Leader, AllKeys, SetAlgebra.StoreDifference)
         {
+            KeyUses = [KeyUse.Replaces, KeyUse.Reads],
             Syntax = "destination key [key ...]",
             Summary = "Store the members that only the first set has",
             Complexity = "O(N) for N members in all sets.",

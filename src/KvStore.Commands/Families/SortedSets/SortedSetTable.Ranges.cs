@@ -62,6 +62,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zrangestore", -5, Grows, new(1, 2, 1), RangeCommands.Store)
         {
+            KeyUses = [KeyUse.Replaces, KeyUse.Reads],
             Syntax = "destination source min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]",
             Summary = "Store a range of members in another key",
             Since = "6.2.0",
@@ -87,6 +88,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zremrangebyrank", 4, Shrinks, OneKey, RangeCommands.RemoveBy(RangeKind.Rank))
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = "key start stop",
             Summary = "Remove the members between two ranks",
             Since = "2.0.0",
@@ -94,6 +96,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zremrangebyscore", 4, Shrinks, OneKey, RangeCommands.RemoveBy(RangeKind.Score))
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = "key min max",
             Summary = "Remove the members between two scores",
             Since = "1.2.0",
@@ -101,6 +104,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zremrangebylex", 4, Shrinks, OneKey, RangeCommands.RemoveBy(RangeKind.Name))
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = "key min max",
             Summary = "Remove the members between two names, if all scores are equal",
             Since = "2.8.9",
@@ -120,6 +124,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zunionstore", -4, Grows, OneKey, CombineCommands.Store(SetOperation.Union))
         {
+            KeyUses = [KeyUse.Replaces, KeyUse.Reads],
             MovableKeys = static arguments => Counted(arguments, 2),
             Syntax = $"destination numkeys key [key ...] {Weighting}",
             Summary = "Store the union of sorted sets in a key",
@@ -136,6 +141,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zinterstore", -4, Grows, OneKey, CombineCommands.Store(SetOperation.Intersection))
         {
+            KeyUses = [KeyUse.Replaces, KeyUse.Reads],
             MovableKeys = static arguments => Counted(arguments, 2),
             Syntax = $"destination numkeys key [key ...] {Weighting}",
             Summary = "Store the intersection of sorted sets in a key",
@@ -152,6 +158,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zdiffstore", -4, Grows, OneKey, CombineCommands.Store(SetOperation.Difference))
         {
+            KeyUses = [KeyUse.Replaces, KeyUse.Reads],
             MovableKeys = static arguments => Counted(arguments, 2),
             Syntax = "destination numkeys key [key ...]",
             Summary = "Store the difference of sorted sets in a key",

@@ -7,7 +7,7 @@ namespace KvStore.Commands.Families.SortedSets;
 /// <summary>The commands on sorted sets.</summary>
 internal static partial class SortedSetTable
 {
-    private const string Group = "sorted-set";
+    private static readonly CommandGroup Group = CommandGroup.SortedSets;
     private const string Logarithmic = "O(log N)";
     private const string PerMember = "O(log N) for each member";
 
@@ -22,6 +22,7 @@ internal static partial class SortedSetTable
     [
         new(Group, "zadd", -4, Grows | Fast | Blind, OneKey, AddCommand.Add)
         {
+            KeyUses = [KeyUse.Changes],
             IsConditional = AddCommand.IsConditional,
             Difference = "A score of -0 is stored as 0, as Redis does only in small sorted sets.",
             Syntax = "key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...]",
@@ -38,12 +39,13 @@ internal static partial class SortedSetTable
         },
         new(Group, "zrem", -3, Shrinks | Fast | Blind, OneKey, MemberCommands.Remove)
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = "key member [member ...]",
             Summary = "Remove members from a sorted set",
             Since = "1.2.0",
             Complexity = PerMember,
         },
-        new(Group, "zscore", 3, ReadOnly | Fast | CountsKeys, OneKey, MemberCommands.GetScore)
+        new(Group, "zscore", 3, ReadOnly | Fast | CountsKeys | ConstantTime, OneKey, MemberCommands.GetScore)
         {
             Syntax = "key member",
             Summary = "Get the score of a member",
@@ -74,8 +76,9 @@ internal static partial class SortedSetTable
 
     private static CommandSpec[] OnWholes() =>
     [
-        new(Group, "zcard", 2, ReadOnly | Fast, OneKey, MemberCommands.Length)
+        new(Group, "zcard", 2, ReadOnly | Fast | ConstantTime, OneKey, MemberCommands.Length)
         {
+            KeyUses = [KeyUse.Inspects],
             Syntax = "key",
             Summary = "Count the members of a sorted set",
             Since = "1.2.0",
@@ -89,6 +92,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zscan", -3, ReadOnly | Routed, OneKey, WalkCommands.Scan)
         {
+            Reach = Reach.MemberCursor,
             Syntax = "key cursor [MATCH pattern] [COUNT count] [NOSCORES]",
             Summary = "Iterate over the members of a sorted set and their scores",
             Since = "2.8.0",
@@ -100,6 +104,7 @@ internal static partial class SortedSetTable
     [
         new(Group, "zpopmin", -2, Shrinks | Fast, OneKey, PopCommands.Pop(highest: false))
         {
+            KeyUses = [KeyUse.Takes],
             Syntax = "key [count]",
             Summary = "Remove and get the members with the lowest scores",
             Since = "5.0.0",
@@ -107,6 +112,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zpopmax", -2, Shrinks | Fast, OneKey, PopCommands.Pop(highest: true))
         {
+            KeyUses = [KeyUse.Takes],
             Syntax = "key [count]",
             Summary = "Remove and get the members with the highest scores",
             Since = "5.0.0",
@@ -114,6 +120,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "zmpop", -4, Shrinks, NoKey, PopCommands.PopFirst)
         {
+            KeyUses = [KeyUse.Takes],
             MovableKeys = static arguments => Counted(arguments, 1),
             Syntax = "numkeys key [key ...] <MIN | MAX> [COUNT count]",
             Summary = "Remove and get members of the first sorted set that has any",
@@ -122,6 +129,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "bzpopmin", -3, Waits | Fast, new(1, -2, 1), PopCommands.BlockingPop(highest: false))
         {
+            KeyUses = [KeyUse.Takes],
             Syntax = "key [key ...] timeout",
             Summary = "Remove and get the member with the lowest score, or wait for one",
             Since = "5.0.0",
@@ -129,6 +137,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "bzpopmax", -3, Waits | Fast, new(1, -2, 1), PopCommands.BlockingPop(highest: true))
         {
+            KeyUses = [KeyUse.Takes],
             Syntax = "key [key ...] timeout",
             Summary = "Remove and get the member with the highest score, or wait for one",
             Since = "5.0.0",
@@ -136,6 +145,7 @@ internal static partial class SortedSetTable
         },
         new(Group, "bzmpop", -5, Waits, NoKey, PopCommands.BlockingPopFirst)
         {
+            KeyUses = [KeyUse.Takes],
             MovableKeys = static arguments => Counted(arguments, 2),
             Syntax = "timeout numkeys key [key ...] <MIN | MAX> [COUNT count]",
             Summary = "Remove and get members of the first sorted set that has any, or wait for one",

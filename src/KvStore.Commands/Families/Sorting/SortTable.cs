@@ -7,7 +7,7 @@ namespace KvStore.Commands.Families.Sorting;
 /// <summary>SORT and SORT_RO.</summary>
 internal static class SortTable
 {
-    private const string Group = "generic";
+    private static readonly CommandGroup Group = CommandGroup.Generic;
     private const string Complexity = "O(N log N) for N elements.";
 
     private const string Syntax =
@@ -17,6 +17,10 @@ internal static class SortTable
     [
         new(Group, "sort", -2, Write | DenyOom | Leader, OneKey, SortCommand.Run)
         {
+            Traits = CommandTraits.ReadsByPattern,
+            ValueUse = ValueUse.Unnamed,
+            KeyUses = [KeyUse.Reads, KeyUse.Reads, KeyUse.Replaces],
+            Categories = ["set", "sortedset", "list", "dangerous"],
             MovableKeys = SortOptions.FindDestination,
             Difference = "ALPHA compares bytes, whatever the locale. With GET, STORE is limited to `kv.limits.reply`.",
             Syntax = Syntax + " [STORE destination]",
@@ -25,6 +29,10 @@ internal static class SortTable
         },
         new(Group, "sort_ro", -2, ReadOnly, OneKey, SortCommand.Run)
         {
+            Traits = CommandTraits.ReadsByPattern | CommandTraits.ReadsOnLeader,
+            ValueUse = ValueUse.Unnamed,
+            KeyUses = [KeyUse.Reads, KeyUse.Reads],
+            Categories = ["set", "sortedset", "list", "dangerous"],
             Difference = "ALPHA compares bytes, whatever the locale.",
             Syntax = Syntax,
             Summary = "Return the elements of a list, set or sorted set, sorted",

@@ -7,7 +7,7 @@ namespace KvStore.Commands.Families.Streams;
 /// <summary>The commands on streams.</summary>
 internal static class StreamTable
 {
-    private const string Group = "stream";
+    private static readonly CommandGroup Group = CommandGroup.Streams;
     private const string Since5 = "5.0.0";
     private const string Since62 = "6.2.0";
     private const string Search = "O(log N)";
@@ -26,6 +26,7 @@ internal static class StreamTable
     [
         new(Group, "xadd", -5, Writes | DenyOom | Fast, OneKey, AddCommand.Add)
         {
+            KeyUses = [KeyUse.Changes],
             Syntax = $"key [NOMKSTREAM] [{Trimming}] <* | id> field value [field value ...]",
             Summary = "Append an entry to a stream",
             Since = Since5,
@@ -33,14 +34,16 @@ internal static class StreamTable
             Difference = "A whole entry must fit kv.limits.value. Both sides of a partition may choose one id; "
                 + "both entries are kept.",
         },
-        new(Group, "xlen", 2, ReadOnly | Fast, OneKey, EntryCommands.Length)
+        new(Group, "xlen", 2, ReadOnly | Fast | ConstantTime, OneKey, EntryCommands.Length)
         {
+            KeyUses = [KeyUse.Inspects],
             Syntax = "key",
             Summary = "Count the entries of a stream",
             Since = Since5,
         },
         new(Group, "xdelex", -5, Writes | Fast, OneKey, DeleteCommands.Delete)
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = $"key {References} IDS numids id [id ...]",
             Summary = "Delete entries, with a rule for those that groups still need",
             Since = "8.2.0",
@@ -48,6 +51,7 @@ internal static class StreamTable
         },
         new(Group, "xackdel", -6, Writes | Fast, OneKey, DeleteCommands.AcknowledgeAndDelete)
         {
+            KeyUses = [KeyUse.Changes | KeyUse.Delete],
             Syntax = $"key group {References} IDS numids id [id ...]",
             Summary = "Acknowledge and delete entries",
             Since = "8.2.0",
@@ -55,6 +59,7 @@ internal static class StreamTable
         },
         new(Group, "xdel", -3, Writes | Fast, OneKey, EntryCommands.Delete)
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = "key id [id ...]",
             Summary = "Delete entries of a stream by id",
             Since = Since5,
@@ -63,14 +68,16 @@ internal static class StreamTable
         },
         new(Group, "xtrim", -4, Writes, OneKey, EntryCommands.Trim)
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = $"key {Trimming}",
             Summary = "Delete the oldest entries of a stream",
             Since = Since5,
             Complexity = "O(log N) for each entry trimmed",
             Difference = "With ~, it may stop at another entry than Redis does.",
         },
-        new(Group, "xsetid", -3, Writes | DenyOom | Fast, OneKey, EntryCommands.SetId)
+        new(Group, "xsetid", -3, Writes | DenyOom | Fast | ConstantTime, OneKey, EntryCommands.SetId)
         {
+            KeyUses = [KeyUse.Changes],
             Syntax = "key last-id [ENTRIESADDED entries-added] [MAXDELETEDID max-deleted-id]",
             Summary = "Set the last id and the counters of a stream",
             Difference = "With `MAXDELETEDID 0-0`, it accepts an id below a deleted one, for imports from Redis 7.0.",
@@ -98,6 +105,7 @@ internal static class StreamTable
         },
         new(Group, "xread", -4, ReadOnly | CountsKeys | CommandFlags.Blocking, NoKey, ReadCommands.Read)
         {
+            KeySearches = [KeySearch.Streams(from: 1)],
             MovableKeys = ReadRequest.FindKeys,
             Syntax = "[COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
             Summary = "Get the entries after an id from streams, or wait for some",
@@ -107,6 +115,8 @@ internal static class StreamTable
         },
         new(Group, "xreadgroup", -7, Writes | CommandFlags.Blocking, NoKey, ReadCommands.ReadGroup)
         {
+            KeyUses = [KeyUse.Reads],
+            KeySearches = [KeySearch.Streams(from: 4)],
             MovableKeys = ReadRequest.FindKeys,
             Syntax = "GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key [key ...] "
                 + "id [id ...]",
@@ -122,6 +132,7 @@ internal static class StreamTable
     [
         new(Group, "xack", -4, Writes | Fast, OneKey, PendingCommands.Acknowledge)
         {
+            KeyUses = [KeyUse.Changes],
             Syntax = "key group id [id ...]",
             Summary = "Acknowledge entries that a group has delivered",
             Since = Since5,
@@ -129,6 +140,7 @@ internal static class StreamTable
         },
         new(Group, "xnack", -7, Writes | Fast, OneKey, ReleaseCommand.Release)
         {
+            KeyUses = [KeyUse.Changes],
             Syntax = "key group <SILENT | FAIL | FATAL> IDS numids id [id ...] [RETRYCOUNT count] [FORCE]",
             Summary = "Release pending entries, so that any consumer can claim them at once",
             Since = "8.8.0",
@@ -136,6 +148,7 @@ internal static class StreamTable
         },
         new(Group, "xpending", -3, ReadOnly, OneKey, PendingCommands.Pending)
         {
+            Traits = CommandTraits.ReadsOnLeader,
             Syntax = "key group [[IDLE min-idle-time] start end count [consumer]]",
             Summary = "List or summarize the entries that were delivered and not acknowledged",
             Since = Since5,
@@ -144,6 +157,7 @@ internal static class StreamTable
         },
         new(Group, "xclaim", -6, Writes | Fast, OneKey, ClaimCommands.Claim)
         {
+            KeyUses = [KeyUse.Changes],
             Syntax = "key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] "
                 + "[RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]",
             Summary = "Give pending entries to another consumer",
@@ -152,6 +166,7 @@ internal static class StreamTable
         },
         new(Group, "xautoclaim", -6, Writes | Fast, OneKey, ClaimCommands.AutoClaim)
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = "key group consumer min-idle-time start [COUNT count] [JUSTID]",
             Summary = "Find idle pending entries and give them to another consumer",
             Since = Since62,
@@ -181,6 +196,7 @@ internal static class StreamTable
     [
         new(Group, "xgroup|create", -5, Writes | DenyOom, SecondArgument, GroupCommands.Create)
         {
+            KeyUses = [KeyUse.Adds],
             Syntax = "key group <id | $> [MKSTREAM] [ENTRIESREAD entries-read]",
             Summary = "Create a consumer group",
             Since = Since5,
@@ -189,6 +205,7 @@ internal static class StreamTable
         },
         new(Group, "xgroup|createconsumer", 5, Writes | DenyOom, SecondArgument, GroupCommands.CreateConsumer)
         {
+            KeyUses = [KeyUse.Adds],
             Syntax = "key group consumer",
             Summary = "Add a consumer to a group",
             Since = Since62,
@@ -196,6 +213,7 @@ internal static class StreamTable
         },
         new(Group, "xgroup|delconsumer", 5, Writes, SecondArgument, GroupCommands.DeleteConsumer)
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = "key group consumer",
             Summary = "Delete a consumer and its pending entries",
             Since = Since5,
@@ -203,6 +221,7 @@ internal static class StreamTable
         },
         new(Group, "xgroup|destroy", 4, Writes, SecondArgument, GroupCommands.Destroy)
         {
+            KeyUses = [KeyUse.Shrinks],
             Syntax = "key group",
             Summary = "Delete a group with its consumers and pending entries",
             Since = Since5,
@@ -210,6 +229,7 @@ internal static class StreamTable
         },
         new(Group, "xgroup|setid", -5, Writes, SecondArgument, GroupCommands.SetId)
         {
+            KeyUses = [KeyUse.Changes],
             Syntax = "key group <id | $> [ENTRIESREAD entries-read]",
             Summary = "Set the last delivered id of a group",
             Since = Since5,
@@ -222,6 +242,7 @@ internal static class StreamTable
     [
         new(Group, "xinfo|consumers", 4, ReadOnly, SecondArgument, InfoCommands.Consumers)
         {
+            Traits = CommandTraits.ReadsOnLeader | CommandTraits.CountsLookup,
             Syntax = "key group",
             Summary = "List the consumers of a group",
             Since = Since5,
@@ -230,6 +251,7 @@ internal static class StreamTable
         },
         new(Group, "xinfo|groups", 3, ReadOnly, SecondArgument, InfoCommands.Groups)
         {
+            Traits = CommandTraits.ReadsOnLeader | CommandTraits.CountsLookup,
             Syntax = "key",
             Summary = "List the consumer groups of a stream",
             Since = Since5,
@@ -239,6 +261,7 @@ internal static class StreamTable
         },
         new(Group, "xinfo|stream", -3, ReadOnly, SecondArgument, InfoCommands.Stream)
         {
+            Traits = CommandTraits.ReadsOnLeader | CommandTraits.CountsLookup,
             Syntax = "key [FULL [COUNT count]]",
             Summary = "Describe a stream",
             Since = Since5,

@@ -7,7 +7,7 @@ namespace KvStore.Commands.Families.Users;
 /// <summary>The commands about users.</summary>
 internal static class UserTable
 {
-    private const string Group = "server";
+    private static readonly CommandGroup Group = CommandGroup.Server;
     private const CommandFlags ForOperators = Admin | NoScript | Always;
 
     public static CommandSpec[] Commands { get; } =
@@ -26,6 +26,7 @@ internal static class UserTable
     [
         new(Group, "acl|deluser", -3, ForOperators | Defines, NoKey, AclChangeCommands.DeleteUsers)
         {
+            Traits = CommandTraits.Audited,
             Syntax = "username [username ...]",
             Summary = "Remove the specified ACL users and the associated rules",
             Since = "6.0.0",
@@ -43,18 +44,22 @@ internal static class UserTable
         },
         new(Group, "acl|load", 2, ForOperators | Defines | NoMulti, NoKey, AclFileCommands.Load)
         {
+            Traits = CommandTraits.Audited,
             Summary = "Reload the ACLs from the configured ACL file",
             Difference = "Applies to all nodes. Keeps configured users, and 'default' if the file omits it.",
             Since = "6.0.0",
         },
         new(Group, "acl|save", 2, ForOperators | NoMulti, NoKey, AclFileCommands.Save)
         {
+            Traits = CommandTraits.NeedsStoredUsers,
             Summary = "Save the current ACL rules in the configured ACL file",
             Difference = "Omits users set in the configuration. Users persist even without an ACL file.",
             Since = "6.0.0",
         },
         new(Group, "acl|setuser", -3, ForOperators | Defines, NoKey, AclChangeCommands.SetUser)
         {
+            Traits = CommandTraits.Audited,
+            IsSecret = static (_, index) => index > 1,
             Syntax = "username [rule [rule ...]]",
             Summary = "Modify or create the rules for a specific ACL user",
             Since = "6.0.0",

@@ -9,7 +9,8 @@ namespace KvStore.Commands.Families.Watching;
 internal static class KvWatchCommand
 {
     public static CommandSpec Spec { get; } =
-        new("generic", "kvwatch", -3, ReadOnly | OwnReplica | NoScript | NoMulti | Extension, KeyPositions.NoKey, Watch)
+        new(CommandGroup.Generic, "kvwatch", -3, ReadOnly | OwnReplica | NoScript | NoMulti | Extension,
+            KeyPositions.NoKey, Watch)
         {
             Syntax = "prefix cursor [BLOCK milliseconds]",
             Summary = "Return the keys with a prefix that were changed or deleted after a cursor",

@@ -268,7 +268,8 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
             return;
 
         // An operator needs KVCLUSTER ON most for a node that does not serve.
-        if (IsClosed && !(commands.Count > 0 && commands[0].Command is CommandSpec { Name: "kvcluster" }))
+        var first = commands.Count > 0 ? commands[0].Command as CommandSpec : null;
+        if (IsClosed && first?.Has(CommandTraits.PassesClosedNode) != true)
         {
             session.Finish(RunOutcome.Closed);
         }

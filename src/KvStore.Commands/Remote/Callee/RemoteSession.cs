@@ -227,8 +227,8 @@ public sealed class RemoteSession : IRemoteSession
     {
         if (Request is not { } request || _isBlocked)
             throw new CorruptStateException("A remote session was answered without a request, or while it was queued.");
-        if (Commands.Count > 0 && Commands[0].Command is CommandSpec { Name: "watch" }
-            && Commands.Output.Written is [(byte)'+', ..])
+        var first = Commands.Count > 0 ? Commands[0].Command as CommandSpec : null;
+        if (first?.Has(CommandFlags.Watches) == true && Commands.Output.Written is [(byte)'+', ..])
             _watchNumber = request.Number;
         _link.Reply(this, outcome, _replies);
         _lastReplyBytes = ReplyBytes;

@@ -26,7 +26,7 @@ internal sealed class LocalTracking(ClientTracking tracking)
         if (spec.Has(CommandFlags.Blocking))
         {
             only = new(BytesComparer.Instance);
-            foreach (var i in KeyAccess.KeysOf(spec, context.Arguments))
+            foreach (var i in spec.DeclaredKeysIn(context.Arguments))
                 only.Add(context[i].ToArray());
         }
         tracking.BeginHold(reader, handle.Held = new(only));
@@ -36,7 +36,7 @@ internal sealed class LocalTracking(ClientTracking tracking)
     public void Track(SessionHandle handle, CommandSpec spec, RequestArguments arguments)
     {
         var session = handle.Client.Session;
-        if (spec.Name == "flushdb")
+        if (spec.FlushesSelected)
             tracking.OnFlushing(session);
         if (session.Tracking is not { TracksReads: true } reader)
             return;

@@ -38,13 +38,11 @@ internal sealed class PipelineSender(
 
     /// <summary>The subcommand, or else the command, at a place in a batch; null if it is unknown.</summary>
     public static CommandSpec? SpecOf(CommandBatch batch, int at) =>
-        batch[at].Command is CommandSpec { Subcommands.Count: > 0 } container && batch[at].ArgumentCount > 1
-            ? container.FindSubcommand(batch.Argument(at, 1))
-            : (CommandSpec?)batch[at].Command;
+        (batch[at].Command as CommandSpec)?.Resolve(batch.ArgumentsOf(in batch[at]));
 
     /// <summary>Whether a command can share a request with others.</summary>
-    public bool IsSimple(CommandSpec spec) =>
-        placement.ReachOf(spec) is Reach.Keys or Reach.Transfer or Reach.EachKey or Reach.Script or Reach.Import
+    public static bool IsSimple(CommandSpec spec) =>
+        spec.Reach is Reach.Keys or Reach.Transfer or Reach.EachKey or Reach.Script or Reach.Import
         && !spec.Has(CommandFlags.Blocking | CommandFlags.Watches);
 
     /// <summary>Sends the current simple command or EXEC, and later ones.</summary>
@@ -101,7 +99,7 @@ internal sealed class PipelineSender(
         session.Watch is null && replica.Upgrades.Active >= ProtocolVersion.LastingFaults
         && (_shares[0].Group == _groups.Name || !placement.IsClusterClient(session));
 
-    private bool IsSimple(Transaction transaction)
+    private static bool IsSimple(Transaction transaction)
     {
         foreach (ref readonly var command in transaction.Commands)
         {
@@ -112,7 +110,7 @@ internal sealed class PipelineSender(
         return true;
     }
 
-    private bool IsSimpleInTransaction(CommandSpec spec) => IsSimple(spec) && RequestFormat.RunsRemotely(spec);
+    private static bool IsSimpleInTransaction(CommandSpec spec) => IsSimple(spec) && RequestFormat.RunsRemotely(spec);
 
     private void LookAhead(CommandBatch batch, ClientRoutes client, ref readonly CommandContext context)
     {
@@ -266,11 +264,13 @@ internal sealed class PipelineSender(
 
     // EVAL loads its script, which a later EVALSHA in another group may need.
     private static bool StaysInGroup(CommandSpec spec) =>
-        spec.ExecutesOthers && spec.Name is "eval" or "eval_ro" or "exec";
+        spec is { ExecutesOthers: true, Script: ScriptSource.Text } or { Role: TransactionRole.Executes };
 
-    private static bool HandsOver(CommandSpec spec) =>
-        (spec.Has(CommandFlags.Leader) && !spec.IsOrderedRead) || spec.IsDelete || spec.Name == "hdel"
-        || spec.ExecutesOthers;
+    private static bool HandsOver(CommandSpec spec)
+    {
+        var isOrderedWrite = spec.Has(CommandFlags.Leader) && !spec.IsOrderedRead;
+        return isOrderedWrite || spec.IsDelete || spec.ExecutesOthers || spec.Has(CommandTraits.HandsOver);
+    }
 
     /// <summary>The commands of a pipeline for one group.</summary>
     private sealed class Share

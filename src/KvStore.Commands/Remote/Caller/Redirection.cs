@@ -29,9 +29,9 @@ internal static class Redirection
     private static int? SlotOf(ref readonly CommandContext context)
     {
         var (spec, placement) = (context.Spec, context.Placement);
-        if (!context.IsClusterClient || spec.Name == "restore-asking")
+        if (!context.IsClusterClient || spec.Has(CommandTraits.Asking))
             return null;
-        var scope = placement.ReachOf(spec) switch
+        var scope = spec.Reach switch
         {
             Reach.Keys or Reach.Transfer or Reach.MemberCursor or Reach.EachKey =>
                 placement.Of(spec, context.Arguments, context.Session),

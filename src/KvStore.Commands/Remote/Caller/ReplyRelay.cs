@@ -62,7 +62,7 @@ internal sealed class ReplyRelay(
             return Join(client, batch, ref context);
         if (client.Asked is [{ Target: Target.Named } called, ..])
         {
-            return context.Placement.ReachOf(context.Spec) == Reach.AllNodes
+            return context.Spec.Reach == Reach.AllNodes
                 ? NodeCalls.FinishOnAll(client)
                 : NodeCalls.Finish(called, ref context);
         }
@@ -252,12 +252,12 @@ internal sealed class ReplyRelay(
             reply.SwitchTo(session.Format);
             var remote = RequestFormat.RunsRemotely(spec) ? RespValues.Take(ref replies) : default;
             step += remote.IsEmpty ? 0 : 1;
-            hasTrackingChanged |= spec.Name is "client|tracking" or "client|caching";
+            hasTrackingChanged |= spec.Has(CommandTraits.ChangesTracking);
             if (hasTrackingChanged)
                 reads.Invalidate(session, spec, arguments);
 
             // SELECT runs on both nodes, unless it has failed there.
-            if (remote.IsEmpty || (spec.Name == "select" && !RespValues.IsError(remote)))
+            if (remote.IsEmpty || (spec.Has(CommandTraits.Selects) && !RespValues.IsError(remote)))
             {
                 executor.CallInTransaction(spec, arguments, reply, session);
                 continue;

@@ -114,7 +114,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
             Write(spec, transaction.ArgumentsOf(command));
 
             // A message must not be published twice either.
-            if (!spec.Has(CommandFlags.ReadOnly) && spec.Name != "select")
+            if (!spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandTraits.Selects))
                 _handle.Unrepeatable = 1;
         }
 
@@ -272,7 +272,10 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         if (isTransaction && format != ReplyFormat.Text)
         {
             foreach (ref readonly var command in session.Transaction!.Commands)
-                format = command.Command is CommandSpec { Name: "hello" } ? ReplyFormat.Resp2 : format;
+            {
+                if (((CommandSpec)command.Command).Has(CommandTraits.ChangesProtocol))
+                    format = ReplyFormat.Resp2;
+            }
         }
 
         var tracksReads = session.Tracking is { TracksReads: true } && handle.IsTrackedThere;

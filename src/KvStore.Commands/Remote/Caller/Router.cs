@@ -48,9 +48,9 @@ internal sealed class Router(
     {
         if (context.Session.Remote is not null)
             return HandBack(ref context, needsLeader: kind != VerdictKind.ToGroups);
-        if (placement.ReachOf(context.Spec) == Reach.Node)
+        if (context.Spec.Reach == Reach.Node)
             return nodeCalls.Start(ref context);
-        if (placement.ReachOf(context.Spec) == Reach.AllNodes)
+        if (context.Spec.Reach == Reach.AllNodes)
             return nodeCalls.StartOnAll(ref context);
 
         // The callee must have a script that this pipeline has loaded before it gets the EVALSHA.
@@ -126,13 +126,13 @@ internal sealed class Router(
         var (spec, session, map) = (context.Spec, context.Session, replica.Groups.Map);
         var scope = placement.Of(spec, context.Arguments, session);
         if (placement.IsCrossSlot(spec, scope))
-            return Verdict.Refuse(spec.Name == "swapdb" ? Errors.NoSwapInGroups : Errors.CrossSlot, spec.Role);
+            return Verdict.Refuse(spec.Reach == Reach.Swap ? Errors.NoSwapInGroups : Errors.CrossSlot, spec.Role);
         if (scope.IsFenced)
             return retries.AwaitFence(ref context);
         if (Redirection.TryAnswer(ref context))
             return Verdict.Answered;
 
-        var (client, reach) = (targets.RoutesOf(session), placement.ReachOf(spec));
+        var (client, reach) = (targets.RoutesOf(session), spec.Reach);
         if (reach == Reach.Session && context.Count > 1 && !SessionGather.IsValid(context[1], map))
             return Verdict.Refuse(Errors.InvalidToken);
         var owner = scope.IsEmpty ? map.Groups[0].Name : scope.Owner;
@@ -166,7 +166,7 @@ internal sealed class Router(
             return Verdict.Answered;
         }
 
-        if (isTransaction || pipelines.IsSimple(spec))
+        if (isTransaction || PipelineSender.IsSimple(spec))
         {
             var claim = batch.Output.Claim as ReplyClaim;
             if (claim?.Reserve(spec) is { } room)

@@ -77,8 +77,7 @@ internal static class RequestFormat
     /// <summary>Whether a command in a transaction runs on the callee. The rest concern the client's node.</summary>
     public static bool RunsRemotely(CommandSpec spec) =>
         spec.Has(CommandFlags.Write | CommandFlags.ReadOnly)
-        || spec.Group == "scripting"
-        || spec.Name is "publish" or "spublish" or "select";
+        || spec.Has(CommandTraits.RunsWithData | CommandTraits.Publishes | CommandTraits.Selects);
 
     public static void WriteCommand(ByteWriter to, RequestArguments arguments)
     {

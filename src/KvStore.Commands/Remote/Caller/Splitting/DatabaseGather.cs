@@ -46,21 +46,21 @@ internal class DatabaseGather(CommandSpec spec) : Gather
     /// <inheritdoc/>
     public override void Join(ref CommandContext context)
     {
-        switch (spec.Name)
+        switch (spec.Response)
         {
             case var _ when spec.Join is { } join:
                 join([.. Replies], ref context);
                 break;
-            case "dbsize":
+            case ResponsePolicy.Sum:
                 context.Reply.Integer(_replies.Sum(static part => RespValues.NumberOf(part.Reply)));
                 break;
-            case "keys" or "kvdata|mark":
+            case ResponsePolicy.Concatenation:
                 context.Reply.ThrowIfTooLong(_replies.Sum(static part => (long)part.Reply.Length));
                 context.Reply.Array((int)_replies.Sum(static part => RespValues.NumberOf(part.Reply)));
                 foreach (var (_, reply) in _replies)
                     context.Reply.Relay(RespValues.ElementsOf(reply).Span);
                 break;
-            case "randomkey":
+            case ResponsePolicy.AnyValue:
                 var found = _replies.FindAll(static part => !RespValues.IsNull(part.Reply));
                 if (found.Count == 0)
                     context.Reply.Null();

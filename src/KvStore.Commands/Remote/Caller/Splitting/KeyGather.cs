@@ -14,9 +14,10 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
     private readonly ReadOnlyMemory<byte>[] _replies = new ReadOnlyMemory<byte>[count];
     private long _sum;
 
-    private bool HasPath => spec.Name == "json.mget";
+    // An argument after the keys, which every part needs.
+    private bool HasPath => spec.Keys.Last < -1;
 
-    private bool ReturnsValues => HasPath || spec.Name == "mget";
+    private bool ReturnsValues => spec.Response == ResponsePolicy.ValuePerKey;
 
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
@@ -55,14 +56,14 @@ internal sealed class KeyGather(CommandSpec spec, int count) : Gather
         var values = ReturnsValues ? RespValues.ElementsOf(reply) : default;
         foreach (var key in handle.Items)
             _replies[key] = ReturnsValues ? RespValues.Take(ref values) : reply;
-        if (!ReturnsValues && spec.Name != "mset")
+        if (spec.Response == ResponsePolicy.Sum)
             _sum += RespValues.NumberOf(reply);
     }
 
     /// <inheritdoc/>
     public override void Join(ref CommandContext context)
     {
-        if (spec.Name == "mset")
+        if (spec.Response == ResponsePolicy.AllSucceeded)
         {
             context.Reply.Ok();
         }

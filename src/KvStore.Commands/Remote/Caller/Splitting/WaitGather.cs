@@ -44,7 +44,7 @@ internal sealed class WaitGather(ClientRoutes client) : Gather
     /// <inheritdoc/>
     public override void Join(ref CommandContext context)
     {
-        if (context.Spec.Name == "wait")
+        if (context.Spec.Response == ResponsePolicy.Minimum)
         {
             context.Reply.Integer(_replies.Values.Min(RespValues.NumberOf));
             return;
