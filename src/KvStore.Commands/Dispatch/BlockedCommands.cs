@@ -19,7 +19,7 @@ internal sealed class BlockedCommands(BlockedClients blocked, Replica replica)
         context.Waiter = null;
         waiter.IsInRounds = session.IsInRounds;
         waiter.NeedsLeader = waiter.IsInRounds
-            || (spec.Writes && CommandLevels.Of(spec, context.Arguments, session.Levels) == ConsistencyLevel.Leader);
+            || (spec.Writes && session.Levels.Of(spec.KindOf(context.Arguments)) == ConsistencyLevel.Leader);
         context.Suspend(blocked.Wait(session, waiter));
     }
 

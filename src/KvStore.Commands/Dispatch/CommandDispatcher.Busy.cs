@@ -70,7 +70,7 @@ public sealed partial class CommandDispatcher
             return Verdict.Refuse(LongScripts.BusyError(_blocking!), spec.Role);
         }
         var checks = _admission.ChecksFor(spec, in context, in state);
-        var verdict = _admission.Decide(spec, checks, batch, ref context, in state);
+        var verdict = _admission.Decide(checks, batch, ref context, in state);
         if (verdict.Kind != VerdictKind.Run || !IsInScript)
             return verdict;
         // Not through the executor, whose observers are in the middle of the script.

@@ -30,7 +30,7 @@ public sealed partial class CommandDispatcher
         if (_blocking is not null)
             CarryOut(DecideWhileBusy(spec, batch, ref context, in state), batch, ref context, ref state);
         else if (_admission.ChecksFor(spec, in context, in state) is not Checks.None and var checks)
-            CarryOut(_admission.Decide(spec, checks, batch, ref context, in state), batch, ref context, ref state);
+            CarryOut(_admission.Decide(checks, batch, ref context, in state), batch, ref context, ref state);
         else
             _executor.Call(spec, ref context);
     }
@@ -116,8 +116,8 @@ public sealed partial class CommandDispatcher
 
     private Verdict InvolveOtherNodes(Verdict verdict, CommandBatch batch, ref CommandContext context)
     {
-        if (verdict.Kind is VerdictKind.ToLeader or VerdictKind.ToRound or VerdictKind.ToGroups)
-            verdict = Remote.Router.Start(verdict.Kind, batch, ref context);
+        if (verdict.Kind == VerdictKind.Forward)
+            verdict = Remote.Router.Start(verdict.Destination, batch, ref context);
         // The caller of a remote session tries another node instead.
         return context.Session.Remote is not null && verdict.Error is Errors.Loading or Errors.Stopping
             ? Router.HandBack(ref context)

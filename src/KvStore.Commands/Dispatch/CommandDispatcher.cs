@@ -26,6 +26,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private readonly RequestLimits _limits = parts.Limits;
     private readonly CommandCounters _counters = parts.Statistics.Counters;
     private readonly Admission _admission = parts.Admission;
+    private readonly Authorization _authorization = parts.Authorization;
     private readonly BatchBudget _budget = parts.Budget;
     private readonly BatchLimits _batchLimits = parts.BatchLimits;
     private readonly DueFields _dueFields = new(parts.Views.Replica);
@@ -36,7 +37,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private readonly BlockedCommands _blocked = new(parts.Blocked, parts.Views.Replica);
     private readonly Reruns _reruns = new(parts);
     private readonly WaiterRunner _waiters =
-        new(parts.Executor, parts.Views, parts.Waiters, parts.Blocked, parts.Admission, parts.Placement, parts.Limits);
+        new(parts.Executor, parts.Views, parts.Waiters, parts.Blocked, parts.Authorization, parts.Placement,
+            parts.Limits);
 
     /// <summary>Runs commands on other nodes, and theirs on this one.</summary>
     public RemoteExecution Remote => field ??= new(parts, _waiters, Run);
@@ -102,7 +104,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
         _blocking = TryBegin(batch, session) && session.Remote is null ? _longScripts.Blocking : null;
-        _admission.Reads.Confirm(session);
+        session.ConfirmCaughtUp(_views.Replica.Leadership);
         _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
         _views.Replica.Data.IgnoresUses = session.IgnoresUses;
         var status = RunAndRecover(batch, session);
@@ -161,10 +163,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     {
         var session = context.Session;
         var (isResumed, counted) = (session.IsResumed || session.Turn is not null, CountOf(session));
-        var state = _admission.ReadState(hasStarted: session.IsResumed || session.Remote is { IsClosed: false }) with
-        {
-            IsAtLeader = _admission.IsAtLeader(session),
-        };
+        var hasStarted = session.IsResumed || session.Remote is { IsClosed: false };
+        var state = _authorization.ReadState(hasStarted) with { IsAtLeader = _admission.IsAtLeader(session) };
         if (batch.HasLargeBuffer)
             state = state with { TakesAll = false };
         while (batch.Next < batch.Count)

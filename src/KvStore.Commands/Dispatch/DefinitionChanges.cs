@@ -15,7 +15,7 @@ internal static class DefinitionChanges
     /// <summary>Passes on the verdict for a command above level leader, unless it must wait for the voters.</summary>
     public static Verdict Admit(Verdict verdict, ref CommandContext context)
     {
-        if (verdict.Kind is not (VerdictKind.Run or VerdictKind.ToRound or VerdictKind.ToGroups)
+        if (!verdict.Proceeds
             || context.Session is not { DefinesAt: null, Remote: null } session
             || !(Defines(context.Spec, session) || IndexChanges.DropsAll(in context))
             || context.Server.Loading || context.Server.WriteRefusal is not null)

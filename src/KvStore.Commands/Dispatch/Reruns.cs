@@ -18,7 +18,7 @@ internal sealed class Reruns(CommandParts parts)
     private const int MaxReruns = 40;
 
     private readonly RunningTransaction _running = parts.Running;
-    private readonly ColdKeys _keys = parts.Admission.ColdKeys;
+    private readonly ColdKeys _keys = parts.Waits.ColdKeys;
 
     /// <summary>Runs an admitted command. It is suspended if it must run again.</summary>
     public void Call(CommandSpec spec, ref CommandContext context)

@@ -18,8 +18,7 @@ internal static class WorkerDrain
     public static Verdict Admit(Verdict verdict, ref CommandContext context)
     {
         var (session, server) = (context.Session, context.Server);
-        if (verdict.Kind is not (VerdictKind.Run or VerdictKind.ToLeader or VerdictKind.ToRound or VerdictKind.ToGroups)
-            || session.Remote is not null)
+        if (!verdict.Proceeds || session.Remote is not null)
             return verdict;
         session.IsWorker |= context.Spec.Writes;
         if (!server.Draining)

@@ -21,6 +21,8 @@ internal enum Checks
     Round = 1 << 10,
     Removal = 1 << 11,
     Offer = 1 << 12,
+
+    /// <summary>Only its route is in doubt. Any other flag has that found too.</summary>
     Place = 1 << 13,
     Blocking = 1 << 14,
     Definitions = 1 << 15,

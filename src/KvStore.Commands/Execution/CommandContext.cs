@@ -127,7 +127,7 @@ public ref struct CommandContext
 
     internal readonly RequestLimits InitialLimits => _parts.InitialLimits;
 
-    internal readonly Admission Admission => _parts.Admission;
+    internal readonly Authorization Authorization => _parts.Authorization;
 
     internal readonly Placement Placement => _parts.Placement;
 

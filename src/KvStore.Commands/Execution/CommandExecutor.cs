@@ -18,7 +18,7 @@ public sealed partial class CommandExecutor
     private readonly CommandParts _parts;
     private readonly CommandViews _views;
     private readonly CallStatistics _statistics;
-    private readonly Admission _admission;
+    private readonly Authorization _authorization;
     private readonly RunningTransaction _running;
     private readonly MemoryAccount _account;
     private readonly int _maxReplyBytes;
@@ -26,7 +26,7 @@ public sealed partial class CommandExecutor
 
     internal CommandExecutor(CommandParts parts)
     {
-        (_parts, _views, _statistics, _admission) = (parts, parts.Views, parts.Statistics, parts.Admission);
+        (_parts, _views, _statistics, _authorization) = (parts, parts.Views, parts.Statistics, parts.Authorization);
         (_running, _maxReplyBytes) = (parts.Running, parts.Limits.MaxReplyBytes);
         _account = _views.Replica.Writes.Account;
     }
@@ -99,7 +99,7 @@ public sealed partial class CommandExecutor
         // An operator's command may send the replica's state to peers, or discard it.
         if (spec.Has(CommandFlags.Admin) && spec.Has(CommandFlags.Extension) && !spec.Writes)
             _running.KeepWrites();
-        if (_admission.RefusalInTransaction(spec, arguments, session) is { } refusal)
+        if (_authorization.RefusalInTransaction(spec, arguments, session) is { } refusal)
             RefuseNested(spec, refusal, reply);
         else
             CallNested(spec, arguments, reply, session);

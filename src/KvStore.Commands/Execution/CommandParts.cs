@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Functions;
+using KvStore.Commands.Execution.Routing;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Execution.Waits;
@@ -49,10 +50,13 @@ public sealed class CommandParts
         Placement = new(views.Replica, views.Databases, views.Server);
         Budget = new(views.Replica);
         Removals = new(views.Replica.Groups);
-        Fallback = new(views);
+        FollowerReads = new(views, table, Statistics);
+        Routes = new(views, Placement, FollowerReads, Removals, Waiters, Budget, () => IsRebuildingIndexes);
+        Waits = new(views, Pause, Placement.Moves, Removals, Waiters, FollowerReads);
+        Authorization = new(views, () => Limits, Placement, Waits.Eviction, Statistics.Counters, Running);
         Admission = new(
-            views, () => Limits, () => IsRebuildingIndexes, Pause, Removals, Waiters, Placement, Statistics.Counters,
-            Running, Budget, Fallback, FollowerReads = new(views, table, Statistics));
+            views, Authorization, Routes, Waits, Pause, Removals, Waiters, Placement, Statistics.Counters,
+            FollowerReads);
         BatchLimits = new(this);
         Sentinel = new(views.Replica);
         LongScripts = new(views.Replica);
@@ -70,7 +74,7 @@ public sealed class CommandParts
         ]);
         Executor = new(this);
         ScriptCaller = new(
-            Executor, Admission, Running, Names, views.Users, limits, LongScripts, views.Replica.Writes.Account);
+            Executor, Authorization, Running, Names, views.Users, limits, LongScripts, views.Replica.Writes.Account);
         Slices = new(Executor, Removals, views.Replica, views.Server, limits);
     }
 
@@ -153,7 +157,11 @@ public sealed class CommandParts
 
     internal Admission Admission { get; }
 
-    internal Fallback Fallback { get; }
+    internal Authorization Authorization { get; }
+
+    internal RouteFinder Routes { get; }
+
+    internal CommandWaits Waits { get; }
 
     internal FollowerReads FollowerReads { get; }
 
@@ -188,7 +196,7 @@ public sealed class CommandParts
     {
         if (Views.Replica.Data.Writes is { HasRoom: false, IsEvictionPaused: false } writes
             && Views.Replica.Leadership.IsLeading && Pause.IsOver
-            && Admission.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
+            && Authorization.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
             writes.MakeRoom();
     }
 

@@ -220,6 +220,7 @@ public sealed partial class CommandSpec : CommandShape
     {
         (Ordinal, HasSubcommands) = (ordinal, Subcommands.Count > 0);
         FillInDefaults();
+        _kind = FindKind();
         Method = MethodWrappers.Around(this, _method);
         Checks = If(SinceProtocol != 0, Checks.Permission)
             | If(Has(CommandFlags.Routed), Checks.Routing)

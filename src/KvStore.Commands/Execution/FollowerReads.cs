@@ -31,17 +31,17 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
 
     private bool NeedsQuestion => _last?.Question == _index.Next && _index.MayAsk;
 
-    /// <summary>Whether the current command runs here, after <see cref="WaitOf"/>, and needs no round.</summary>
-    public bool RunsHere(CommandBatch batch, ref readonly CommandContext context)
+    /// <summary>Whether a call runs here, after <see cref="WaitOf"/>, and needs no round.</summary>
+    public bool MayAnswer(CommandSpec spec, RequestArguments arguments, ClientSession session, CommandBatch batch)
     {
-        if (!_isEligible[context.Spec.Ordinal]
-            || context.Session is not { Remote: null, Continuation: null, Routes: not { HasReplies: true } } session
-            || session.Levels.Read == ConsistencyLevel.All)
+        if (!_isEligible[spec.Ordinal] || session.Levels.Read == ConsistencyLevel.All)
             return false;
+        if (session is not { Remote: null, Continuation: null, Routes: not { HasReplies: true } })
+            return false;
+        if (session.Read is { } wait)
+            return !wait.IsOver || IsCertain(wait, spec, arguments, session.Database);
         // With a write, the whole pipeline takes one round.
-        return session.Read is { } wait
-            ? !wait.IsOver || IsCertain(wait, in context)
-            : _index.IsAvailable && !batch.HasWritesAhead;
+        return _index.IsAvailable && !batch.HasWritesAhead;
     }
 
     /// <summary>The wait for the leader's position; null if the batch has that.</summary>
@@ -90,13 +90,13 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
         return _last;
     }
 
-    private bool IsCertain(ReadWait wait, ref readonly CommandContext context)
+    private bool IsCertain(ReadWait wait, CommandSpec spec, RequestArguments arguments, int database)
     {
         if (_index.PositionFor(wait.Question) is not { } position || position.MapEpoch != _replica.Groups.Map.Epoch)
             return false;
-        foreach (var i in context.Spec.KeysIn(context.Arguments))
+        foreach (var i in spec.KeysIn(arguments))
         {
-            if (!_index.IsCertain(new StorageKey(context.Session.Database, context[i]).In(ref _name)))
+            if (!_index.IsCertain(new StorageKey(database, arguments[i]).In(ref _name)))
                 return false;
         }
 

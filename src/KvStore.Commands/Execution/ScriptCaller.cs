@@ -9,7 +9,7 @@ namespace KvStore.Commands.Execution;
 internal sealed class ScriptCaller : IScriptCaller
 {
     private readonly CommandExecutor _executor;
-    private readonly Admission _admission;
+    private readonly Authorization _authorization;
     private readonly RunningTransaction _running;
     private readonly CommandTable _table;
     private readonly IUsers _users;
@@ -21,10 +21,10 @@ internal sealed class ScriptCaller : IScriptCaller
     private bool _hasCalled;
 
     public ScriptCaller(
-        CommandExecutor executor, Admission admission, RunningTransaction running, CommandTable table, IUsers users,
-        RequestLimits limits, LongScripts longScripts, MemoryAccount account)
+        CommandExecutor executor, Authorization authorization, RunningTransaction running, CommandTable table,
+        IUsers users, RequestLimits limits, LongScripts longScripts, MemoryAccount account)
     {
-        (_executor, _admission, _running, _table, _users) = (executor, admission, running, table, users);
+        (_executor, _authorization, _running, _table, _users) = (executor, authorization, running, table, users);
         (_longScripts, _account) = (longScripts, account);
         _output = new ReplyBuffer(limits.MaxReplyBytes) { Claim = new ScriptReplyClaim(account) };
         _reply = new ReplyWriter(_output);
@@ -62,7 +62,7 @@ internal sealed class ScriptCaller : IScriptCaller
     {
         var (spec, taken) = Begin(arguments);
         _hasCalled = true;
-        if (_admission.RefusalInScript(spec, taken, _scope) is { } refusal)
+        if (_authorization.RefusalInScript(spec, taken, _scope) is { } refusal)
         {
             _reply.Error(refusal);
             _executor.CountRefusal(spec, _reply);

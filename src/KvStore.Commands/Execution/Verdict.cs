@@ -1,3 +1,5 @@
+using KvStore.Commands.Execution.Routing;
+
 namespace KvStore.Commands.Execution;
 
 /// <summary>The outcomes of <see cref="Admission"/>.</summary>
@@ -15,14 +17,8 @@ internal enum VerdictKind
     /// <summary>The command is suspended, and is admitted again when its wait is over.</summary>
     Wait,
 
-    /// <summary>Send the command to this group's leader, which runs it in a round of consensus.</summary>
-    ToRound,
-
-    /// <summary>Send the command to this group's leader, or catch up with the leader before a read.</summary>
-    ToLeader,
-
-    /// <summary>Send the command to the groups or the node that it concerns, once its slots are not fenced.</summary>
-    ToGroups,
+    /// <summary>Involve other nodes, as its <see cref="Verdict.Destination"/> says.</summary>
+    Forward,
 
     /// <summary>Another node has run the command, and its reply is written.</summary>
     Answered,
@@ -35,11 +31,19 @@ internal enum VerdictKind
 internal readonly record struct Verdict(
     VerdictKind Kind, string? Error = null, TransactionRole Role = TransactionRole.Queued)
 {
+    /// <summary>Where a command that is forwarded runs.</summary>
+    public Destination Destination { get; private init; }
+
+    /// <summary>True if the command is to run now, here or elsewhere.</summary>
+    public bool Proceeds => Kind is VerdictKind.Run or VerdictKind.Forward;
+
     public static Verdict Run => default;
 
     public static Verdict Wait => new(VerdictKind.Wait);
 
     public static Verdict Answered => new(VerdictKind.Answered);
+
+    public static Verdict Forward(Destination destination) => new(VerdictKind.Forward) { Destination = destination };
 
     public static Verdict Refuse(string error, TransactionRole role = TransactionRole.Queued) =>
         new(VerdictKind.Refuse, error, role);

@@ -54,12 +54,12 @@ public sealed class RemoteExecution
         _outgoing = new(replica, _transport, _nodes);
 
         var reads = new LocalTracking(tracking);
-        var writer = new RequestWriter(_transport, reads, parts.Fallback, parts.Views.Time);
+        var writer = new RequestWriter(_transport, reads, parts.Routes, parts.Views.Time);
         var targets = new Targets(
-            replica, admission, parts.Fallback, _nodes, _outgoing,
+            replica, parts.Routes, _nodes, _outgoing,
             session => new(++_lastClient, session, replica, blocked, tracking));
         _barriers = new(
-            replica, _transport, _outgoing, parts.Fallback, group => new(group, parts, _nodes, targets, writer));
+            replica, _transport, _outgoing, parts.Routes, group => new(group, parts, _nodes, targets, writer));
         _retries = new(replica, _nodes, blocked, _barriers);
         _repeats = new(replica, _nodes, _outgoing, writer);
         _outgoing.Repeat = _repeats.Add;
@@ -70,11 +70,10 @@ public sealed class RemoteExecution
         _reads.FlushNeeded = _transport.RequestFlush;
         _holdsReads = () => parts.Waiters.HasOffers || waiters.HasReadyForRound || parts.Removals.Count > 0;
         Router = new(
-            replica, placement, admission, blocked, targets, _retries, writer,
-            new(replica, placement, admission, parts.Fallback, targets, writer), _scatterer, _nodeCalls, _barriers);
+            replica, placement, parts.Authorization, blocked, targets, _retries, writer,
+            new(replica, placement, admission, parts.Routes, targets, writer), _scatterer, _nodeCalls, _barriers);
         Replies = new(
-            parts.Executor, parts.Statistics, blocked, replica.Leadership.Forwards, targets, _retries, reads,
-            admission.Reads, _scatterer);
+            parts.Executor, parts.Statistics, blocked, replica.Leadership, targets, _retries, reads, _scatterer);
         (tracking.Started, tracking.Stopped) = (_tracking.OnStarted, _tracking.OnStopped);
         replica.Groups.MapChanged += (_, _) => _retries.OnMapChanged();
     }

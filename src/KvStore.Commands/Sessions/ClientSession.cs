@@ -1,4 +1,5 @@
 using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Leader;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
@@ -36,6 +37,9 @@ public sealed partial class ClientSession
     /// gone looks the same, and would keep its connection for as long as its command may wait.
     /// </summary>
     private const long MaxMsWithoutClient = 60_000;
+
+    /// <summary>After this many, a batch reads anyway, so that a long repair cannot starve it.</summary>
+    private const int MaxExtraBarriers = 32;
 
     private bool _isGone;
 
@@ -270,6 +274,16 @@ public sealed partial class ClientSession
 
     /// <summary>The levels that its client has asked for; they stay whatever user it becomes.</summary>
     internal ChosenLevels Chosen { get; set; }
+
+    /// <summary>
+    /// Has the batch take another barrier, which fetches the writes that are missing before those that came out of
+    /// order. Call it before the batch goes on after a wait.
+    /// </summary>
+    internal void ConfirmCaughtUp(Leadership leadership)
+    {
+        if (IsCaughtUp && leadership.HasWritesOutOfOrder && ++ExtraBarriers <= MaxExtraBarriers)
+            IsCaughtUp = false;
+    }
 
     /// <summary>Takes the levels that its client has chosen, else that of its user, else those of the node.</summary>
     internal void UpdateLevels()

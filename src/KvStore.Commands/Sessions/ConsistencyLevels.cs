@@ -32,15 +32,27 @@ public readonly record struct ConsistencyLevels(
     /// <summary>The level of a transaction or a script, which may do anything.</summary>
     internal ConsistencyLevel Strongest => Read > OfConditionals ? Read : OfConditionals;
 
+    // It sees the leader's writes, unless writes avoid the leader.
+    private ConsistencyLevel OfOrderedReads =>
+        Read == ConsistencyLevel.One && OfConditionals != ConsistencyLevel.One ? ConsistencyLevel.Leader : Read;
+
     /// <summary>The level that includes both. Level all is the strongest, although it is not the last.</summary>
     public static ConsistencyLevel Stronger(ConsistencyLevel one, ConsistencyLevel other) =>
         other != ConsistencyLevel.All && (one == ConsistencyLevel.All || one > other) ? one : other;
 
-    /// <summary>The level of a read. An ordered one sees the leader's writes, unless writes avoid the leader.</summary>
-    internal ConsistencyLevel OfReads(bool isOrdered) =>
-        isOrdered && Read == ConsistencyLevel.One && OfConditionals != ConsistencyLevel.One
-            ? ConsistencyLevel.Leader
-            : Read;
+    /// <summary>The level of a call.</summary>
+    internal ConsistencyLevel Of(CallKind kind) => kind switch
+    {
+        CallKind.Local => ConsistencyLevel.One,
+        // Above level leader, a transaction is one round, whatever it does.
+        CallKind.Reads or CallKind.OrderedReads when Strongest > ConsistencyLevel.Leader => Strongest,
+        CallKind.Read or CallKind.Reads => Read,
+        CallKind.OrderedRead or CallKind.OrderedReads => OfOrderedReads,
+        CallKind.BlindWrite => Write,
+        CallKind.OrderedWrite => OfOrderedWrites,
+        CallKind.ReadModifyWrite => OfConditionals,
+        _ => Strongest,
+    };
 }
 
 /// <summary>The levels that a client has asked for; null where it leaves one to its user, or to the node.</summary>

@@ -151,6 +151,6 @@ public sealed class ReportedLevelTests : IDisposable
         ConsistencyLevel Script)
     {
         public static Kinds Of(ConsistencyLevels of) =>
-            new(of.Read, of.OfReads(isOrdered: true), of.Write, of.OfOrderedWrites, of.OfConditionals, of.Strongest);
+            new(of.Read, of.Of(CallKind.OrderedRead), of.Write, of.OfOrderedWrites, of.OfConditionals, of.Strongest);
     }
 }

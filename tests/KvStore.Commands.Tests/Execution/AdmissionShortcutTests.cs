@@ -54,7 +54,7 @@ public sealed class AdmissionShortcutTests
             if (admission.ChecksFor(spec, in context, in state) != Checks.None)
                 continue;
             admitted++;
-            admission.Decide(spec, ~Findings, batch, ref context, in state).ShouldBe(Verdict.Run, spec.Name);
+            admission.Decide(~Findings, batch, ref context, in state).ShouldBe(Verdict.Run, spec.Name);
             spec.Accepts(context.Count).ShouldBeTrue(spec.Name);
             session.Transaction.ShouldBeNull(spec.Name);
             store.Parts.Pause.Holds(spec, context.Arguments, session).ShouldBeFalse(spec.Name);

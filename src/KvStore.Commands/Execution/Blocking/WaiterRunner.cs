@@ -14,7 +14,7 @@ internal sealed class WaiterRunner(
     CommandViews views,
     WaitQueues queues,
     BlockedClients blocked,
-    Admission admission,
+    Authorization authorization,
     Placement placement,
     RequestLimits limits)
 {
@@ -111,7 +111,7 @@ internal sealed class WaiterRunner(
         }
         var readyBefore = Ready.Count;
         Reply.Begin(waiter.Format);
-        var refusal = admission.RefusalOfWaiter(spec, waiter.Arguments, waiter.Session);
+        var refusal = authorization.RefusalOfWaiter(spec, waiter.Arguments, waiter.Session);
         if (refusal is null)
         {
             var context = executor.ContextFor(waiter.Session, Reply) with { Spec = spec };

@@ -1,5 +1,7 @@
+using KvStore.Commands.Sessions;
 using KvStore.Core.Memory;
 using KvStore.Core.Replication.Sharding;
+using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Slices;
 
@@ -33,6 +35,19 @@ internal sealed class RemovalQueue
     public Removal? Find(ReadOnlySpan<byte> key) =>
         _byKey.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var removal) ? removal : null;
 
+    /// <summary>The removal that locks a key of a call, or of the transaction that it runs; null if none.</summary>
+    public Removal? Locking(CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        if (Count == 0)
+            return null;
+        var removal = Locking(spec, arguments);
+        if (spec.Role != TransactionRole.Executes || session.Transaction is not { } transaction)
+            return removal;
+        foreach (ref readonly var command in transaction.Commands)
+            removal ??= Locking((CommandSpec)command.Command, transaction.ArgumentsOf(command));
+        return removal;
+    }
+
     /// <summary>Queues a removal for its next slice.</summary>
     public void Add(Removal removal)
     {
@@ -52,6 +67,16 @@ internal sealed class RemovalQueue
         Count--;
         UpdateFence();
         return removal;
+    }
+
+    private Removal? Locking(CommandSpec spec, RequestArguments arguments)
+    {
+        foreach (var i in spec.DeclaredKeysIn(arguments))
+        {
+            if (Find(arguments[i]) is { } removal)
+                return removal;
+        }
+        return null;
     }
 
     // The slots must not move while a removal still writes to them.

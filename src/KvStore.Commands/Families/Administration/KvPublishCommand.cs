@@ -114,7 +114,7 @@ internal static class KvPublishCommand
             if (SpecOf(in context, arguments) is not { Writes: true } spec || !spec.Accepts(arguments.Count)
                 || !UsesOnly(key, spec, arguments))
                 return $"ERR staged command {count + 1} is not a write to this key alone";
-            if (context.Admission.RefusalInStage(spec, arguments, context.Session) is { } refusal)
+            if (context.Authorization.RefusalInStage(spec, arguments, context.Session) is { } refusal)
                 return refusal;
             count++;
             // The permission for KVDATA IMPORT, which has no keys, is one for all databases.

@@ -43,6 +43,6 @@ internal static class OnNodeCommand
         if (!spec.Accepts(arguments.Count))
             return Errors.WrongArity(spec);
         return context.Users.RefusalOf(spec, arguments, context.Session, CommandOrigin.Connection)
-            ?? context.Admission.ReadState(hasStarted: false).ClosedTo(spec);
+            ?? context.Authorization.ReadState(hasStarted: false).ClosedTo(spec);
     }
 }

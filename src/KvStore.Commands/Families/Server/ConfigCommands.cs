@@ -63,7 +63,7 @@ internal static class ConfigCommands
         }
         // As in Redis, a lower limit starts evicting without waiting for the next write.
         if (changes.Exists(static c => c.Setting.Name == "maxmemory")
-            && context.Admission.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
+            && context.Authorization.ReadState(hasStarted: false) is { Closed: null, WriteRefusal: null })
             context.Keyspace.MakeRoom();
         context.Reply.Ok();
     }

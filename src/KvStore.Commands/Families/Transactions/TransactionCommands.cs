@@ -44,7 +44,7 @@ internal static class TransactionCommands
             return;
         }
         context.Session.Transaction = null;
-        var refusal = context.Admission.RefusalOfTransaction(transaction);
+        var refusal = context.Authorization.RefusalOfTransaction(transaction);
         var hasChanged = context.Connections.IsWatchBroken(context.Session);
         context.Connections.Unwatch(context.Session);
         if (refusal is not null)

@@ -41,7 +41,7 @@ internal sealed partial class Rounds
         _sequencer = replica.Quorum.Sequencer;
         _receipts = new(_sequencer);
         _draft = new(replica, _sequencer, _receipts, running, execute, parts.Budget);
-        (_limits, _ready, _cold) = (parts.BatchLimits, parts.Ready, parts.Admission.ColdKeys);
+        (_limits, _ready, _cold) = (parts.BatchLimits, parts.Ready, parts.Waits.ColdKeys);
     }
 
     /// <summary>True if the last round had several requests, whose clients may be about to send their next.</summary>

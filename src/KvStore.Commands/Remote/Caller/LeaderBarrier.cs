@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Routing;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
@@ -12,7 +13,7 @@ namespace KvStore.Commands.Remote.Caller;
 /// <list type="bullet">
 /// <item>The reads of this node's group wait for it, and then run here.</item>
 /// <item>It tests a leader for which a command waits. If no barrier ends in time for a leader timeout, commands
-/// <see cref="Fallback">fall back</see> to a replica until one does.</item>
+/// <see cref="Route">fall back</see> to a replica until one does.</item>
 /// </list>
 /// </summary>
 internal sealed class LeaderBarrier(
@@ -103,7 +104,7 @@ internal sealed class LeaderBarrier(
         {
             OnLeaderFound();
         }
-        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && parts.Fallback.Skipped.Add(group))
+        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && parts.Routes.Skipped.Add(group))
         {
             _replica.Leadership.Forwards.Fallbacks++;
             _sent?.Barrier.Wait.End();
@@ -114,7 +115,7 @@ internal sealed class LeaderBarrier(
     private void OnLeaderFound()
     {
         _wantedSinceMs = _next.Readers.Count > 0 ? NowMs : null;
-        parts.Fallback.Skipped.Remove(group);
+        parts.Routes.Skipped.Remove(group);
         nodes.NoteFound(group, Target.Leader);
     }
 

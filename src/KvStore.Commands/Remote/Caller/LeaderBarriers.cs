@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Routing;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
@@ -10,7 +11,7 @@ internal sealed class LeaderBarriers(
     Replica replica,
     LinkTransport transport,
     OutgoingLinks links,
-    Fallback fallback,
+    RouteFinder routes,
     Func<string, LeaderBarrier> create)
 {
     private readonly Dictionary<string, LeaderBarrier> _barriers = new(StringComparer.Ordinal);
@@ -58,7 +59,7 @@ internal sealed class LeaderBarriers(
         {
             if (link.AwaitsLeader())
                 Want(link.Group);
-            if (fallback.Skips(link.Group))
+            if (routes.Skips(link.Group))
                 link.GiveUpOptional();
             link.EndGivenUp();
         }

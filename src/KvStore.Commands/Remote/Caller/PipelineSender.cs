@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Routing;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Flow;
@@ -25,7 +26,8 @@ namespace KvStore.Commands.Remote.Caller;
 /// </list>
 /// </summary>
 internal sealed class PipelineSender(
-    Replica replica, Placement placement, Admission admission, Fallback fallback, Targets targets, RequestWriter writer)
+    Replica replica, Placement placement, Admission admission, RouteFinder routes, Targets targets,
+    RequestWriter writer)
 {
     private readonly Groups _groups = replica.Groups;
 
@@ -136,7 +138,7 @@ internal sealed class PipelineSender(
                 || (_groups.IsRouting ? ShareOf(spec, placement.Of(spec, arguments, session)) : first) is not { } share
                 || (only is not null && share != only))
                 return;
-            var level = targets.LevelIn(share.Group, spec, arguments, session);
+            var level = routes.LevelIn(share.Group, spec, arguments, session);
             share.IsClosed |= _count > 1 && HandsOver(spec) && FollowsOtherWrites(share, spec);
             share.Add(at, at, spec, Admit(share, level, spec.MayWrite, spec.Has(CommandFlags.Fast)));
             only = StaysInGroup(spec) ? share : only;
@@ -163,7 +165,7 @@ internal sealed class PipelineSender(
 
         if (_groups.IsRouting && ShareOf(exec, scope) != share)
             return false;
-        var level = transaction.LevelAt(fallback.LevelsIn(share.Group, session));
+        var level = transaction.LevelAt(routes.LevelsIn(share.Group, session));
         var target = Admit(share, level, transaction.MayWrite, isFast);
         share.Add(transaction.Multi, transaction.Exec, exec, target);
         return !share.IsClosed;

@@ -35,5 +35,5 @@ internal readonly record struct PipelinedTransaction(int Multi, int Exec, bool M
 
     /// <summary>Its level on a connection that watches no key.</summary>
     public ConsistencyLevel LevelAt(ConsistencyLevels levels) =>
-        MayWrite || levels.Strongest > ConsistencyLevel.Leader ? levels.Strongest : levels.OfReads(HasOrderedRead);
+        levels.Of(CallKinds.OfTransaction(MayWrite, HasOrderedRead));
 }

@@ -19,11 +19,10 @@ internal sealed class ReplyRelay(
     CommandExecutor executor,
     CallStatistics statistics,
     BlockedClients blocked,
-    ForwardCounters forwards,
+    Leadership leadership,
     Targets targets,
     Retries retries,
     LocalTracking reads,
-    CaughtUpReads caughtUp,
     Scatterer scatterer)
 {
     private static readonly byte[] LeaderLost = Line(Errors.LeaderLost);
@@ -175,13 +174,14 @@ internal sealed class ReplyRelay(
 
     private void NoteLeaderCall(SessionHandle handle, int answered)
     {
-        forwards.Failed += handle is { Outcome: RunOutcome.Lost, Unrepeatable: > 0, IsOptional: false } ? 1 : 0;
+        if (handle is { Outcome: RunOutcome.Lost, Unrepeatable: > 0, IsOptional: false })
+            leadership.Forwards.Failed++;
         if (answered == 0)
             return;
 
         // The round trip began after the whole batch had arrived, so it is a barrier for the batch's later reads.
         handle.Client.Session.IsCaughtUp |= handle.Link.IsPeer && !handle.Client.IsInBlockingCommand;
-        caughtUp.Confirm(handle.Client.Session);
+        handle.Client.Session.ConfirmCaughtUp(leadership);
         if (!handle.Client.IsInBlockingCommand)
             statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, answered);
     }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Routing;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Binary;
@@ -13,7 +14,8 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Remote.Caller;
 
 /// <summary>Writes requests in <see cref="RequestFormat"/>, one at a time.</summary>
-internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads, Fallback fallback, TimeProvider time)
+internal sealed class RequestWriter(
+    LinkTransport transport, LocalTracking reads, RouteFinder routes, TimeProvider time)
 {
     private readonly List<(CommandSpec Spec, RequestArguments Arguments)> _tracked = [];
     private SessionHandle _handle = null!;
@@ -54,7 +56,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         WriteDatabase(to, handle, in context);
         // A leader that has lost its role since then hands back even the commands that only prefer it.
         var levels = handle is { Target: Target.Leader } or { Target: Target.Replica, Link.Link.IsLocal: true }
-            ? fallback.LevelsIn(handle.Link.Group, session)
+            ? routes.LevelsIn(handle.Link.Group, session)
             : session.Levels;
         WriteLevels(to, levels, isScanning: handle.Target == Target.Cursor);
         to.Int64(++handle.Client.Requests);
@@ -77,7 +79,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
         Write(spec, arguments);
         _commands++;
         if (_handle.Target == Target.Round)
-            RaiseLevel(CommandLevels.Of(spec, arguments, _handle.Client.Session.Levels));
+            RaiseLevel(_handle.Client.Session.Levels.Of(spec.KindOf(arguments)));
         if (spec.MayWrite)
             _handle.Unrepeatable = _commands;
         NoteRepeatable(spec, arguments);
@@ -88,7 +90,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     {
         var session = _handle.Client.Session;
         var mayRepeat = transaction.LevelAt(session.Levels) == ConsistencyLevel.One
-            && transaction.LevelAt(fallback.LevelsIn(_handle.Link.Group, session)) == ConsistencyLevel.Leader;
+            && transaction.LevelAt(routes.LevelsIn(_handle.Link.Group, session)) == ConsistencyLevel.Leader;
         for (var at = transaction.Multi; at <= transaction.Exec; at++, _commands++)
         {
             Write(PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]));
@@ -241,7 +243,7 @@ internal sealed class RequestWriter(LinkTransport transport, LocalTracking reads
     private void NoteRepeatable(CommandSpec spec, RequestArguments arguments)
     {
         if (_handle.Target == Target.Leader)
-            _handle.MayRepeat.Add(fallback.MayRepeat(_handle.Link.Group, spec, arguments, _handle.Client.Session));
+            _handle.MayRepeat.Add(routes.MayRepeat(_handle.Link.Group, spec, arguments, _handle.Client.Session));
     }
 
     // End and Repeat fill in all but the client.

@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Blocking;
+using KvStore.Commands.Execution.Routing;
 using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Remote.Links;
@@ -21,7 +22,7 @@ namespace KvStore.Commands.Remote.Caller;
 internal sealed class Router(
     Replica replica,
     Placement placement,
-    Admission admission,
+    Authorization authorization,
     BlockedClients blocked,
     Targets targets,
     Retries retries,
@@ -43,25 +44,34 @@ internal sealed class Router(
         return Verdict.Wait;
     }
 
-    /// <summary>Carries out a verdict that names another node, for the batch's current command.</summary>
-    public Verdict Start(VerdictKind kind, CommandBatch batch, ref CommandContext context)
+    /// <summary>Takes the batch's current command to the destination that its <see cref="Route"/> has chosen.</summary>
+    public Verdict Start(Destination destination, CommandBatch batch, ref CommandContext context)
     {
-        if (context.Session.Remote is not null)
-            return HandBack(ref context, needsLeader: kind != VerdictKind.ToGroups);
-        if (context.Spec.Reach == Reach.Node)
+        var (spec, session) = (context.Spec, context.Session);
+        if (session.Remote is not null)
+            return HandBack(ref context, needsLeader: destination != Destination.Groups);
+        if (spec.Reach == Reach.Node)
             return nodeCalls.Start(ref context);
-        if (context.Spec.Reach == Reach.AllNodes)
+        if (spec.Reach == Reach.AllNodes)
             return nodeCalls.StartOnAll(ref context);
 
         // The callee must have a script that this pipeline has loaded before it gets the EVALSHA.
-        if (context.Session.Announcement is { IsOver: false } announcement)
+        if (session.Announcement is { IsOver: false } announcement)
             return context.Await(new Condition("peers", () => announcement.IsOver));
 
-        // A query's reply is made here, where its cursor stays.
-        return kind == VerdictKind.ToGroups || (kind == VerdictKind.ToRound && context.Spec.Has(CommandFlags.Query))
-            || admission.QueriesOnLeader(context.Spec)
-            ? ToGroups(batch, ref context)
-            : ToLeader(kind, batch, ref context);
+        // A query is sent in parts even to one group, because its reply is made here, where its cursor stays.
+        var isSentQuery = spec.Has(CommandFlags.Query) && destination != Destination.AfterBarrier;
+        if (destination == Destination.Groups || isSentQuery)
+            return ToGroups(batch, ref context);
+
+        // This node's memory may have filled since the commands were queued.
+        if (spec.Role == TransactionRole.Executes
+            && authorization.RefusalOfTransaction(session.Transaction!) is { } refusal)
+            return Verdict.Refuse(refusal, spec.Role);
+        if (destination == Destination.AfterBarrier)
+            return AwaitBarrier(ref context);
+        var target = destination == Destination.Round ? Target.Round : Target.Leader;
+        return Send(batch, replica.Groups.Name, target, ref context);
     }
 
     /// <summary>Sends the first parts of a command that has asked to be split.</summary>
@@ -72,33 +82,6 @@ internal sealed class Router(
         return scatterer.Continue(client, ref context);
     }
 
-    private Verdict ToLeader(VerdictKind kind, CommandBatch batch, ref CommandContext context)
-    {
-        var (spec, session, own) = (context.Spec, context.Session, replica.Groups.Name);
-        var transaction = spec.Role == TransactionRole.Executes ? session.Transaction : null;
-
-        // Only EXEC, WATCH and scripts get this far on a node that cannot apply the leader's writes. They refuse here.
-        if (context.Server.Loading)
-            return Verdict.Run;
-
-        // This node's memory may have filled since the commands were queued.
-        if (transaction is not null && admission.RefusalOfTransaction(transaction) is { } refusal)
-            return Verdict.Refuse(refusal, spec.Role);
-        if (kind == VerdictKind.ToRound)
-            return Send(batch, own, Target.Round, ref context);
-        var runsThere = transaction is null
-            ? spec.MayWrite || spec.Has(CommandFlags.Watches)
-                || (session.IsCaughtUp && admission.Reads.FindsExpiredKey(spec, context.Arguments, session))
-            : transaction.MayWrite || session.Watch is { RemoteNumber: > 0 };
-        if (runsThere && context.Server.WriteRefusal is null)
-            return Send(batch, own, Target.Leader, ref context);
-        // A node that cannot log writes refuses them itself.
-        return session.IsCaughtUp || (runsThere && session.Levels.Read != ConsistencyLevel.Leader)
-            ? Verdict.Run
-            : AwaitBarrier(ref context);
-    }
-
-    // A read runs here after a barrier, so that large replies and cursors stay on this node.
     private Verdict AwaitBarrier(ref CommandContext context)
     {
         var (session, own) = (context.Session, replica.Groups.Name);
@@ -108,7 +91,7 @@ internal sealed class Router(
             session.Barrier = null;
             if (wait?.Failure is { } bounce)
             {
-                var level = CommandLevels.Of(context.Spec, context.Arguments, session, session.Levels);
+                var level = session.Levels.Of(context.Spec.KindOf(context.Arguments, session));
                 if (retries.AfterBounce(bounce, isOptional: level == ConsistencyLevel.One, ref context) is { } verdict)
                     return verdict;
             }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Commands.Execution.Routing;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
@@ -10,23 +11,16 @@ namespace KvStore.Commands.Remote.Caller;
 /// <summary>Finds the target of a command, and the connection's session there.</summary>
 internal sealed class Targets(
     Replica replica,
-    Admission admission,
-    Fallback fallback,
+    RouteFinder routes,
     NodeChooser nodes,
     OutgoingLinks links,
     Func<ClientSession, ClientRoutes> createRoutes)
 {
     public ClientRoutes RoutesOf(ClientSession session) => (ClientRoutes)(session.Routes ??= createRoutes(session));
 
-    /// <summary>A command's level in a group now.</summary>
-    public ConsistencyLevel LevelIn(string group, CommandSpec spec, RequestArguments args, ClientSession session) =>
-        group == replica.Groups.Name
-            ? admission.LevelOf(spec, args, session)
-            : fallback.LevelIn(group, spec, args, session);
-
     /// <summary>The target of a command, or of its part, in a group.</summary>
     public Target Of(string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        LevelIn(group, spec, arguments, session) switch
+        routes.LevelIn(group, spec, arguments, session) switch
         {
             > ConsistencyLevel.Leader => Target.Round,
             ConsistencyLevel.Leader when !(group == replica.Groups.Name && replica.Leadership.IsLeading) =>
