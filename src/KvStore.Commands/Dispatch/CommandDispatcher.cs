@@ -99,19 +99,19 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 return BatchStatus.Suspended;
             }
         }
-        session.Turn = turn?.Credit;
+        session.Command.Turn = turn?.Credit;
         _batchLimits.BeforeRun();
         if (session.User == User.Anonymous)
             _views.Users.Admit(session);
         _blocking = TryBegin(batch, session) && session.Remote is null ? _longScripts.Blocking : null;
-        session.ConfirmCaughtUp(_views.Replica.Leadership);
+        session.Batch.ConfirmCaughtUp(_views.Replica.Leadership);
         _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
         _views.Replica.Data.IgnoresUses = session.IgnoresUses;
         var status = RunAndRecover(batch, session);
         _batchLimits.OnRun(session);
         (batch.Output.Claim as ReplyClaim)?.OnRun();
         turn?.EndTurn();
-        if (status == BatchStatus.Done && session is { HasUsedLeader: true, Remote: null })
+        if (status == BatchStatus.Done && session is { Batch.HasUsedLeader: true, Remote: null })
             _views.Replica.Leadership.CountClientBatch();
         session.KnownNumber = _views.Replica.Status.LastNumber;
         _views.Replica.Data.IgnoresUses = false;
@@ -124,14 +124,10 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     // False for a batch that resumes: a suspended command may already have been sent at the old levels.
     private static bool TryBegin(CommandBatch batch, ClientSession session)
     {
-        if (batch.Next != 0 || session.IsResumed)
+        if (batch.Next != 0 || session.Command.IsResumed)
             return false;
         session.UpdateLevels();
-        (session.IsCaughtUp, session.ExtraBarriers, session.WasHandedBack) = (false, 0, false);
-        session.HasUsedLeader = false;
-        session.Read = null;
-        session.Barrier = null;
-        session.RepeatedWrites = null;
+        session.Batch = default;
         return true;
     }
 
@@ -149,8 +145,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 if (error is ReplyTooLongException { CanWait: true } tooLong && batch.Output.Claim is ReplyClaim claim
                     && claim.TryDefer(tooLong.LackingBytes, _views.Replica.ElapsedMs))
                     return Suspend(batch, ref context);
-                session.EndCommand();
-                session.DefinesAt = null;
+                session.Command = default;
                 context.IsSuspended = false;
                 _executor.Recover(ref context, error);
                 if (session.Replies != ReplyMode.Sent)
@@ -162,8 +157,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private BatchStatus Run(CommandBatch batch, ref CommandContext context)
     {
         var session = context.Session;
-        var (isResumed, counted) = (session.IsResumed || session.Turn is not null, CountOf(session));
-        var hasStarted = session.IsResumed || session.Remote is { IsClosed: false };
+        var (isResumed, counted) = (session.Command.IsResumed || session.Command.Turn is not null, CountOf(session));
+        var hasStarted = session.Command.IsResumed || session.Remote is { IsClosed: false };
         var state = _authorization.ReadState(hasStarted) with { IsAtLeader = _admission.IsAtLeader(session) };
         if (batch.HasLargeBuffer)
             state = state with { TakesAll = false };
@@ -189,11 +184,11 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 RejectUnknown(ref context, request.Error?.Message ?? Errors.UnknownCommand(in context), request.Error);
             else
                 Dispatch(batch, (CommandSpec)request.Command, ref context, ref state);
-            if (session.DefinesAt is { } level && !context.IsSuspended)
+            if (session.Command.DefinesAt is { } level && !context.IsSuspended)
                 DefinitionChanges.Confirm(level, batch, ref context);
             if (context.IsSuspended)
                 return Suspend(batch, ref context);
-            if (session.RepeatedWrites is { } repeated && repeated.Remove(batch.Next - 1))
+            if (session.Batch.RepeatedWrites is { } repeated && repeated.Remove(batch.Next - 1))
                 PipelineErrors.KeepDoubt(batch);
             if (_waiters.HasReady && !IsInScript)
                 _waiters.Serve();
@@ -201,7 +196,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 TypingHints.AppendTo(batch.Reply, context.Arguments);
             if (isResumed)
             {
-                session.EndCommand();
+                session.Command = default;
                 isResumed = false;
             }
             if (session.Replies != ReplyMode.Sent)
@@ -222,18 +217,22 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     // A remote session that has spent its budget is handed back instead, and a round expires fields before a request.
     private bool Yields(CommandBatch batch, ClientSession session) => !IsInScript
         && ((_budget.IsSpent && session.Remote is null)
-            || (!session.IsResumed && !session.IsInRounds && UsesLocalKeys(session)
+            || (!session.Command.IsResumed && !session.IsInRounds && UsesLocalKeys(session)
                 && _dueFields.RunSlice(batch, commands: 1, session)));
 
     // Above level leader, a client's own batch relays the replies of a round, unless it reads as a follower.
     private static bool UsesLocalKeys(ClientSession session) =>
-        session.Levels.Read <= ConsistencyLevel.Leader || session.Remote is not null || session.Read is not null;
+        session.Levels.Read <= ConsistencyLevel.Leader || session.Remote is not null || session.Batch.Read is not null;
 
     // A follower's batch first waits for the leader, and may only relay its replies.
-    private bool RunsHereNow(ClientSession session) =>
-        session.Remote is not null || session.PreferredLevels.Read != ConsistencyLevel.Leader
-            ? UsesLocalKeys(session)
-            : _views.Replica.Leadership.IsLeading || session is { IsCaughtUp: true, Routes: not { HasReplies: true } };
+    private bool RunsHereNow(ClientSession session)
+    {
+        if (session.Remote is not null || session.PreferredLevels.Read != ConsistencyLevel.Leader)
+            return UsesLocalKeys(session);
+        if (_views.Replica.Leadership.IsLeading)
+            return true;
+        return session is { Batch.IsCaughtUp: true, Routes: not { HasReplies: true } };
+    }
 
     // Prefetches the keys of the next commands into the processor's cache.
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -263,13 +262,13 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     private BatchStatus Suspend(CommandBatch batch, ref CommandContext context)
     {
         var session = context.Session;
-        (context.IsSuspended, session.IsResumed) = (false, true);
+        (context.IsSuspended, session.Command.IsResumed) = (false, true);
         batch.Reply.Rollback();
         batch.Next--;
         _counters.Processed -= CountOf(session);
         if (session.Remote is { HasStopped: true })
         {
-            session.EndCommand();
+            session.Command = default;
             return BatchStatus.Done;
         }
         if (session.Continuation is SlicedReply { Read: not null } sliced

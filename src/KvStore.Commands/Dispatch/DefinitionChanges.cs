@@ -16,7 +16,7 @@ internal static class DefinitionChanges
     public static Verdict Admit(Verdict verdict, ref CommandContext context)
     {
         if (!verdict.Proceeds
-            || context.Session is not { DefinesAt: null, Remote: null } session
+            || context.Session is not { Command.DefinesAt: null, Remote: null } session
             || !(Defines(context.Spec, session) || IndexChanges.DropsAll(in context))
             || context.Server.Loading || context.Server.WriteRefusal is not null)
             return verdict;
@@ -29,7 +29,7 @@ internal static class DefinitionChanges
     {
         var session = context.Session;
         var reply = batch.Output.Written[^context.Reply.WrittenBytes..];
-        session.DefinesAt = null;
+        session.Command.DefinesAt = null;
         // An error in the reply to EXEC may be that of another command.
         if (context.Reply.HasError && (context.Spec.Role != TransactionRole.Executes || reply is [(byte)'-', ..]))
             return;
@@ -59,7 +59,7 @@ internal static class DefinitionChanges
         }
         if (wait.Reply is null)
         {
-            session.DefinesAt = session.Levels.Write;
+            session.Command.DefinesAt = session.Levels.Write;
             return null;
         }
         context.Reply.Replay(wait.Reply);

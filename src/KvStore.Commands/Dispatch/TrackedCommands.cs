@@ -35,7 +35,7 @@ internal sealed class TrackedCommands : ICommandObserver
     public void BeginRequest(CommandSpec? spec, ref readonly CommandContext context)
     {
         var session = context.Session;
-        if (!session.IsResumed)
+        if (!session.Command.IsResumed)
         {
             var isClient = spec?.Has(CommandTraits.KeepsCaching) == true
                 && spec.Resolve(context.Arguments) is { IsSubcommand: true };

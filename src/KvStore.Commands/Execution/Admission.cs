@@ -87,7 +87,7 @@ internal sealed class Admission(
             checks |= Checks.Cold;
         if (checks != Checks.None)
             return checks;
-        session.HasUsedLeader |= state.IsAtLeader;
+        session.Batch.HasUsedLeader |= state.IsAtLeader;
         return state.IsAtLeader || RunsAtOnce(spec, in context) ? Checks.None : Checks.Place;
     }
 
@@ -98,7 +98,7 @@ internal sealed class Admission(
             return verdict;
         var route = routes.Find(checks, batch, in context);
         if (route.Level > ConsistencyLevel.One && !checks.Has(Checks.Round))
-            context.Session.HasUsedLeader = true;
+            context.Session.Batch.HasUsedLeader = true;
         if (authorization.JudgeRoute(route, checks, in context, in state) is { } refusal)
             return refusal;
         if (waits.Hold(route, checks, batch, ref context) is { } wait)
@@ -125,12 +125,12 @@ internal sealed class Admission(
         var level = session.PreferredLevels.Of(spec.KindOf(context.Arguments));
         if (level == ConsistencyLevel.One)
             return true;
-        session.HasUsedLeader = true;
+        session.Batch.HasUsedLeader = true;
         if (level > ConsistencyLevel.Leader)
             return false;
         if (_leadership.IsLeading)
             return !waits.MayAwaitRound;
-        return session.IsCaughtUp && routes.Find(Checks.None, batch: null, in context).RunsHere;
+        return session.Batch.IsCaughtUp && routes.Find(Checks.None, batch: null, in context).RunsHere;
     }
 
     private void Count(Route route, Checks checks, ref readonly CommandContext context)

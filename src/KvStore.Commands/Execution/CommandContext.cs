@@ -188,7 +188,7 @@ public ref struct CommandContext
     internal readonly bool IsPart => !Session.ExpectedRegion.IsEmpty;
 
     /// <summary>True if a long command may run in slices, with other clients' commands in between.</summary>
-    internal readonly bool MayRunInSlices => !Session.IsInRounds && (Session.Read is null || !Spec.HasKeys);
+    internal readonly bool MayRunInSlices => !Session.IsInRounds && (Session.Batch.Read is null || !Spec.HasKeys);
 
     /// <summary>Argument <paramref name="index"/>; 0 is the command's name.</summary>
     public readonly ReadOnlySpan<byte> this[int index]

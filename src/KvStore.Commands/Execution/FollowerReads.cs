@@ -38,21 +38,22 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
             return false;
         if (session is not { Remote: null, Continuation: null, Routes: not { HasReplies: true } })
             return false;
-        if (session.Read is { } wait)
+        if (session.Batch.Read is { } wait)
             return !wait.IsOver || IsCertain(wait, spec, arguments, session.Database);
         // With a write, the whole pipeline takes one round.
         return _index.IsAvailable && !batch.HasWritesAhead;
     }
 
     /// <summary>The wait for the leader's position; null if the batch has that.</summary>
-    public ReadWait? WaitOf(ClientSession session) => (session.Read ??= Join()) is { IsOver: false } wait ? wait : null;
+    public ReadWait? WaitOf(ClientSession session) =>
+        (session.Batch.Read ??= Join()) is { IsOver: false } wait ? wait : null;
 
     /// <summary>Counts a read that runs here.</summary>
     public void OnRead(ClientSession session)
     {
-        if (_ran.Wait != session.Read || _ran.Level != session.Levels.Read)
+        if (_ran.Wait != session.Batch.Read || _ran.Level != session.Levels.Read)
             Count();
-        _ran = (session.Read, session.Levels.Read, _ran.Count + 1);
+        _ran = (session.Batch.Read, session.Levels.Read, _ran.Count + 1);
     }
 
     /// <summary>Wakes the reads whose question has ended. Call it after every input.</summary>

@@ -51,7 +51,7 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>True if the last replies from other nodes were long.</summary>
     internal bool ExpectsLong => _expectedBytes > ReplyBuffer.RetainedBytes;
 
-    private bool HasTurn => session.Turn == budget.Replies;
+    private bool HasTurn => session.Command.Turn == budget.Replies;
 
     private bool IsRepeatable =>
         session is { Continuation: null, Transaction: null, Routes: not { HasRead: true } }

@@ -8,11 +8,18 @@ public sealed partial class ClientSession
     /// <summary>The reason of the wait for CLIENT PAUSE, which counts as blocked, as in Redis.</summary>
     internal const string Paused = "pause";
 
+    private BatchState _batch;
+    private CommandState _command;
+
     /// <summary>The wait of its next command; null for none. Written by the owner of its batch.</summary>
     public Wait? Wait { get; set; }
 
     /// <summary>The state of its next command, if that has begun. It goes when the command has answered.</summary>
-    public IContinuation? Continuation { get; internal set; }
+    public IContinuation? Continuation
+    {
+        get => _command.Continuation;
+        internal set => _command.Continuation = value;
+    }
 
     /// <summary>The reason that reports give for its wait; null if they show none.</summary>
     public string? SlowedBy => Wait is { IsOver: false, IsSlow: true } wait ? wait.Reason : null;
@@ -20,23 +27,15 @@ public sealed partial class ClientSession
     /// <summary>True if CLIENT LIST and INFO count it as blocked.</summary>
     public bool IsBlocked => Continuation is { IsBlocked: true } || Wait is { Reason: Paused };
 
-    /// <summary>True if its next command has been suspended before.</summary>
-    internal bool IsResumed { get; set; }
+    internal ref BatchState Batch => ref _batch;
 
-    /// <summary>True if that command has let the waiters of an offer go first.</summary>
-    internal bool HasAwaitedOffer { get; set; }
+    internal ref CommandState Command => ref _command;
 
-    /// <summary>How often the current command has waited for cold values.</summary>
-    internal int ColdWaits { get; set; }
-
-    /// <summary>How often that command was rolled back for an unreadable value, and its last wait for one.</summary>
+    /// <summary>
+    /// How often its command was rolled back for an unreadable value, and its last wait for one. This outlasts a
+    /// request to a round, which is sent again.
+    /// </summary>
     internal (int Count, Wait? Repairs) Reruns { get; set; }
-
-    /// <summary>The credit that has granted that command its turn.</summary>
-    internal Credit? Turn { get; set; }
-
-    /// <summary>The limit with which its batch goes on after the one that it waits for.</summary>
-    internal int NextLimit { get; set; }
 
     /// <summary>The wait that will wake it, so that it subscribes only once.</summary>
     internal Wait? WokenBy { get; set; }
@@ -64,8 +63,4 @@ public sealed partial class ClientSession
             wait.Cancel();
         return wait is Claim { HasTurn: true } claim ? claim : null;
     }
-
-    /// <summary>Forgets the suspensions of a command that has ended.</summary>
-    internal void EndCommand() =>
-        (Continuation, Turn, IsResumed, HasAwaitedOffer, ColdWaits) = (null, null, false, false, 0);
 }

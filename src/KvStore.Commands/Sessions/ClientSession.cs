@@ -1,5 +1,3 @@
-using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Leader;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
@@ -26,9 +24,10 @@ public enum ReplyMode
 }
 
 /// <summary>
-/// What the store knows about one connection. Created by the gateway; from then on read and written on the store's
-/// turn alone, but for <see cref="Closing"/> and <see cref="IsRemembered"/>, which the connection reads once it has its
-/// batch back, and <see cref="IsGone"/>, which it writes.
+/// The state of one connection. What lasts only for a batch or a command is in <see cref="BatchState"/> and
+/// <see cref="CommandState"/>. The gateway creates it, and after that only the store's turn uses it. The exceptions are
+/// <see cref="Closing"/> and <see cref="IsRemembered"/>, which the connection reads once it has its batch back, and
+/// <see cref="IsGone"/>, which it writes.
 /// </summary>
 public sealed partial class ClientSession
 {
@@ -37,9 +36,6 @@ public sealed partial class ClientSession
     /// gone looks the same, and would keep its connection for as long as its command may wait.
     /// </summary>
     private const long MaxMsWithoutClient = 60_000;
-
-    /// <summary>After this many, a batch reads anyway, so that a long repair cannot starve it.</summary>
-    private const int MaxExtraBarriers = 32;
 
     private bool _isGone;
 
@@ -242,48 +238,11 @@ public sealed partial class ClientSession
     /// <summary>For a client of a separate TLS port, how far such ports are above those that nodes advertise.</summary>
     public int PortShift { get; set; }
 
-    /// <summary>True once this node has caught up with the leader since the current batch arrived.</summary>
-    internal bool IsCaughtUp { get; set; }
-
-    /// <summary>True once a command of the current batch has needed or preferred this group's leader.</summary>
-    internal bool HasUsedLeader { get; set; }
-
-    /// <summary>The barrier for the current batch's reads, until the batch has seen how it ended.</summary>
-    internal object? Barrier { get; set; }
-
-    /// <summary>True once a replica has handed a command of the current batch back for its leader.</summary>
-    internal bool WasHandedBack { get; set; }
-
-    /// <summary>The places of the current batch's writes that run again, and may have run before; or null.</summary>
-    internal HashSet<int>? RepeatedWrites { get; set; }
-
-    /// <summary>The other nodes' replies to the command that is about to run here.</summary>
-    internal IReadOnlyList<ReadOnlyMemory<byte>> Gathered { get; set; } = [];
-
-    /// <summary>The level at which the current command may change definitions; null for other commands.</summary>
-    internal ConsistencyLevel? DefinesAt { get; set; }
-
-    /// <summary>The read barriers that the current batch has repeated.</summary>
-    internal int ExtraBarriers { get; set; }
-
-    /// <summary>The position for the batch's linearizable reads, until it sends a command elsewhere.</summary>
-    internal ReadWait? Read { get; set; }
-
     /// <summary>Its writes that ran on other nodes of this group.</summary>
     internal ForwardedWrites ForwardedWrites => field ??= new ForwardedWrites();
 
     /// <summary>The levels that its client has asked for; they stay whatever user it becomes.</summary>
     internal ChosenLevels Chosen { get; set; }
-
-    /// <summary>
-    /// Has the batch take another barrier, which fetches the writes that are missing before those that came out of
-    /// order. Call it before the batch goes on after a wait.
-    /// </summary>
-    internal void ConfirmCaughtUp(Leadership leadership)
-    {
-        if (IsCaughtUp && leadership.HasWritesOutOfOrder && ++ExtraBarriers <= MaxExtraBarriers)
-            IsCaughtUp = false;
-    }
 
     /// <summary>Takes the levels that its client has chosen, else that of its user, else those of the node.</summary>
     internal void UpdateLevels()

@@ -100,9 +100,9 @@ internal sealed class RouteStage : ICommandObserver, IDisposable
             return "round";
         if (context.Replica != _own.Replica)
             return session.Remote is RemoteSession { Request.IsForLeader: true } ? "leader" : "replica";
-        if (session.Read is not null)
+        if (session.Batch.Read is not null)
             return "index";
-        return session.IsCaughtUp ? "barrier" : "here";
+        return session.Batch.IsCaughtUp ? "barrier" : "here";
     }
 
     private void SetFault(bool isOn)

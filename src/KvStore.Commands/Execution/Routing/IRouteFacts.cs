@@ -34,10 +34,10 @@ internal interface IRouteFacts
     /// <summary>True if it is a part of the round of consensus that this node is drafting.</summary>
     bool IsInRound { get; }
 
-    /// <inheritdoc cref="ClientSession.IsCaughtUp"/>
+    /// <inheritdoc cref="BatchState.IsCaughtUp"/>
     bool IsCaughtUp { get; }
 
-    /// <inheritdoc cref="ClientSession.WasHandedBack"/>
+    /// <inheritdoc cref="BatchState.WasHandedBack"/>
     bool WasHandedBack { get; }
 
     /// <summary>Whether it needs another group, several groups, or a node that it names.</summary>

@@ -48,7 +48,7 @@ internal sealed class RouteFinder(
     public bool MustHandBack(CommandSpec spec, ClientSession session, IRemoteSession remote)
     {
         var hasHadItsShare = remote.IsFull || budget.IsSpent;
-        if (hasHadItsShare && !session.IsResumed)
+        if (hasHadItsShare && !session.Command.IsResumed)
             return true;
         return spec.MayWrite && !MayWriteFor(remote);
     }
@@ -144,9 +144,9 @@ internal sealed class RouteFinder(
 
         public bool IsInRound => checks.Has(Checks.Round);
 
-        public bool IsCaughtUp => session.IsCaughtUp;
+        public bool IsCaughtUp => session.Batch.IsCaughtUp;
 
-        public bool WasHandedBack => session.WasHandedBack;
+        public bool WasHandedBack => session.Batch.WasHandedBack;
 
         public bool NeedsOtherNodes() => checks.Has(Checks.Routing) && node.NeedsOtherNodes(spec, arguments, session);
 

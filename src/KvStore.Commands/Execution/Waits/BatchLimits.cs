@@ -30,15 +30,15 @@ internal sealed class BatchLimits(CommandParts parts)
     public Claim? Find(CommandBatch batch, ClientSession session, Claim? turn)
     {
         // A command that has only waited for its cold values has not begun.
-        var hasBegun = session.IsResumed && session.ColdWaits == 0;
+        var hasBegun = session.Command.IsResumed && session.Command.ColdWaits == 0;
         if (hasBegun || session.Closing)
             return null;
         var limits = Limits;
-        for (var at = turn is null ? 0 : session.NextLimit; at < limits.Length; at++)
+        for (var at = turn is null ? 0 : session.Batch.NextLimit; at < limits.Length; at++)
         {
             if (limits[at](batch, session) is not { } claim)
                 continue;
-            session.NextLimit = at + 1;
+            session.Batch.NextLimit = at + 1;
             return claim;
         }
         return null;

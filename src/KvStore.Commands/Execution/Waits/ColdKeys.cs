@@ -33,7 +33,7 @@ internal sealed class ColdKeys(ColdTier tier)
         var use = UseOf(spec, arguments);
         if (use == ValueUse.None)
             return false;
-        if (use == ValueUse.Unnamed || spec.ExecutesOthers || spec.MayUseSeveralKeys || session.ColdWaits > 0)
+        if (use == ValueUse.Unnamed || spec.ExecutesOthers || spec.MayUseSeveralKeys || session.Command.ColdWaits > 0)
             return true;
         var key = arguments[spec.Keys.First];
         if (tier.BytesOf(new StorageKey(session.Database, key).In(ref _name)) > 0)
@@ -47,12 +47,12 @@ internal sealed class ColdKeys(ColdTier tier)
     {
         var fetch = new ColdFetch(MaxBytes);
         Fetch(spec, arguments, session, ref fetch);
-        if (session.ColdWaits == 0)
+        if (session.Command.ColdWaits == 0)
         {
             tier.Counters.Misses += fetch.HasColdValues ? 1 : 0;
             tier.Counters.Hits += fetch.HasColdValues ? 0 : 1;
         }
-        if (fetch.Wait is not null && session.ColdWaits == 0)
+        if (fetch.Wait is not null && session.Command.ColdWaits == 0)
             Fetch(batch, CommandsAhead, session, FewBytes);
         return fetch;
     }
@@ -104,8 +104,13 @@ internal sealed class ColdKeys(ColdTier tier)
     /// <summary>Counts a wait of a connection's command. Returns null if it has had too many.</summary>
     public static Wait? Bounded(Wait? wait, ClientSession session)
     {
-        session.ColdWaits = wait is null || session.ColdWaits == MaxWaits ? 0 : session.ColdWaits + 1;
-        return session.ColdWaits == 0 ? null : wait;
+        if (wait is null || session.Command.ColdWaits == MaxWaits)
+        {
+            session.Command.ColdWaits = 0;
+            return null;
+        }
+        session.Command.ColdWaits++;
+        return wait;
     }
 
     /// <summary>Whether a command that finds its cold values itself may fetch them, and wait.</summary>

@@ -97,11 +97,11 @@ internal sealed class CommandWaits(
     private Wait? ForOffer(ref readonly CommandContext context)
     {
         var session = context.Session;
-        if (session.Continuation is not null || session.HasAwaitedOffer)
+        if (session.Continuation is not null || session.Command.HasAwaitedOffer)
             return null;
         if (waiters.OfferBefore(context.Spec, context.Arguments, session.Database) is not { } offer)
             return null;
-        session.HasAwaitedOffer = true;
+        session.Command.HasAwaitedOffer = true;
         return offer.Await(_replica.Groups);
     }
 

@@ -29,8 +29,8 @@ internal static class OtherNodes
 
     private static IReadOnlyList<ReadOnlyMemory<byte>> Take(ClientSession session)
     {
-        var replies = session.Gathered;
-        session.Gathered = [];
+        var replies = session.Command.Gathered ?? [];
+        session.Command.Gathered = null;
         return replies;
     }
 }

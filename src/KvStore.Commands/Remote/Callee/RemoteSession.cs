@@ -213,7 +213,7 @@ public sealed class RemoteSession : IRemoteSession
             return;
         _isAbandoned = true;
         Close();
-        Session.EndCommand();
+        Session.Command = default;
         _isAbandoned = false;
         Commands.Output.Clear();
         _replies.Clear();
@@ -233,7 +233,7 @@ public sealed class RemoteSession : IRemoteSession
         _link.Reply(this, outcome, _replies);
         _lastReplyBytes = ReplyBytes;
         Session.EndWait()?.EndTurn();
-        Session.EndCommand();
+        Session.Command = default;
 
         Session.Remote!.Trace = null;
         Commands.Output.Clear();

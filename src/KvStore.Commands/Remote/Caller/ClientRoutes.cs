@@ -139,7 +139,7 @@ internal sealed class ClientRoutes(
         handle.Items.Clear();
         handle.MayRepeat.Clear();
         // The next read must not show an earlier state than this request does.
-        session.Read = null;
+        session.Batch.Read = null;
         Asked.Add(handle);
         _inFlight++;
         if (handle.Target != Target.Leader)

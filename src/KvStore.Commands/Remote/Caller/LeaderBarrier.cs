@@ -47,7 +47,7 @@ internal sealed class LeaderBarrier(
     {
         Want();
         _next.Readers.Add(session);
-        session.Barrier = _next;
+        session.Batch.Barrier = _next;
         return _next;
     }
 
@@ -130,8 +130,8 @@ internal sealed class LeaderBarrier(
         foreach (var session in wait.Readers)
         {
             // A reader that has fallen back may be in its next batch.
-            if (session.Barrier == wait)
-                session.IsCaughtUp |= isCaughtUp;
+            if (session.Batch.Barrier == wait)
+                session.Batch.IsCaughtUp |= isCaughtUp;
         }
 
         wait.Wait.End();

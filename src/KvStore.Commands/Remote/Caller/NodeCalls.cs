@@ -50,7 +50,7 @@ internal sealed class NodeCalls(Groups groups, Targets targets, OutgoingLinks li
     /// <summary>Lets the command run with the other nodes' replies. A node that failed contributes none.</summary>
     public static Verdict FinishOnAll(ClientRoutes client)
     {
-        client.Session.Gathered = [.. client.Asked.SelectMany(static handle => handle.Replies)];
+        client.Session.Command.Gathered = [.. client.Asked.SelectMany(static handle => handle.Replies)];
         client.Asked.ForEach(static handle => handle.Link.Close(handle));
         client.ClearAsked();
         return Verdict.Run;

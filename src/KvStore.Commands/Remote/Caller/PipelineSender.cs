@@ -68,7 +68,7 @@ internal sealed class PipelineSender(
                 : targets.SessionAt(share.Group, share.Target, client);
             // The commands of a later share that is not sent are admitted when their turn comes.
             var credit = handle?.Link.Credit;
-            var heldBytes = credit is { IsShort: true } && client.Session.Turn != credit
+            var heldBytes = credit is { IsShort: true } && client.Session.Command.Turn != credit
                 ? CostOf(batch, share, count, client.Session)
                 : 0;
             if (handle is not null && heldBytes == 0)

@@ -87,7 +87,7 @@ internal sealed class ReplyRelay(
     private Verdict Join(ClientRoutes client, CommandBatch batch, ref CommandContext context)
     {
         if (context.Spec.Writes && client.Asked.Exists(static part => part.MayHaveRun && part.IsRepeated(command: 0)))
-            (client.Session.RepeatedWrites ??= []).Add(batch.Next - 1);
+            (client.Session.Batch.RepeatedWrites ??= []).Add(batch.Next - 1);
         var claim = batch.Output.Claim as ReplyClaim;
         claim?.IsJoining = true;
         try
@@ -130,7 +130,7 @@ internal sealed class ReplyRelay(
             if (handle.IsRepeated(i))
             {
                 if (handle.MayHaveRun && PipelineSender.SpecOf(batch, at)!.Writes)
-                    (client.Session.RepeatedWrites ??= []).Add(at);
+                    (client.Session.Batch.RepeatedWrites ??= []).Add(at);
                 continue;
             }
 
@@ -180,8 +180,8 @@ internal sealed class ReplyRelay(
             return;
 
         // The round trip began after the whole batch had arrived, so it is a barrier for the batch's later reads.
-        handle.Client.Session.IsCaughtUp |= handle.Link.IsPeer && !handle.Client.IsInBlockingCommand;
-        handle.Client.Session.ConfirmCaughtUp(leadership);
+        handle.Client.Session.Batch.IsCaughtUp |= handle.Link.IsPeer && !handle.Client.IsInBlockingCommand;
+        handle.Client.Session.Batch.ConfirmCaughtUp(leadership);
         if (!handle.Client.IsInBlockingCommand)
             statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, answered);
     }

@@ -96,7 +96,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         if (mayFail && count > MaxRetries)
             return Refuse(needsLeader ? NoLeader(bounce.Target) : Errors.SlotMoving, ref context);
 
-        session.WasHandedBack |= needsLeader && bounce.Target == Target.Replica;
+        session.Batch.WasHandedBack |= needsLeader && bounce.Target == Target.Replica;
         var epoch = bounce.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : bounce.Epoch;
         if (epoch > _groups.Map.Epoch)
             _groups.FetchMap(node);

@@ -85,10 +85,10 @@ internal sealed class Router(
     private Verdict AwaitBarrier(ref CommandContext context)
     {
         var (session, own) = (context.Session, replica.Groups.Name);
-        var wait = session.Barrier as SharedBarrier;
+        var wait = session.Batch.Barrier as SharedBarrier;
         if (wait is not { IsOver: false })
         {
-            session.Barrier = null;
+            session.Batch.Barrier = null;
             if (wait?.Failure is { } bounce)
             {
                 var level = session.Levels.Of(context.Spec.KindOf(context.Arguments, session));
