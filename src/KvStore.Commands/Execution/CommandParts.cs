@@ -94,7 +94,7 @@ public sealed class CommandParts
     } = new();
 
     /// <summary>The window of published messages.</summary>
-    public Credit Messages { get; init; } = new("messages", long.MaxValue);
+    public BacklogCredit Messages { get; init; } = new("messages", long.MaxValue);
 
     /// <summary>The batches that wait, and those that can go on.</summary>
     public ReadyQueue Ready { get; } = new();

@@ -37,11 +37,11 @@ public sealed class MemoryBudget
         (LimitBytes, _heapLimitBytes) = (limitBytes, heapLimitBytes);
         DangerBytes = Math.Max(limitBytes, heapLimitBytes / 4);
         // A slow reader keeps the overdraft only until the next tick.
-        Replies = new(Reason, limitBytes / 2) { IsMemory = true, PatienceMs = 0, CeilingBytes = DangerBytes };
+        Replies = new(Reason, limitBytes / 2) { PatienceMs = 0, CeilingBytes = DangerBytes };
         Replies.Parts.Add(Burst);
-        Input = new(Reason, limitBytes / 4) { IsMemory = true };
-        Requests = new(Reason, requestBytes) { IsMemory = true };
-        Bodies = new(Reason, limitBytes / 8) { IsMemory = true, PatienceMs = PatienceSeconds * 1000 };
+        Input = new(Reason, limitBytes / 4);
+        Requests = new(Reason, requestBytes);
+        Bodies = new(Reason, limitBytes / 8) { PatienceMs = PatienceSeconds * 1000 };
         (Requests.Freed, Bodies.Freed) = (() => GrantAll(Requests), () => GrantAll(Bodies));
     }
 
@@ -49,22 +49,22 @@ public sealed class MemoryBudget
     public long LimitBytes { get; }
 
     /// <summary>Long replies. The store grants them, so its owner sets <see cref="Credit.Freed"/>.</summary>
-    public Credit Replies { get; }
+    public MemoryCredit Replies { get; }
 
     /// <summary>Input that awaits execution. One pipeline may exceed it.</summary>
-    public Credit Input { get; }
+    public MemoryCredit Input { get; }
 
     /// <summary>Large requests and transactions.</summary>
-    public Credit Requests { get; }
+    public MemoryCredit Requests { get; }
 
     /// <summary>The bodies of HTTP requests and responses. Each also needs <see cref="Requests"/>.</summary>
-    public Credit Bodies { get; }
+    public MemoryCredit Bodies { get; }
 
     /// <summary>
     /// The long replies between two polls of the sockets. Fast readers never fill the budget, but take all the time.
     /// The largest burst is about 5 ms of copying and sending on an idle machine.
     /// </summary>
-    public Credit Burst { get; } = new(Reason, 8 << 20) { LeastBytes = 1 << 20, IsAwaited = false };
+    public BacklogCredit Burst { get; } = new(Reason, 8 << 20) { LeastBytes = 1 << 20, IsAwaited = false };
 
     /// <summary>The bytes that are held or reserved.</summary>
     public long UsedBytes => ConnectionBytes + Volatile.Read(ref _sampledBytes);

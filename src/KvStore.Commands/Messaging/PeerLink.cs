@@ -13,7 +13,7 @@ namespace KvStore.Commands.Messaging;
 /// <param name="peerEpoch">The other end's epoch; 0 while it is unknown, and this end only greets.</param>
 /// <param name="nowMs">The current time.</param>
 /// <param name="window">Counts the published messages that no acknowledged update has followed yet.</param>
-internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, long nowMs, Credit window)
+internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, long nowMs, BacklogCredit window)
 {
     /// <summary>Two ticks. The pause grows with the time that the peer has been silent.</summary>
     private const long MinRetryMs = 200;
@@ -40,7 +40,7 @@ internal sealed class PeerLink(IncarnationId peer, long epoch, long peerEpoch, l
 
     public ChangeQueue Queue { get; } = new();
 
-    public Credit Window => window;
+    public BacklogCredit Window => window;
 
     /// <summary>True if <see cref="Begin"/> is due.</summary>
     public bool NeedsUpdate => _inFlight is null

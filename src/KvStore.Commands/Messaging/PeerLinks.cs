@@ -54,7 +54,7 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     public long PatienceMs { get; init; } = 2 * MaxWaitMs;
 
     /// <summary>The credit for which publishers wait. It has a part for each link.</summary>
-    public Credit Window { get; } =
+    public BacklogCredit Window { get; } =
         new("messages", long.MaxValue) { LeastBytes = MarkBytes / 2, ReserveBytes = MarkBytes / 2 };
 
     /// <summary>Counts published messages that have just been sent to a peer.</summary>
@@ -151,7 +151,7 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     private PeerLink Open(IncarnationId peer, long epoch, long peerEpoch)
     {
         // One half of the smallest window is sent while the other is acknowledged.
-        var window = new Credit(Window.Reason, 2 * MarkBytes)
+        var window = new BacklogCredit(Window.Reason, 2 * MarkBytes)
         {
             MostBytes = WindowBytes,
             PatienceMs = PatienceMs,

@@ -1,69 +1,34 @@
 namespace KvStore.Core.Flow;
 
 /// <summary>
-/// Bounds the bytes that one kind of work has in use, and decides who goes next. Waiting clients get equal shares of
-/// the bytes, by self-clocked fair queueing. It reads no clock and grants nothing by itself: its owner calls
-/// <see cref="Tick"/> and <see cref="TryGrant"/>. Any thread. docs/internals/flow-control.md lists the instances.
+/// Bounds the bytes that one kind of work has in use, and queues the claims that must wait. It reads no clock and
+/// grants nothing by itself: its owner calls <see cref="Tick"/> and <see cref="TryGrant"/>. Its two kinds differ in
+/// their order and in how they avoid a deadlock. Any thread. docs/internals/flow-control.md lists the instances.
 /// </summary>
 /// <param name="reason">The word under which reports show its waits.</param>
-/// <param name="limitBytes">Its limit, until <see cref="Follow"/> changes that.</param>
-public sealed class Credit(string reason, long limitBytes)
+/// <param name="limitBytes">Its first limit.</param>
+public abstract class Credit(string reason, long limitBytes)
 {
-    /// <summary>A limit grows to this multiple of what was in flight. A trickle says little about a burst.</summary>
-    public const int Growth = 4;
-
-    /// <summary>A claim is light if the smallest limit has room for this many like it.</summary>
-    private const int LightClaims = 32;
-
-    /// <summary>A request's head and a few short commands, which are light however small the limit is.</summary>
-    private const int ShortBytes = 512;
-
-    private readonly Lock _gate = new();
-
     // A connection has one claim in it at a time.
     private readonly SortedSet<Claim> _queue =
         new(Comparer<Claim>.Create(static (a, b) => Nullable.Compare(a.Place, b.Place)));
 
     private (long Bytes, long Order) _served;
-    private Claim? _overdrawn;
     private long _countedBytes;
     private long _reportedBytes;
-    private long _passedBytes;
-    private long _stalledMs;
     private int _waiting;
 
     /// <summary>The word under which reports show its waits.</summary>
     public string Reason => reason;
 
     /// <summary>Clients wait once this much is in use.</summary>
-    public long LimitBytes { get; private set; } = limitBytes;
+    public long LimitBytes { get; private protected set; } = limitBytes;
 
-    /// <summary>The smallest limit, which also defines <see cref="LightBytes"/>.</summary>
-    public long LeastBytes { get; init; } = limitBytes;
-
-    /// <summary>The largest limit.</summary>
-    public long MostBytes { get; init; } = limitBytes;
-
-    /// <summary>Light claims pass a full credit until they have taken this much since the last tick.</summary>
-    public long ReserveBytes { get; init; }
-
-    /// <summary>From this much in use on, neither the reserve nor the patience lets anyone pass.</summary>
+    /// <summary>From this much in use on, no exception lets anyone pass.</summary>
     public long CeilingBytes { get; init; } = long.MaxValue;
 
-    /// <summary>
-    /// For how long it waits without progress. Then everyone passes until it has room again, or, if it is memory, the
-    /// next claim gets the overdraft.
-    /// </summary>
+    /// <summary>For how long it waits without progress.</summary>
     public long PatienceMs { get; init; } = long.MaxValue;
-
-    /// <summary>
-    /// True if clients hold the bytes themselves. Their claims must fit, and wait in order. One at a time may exceed
-    /// the limit, so clients that each hold a part cannot deadlock.
-    /// </summary>
-    public bool IsMemory { get; init; }
-
-    /// <summary>False while its consumer is sick, and so must slow nobody.</summary>
-    public bool IsAwaited { get; set; } = true;
 
     /// <summary>The credits that must have room too. They have no queue of their own.</summary>
     public IList<Credit> Parts { get; } = [];
@@ -77,9 +42,6 @@ public sealed class Credit(string reason, long limitBytes)
     /// <summary>The bytes that are in use or granted.</summary>
     public long UsedBytes => Volatile.Read(ref _countedBytes) + Volatile.Read(ref _reportedBytes);
 
-    /// <summary>The largest light claim.</summary>
-    public long LightBytes => Math.Max(LeastBytes / LightClaims, ShortBytes);
-
     /// <summary>The claims in its queue.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
@@ -87,7 +49,7 @@ public sealed class Credit(string reason, long limitBytes)
     public long Waits { get; private set; }
 
     /// <summary>True if it has no room itself, whatever its parts have.</summary>
-    public bool IsSpent => UsedBytes >= LimitBytes && IsAwaited && (IsMemory || _stalledMs < PatienceMs);
+    public bool IsSpent => UsedBytes >= LimitBytes && HoldsClients;
 
     /// <summary>True if it, or one of its parts, has no room.</summary>
     public bool IsFull => IsSpent || HasFullPart;
@@ -103,10 +65,15 @@ public sealed class Credit(string reason, long limitBytes)
     {
         get
         {
-            lock (_gate)
+            lock (Gate)
                 return _queue.Min is { } first && Admits(first);
         }
     }
+
+    private protected Lock Gate { get; } = new();
+
+    /// <summary>False while the limit does not apply.</summary>
+    private protected virtual bool HoldsClients => true;
 
     private bool HasFullPart
     {
@@ -121,25 +88,15 @@ public sealed class Credit(string reason, long limitBytes)
         }
     }
 
-    /// <summary>The wait for work of about this size; null if it may begin now.</summary>
-    public Claim? Await(long bytes)
-    {
-        if (!IsShort)
-            return null;
-        if (bytes > Math.Min(LightBytes, ReserveBytes - _passedBytes) || UsedBytes >= CeilingBytes)
-            return new Claim(this).Ask(bytes);
-        _passedBytes += bytes;
-        return null;
-    }
-
     /// <summary>Grants a claim at once, or else queues it, and calls <paramref name="granted"/> later.</summary>
     public bool TryTake(Claim claim, Action granted)
     {
         ArgumentNullException.ThrowIfNull(claim);
-        lock (_gate)
+        lock (Gate)
         {
             // One that grows must not wait behind those that need its bytes.
-            if ((Waiting == 0 || claim.HasTurn) && Admits(claim))
+            var isNext = Waiting == 0 || claim.HasTurn;
+            if (isNext && Admits(claim))
             {
                 Grant(claim);
                 return true;
@@ -152,20 +109,13 @@ public sealed class Credit(string reason, long limitBytes)
         return false;
     }
 
-    /// <summary>Gives a claim the overdraft without a wait; false if another has it.</summary>
-    public bool TryOverdraw(Claim claim)
-    {
-        lock (_gate)
-            return (_overdrawn ??= claim) == claim;
-    }
-
     /// <summary>Queues a claim, at its earlier place if it has one.</summary>
     public void Join(Claim claim)
     {
         ArgumentNullException.ThrowIfNull(claim);
-        lock (_gate)
+        lock (Gate)
         {
-            claim.Place ??= (_served.Bytes + (IsMemory ? 0 : claim.WantedBytes), ++Waits);
+            claim.Place ??= (_served.Bytes + DelayOf(claim), ++Waits);
             _queue.Add(claim);
             Interlocked.Exchange(ref _waiting, _queue.Count);
         }
@@ -174,7 +124,7 @@ public sealed class Credit(string reason, long limitBytes)
     /// <summary>Takes a claim out of the queue while its client cannot use a grant.</summary>
     public void Leave(Claim claim)
     {
-        lock (_gate)
+        lock (Gate)
         {
             _queue.Remove(claim);
             Volatile.Write(ref _waiting, _queue.Count);
@@ -185,54 +135,26 @@ public sealed class Credit(string reason, long limitBytes)
     /// <param name="only">If set, nothing happens unless that claim is the next.</param>
     public bool TryGrant(Claim? only = null)
     {
-        lock (_gate)
+        lock (Gate)
         {
-            if (_queue.Min is not { Place: { } place } first || first != (only ?? first) || !Admits(first))
+            if (_queue.Min is not { Place: { } place } first)
                 return false;
-            _served = place.CompareTo(_served) > 0 ? place : _served;
+            var isAsked = only is null || only == first;
+            if (!isAsked || !Admits(first))
+                return false;
+            if (place.CompareTo(_served) > 0)
+                _served = place;
             Leave(first);
             Grant(first);
             return true;
         }
     }
 
-    /// <summary>Counts more bytes, or fewer. Bytes that come back are progress.</summary>
-    public void Add(long bytes)
-    {
-        if (bytes < 0 && !IsMemory)
-            RenewPatience();
-        Count(bytes);
-    }
+    /// <summary>Counts more bytes, or fewer.</summary>
+    public virtual void Add(long bytes) => Count(bytes);
 
-    /// <summary>Sets a backlog that its consumer counts itself. Only one below the limit is progress.</summary>
-    public void Report(long backlogBytes)
-    {
-        Volatile.Write(ref _reportedBytes, backlogBytes);
-        if (UsedBytes < LimitBytes)
-            RenewPatience();
-    }
-
-    /// <summary>Notes progress of its consumer.</summary>
-    public void RenewPatience() => _stalledMs = 0;
-
-    /// <summary>Sets the limit to the bytes that this rate delivers in the allowed time, as TCP's BBR does.</summary>
-    public void Follow(long deliveredBytes, long tookMs, long allowedMs) => LimitBytes = Math.Clamp(
-        Math.Min(deliveredBytes * allowedMs / Math.Max(tookMs, 1), Math.Max(LimitBytes, Growth * deliveredBytes)),
-        LeastBytes, Math.Max(LeastBytes, MostBytes));
-
-    /// <summary>Renews the reserve, and counts the time without progress.</summary>
-    public void Tick(long passedMs)
-    {
-        lock (_gate)
-        {
-            _passedBytes = 0;
-            _stalledMs = (IsMemory ? _overdrawn is not null : UsedBytes >= LimitBytes) ? _stalledMs + passedMs : 0;
-            if (_overdrawn is null || _stalledMs < PatienceMs || UsedBytes >= CeilingBytes)
-                return;
-            _overdrawn = null;
-        }
-        OnFreed();
-    }
+    /// <summary>Counts the time without progress.</summary>
+    public abstract void Tick(long passedMs);
 
     internal void OnFreed()
     {
@@ -242,15 +164,32 @@ public sealed class Credit(string reason, long limitBytes)
 
     internal void Set(Claim claim, long grantedBytes, long heldBytes)
     {
-        lock (_gate)
+        lock (Gate)
         {
             var moreBytes = grantedBytes + heldBytes - claim.GrantedBytes - claim.HeldBytes;
             (claim.GrantedBytes, claim.HeldBytes) = (grantedBytes, heldBytes);
-            if (_overdrawn == claim && grantedBytes + heldBytes == 0)
-                _overdrawn = null;
+            if (grantedBytes + heldBytes == 0)
+                OnEmptied(claim);
             Count(moreBytes);
         }
     }
+
+    /// <summary>How far behind the last granted claim a new one is placed, in bytes.</summary>
+    private protected abstract long DelayOf(Claim claim);
+
+    /// <summary>Whether the next claim may be granted, if the parts have room.</summary>
+    private protected abstract bool HasRoomFor(Claim claim);
+
+    private protected virtual void OnGranting(Claim claim)
+    {
+    }
+
+    /// <summary>A claim has given all its bytes back.</summary>
+    private protected virtual void OnEmptied(Claim claim)
+    {
+    }
+
+    private protected void SetReported(long bytes) => Volatile.Write(ref _reportedBytes, bytes);
 
     private void Count(long bytes)
     {
@@ -259,18 +198,18 @@ public sealed class Credit(string reason, long limitBytes)
             OnFreed();
     }
 
-    // A claim whose turn came while it was out of the queue passes, or a client that often leaves would starve.
-    private bool Admits(Claim claim) => (claim.Place?.CompareTo(_served) < 0 && UsedBytes < CeilingBytes)
-        || (!HasFullPart && (IsMemory ? Fits(claim) || (_overdrawn ?? claim) == claim : !IsSpent));
-
-    // The overdraft is not counted against the others, so one huge request does not stop them all.
-    private bool Fits(Claim claim) => claim != _overdrawn
-        && claim.WantedBytes <= LimitBytes - UsedBytes + claim.GrantedBytes + (_overdrawn?.GrantedBytes ?? 0);
+    private bool Admits(Claim claim)
+    {
+        // Its turn came while it was out of the queue. A client that often leaves would otherwise starve.
+        var isOverdue = claim.Place?.CompareTo(_served) < 0;
+        if (isOverdue && UsedBytes < CeilingBytes)
+            return true;
+        return !HasFullPart && HasRoomFor(claim);
+    }
 
     private void Grant(Claim claim)
     {
-        if (IsMemory && _overdrawn is null && !Fits(claim))
-            (_overdrawn, _stalledMs) = (claim, 0);
+        OnGranting(claim);
         Set(claim, claim.WantedBytes, claim.HeldBytes);
         claim.End();
     }

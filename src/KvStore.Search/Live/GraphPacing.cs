@@ -3,7 +3,7 @@ using KvStore.Core.Flow;
 namespace KvStore.Search.Live;
 
 /// <summary>Makes heavy writers wait for the linking of their vectors. Used on the store's turn.</summary>
-internal sealed class GraphPacing(Credit consumer)
+internal sealed class GraphPacing(BacklogCredit consumer)
 {
     /// <summary>A query scans this many vectors in about a millisecond.</summary>
     public const int MaxDebt = 2048;

@@ -38,7 +38,7 @@ public sealed class ReadyQueueTests
     [Fact]
     public void A_credit_grants_the_next_claim_only_after_the_last_has_run()
     {
-        var credit = new Credit("test", limitBytes: 1_000);
+        var credit = new BacklogCredit("test", limitBytes: 1_000);
         for (var id = 0; id < 3; id++)
             Park(id, new Claim(credit).Ask(1), () => credit.Add(600));
 
@@ -63,7 +63,8 @@ public sealed class ReadyQueueTests
     [Fact]
     public void Any_wait_is_shown_by_its_name_once_it_has_lasted_a_tick_and_one_for_credit_at_once()
     {
-        var (plain, heavy) = (Park(1, new Wait("toy")), Park(2, new Claim(new("link", limitBytes: 0)).Ask(1)));
+        var link = new BacklogCredit("link", limitBytes: 0);
+        var (plain, heavy) = (Park(1, new Wait("toy")), Park(2, new Claim(link).Ask(1)));
         _ready.Tick();
         (plain.SlowedBy, heavy.SlowedBy).ShouldBe((null, "link"));
 

@@ -9,7 +9,7 @@ public sealed class CreditTests
     [Fact]
     public void Clients_that_wait_share_the_bytes_equally()
     {
-        var (credit, order) = (new Credit("test", LimitBytes), "");
+        var (credit, order) = (new BacklogCredit("test", LimitBytes), "");
         Claim small = new(credit), large = new(credit);
         credit.Join(large.Ask(3_000));
         credit.Join(small.Ask(1_000));
@@ -29,7 +29,7 @@ public sealed class CreditTests
     [Fact]
     public void Light_claims_pass_a_full_credit_until_the_reserve_is_spent_or_the_ceiling_is_reached()
     {
-        var credit = new Credit("test", LimitBytes) { ReserveBytes = 5_000, CeilingBytes = 2 * LimitBytes };
+        var credit = new BacklogCredit("test", LimitBytes) { ReserveBytes = 5_000, CeilingBytes = 2 * LimitBytes };
         credit.Add(LimitBytes);
 
         credit.Await(credit.LightBytes + 1).ShouldNotBeNull();
@@ -43,8 +43,8 @@ public sealed class CreditTests
     [Fact]
     public void A_consumer_without_progress_is_waited_for_once_and_again_when_it_has_caught_up()
     {
-        var log = new Credit("test", LimitBytes) { PatienceMs = 1_000, Consumers = static () => ["(log)"] };
-        var credit = new Credit("test", long.MaxValue) { Parts = { log } };
+        var log = new BacklogCredit("test", LimitBytes) { PatienceMs = 1_000, Consumers = static () => ["(log)"] };
+        var credit = new BacklogCredit("test", long.MaxValue) { Parts = { log } };
         log.Report(LimitBytes);
         log.Tick(passedMs: 999);
         credit.Awaited.ShouldBe(["(log)"]);
@@ -61,7 +61,7 @@ public sealed class CreditTests
     [Fact]
     public void A_claim_whose_turn_came_while_it_was_away_passes_when_it_is_back()
     {
-        var credit = new Credit("test", LimitBytes);
+        var credit = new BacklogCredit("test", LimitBytes);
         Claim away = new(credit), other = new(credit);
         credit.Join(away.Ask(LimitBytes));
         credit.Join(other.Ask(LimitBytes));
@@ -76,7 +76,7 @@ public sealed class CreditTests
     [Fact]
     public void A_claim_that_fits_goes_on_when_the_one_before_it_leaves()
     {
-        var credit = new Credit("test", LimitBytes) { IsMemory = true };
+        var credit = new MemoryCredit("test", LimitBytes);
         credit.Freed = () => credit.TryGrant();
         Claim overdrawn = new(credit), huge = new(credit), small = new(credit);
         credit.TryTake(overdrawn.Ask(2 * LimitBytes), static () => { }).ShouldBeTrue();
@@ -94,7 +94,10 @@ public sealed class CreditTests
     [InlineData(1_000, LimitBytes / 2)]
     public void The_limit_follows_the_rate_within_its_bounds(long tookMs, long limitBytes)
     {
-        var credit = new Credit("test", LimitBytes) { LeastBytes = LimitBytes / 2, MostBytes = 100 * LimitBytes };
+        var credit = new BacklogCredit("test", LimitBytes)
+        {
+            LeastBytes = LimitBytes / 2, MostBytes = 100 * LimitBytes,
+        };
 
         credit.Follow(LimitBytes, tookMs, allowedMs: 50);
 
@@ -106,7 +109,7 @@ public sealed class CreditTests
     {
         for (var seed = 0; seed < 200; seed++)
         {
-            var (random, credit) = (new Random(seed), new Credit("test", LimitBytes) { IsMemory = true });
+            var (random, credit) = (new Random(seed), new MemoryCredit("test", LimitBytes));
             var open = Enumerable.Range(0, 8).Select(_ => (Claim: new Claim(credit), Size: random.Next(2 * LimitBytes)))
                 .ToList();
             open.ForEach(static client => client.Claim.End());

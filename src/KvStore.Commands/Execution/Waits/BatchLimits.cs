@@ -13,7 +13,7 @@ namespace KvStore.Commands.Execution.Waits;
 /// </summary>
 internal sealed class BatchLimits(CommandParts parts)
 {
-    private readonly Credit _writes = parts.Views.Replica.Window.Credit;
+    private readonly BacklogCredit _writes = parts.Views.Replica.Window.Credit;
     private readonly ClientWrites _data = parts.Views.Replica.Data.Writes;
     private readonly ISubscriptions _subscriptions = parts.Views.Subscriptions;
     private (long WrittenBytes, long PublishedBytes) _before;

@@ -46,7 +46,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     /// The replies that the caller has not acknowledged. A light reply queues behind them, so the limit follows their
     /// rate. Less than a segment may stay unacknowledged until the caller's next tick, so nothing waits for that rest.
     /// </summary>
-    public Credit Credit { get; } = new("link", 2L * link.SegmentBytes)
+    public BacklogCredit Credit { get; } = new("link", 2L * link.SegmentBytes)
     {
         MostBytes = replica.Administration.Settings.LinkCreditBytes,
         ReserveBytes = long.MaxValue,

@@ -38,7 +38,7 @@ internal sealed partial class OutgoingLink(
     /// The heavy requests that are not answered. Others wait before they are sent, so that light ones overtake them. A
     /// callee that answers none gets them all, so that they time out together.
     /// </summary>
-    public Credit Credit { get; } = new("link", replica.Administration.Settings.LinkCreditBytes / 4)
+    public BacklogCredit Credit { get; } = new("link", replica.Administration.Settings.LinkCreditBytes / 4)
     {
         PatienceMs = replica.Window.PatienceMs,
         Consumers = () => [replica.Health.Of(link.Address.To).Name],

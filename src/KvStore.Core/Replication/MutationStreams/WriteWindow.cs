@@ -34,7 +34,7 @@ public sealed class WriteWindow
         // One half is written while the other is synced.
         Log = PartOf("(log)", 2 * mostBytes);
         Indexes = PartOf("(indexes)", mostBytes);
-        Credit = new("writes", Credit.Growth * leastBytes)
+        Credit = new("writes", BacklogCredit.Growth * leastBytes)
         {
             LeastBytes = leastBytes,
             MostBytes = mostBytes,
@@ -45,13 +45,13 @@ public sealed class WriteWindow
     }
 
     /// <summary>The log, whose backlog is what it has not synced.</summary>
-    public Credit Log { get; }
+    public BacklogCredit Log { get; }
 
     /// <summary>The search indexes, whose backlog is the keys that they have not read.</summary>
-    public Credit Indexes { get; }
+    public BacklogCredit Indexes { get; }
 
     /// <summary>The window, for which writers wait.</summary>
-    public Credit Credit { get; }
+    public BacklogCredit Credit { get; }
 
     /// <summary>True while writers should wait.</summary>
     public bool IsFull => Credit.IsFull;
@@ -122,7 +122,7 @@ public sealed class WriteWindow
 
     private long NowMs => _context.RunningMs + _context.SinceTickMs;
 
-    private Credit PartOf(string name, long limitBytes) =>
+    private BacklogCredit PartOf(string name, long limitBytes) =>
         new("writes", limitBytes) { PatienceMs = PatienceMs, Consumers = () => [name] };
 
     private bool IsAwaited(Peer peer, Mark mark) => !HasReached(peer, mark) && _peers.IsLive(peer)
