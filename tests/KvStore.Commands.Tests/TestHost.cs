@@ -101,6 +101,7 @@ internal sealed class TestHost
         hasRun |= Store.Dispatcher.ServeWaiters();
         while (Removes && Store.Removals.HasWork && Replica.Writes.MayStamp)
             Store.Removals.RunSlice();
+        Ready.Signals.Replica.Raise();
         Remote.Settle();
         Store.Parts.Tracking.Flush();
         Ready.GrantSlice();

@@ -12,7 +12,7 @@ namespace KvStore.Commands.Tests;
 /// </summary>
 internal sealed class TestScripts : IScripts
 {
-    public IContinuation? RoundTrip { get; init; }
+    public IAnnouncement? RoundTrip { get; init; }
 
     private readonly Dictionary<string, Script> _scripts = new(StringComparer.OrdinalIgnoreCase);
 
@@ -59,7 +59,7 @@ internal sealed class TestScripts : IScripts
 
     public void Keep(IScript script) => ((Script)script).IsKept = true;
 
-    public IContinuation? AwaitRoundTrip() => RoundTrip;
+    public IAnnouncement? AwaitRoundTrip() => RoundTrip;
 
     public void Flush() => _scripts.Clear();
 

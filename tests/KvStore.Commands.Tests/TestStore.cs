@@ -178,6 +178,7 @@ internal sealed class TestStore : IDisposable
     {
         if (!Parts.Ready.Parked.Contains(Session))
             Parts.Ready.Park(Session, static () => { });
+        Parts.Ready.Signals.OnTick();
         return Parts.Ready.RunNext();
     }
 

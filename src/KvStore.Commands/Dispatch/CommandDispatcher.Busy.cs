@@ -11,8 +11,8 @@ namespace KvStore.Commands.Dispatch;
 /// </content>
 public sealed partial class CommandDispatcher
 {
-    private readonly LongScripts _longScripts = parts.LongScripts;
-    private readonly RunningTransaction _running = parts.Running;
+    private readonly LongScripts _longScripts;
+    private readonly RunningTransaction _running;
 
     // The script for which the current batch is refused.
     private LongScript? _blocking;
@@ -50,17 +50,26 @@ public sealed partial class CommandDispatcher
     }
 
     // Other outside work, such as that of ACL SAVE, has already had its effect.
-    private static bool IsLoggingIn(CommandBatch batch, ClientSession session) =>
-        session.Continuation is IOutsideWork && batch[batch.Next].Command is CommandSpec spec
-        && spec.Has(CommandFlags.NoAuth);
+    private static bool IsLoggingIn(CommandBatch batch, ClientSession session)
+    {
+        if (session.Continuation is not IOutsideWork)
+            return false;
+        return batch[batch.Next].Command is CommandSpec spec && spec.Has(CommandFlags.NoAuth);
+    }
+
+    private bool IsAllowedWhileBusy(CommandSpec spec)
+    {
+        // A follower is free to obey an operator.
+        if (spec.Has(CommandFlags.Admin))
+            return !IsInScript;
+        // WATCH reads keys.
+        return spec.Has(CommandFlags.AllowBusy) && !spec.Has(CommandFlags.Watches);
+    }
 
     private Verdict DecideWhileBusy(
         CommandSpec spec, CommandBatch batch, ref CommandContext context, ref readonly NodeState state)
     {
-        // WATCH reads keys. A follower is free to obey an operator.
-        var isAllowed = spec.Has(CommandFlags.Admin)
-            ? !IsInScript
-            : spec.Has(CommandFlags.AllowBusy) && !spec.Has(CommandFlags.Watches);
+        var isAllowed = IsAllowedWhileBusy(spec);
         var needsLogin = context.Session.User == User.Anonymous && !spec.Has(CommandFlags.NoAuth);
         if (!isAllowed && !needsLogin)
         {

@@ -25,7 +25,8 @@ public sealed partial class CommandDispatcher
         }
         if (context.Spec != spec)
             (context.Spec, session.LastCommand) = (spec, spec.Name);
-        if (session is not { Continuation: null, Routes: null } && TryResume(batch, ref context, ref state))
+        var mayHaveBegun = session.Continuation is not null || session.Routes is not null;
+        if (mayHaveBegun && TryResume(batch, ref context, ref state))
             return;
         if (_blocking is not null)
             CarryOut(DecideWhileBusy(spec, batch, ref context, in state), batch, ref context, ref state);
@@ -72,27 +73,32 @@ public sealed partial class CommandDispatcher
             verdict = InvolveOtherNodes(verdict, batch, ref context);
         if (spec.Checks.Has(Checks.Blocking))
             verdict = _blocked.ResolveDoubt(verdict, in context);
-        if (verdict.Kind == VerdictKind.Run)
+        switch (verdict.Kind)
         {
-            // It may change the levels, or hand the role over.
-            if (!spec.HasKeys)
-                state = state with { IsAtLeader = false };
-            if (_views.Replica.Cold.IsInUse)
-                _reruns.Call(spec, ref context);
-            else
-                _executor.Call(spec, ref context);
-            if (context.Waiter is { } waiter)
-                _blocked.Wait(waiter, ref context);
+            case VerdictKind.Run:
+                Execute(spec, ref context, ref state);
+                break;
+            case VerdictKind.Queue:
+                context.Session.Transaction!.Add(spec, context.Arguments, spec.MaxWrittenBytes(context.Arguments));
+                context.Reply.Simple("QUEUED"u8);
+                break;
+            case VerdictKind.Refuse:
+                OnRefused(verdict, batch, ref context, ref state);
+                break;
         }
-        else if (verdict.Kind == VerdictKind.Queue)
-        {
-            context.Session.Transaction!.Add(spec, context.Arguments, spec.MaxWrittenBytes(context.Arguments));
-            context.Reply.Simple("QUEUED"u8);
-        }
-        else if (verdict.Kind == VerdictKind.Refuse)
-        {
-            OnRefused(verdict, batch, ref context, ref state);
-        }
+    }
+
+    private void Execute(CommandSpec spec, ref CommandContext context, ref NodeState state)
+    {
+        // It may change the levels, or hand the role over.
+        if (!spec.HasKeys)
+            state = state with { IsAtLeader = false };
+        if (_views.Replica.Cold.IsInUse)
+            _reruns.Call(spec, ref context);
+        else
+            _executor.Call(spec, ref context);
+        if (context.Waiter is { } waiter)
+            _blocked.Wait(waiter, ref context);
     }
 
     private static void OnRefused(Verdict verdict, CommandBatch batch, ref CommandContext context, ref NodeState state)
@@ -102,7 +108,7 @@ public sealed partial class CommandDispatcher
             context.Statistics.Commands[context.Spec.Ordinal].Failed++;
         else
             context.Statistics.Commands[context.Spec.Ordinal].Rejected++;
-        if (verdict.Error is Errors.Loading or Errors.Stopping)
+        if (verdict.IsNodeClosed)
         {
             // Clients take LOADING to mean that the commands which follow did not run either.
             state = state with { Closed = verdict.Error, TakesAll = false };
@@ -119,9 +125,9 @@ public sealed partial class CommandDispatcher
         if (verdict.Kind == VerdictKind.Forward)
             verdict = Remote.Router.Start(verdict.Destination, batch, ref context);
         // The caller of a remote session tries another node instead.
-        return context.Session.Remote is not null && verdict.Error is Errors.Loading or Errors.Stopping
-            ? Router.HandBack(ref context)
-            : verdict;
+        if (context.Session.Remote is not null && verdict.IsNodeClosed)
+            return Router.HandBack(ref context);
+        return verdict;
     }
 
     private void RejectUnknown(ref CommandContext context, string error, RequestError? cause = null)

@@ -4,6 +4,7 @@ using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Remote;
+using KvStore.Commands.Remote.Caller;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Commands.Views.Statistics;
@@ -15,33 +16,60 @@ using KvStore.Protocol.Resp;
 namespace KvStore.Commands.Dispatch;
 
 /// <summary>
-/// Goes through a connection's batch: asks <see cref="Admission"/> about each command and carries out the verdict.
-/// Used on the store's turn, for one batch at a time.
+/// The entrance of the request path: runs a connection's batch, which is the commands that it has sent together.
+/// <list type="number">
+/// <item>The batch waits while its writes or replies would exceed a bound (<see cref="BatchLimits"/>).</item>
+/// <item><see cref="Admission"/> decides on each command: may it run, where, and what does it wait for?</item>
+/// <item>The command runs here (<see cref="CommandExecutor"/>), or is sent to another node (<see cref="Router"/>).
+/// </item>
+/// <item>The blocked clients whose keys it has changed are served, before the next command.</item>
+/// </list>
+/// This is an event loop, as in Redis: one command runs at a time, and none holds the thread while it waits. A command
+/// that must wait is suspended instead. Its batch steps back to it, and is run again once it is woken. So the commands
+/// of a connection run and answer in order, and each has exactly one reply, unless the client has turned replies off.
+/// Used on the store's turn.
 /// </summary>
-/// <param name="parts">The parts that execute commands.</param>
-public sealed partial class CommandDispatcher(CommandParts parts)
+public sealed partial class CommandDispatcher
 {
-    private readonly CommandExecutor _executor = parts.Executor;
-    private readonly CommandViews _views = parts.Views;
-    private readonly RequestLimits _limits = parts.Limits;
-    private readonly CommandCounters _counters = parts.Statistics.Counters;
-    private readonly Admission _admission = parts.Admission;
-    private readonly Authorization _authorization = parts.Authorization;
-    private readonly BatchBudget _budget = parts.Budget;
-    private readonly BatchLimits _batchLimits = parts.BatchLimits;
-    private readonly DueFields _dueFields = new(parts.Views.Replica);
-    private readonly MemoryBudget _memory = parts.Memory;
-    private readonly int _lightOutputBytes = Math.Min(parts.Limits.MaxOutputBytes, ReplyBuffer.RetainedBytes / 2);
-    private readonly BlockedClients _blockedClients = parts.Blocked;
-    private readonly TrackedCommands _tracked = new(parts.Executor, parts.Tracking);
-    private readonly BlockedCommands _blocked = new(parts.Blocked, parts.Views.Replica);
-    private readonly Reruns _reruns = new(parts);
-    private readonly WaiterRunner _waiters =
-        new(parts.Executor, parts.Views, parts.Waiters, parts.Blocked, parts.Authorization, parts.Placement,
-            parts.Limits);
+    private readonly CommandExecutor _executor;
+    private readonly CommandViews _views;
+    private readonly RequestLimits _limits;
+    private readonly CommandCounters _counters;
+    private readonly Admission _admission;
+    private readonly Authorization _authorization;
+    private readonly BatchBudget _budget;
+    private readonly BatchLimits _batchLimits;
+    private readonly DueFields _dueFields;
+    private readonly MemoryBudget _memory;
+    private readonly BlockedClients _blockedClients;
+    private readonly TrackedCommands _tracked;
+    private readonly BlockedCommands _blocked;
+    private readonly Reruns _reruns;
+    private readonly WaiterRunner _waiters;
+    private readonly int _lightOutputBytes;
+
+    /// <summary>Creates the dispatcher of a store.</summary>
+    /// <param name="parts">The parts that execute commands.</param>
+    public CommandDispatcher(CommandParts parts)
+    {
+        ArgumentNullException.ThrowIfNull(parts);
+        (_executor, _views, _limits) = (parts.Executor, parts.Views, parts.Limits);
+        (_admission, _authorization) = (parts.Admission, parts.Authorization);
+        (_budget, _batchLimits, _memory) = (parts.Budget, parts.BatchLimits, parts.Memory);
+        (_longScripts, _running) = (parts.LongScripts, parts.Running);
+        _counters = parts.Statistics.Counters;
+        _lightOutputBytes = Math.Min(_limits.MaxOutputBytes, ReplyBuffer.RetainedBytes / 2);
+        _dueFields = new(_views.Replica);
+        _blockedClients = parts.Blocked;
+        _tracked = new(_executor, parts.Tracking);
+        _blocked = new(parts.Blocked, _views.Replica);
+        _reruns = new(parts);
+        _waiters = new(_executor, _views, parts.Waiters, parts.Blocked, _authorization, parts.Placement, _limits);
+        Remote = new(parts, _waiters, Run);
+    }
 
     /// <summary>Runs commands on other nodes, and theirs on this one.</summary>
-    public RemoteExecution Remote => field ??= new(parts, _waiters, Run);
+    public RemoteExecution Remote { get; }
 
     /// <summary>True while keys have changed whose waiters <see cref="ServeWaiters"/> has not run yet.</summary>
     public bool HasReadyWaiters => _waiters.HasReady;
@@ -60,8 +88,8 @@ public sealed partial class CommandDispatcher(CommandParts parts)
     public static BatchStatus? Hold(CommandBatch batch, ClientSession session)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        if (session is not { Wait: { } wait, Closing: false } || batch.Output.Claim is ReplyClaim { IsGivenUp: true }
-            || wait.Test())
+        ArgumentNullException.ThrowIfNull(session);
+        if (session.Wait is not { } wait || MustClose(batch, session) || wait.Test())
             return null;
         if (wait is not SliceWait)
             session.MovePushesTo(batch.Reply);
@@ -81,44 +109,69 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         ArgumentNullException.ThrowIfNull(batch);
         ArgumentNullException.ThrowIfNull(session);
         session.LastActiveAtMs = _views.Databases[0].NowMs;
-        if (session.Closing || (session.Wait is not null && batch.Output.Claim is ReplyClaim { IsGivenUp: true }))
+        if (MustClose(batch, session))
         {
             session.EndWait()?.EndTurn();
             _blockedClients.Check(session);
             return Close(batch);
         }
         var turn = session.EndWait();
-        // A round has asked the limits already, and its requests share one budget.
-        if (!session.IsInRounds)
+        if (FindLimit(batch, session, turn) is { } wait)
         {
-            _budget.Renew();
-            if (!IsInScript && _batchLimits.Find(batch, session, turn) is { } wait)
-            {
-                turn?.EndTurn();
-                session.Wait = wait;
-                return BatchStatus.Suspended;
-            }
+            turn?.EndTurn();
+            session.Wait = wait;
+            return BatchStatus.Suspended;
         }
+
         session.Command.Turn = turn?.Credit;
-        _batchLimits.BeforeRun();
-        if (session.User == User.Anonymous)
-            _views.Users.Admit(session);
-        _blocking = TryBegin(batch, session) && session.Remote is null ? _longScripts.Blocking : null;
-        session.Batch.ConfirmCaughtUp(_views.Replica.Leadership);
-        _executor.NumberBeforeRun = _views.Replica.Status.LastNumber;
-        _views.Replica.Data.IgnoresUses = session.IgnoresUses;
+        BeforeRun(batch, session);
         var status = RunAndRecover(batch, session);
         _batchLimits.OnRun(session);
         (batch.Output.Claim as ReplyClaim)?.OnRun();
         turn?.EndTurn();
+        AfterRun(batch, session, status);
+        return status;
+    }
+
+    private static bool MustClose(CommandBatch batch, ClientSession session)
+    {
+        if (session.Closing)
+            return true;
+        return session.Wait is not null && batch.Output.Claim is ReplyClaim { IsGivenUp: true };
+    }
+
+    private Claim? FindLimit(CommandBatch batch, ClientSession session, Claim? turn)
+    {
+        // A round has asked the limits already, and its requests share one budget.
+        if (session.IsInRounds)
+            return null;
+        _budget.Renew();
+        return IsInScript ? null : _batchLimits.Find(batch, session, turn);
+    }
+
+    private void BeforeRun(CommandBatch batch, ClientSession session)
+    {
+        var replica = _views.Replica;
+        _batchLimits.BeforeRun();
+        if (session.User == User.Anonymous)
+            _views.Users.Admit(session);
+        var mayBeToldBusy = TryBegin(batch, session) && session.Remote is null;
+        _blocking = mayBeToldBusy ? _longScripts.Blocking : null;
+        session.Batch.ConfirmCaughtUp(replica.Leadership);
+        _executor.NumberBeforeRun = replica.Status.LastNumber;
+        replica.Data.IgnoresUses = session.IgnoresUses;
+    }
+
+    private void AfterRun(CommandBatch batch, ClientSession session, BatchStatus status)
+    {
+        var replica = _views.Replica;
         if (status == BatchStatus.Done && session is { Batch.HasUsedLeader: true, Remote: null })
-            _views.Replica.Leadership.CountClientBatch();
-        session.KnownNumber = _views.Replica.Status.LastNumber;
-        _views.Replica.Data.IgnoresUses = false;
+            replica.Leadership.CountClientBatch();
+        session.KnownNumber = replica.Status.LastNumber;
+        replica.Data.IgnoresUses = false;
         // A reply that was rolled back must not keep its memory while the connection waits.
         if (batch.Output is { Length: 0, Bytes.Length: > ReplyBuffer.RetainedBytes })
             batch.Output.Clear();
-        return status;
     }
 
     // False for a batch that resumes: a suspended command may already have been sent at the old levels.
@@ -142,8 +195,7 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             }
             catch (Exception error) when (CommandExecutor.MayRecover(error, context.Spec))
             {
-                if (error is ReplyTooLongException { CanWait: true } tooLong && batch.Output.Claim is ReplyClaim claim
-                    && claim.TryDefer(tooLong.LackingBytes, _views.Replica.ElapsedMs))
+                if (TryAwaitMemory(batch, error))
                     return Suspend(batch, ref context);
                 session.Command = default;
                 context.IsSuspended = false;
@@ -154,26 +206,31 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         }
     }
 
+    private bool TryAwaitMemory(CommandBatch batch, Exception error)
+    {
+        if (error is not ReplyTooLongException { CanWait: true } tooLong)
+            return false;
+        return batch.Output.Claim is ReplyClaim claim && claim.TryDefer(tooLong.LackingBytes, _views.Replica.ElapsedMs);
+    }
+
     private BatchStatus Run(CommandBatch batch, ref CommandContext context)
     {
         var session = context.Session;
-        var (isResumed, counted) = (session.Command.IsResumed || session.Command.Turn is not null, CountOf(session));
-        var hasStarted = session.Command.IsResumed || session.Remote is { IsClosed: false };
-        var state = _authorization.ReadState(hasStarted) with { IsAtLeader = _admission.IsAtLeader(session) };
-        if (batch.HasLargeBuffer)
-            state = state with { TakesAll = false };
+        var hasCommandState = session.Command.IsResumed || session.Command.Turn is not null;
+        var counted = CountOf(session);
+        var state = ReadState(batch, session);
         while (batch.Next < batch.Count)
         {
             if (batch.Output.Length >= _lightOutputBytes && IsOutputFull(batch, session, in state))
                 return BatchStatus.OutputFull;
-            // After a LOADING, the rest must be refused in this run.
-            if ((_budget.IsSpent || _dueFields.MayBeMany) && state.Closed is null && Yields(batch, session))
+            var mayYield = _budget.IsSpent || _dueFields.MayBeMany;
+            if (mayYield && Yields(batch, session, in state))
             {
                 session.Wait = new SliceWait();
                 return BatchStatus.OutputFull;
             }
-            if (batch.Next % Keyspace.MaxAhead == 0 && batch.Count - batch.Next > 1 && RunsHereNow(session))
-                FetchAhead(batch, _views.Databases[session.Database]);
+            if (KeyPrefetch.IsDue(batch) && RunsHereNow(session))
+                KeyPrefetch.Run(batch, _views.Databases[session.Database], _limits.MaxKeyBytes);
             ref readonly var request = ref batch[batch.Next++];
             batch.Reply.Begin(request.IsText ? ReplyFormat.Text : session.Format);
             context.Point(batch.ArgumentsOf(in request));
@@ -194,10 +251,10 @@ public sealed partial class CommandDispatcher(CommandParts parts)
                 _waiters.Serve();
             if (request.IsText)
                 TypingHints.AppendTo(batch.Reply, context.Arguments);
-            if (isResumed)
+            if (hasCommandState)
             {
                 session.Command = default;
-                isResumed = false;
+                hasCommandState = false;
             }
             if (session.Replies != ReplyMode.Sent)
                 Silence(batch, session);
@@ -207,18 +264,40 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         return BatchStatus.Done;
     }
 
-    // Before login, and while memory is short, short replies leave in portions that need none of the budget.
-    private bool IsOutputFull(CommandBatch batch, ClientSession session, ref readonly NodeState state) =>
-        batch.Output.Length >= _limits.MaxOutputBytes
-        || (session.Remote is null
-            && (session.User == User.Anonymous
-                || (state.Closed is null && _memory.IsShort(ownBytes: 0) && !IsInScript)));
+    private NodeState ReadState(CommandBatch batch, ClientSession session)
+    {
+        var hasStarted = session.Command.IsResumed || session.Remote is { IsClosed: false };
+        var state = _authorization.ReadState(hasStarted) with { IsAtLeader = _admission.IsAtLeader(session) };
+        return batch.HasLargeBuffer ? state with { TakesAll = false } : state;
+    }
 
-    // A remote session that has spent its budget is handed back instead, and a round expires fields before a request.
-    private bool Yields(CommandBatch batch, ClientSession session) => !IsInScript
-        && ((_budget.IsSpent && session.Remote is null)
-            || (!session.Command.IsResumed && !session.IsInRounds && UsesLocalKeys(session)
-                && _dueFields.RunSlice(batch, commands: 1, session)));
+    private bool IsOutputFull(CommandBatch batch, ClientSession session, ref readonly NodeState state)
+    {
+        if (batch.Output.Length >= _limits.MaxOutputBytes)
+            return true;
+        if (session.Remote is not null)
+            return false;
+        // Before login, and while memory is short, short replies leave in portions that need none of the budget.
+        if (session.User == User.Anonymous)
+            return true;
+        return MayPause(in state) && _memory.IsShort(ownBytes: 0);
+    }
+
+    // After a LOADING, the rest must be refused in this run.
+    private bool MayPause(ref readonly NodeState state) => state.Closed is null && !IsInScript;
+
+    private bool Yields(CommandBatch batch, ClientSession session, ref readonly NodeState state)
+    {
+        if (!MayPause(in state))
+            return false;
+        // A remote session that has spent its budget is handed back instead.
+        if (_budget.IsSpent && session.Remote is null)
+            return true;
+        // A round expires fields before a request.
+        if (session.Command.IsResumed || session.IsInRounds)
+            return false;
+        return UsesLocalKeys(session) && _dueFields.RunSlice(batch, commands: 1, session);
+    }
 
     // Above level leader, a client's own batch relays the replies of a round, unless it reads as a follower.
     private static bool UsesLocalKeys(ClientSession session) =>
@@ -234,30 +313,6 @@ public sealed partial class CommandDispatcher(CommandParts parts)
         return session is { Batch.IsCaughtUp: true, Routes: not { HasReplies: true } };
     }
 
-    // Prefetches the keys of the next commands into the processor's cache.
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private void FetchAhead(CommandBatch batch, IKeyspace keyspace)
-    {
-        var end = Math.Min(batch.Next + Keyspace.MaxAhead, batch.Count);
-        for (var i = batch.Next; i < end; i++)
-        {
-            ref readonly var request = ref batch[i];
-            if (request.Command is not CommandSpec spec || request.ArgumentCount < 2)
-                continue;
-            var arguments = batch.ArgumentsOf(in request);
-            if (spec.Keys.First != 1)
-            {
-                // EVAL script numkeys key ..., of which the parser does not limit the key.
-                if (spec.ExecutesOthers && arguments.Count > 3 && arguments[2] is not [(byte)'0']
-                    && arguments[3].Length <= _limits.MaxKeyBytes)
-                    keyspace.FetchAhead(arguments[3]);
-                continue;
-            }
-            keyspace.FetchAhead(arguments[1]);
-        }
-        keyspace.FetchRecordsAhead();
-    }
-
     // Steps back, so that the batch goes on with this command when its wait is over.
     private BatchStatus Suspend(CommandBatch batch, ref CommandContext context)
     {
@@ -271,15 +326,22 @@ public sealed partial class CommandDispatcher(CommandParts parts)
             session.Command = default;
             return BatchStatus.Done;
         }
-        if (session.Continuation is SlicedReply { Read: not null } sliced
-            && (batch.Output.Claim as ReplyClaim)?.OnSlice(sliced.SizeBytes) is { } room)
-            (session.Continuation, session.Wait) = (null, room);
-        else if (session.Continuation is SlicedWork)
-            session.Wait = new SliceWait();
+        if (session.Continuation is SlicedWork work)
+            AwaitNextSlice(work, batch, session);
+
         // Earlier replies, and messages to a subscriber, do not wait with it.
-        return batch.Output.Length > 0 || session.Continuation is IOutsideWork
-            ? BatchStatus.OutputFull
-            : BatchStatus.Suspended;
+        var needsConnection = batch.Output.Length > 0 || session.Continuation is IOutsideWork;
+        return needsConnection ? BatchStatus.OutputFull : BatchStatus.Suspended;
+    }
+
+    private static void AwaitNextSlice(SlicedWork work, CommandBatch batch, ClientSession session)
+    {
+        session.Wait = new SliceWait();
+        if (work is not SlicedReply { Read: not null } read)
+            return;
+        // A read for which there is no memory drops its state, and begins again when there is.
+        if ((batch.Output.Claim as ReplyClaim)?.OnSlice(read.SizeBytes) is { } room)
+            (session.Continuation, session.Wait) = (null, room);
     }
 
     // A command counts once in each group, on the node that it came to first.

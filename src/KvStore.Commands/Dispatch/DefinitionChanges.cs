@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Consensus;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
@@ -91,4 +92,6 @@ internal sealed record DefinitionWait(Confirmation Confirmation, byte[]? Reply =
     public bool HasRead => Reply is not null;
 
     public bool IsBlocked => false;
+
+    public Wait NextChange(Signals signals) => signals.Replica.Next;
 }

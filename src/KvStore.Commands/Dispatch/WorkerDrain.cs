@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Core.Flow;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Dispatch;
@@ -50,5 +51,7 @@ internal static class WorkerDrain
     private sealed record UntilStopping(IServerInfo Server) : IContinuation
     {
         public bool IsOver => Server.Stopping;
+
+        public Wait NextChange(Signals signals) => signals.Tick.Next;
     }
 }

@@ -133,6 +133,8 @@ public ref struct CommandContext
 
     internal readonly ClientPause Pause => _parts.Pause;
 
+    internal readonly BlockedClients Blocked => _parts.Blocked;
+
     internal readonly WaitQueues Waiters => _parts.Waiters;
 
     internal readonly RemovalQueue Removals => _parts.Removals;

@@ -1,3 +1,4 @@
+using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication;
@@ -12,7 +13,7 @@ namespace KvStore.Commands.Execution;
 /// Runs linearizable reads on the follower that has received them. They wait for the <see cref="ReadIndex"/>, and go
 /// to a round of the leader only if their answer is not certain here. Used on the store's turn.
 /// </summary>
-internal sealed class FollowerReads(CommandViews views, CommandTable table, CallStatistics statistics)
+internal sealed class FollowerReads(CommandViews views, CommandTable table, CallStatistics statistics) : IReadBarrier
 {
     private readonly Replica _replica = views.Replica;
     private readonly ReadIndex _index = views.Replica.Quorum.Reads;
@@ -31,7 +32,7 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
 
     private bool NeedsQuestion => _last?.Question == _index.Next && _index.MayAsk;
 
-    /// <summary>Whether a call runs here, after <see cref="WaitOf"/>, and needs no round.</summary>
+    /// <summary>Whether a call runs here, after <see cref="Hold"/>, and needs no round.</summary>
     public bool MayAnswer(CommandSpec spec, RequestArguments arguments, ClientSession session, CommandBatch batch)
     {
         if (!_isEligible[spec.Ordinal] || session.Levels.Read == ConsistencyLevel.All)
@@ -44,9 +45,11 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
         return _index.IsAvailable && !batch.HasWritesAhead;
     }
 
-    /// <summary>The wait for the leader's position; null if the batch has that.</summary>
-    public ReadWait? WaitOf(ClientSession session) =>
-        (session.Batch.Read ??= Join()) is { IsOver: false } wait ? wait : null;
+    public Verdict? Hold(ref CommandContext context)
+    {
+        var wait = context.Session.Batch.Read ??= Join();
+        return wait.IsOver ? null : context.Await(wait);
+    }
 
     /// <summary>Counts a read that runs here.</summary>
     public void OnRead(ClientSession session)
@@ -56,7 +59,6 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
         _ran = (session.Batch.Read, session.Levels.Read, _ran.Count + 1);
     }
 
-    /// <summary>Wakes the reads whose question has ended. Call it after every input.</summary>
     public void Settle()
     {
         Count();
@@ -66,7 +68,6 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
             FlushNeeded?.Invoke();
     }
 
-    /// <summary>Asks once for all reads that have arrived since the last question.</summary>
     public void Flush()
     {
         if (NeedsQuestion)

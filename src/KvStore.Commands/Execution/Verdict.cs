@@ -37,6 +37,9 @@ internal readonly record struct Verdict(
     /// <summary>True if the command is to run now, here or elsewhere.</summary>
     public bool Proceeds => Kind is VerdictKind.Run or VerdictKind.Forward;
 
+    /// <summary>True for a refusal because this node is loading or stopping.</summary>
+    public bool IsNodeClosed => Error is Errors.Loading or Errors.Stopping;
+
     public static Verdict Run => default;
 
     public static Verdict Wait => new(VerdictKind.Wait);

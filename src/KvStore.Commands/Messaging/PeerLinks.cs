@@ -105,7 +105,7 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
     }
 
     /// <summary>A wait that ends when live peers have all changes so far, or after <see cref="MaxWaitMs"/>.</summary>
-    public IContinuation AwaitPeers() => new Announcement(this, LastChange, elapsedMs() + MaxWaitMs);
+    public IAnnouncement AwaitPeers() => new Announcement(this, LastChange, elapsedMs() + MaxWaitMs);
 
     /// <summary>Takes in a peer's message. Follow with <see cref="Flush"/>.</summary>
     public void Receive(IncarnationId self, SharedUpdate update)
@@ -217,7 +217,7 @@ public sealed class PeerLinks(Func<long> elapsedMs, int updateBytes, int maxItem
         return true;
     }
 
-    private sealed class Announcement(PeerLinks links, long change, long untilMs) : IContinuation
+    private sealed class Announcement(PeerLinks links, long change, long untilMs) : IAnnouncement
     {
         public bool IsOver => links.IsWaitOver(change, untilMs);
     }

@@ -83,10 +83,10 @@ public sealed class SharedScripts : IScripts, ISharedState
     }
 
     /// <inheritdoc/>
-    public IContinuation AwaitPeers() => _links.AwaitPeers();
+    public IAnnouncement AwaitPeers() => _links.AwaitPeers();
 
     /// <inheritdoc/>
-    public IContinuation AwaitRoundTrip()
+    public IAnnouncement AwaitRoundTrip()
     {
         // Repeating the last flush changes nothing, and it leaves after this turn's messages.
         _links.Announce(SharedKind.ScriptFlush, []);

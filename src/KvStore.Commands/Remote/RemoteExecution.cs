@@ -35,7 +35,8 @@ public sealed class RemoteExecution
     private readonly Scatterer _scatterer;
     private readonly NodeCalls _nodeCalls;
     private readonly RemoteTracking _tracking;
-    private readonly FollowerReads _reads;
+    private readonly IReadBarrier _leaderReads;
+    private readonly IReadBarrier _indexReads;
     private readonly BatchLimits _limits;
     private readonly Func<bool> _holdsReads;
     private long _tickedMs;
@@ -66,12 +67,13 @@ public sealed class RemoteExecution
         _scatterer = new(replica.Groups, targets, writer, _retries);
         _nodeCalls = new(replica.Groups, targets, _outgoing, writer);
         _tracking = new(replica.Groups, tracking, targets, writer);
-        (_reads, _limits) = (parts.FollowerReads, parts.BatchLimits);
-        _reads.FlushNeeded = _transport.RequestFlush;
+        _leaderReads = parts.Waits.LeaderReads = new LeaderReads(replica.Groups, _barriers, targets, _retries);
+        (_indexReads, _limits) = (parts.FollowerReads, parts.BatchLimits);
+        parts.FollowerReads.FlushNeeded = _transport.RequestFlush;
         _holdsReads = () => parts.Waiters.HasOffers || waiters.HasReadyForRound || parts.Removals.Count > 0;
         Router = new(
             replica, placement, parts.Authorization, blocked, targets, _retries, writer,
-            new(replica, placement, admission, parts.Routes, targets, writer), _scatterer, _nodeCalls, _barriers);
+            new(replica, placement, admission, parts.Routes, targets, writer), _scatterer, _nodeCalls);
         Replies = new(
             parts.Executor, parts.Statistics, blocked, replica.Leadership, targets, _retries, reads, _scatterer);
         (tracking.Started, tracking.Stopped) = (_tracking.OnStarted, _tracking.OnStopped);
@@ -116,10 +118,10 @@ public sealed class RemoteExecution
         _incoming.Settle();
         _rounds.Settle();
         _outgoing.Settle();
-        _barriers.Settle();
+        _leaderReads.Settle();
         _repeats.Settle();
         _retries.Settle();
-        _reads.Settle();
+        _indexReads.Settle();
         if (_replica.Quorum.ReadAnswers.AreDue)
             _transport.RequestFlush();
     }
@@ -128,8 +130,8 @@ public sealed class RemoteExecution
     /// <param name="beforeRound">Called before those commands run, which may take long.</param>
     public void Flush(Action? beforeRound = null)
     {
-        _reads.Flush();
-        _barriers.Flush();
+        _indexReads.Flush();
+        _leaderReads.Flush();
         if (_replica.Quorum.ReadAnswers.AreDue)
             _replica.Quorum.ReadAnswers.Send(_replica.Groups.Map.Epoch, _holdsReads());
         // Before the round, so that the requests of this node's own clients join it.

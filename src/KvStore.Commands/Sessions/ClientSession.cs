@@ -153,7 +153,7 @@ public sealed partial class ClientSession
     /// Set when the connection has changed a subscription, script or setting that peers must know. Its replies and its
     /// forwarded commands wait until this is over.
     /// </summary>
-    public IContinuation? Announcement { get; set; }
+    public IAnnouncement? Announcement { get; set; }
 
     /// <summary>Where messages of channels go; null for a connection that is sent nothing but replies.</summary>
     public PushQueue? Pushes { get; init; }

@@ -1,3 +1,5 @@
+using KvStore.Core.Flow;
+
 namespace KvStore.Commands.Sessions;
 
 /// <summary>The state of a command that has begun, and cannot answer yet. Used on the store's turn.</summary>
@@ -5,6 +7,11 @@ public interface IContinuation
 {
     /// <summary>True when the command can go on.</summary>
     bool IsOver { get; }
+
+    /// <summary>
+    /// The wait after which <see cref="IsOver"/> may have changed. Null if its owner wakes the batch by other means.
+    /// </summary>
+    Wait? NextChange(Signals signals);
 
     /// <summary>True if the reply may contain data that was read before the command resumes.</summary>
     bool HasRead => false;

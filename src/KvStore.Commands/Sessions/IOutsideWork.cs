@@ -1,3 +1,5 @@
+using KvStore.Core.Flow;
+
 namespace KvStore.Commands.Sessions;
 
 /// <summary>
@@ -11,4 +13,6 @@ public interface IOutsideWork : IContinuation
 
     /// <summary>Does the work. Called once.</summary>
     void Run();
+
+    Wait? IContinuation.NextChange(Signals signals) => null;
 }

@@ -1,4 +1,5 @@
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 
 namespace KvStore.Commands.Views;
 
@@ -6,8 +7,10 @@ namespace KvStore.Commands.Views;
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class DiskResult<T> : IContinuation
 {
+    private readonly Wait _end = new("disk");
+
     /// <inheritdoc/>
-    public bool IsOver { get; private set; }
+    public bool IsOver => _end.IsOver;
 
     /// <summary>The value, once the work has succeeded.</summary>
     public T? Value { get; private set; }
@@ -15,13 +18,21 @@ public sealed class DiskResult<T> : IContinuation
     /// <summary>Why the work failed, in words for the user; otherwise null.</summary>
     public Exception? Error { get; private set; }
 
+    /// <inheritdoc/>
+    public Wait NextChange(Signals signals) => _end;
+
     /// <summary>Ends the work with a value.</summary>
-    public void Succeed(T value) => (IsOver, Value) = (true, value);
+    public void Succeed(T value)
+    {
+        Value = value;
+        _end.End();
+    }
 
     /// <summary>Ends the work with an error, and returns this result.</summary>
     public DiskResult<T> Fail(Exception error)
     {
-        (IsOver, Error) = (true, error);
+        Error = error;
+        _end.End();
         return this;
     }
 }

@@ -131,10 +131,10 @@ public interface IScripts
     }
 
     /// <summary>A bounded wait until peers have the changes so far; null if the cache is not shared.</summary>
-    IContinuation? AwaitPeers() => null;
+    IAnnouncement? AwaitPeers() => null;
 
     /// <summary>Like <see cref="AwaitPeers"/>, for every message that this turn sends to peers.</summary>
-    IContinuation? AwaitRoundTrip() => null;
+    IAnnouncement? AwaitRoundTrip() => null;
 
     /// <summary>Runs a script and answers what it returns, or the error that has ended it.</summary>
     void Run(IScript script, in ScriptCall call, ReplyWriter reply);

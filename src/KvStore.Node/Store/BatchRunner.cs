@@ -36,6 +36,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     private ITimerScheduler _timers = null!;
     private bool _isSliceQueued;
     private bool _hasStopped;
+    private bool _hasReplicaInput;
 
     // The wait of the batches that write, until the clock reservation for their versions is synced.
     private Condition? _clock;
@@ -60,11 +61,16 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     {
         _blocked.Tick();
         _ready.Tick();
+        // The shard has yet to tick.
+        _hasReplicaInput = true;
         Remote.Tick();
         // Forwarded batches are then handed back.
         if (shard.Replica.Disks.IsAvoided)
             _clock?.End();
     }
+
+    /// <summary>Notes a message from a peer or the disk, for which commands such as WAIT may be waiting.</summary>
+    public void OnReplicaInput() => _hasReplicaInput = true;
 
     /// <summary>Fails the batches that wait, because the store ends.</summary>
     public void Stop()
@@ -84,6 +90,10 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
     /// <summary>Runs or returns the batches whose wait is over, after the invalidations of this turn.</summary>
     public void RunWaiting()
     {
+        // Only now, when the shard has carried out the effects of that input.
+        if (_hasReplicaInput)
+            _ready.Signals.Replica.Raise();
+        _hasReplicaInput = false;
         do
         {
             ServeBlocked();
@@ -119,6 +129,7 @@ internal sealed class BatchRunner(Shard shard, CommandParts commands, PeerLinks 
                 return true;
             case Flush:
                 shard.EndRound(Remote);
+                _hasReplicaInput = true;
                 return true;
             case BlockedDue:
                 _timerAtMs = long.MaxValue;

@@ -149,6 +149,7 @@ public sealed class StoreActor : UntypedActor, IWithTimers
                 break;
             case NamedMutations named:
                 _services.Receive(named, mutations => _shard.Receive(mutations, Sender));
+                _batches.OnReplicaInput();
                 break;
             case LongScript script:
                 _scripts.Receive(script, Sender);
@@ -165,10 +166,9 @@ public sealed class StoreActor : UntypedActor, IWithTimers
             case SubscribeAck or PartMessage:
                 break;
             default:
-                if (!_shard.Receive(message, Sender)
-                    && !_batches.Receive(message)
-                    && !_services.Receive(message)
-                    && !_cluster.Receive(message))
+                if (_shard.Receive(message, Sender))
+                    _batches.OnReplicaInput();
+                else if (!_batches.Receive(message) && !_services.Receive(message) && !_cluster.Receive(message))
                     Unhandled(message);
                 break;
         }

@@ -2,6 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Remote.Caller;
 using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Messages;
 using KvStore.Search.Aggregation;
 
@@ -27,6 +28,8 @@ internal sealed class AggregateGather(QueryRuns runs, AggregateQuery query, long
     bool IContinuation.IsOver => _run!.IsOver || _hits.AwaitsReplies;
 
     bool IContinuation.IsBlocked => false;
+
+    Wait IContinuation.NextChange(Signals signals) => _run!.NextChange(signals);
 
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)

@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
+using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Jobs;
 using KvStore.Search.Model;
@@ -23,6 +24,7 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
     /// <summary>A client that has closed only its own direction, as <c>nc</c> does, may still read the reply.</summary>
     private const int MaxMsWhenGone = 10_000;
 
+    private readonly Signal _progress = new("query");
     private IEnumerator<Until>? _steps;
 
     // Jobs read it, to stop early.
@@ -68,6 +70,8 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
 
     public bool IsTimeUp => _isOver || ElapsedMs >= timeoutMs;
 
+    public Wait NextChange(Signals signals) => _progress.Next;
+
     public void Start(IEnumerable<Until> steps)
     {
         _steps = steps.GetEnumerator();
@@ -107,6 +111,7 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
             : error;
         _steps?.Dispose();
         (_steps, _isOver) = (null, true);
+        _progress.Raise();
     }
 
     /// <summary>Writes its reply or error, or suspends the command until it has one.</summary>
@@ -193,9 +198,10 @@ internal sealed class QueryRun(QueryRuns all, ClientSession session, long began,
             {
                 if (_steps.Current())
                     continue;
-                if (MayWait)
-                    return;
-                throw new InvalidOperationException("A query waits within a transaction or script.");
+                if (!MayWait)
+                    throw new InvalidOperationException("A query waits within a transaction or script.");
+                _progress.Raise();
+                return;
             }
 
             End(error: null);

@@ -27,7 +27,7 @@ public sealed class WorkerDrainTests : IDisposable
         _cluster.Ask(2, "BLPOP q 0").ShouldBe("q a");
 
         _cluster[node].ServerInfo.Stopping = true;
-        _cluster.Settle();
+        _cluster.Pass(100);
 
         (idle.Replies, busy.Replies).ShouldBe((Refusal, "1 " + Refusal));
         _cluster.Ask(2, "LPOP q").ShouldBe("b");

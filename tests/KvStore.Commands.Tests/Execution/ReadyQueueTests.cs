@@ -36,6 +36,35 @@ public sealed class ReadyQueueTests
     }
 
     [Fact]
+    public void A_suspended_command_is_tested_only_when_its_signal_is_raised()
+    {
+        var command = new Countdown();
+        Suspend(1, command);
+        command.Left = 2;
+
+        RunAll().ShouldBeEmpty();
+        _ready.Signals.Tick.Raise();
+        command.Left.ShouldBe(2);
+        _ready.Signals.Replica.Raise();
+        RunAll().ShouldBeEmpty();
+        _ready.Tick();
+
+        RunAll().ShouldBe([1]);
+    }
+
+    [Fact]
+    public void A_suspended_command_of_a_closing_connection_is_woken_without_a_signal()
+    {
+        var (closing, other) = (Suspend(1, new Countdown()), Suspend(2, new Countdown()));
+        closing.Closing = true;
+
+        _ready.WakeIfEnded(closing);
+        _ready.WakeIfEnded(other);
+
+        RunAll().ShouldBe([1]);
+    }
+
+    [Fact]
     public void A_credit_grants_the_next_claim_only_after_the_last_has_run()
     {
         var credit = new BacklogCredit("test", limitBytes: 1_000);
@@ -96,10 +125,28 @@ public sealed class ReadyQueueTests
         return session;
     }
 
+    private ClientSession Suspend(long id, IContinuation command)
+    {
+        var session = TestStore.Connect(id);
+        session.Continuation = command;
+        _ready.Park(session, () => _ran.Add(id));
+        return session;
+    }
+
     private List<long> RunAll()
     {
         while (_ready.RunNext())
             continue;
         return _ran;
+    }
+
+    /// <summary>Is over after so many tests.</summary>
+    private sealed class Countdown : IContinuation
+    {
+        public int Left { get; set; } = int.MaxValue;
+
+        public bool IsOver => --Left <= 0;
+
+        public Wait NextChange(Signals signals) => signals.Replica.Next;
     }
 }

@@ -103,7 +103,7 @@ public sealed class IndexFlushTests : RoundSpec
             .ShouldBe([hasIndexes ? 2 : 0]);
     }
 
-    private sealed class RoundTrip : IContinuation
+    private sealed class RoundTrip : IAnnouncement
     {
         public bool IsOver { get; set; }
 

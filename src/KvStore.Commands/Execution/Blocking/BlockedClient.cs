@@ -1,4 +1,5 @@
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution.Blocking;
@@ -77,6 +78,9 @@ public sealed class BlockedClient : IContinuation
 
     /// <summary>Its reply, if it was served on this node.</summary>
     internal byte[]? Reply { get; set; }
+
+    /// <inheritdoc/>
+    public Wait? NextChange(Signals signals) => null;
 
     /// <inheritdoc/>
     public bool TryEnd(bool withError)

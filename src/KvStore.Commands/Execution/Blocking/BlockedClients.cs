@@ -54,6 +54,16 @@ public sealed class BlockedClients
             End(client, EndOf(client));
         else if (session.Wait is not null)
             _ready.Wake(session);
+        else
+            _ready.WakeIfEnded(session);
+    }
+
+    /// <summary>Has a connection's command answer now: CLIENT UNBLOCK. False if it cannot be told to stop.</summary>
+    internal bool TryUnblock(ClientSession session, bool withError)
+    {
+        var hasEnded = session.Continuation?.TryEnd(withError) == true;
+        _ready.WakeIfEnded(session);
+        return hasEnded;
     }
 
     /// <summary>Checks all connections. Call it with the store's timer.</summary>
@@ -68,14 +78,21 @@ public sealed class BlockedClients
     }
 
     /// <summary>Why a command must not wait any longer. A timeout would hide a doubt, so it waits for that.</summary>
-    internal WaitEnd EndOf(BlockedClient client) =>
-        client.End is not (WaitEnd.None or WaitEnd.Timeout) ? client.End
-            : client is { End: WaitEnd.Timeout, Doubt: null } ? WaitEnd.Timeout
-            : client.Session.IsGone || client.Session.Closing ? WaitEnd.Gone
-            : client.Session.Remote?.IsClosed ?? _server.Stopping ? WaitEnd.Gone
-            : client is { IsBlocked: true, Doubt: null } && client.DeadlineMs <= _replica.ElapsedMs ? WaitEnd.Timeout
-            : _server.Draining && client.Session.Remote is null ? WaitEnd.Draining
-            : WaitEnd.None;
+    internal WaitEnd EndOf(BlockedClient client)
+    {
+        var session = client.Session;
+        var mayTimeOut = client.Doubt is null;
+        if (client.End is not (WaitEnd.None or WaitEnd.Timeout))
+            return client.End;
+        if (client.End == WaitEnd.Timeout && mayTimeOut)
+            return WaitEnd.Timeout;
+        var isNodeClosed = session.Remote?.IsClosed ?? _server.Stopping;
+        if (session.IsGone || session.Closing || isNodeClosed)
+            return WaitEnd.Gone;
+        if (mayTimeOut && client.IsBlocked && client.DeadlineMs <= _replica.ElapsedMs)
+            return WaitEnd.Timeout;
+        return _server.Draining && session.Remote is null ? WaitEnd.Draining : WaitEnd.None;
+    }
 
     /// <summary>Queues a connection's command on this node.</summary>
     internal BlockedClient Wait(ClientSession session, Waiter waiter)

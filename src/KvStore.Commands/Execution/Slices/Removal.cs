@@ -31,6 +31,9 @@ internal abstract class Removal : IContinuation
     /// <inheritdoc/>
     public bool IsBlocked => false;
 
+    /// <inheritdoc/>
+    public Wait NextChange(Signals signals) => Lock;
+
     /// <summary>Writes the next deletions. True if they were the last.</summary>
     /// <param name="context">The command, with a reply that is not sent.</param>
     public abstract bool RemoveSlice(ref CommandContext context);

@@ -1,4 +1,5 @@
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 
 namespace KvStore.Commands.Execution.Slices;
 
@@ -13,4 +14,7 @@ public abstract class SlicedWork : IContinuation
 
     /// <inheritdoc/>
     public virtual bool IsBlocked => true;
+
+    /// <inheritdoc/>
+    public Wait? NextChange(Signals signals) => null;
 }

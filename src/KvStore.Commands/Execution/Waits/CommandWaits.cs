@@ -16,7 +16,7 @@ namespace KvStore.Commands.Execution.Waits;
 /// So it holds nothing meanwhile, and the first of these that applies is enough:
 /// <list type="number">
 /// <item>On its client's node, wherever it runs: CLIENT PAUSE, and a move of its slots.</item>
-/// <item>In its group: an eviction, then ReadIndex or whoever is using its keys.</item>
+/// <item>In its group: an eviction, whoever is using its keys, and on a follower a read barrier.</item>
 /// <item>Where it runs: its cold values. They come last, since they are kept only briefly.</item>
 /// </list>
 /// A call in a round never waits; its route has it handed back instead. Used on the store's turn.
@@ -27,7 +27,7 @@ internal sealed class CommandWaits(
     MoveWaits moves,
     RemovalQueue removals,
     WaitQueues waiters,
-    FollowerReads followerReads)
+    IReadBarrier indexReads)
 {
     private readonly Replica _replica = views.Replica;
     private readonly Sequencer _sequencer = views.Replica.Quorum.Sequencer;
@@ -39,6 +39,9 @@ internal sealed class CommandWaits(
 
     public ColdKeys ColdKeys { get; } = new(views.Replica.Cold);
 
+    /// <summary>The barrier of reads at level leader. It needs the links to other nodes, which set it.</summary>
+    public IReadBarrier LeaderReads { get; set; } = null!;
+
     /// <summary>False if no command at level leader can have to wait for a round.</summary>
     public bool MayAwaitRound => _sequencer.IsRecovering() || _sequencer.Undecided is not null;
 
@@ -49,23 +52,31 @@ internal sealed class CommandWaits(
             return pause.Hold(ref context);
         if (checks.Has(Checks.Routing) && moves.Holds(context.Spec, context.Arguments, context.Session))
             return moves.Hold(ref context);
-        if (route.IsInGroup && !checks.Has(Checks.Round))
-        {
-            if (checks.Has(Checks.Eviction) && Eviction.Decide(context.Spec, ref context) is { } evicting)
-                return evicting;
-            if (FindInGroup(route, checks, in context) is { } wait)
-                return context.Await(wait);
-        }
+        var mayWaitInGroup = route.IsInGroup && !checks.Has(Checks.Round);
+        if (mayWaitInGroup && HoldInGroup(route, checks, ref context) is { } held)
+            return held;
         if (checks.Has(Checks.Cold) && route.RunsHere && ForColdValues(batch, in context) is { } read)
             return context.Await(read);
         return null;
     }
 
-    private Wait? FindInGroup(Route route, Checks checks, ref readonly CommandContext context)
+    private Verdict? HoldInGroup(Route route, Checks checks, ref CommandContext context)
     {
-        if (route.Destination == Destination.AfterReadIndex)
-            return followerReads.WaitOf(context.Session);
-        // It waits for the rest on the leader, before its round.
+        if (checks.Has(Checks.Eviction) && Eviction.Decide(context.Spec, ref context) is { } evicting)
+            return evicting;
+        if (ForKeys(route, checks, in context) is { } wait)
+            return context.Await(wait);
+        return route.Destination switch
+        {
+            Destination.AfterBarrier => LeaderReads.Hold(ref context),
+            Destination.AfterReadIndex => indexReads.Hold(ref context),
+            _ => null,
+        };
+    }
+
+    private Wait? ForKeys(Route route, Checks checks, ref readonly CommandContext context)
+    {
+        // The leader waits for them, before a round or an answer to ReadIndex.
         if (route.Level > ConsistencyLevel.Leader)
             return null;
         if (checks.Has(Checks.Removal) && ForRemoval(in context) is { } removal)

@@ -15,10 +15,10 @@ public sealed class ReadyQueue
     private readonly Queue<Wait> _slices = new();
     private readonly List<Credit> _credits = [];
     private readonly HashSet<Condition> _conditions = [];
-
-    // The commands that have begun, and wait for a state that nobody reports: WAIT, SAVE, a query.
-    private readonly HashSet<ClientSession> _watched = [];
     private long _ticks;
+
+    /// <summary>The events that wake suspended commands. The owner raises <see cref="Signals.Replica"/>.</summary>
+    public Signals Signals { get; } = new();
 
     /// <summary>True if a batch was woken, or a credit has room for one.</summary>
     public bool HasWork => _ready.Count > 0 || (_credits.Count > 0 && _credits.Exists(static c => c.MayGrant));
@@ -37,22 +37,32 @@ public sealed class ReadyQueue
     {
         ArgumentNullException.ThrowIfNull(session);
         _parked.Add(session, resume);
-        if (session.Wait?.IsOver ?? session.Continuation?.IsOver ?? true)
+        if (session.Wait is not { } wait)
+            FollowContinuation(session);
+        else if (wait.IsOver)
             Wake(session);
-        else if (session.Wait is { } wait)
+        else
             Subscribe(session, wait);
-        else if (session.Continuation is not (BlockedClient or IRoutes))
-            _watched.Add(session);
+    }
+
+    /// <summary>Wakes a parked batch if its continuation has been ended early, or its connection is closing.</summary>
+    public void WakeIfEnded(ClientSession session)
+    {
+        ArgumentNullException.ThrowIfNull(session);
+        if (session.Wait is not null)
+            return;
+        // Its owner wakes a command that other nodes or the queues of keys know of.
+        if (session.Continuation is not { } continuation || continuation.NextChange(Signals) is null)
+            return;
+        if (session.Closing || continuation.IsOver)
+            Wake(session);
     }
 
     /// <summary>Has a connection's batch looked at again, if it is parked. It may still have to wait.</summary>
     public void Wake(ClientSession session)
     {
-        if (!_parked.Remove(session, out var resume))
-            return;
-        if (_watched.Count > 0)
-            _watched.Remove(session);
-        _ready.Enqueue(resume);
+        if (_parked.Remove(session, out var resume))
+            _ready.Enqueue(resume);
     }
 
     /// <summary>Gives every batch to its owner once more, which must fail it, because the store ends.</summary>
@@ -79,20 +89,21 @@ public sealed class ReadyQueue
         // A credit grants one claim at a time, because only a run shows how many bytes it takes.
         if (_ready.Count == 0 && _credits.Count > 0)
             _credits.RemoveAll(static credit => !credit.TryGrant() && credit.Waiting == 0);
-        if (_ready.Count == 0 && _conditions.Count + _watched.Count > 0)
-            TestConditions();
+        if (_ready.Count == 0 && _conditions.Count > 0)
+            _conditions.RemoveWhere(static condition => condition.Test());
         if (!_ready.TryDequeue(out var run))
             return false;
         run();
         return true;
     }
 
-    /// <summary>Has the reports show the waits that have lasted a whole tick.</summary>
+    /// <summary>Raises the signals, and has the reports show the waits that have lasted a whole tick.</summary>
     public void Tick()
     {
         foreach (var session in _parked.Keys)
             session.Wait?.IsSlow |= session.Wait.FirstTick < _ticks;
         _ticks++;
+        Signals.OnTick();
     }
 
     private void Subscribe(ClientSession session, Wait wait)
@@ -114,13 +125,27 @@ public sealed class ReadyQueue
             _slices.Enqueue(wait);
     }
 
-    private void TestConditions()
+    private void FollowContinuation(ClientSession session)
     {
-        _conditions.RemoveWhere(static condition => condition.Test());
-        foreach (var session in _watched)
+        if (session.Continuation is not { IsOver: false } continuation)
         {
-            if (session.Closing || session.Continuation is not { IsOver: false })
-                Wake(session);
+            Wake(session);
+            return;
         }
+        if (continuation.NextChange(Signals) is not { } change || session.WokenBy == change)
+            return;
+        session.WokenBy = change;
+        change.Then(() => OnChange(session, change));
+    }
+
+    private void OnChange(ClientSession session, Wait change)
+    {
+        var stillWaits = session.WokenBy == change && session.Wait is null && _parked.ContainsKey(session);
+        if (!stillWaits)
+            return;
+        if (session.Closing)
+            Wake(session);
+        else
+            FollowContinuation(session);
     }
 }

@@ -118,9 +118,10 @@ internal static class ClientCommands
             context.Reply.Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR"u8);
         else if (context.TryInteger(2, out var id))
         {
-            var waiting = context.Server.Clients.FirstOrDefault(c => c.Id == id)?.Continuation;
+            var client = context.Server.Clients.FirstOrDefault(c => c.Id == id);
             var withError = context.Count == 4 && context.Is(3, "ERROR"u8);
-            context.Reply.Integer(waiting?.TryEnd(withError) == true ? 1 : elsewhere);
+            var isUnblocked = client is not null && context.Blocked.TryUnblock(client, withError);
+            context.Reply.Integer(isUnblocked ? 1 : elsewhere);
         }
     }
 

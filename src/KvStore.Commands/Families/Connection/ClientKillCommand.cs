@@ -23,7 +23,7 @@ internal static class ClientKillCommand
                 continue;
             killed++;
             client.Closing = true;
-            client.Continuation?.TryEnd(withError: false);
+            context.Blocked.TryUnblock(client, withError: false);
             // This one gets its reply first.
             if (!ReferenceEquals(client, context.Session))
                 context.Server.Disconnect(client);

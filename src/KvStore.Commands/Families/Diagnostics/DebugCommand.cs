@@ -3,6 +3,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Families.Server;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 
 namespace KvStore.Commands.Families.Diagnostics;
 
@@ -91,5 +92,7 @@ internal static class DebugCommand
     private sealed record SleepWait(TimeProvider Time, long StartedAt, TimeSpan Duration) : IContinuation
     {
         public bool IsOver => Time.GetElapsedTime(StartedAt) >= Duration;
+
+        public Wait NextChange(Signals signals) => signals.Tick.Next;
     }
 }

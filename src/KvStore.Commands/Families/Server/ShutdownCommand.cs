@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Families.Server;
@@ -100,5 +101,7 @@ internal static class ShutdownCommand
         public bool HasFailed => Rdb?.FailedShutdowns > FailedBefore;
 
         public bool IsOver => Server.Stopping || HasFailed;
+
+        public Wait NextChange(Signals signals) => signals.Tick.Next;
     }
 }

@@ -1,6 +1,7 @@
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
+using KvStore.Core.Flow;
 
 namespace KvStore.Commands.Families.Server;
 
@@ -90,5 +91,7 @@ internal static class SnapshotCommands
     {
         public bool IsOver => Snapshots.Completed >= Completed
             && (Rdb is not { IsRequested: true } || Snapshots.Rdb!.State.Completed > Rdb.Completed);
+
+        public Wait NextChange(Signals signals) => signals.Replica.Next;
     }
 }

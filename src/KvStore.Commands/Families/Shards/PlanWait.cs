@@ -1,4 +1,5 @@
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 
@@ -42,6 +43,8 @@ internal sealed class PlanWait(Replica replica, SlotMap? planned, int entriesPer
         && map.Plan.EntriesPerSecond == entriesPerSecond
         && (map.Plan.Error.Length > 0
             || (planned is null ? map.Groups.All(static g => g.Target == g.Owned) : HasTargets(map, planned)));
+
+    public Wait NextChange(Signals signals) => signals.Replica.Next;
 
     public void Send()
     {

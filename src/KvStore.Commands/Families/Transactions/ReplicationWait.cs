@@ -1,4 +1,5 @@
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 
 namespace KvStore.Commands.Families.Transactions;
@@ -29,6 +30,9 @@ internal sealed class ReplicationWait(
         || replica.ElapsedMs >= _untilMs
         || isEnough()
         || !session.MayWait(_untilMs - replica.ElapsedMs);
+
+    /// <inheritdoc/>
+    public Wait NextChange(Signals signals) => signals.Replica.Next;
 
     /// <inheritdoc/>
     public bool TryEnd(bool withError)

@@ -3,6 +3,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Values;
 using KvStore.Commands.Views;
 using KvStore.Core;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Replication.Watching;
@@ -39,6 +40,9 @@ internal sealed class GroupWatch(WatchRequest request, Replica replica, IWatchLo
 
     /// <inheritdoc/>
     public bool TryEnd(bool withError) => request.TryEnd(withError);
+
+    /// <inheritdoc/>
+    public Wait NextChange(Signals signals) => signals.Replica.Next;
 
     /// <summary>Returns null if the command has been suspended, or answered with an error.</summary>
     public WatchPage? Continue(ref CommandContext context)

@@ -3,6 +3,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Remote.Caller;
 using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Sessions;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -34,6 +35,9 @@ internal sealed class WatchGather(WatchRequest request) : Gather, IContinuation
 
     /// <inheritdoc/>
     public bool TryEnd(bool withError) => request.TryEnd(withError);
+
+    /// <inheritdoc/>
+    public Wait NextChange(Signals signals) => signals.Replica.Next;
 
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)

@@ -254,7 +254,7 @@ public sealed class RemoteSession : IRemoteSession
             return;
         Session.IsGone |= why == Cancellation.Withdrawn;
         if (why != Cancellation.Withdrawn)
-            Session.Continuation?.TryEnd(withError: why == Cancellation.Error);
+            _blocked.TryUnblock(Session, withError: why == Cancellation.Error);
         else if (HasStarted)
             _blocked.Check(Session);
         else if (Commands.HasWrites && !Request.Value.IsRepeat)

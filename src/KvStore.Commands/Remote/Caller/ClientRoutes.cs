@@ -4,6 +4,7 @@ using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Remote.Links;
 using KvStore.Commands.Sessions;
 using KvStore.Core;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Protocol.Resp;
@@ -67,6 +68,9 @@ internal sealed class ClientRoutes(
 
     /// <inheritdoc/>
     public bool IsBlocked => Gather is { MayBlock: true };
+
+    /// <inheritdoc/>
+    public Wait? NextChange(Signals signals) => null;
 
     /// <summary>Whether another node has already answered a command of the batch.</summary>
     public bool HasAnswered(int command) => command < _replies.Length && !_replies[command].Bytes.IsEmpty;

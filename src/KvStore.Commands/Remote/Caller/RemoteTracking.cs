@@ -49,7 +49,7 @@ internal sealed class RemoteTracking(Groups groups, ClientTracking tracking, Tar
         return client;
     }
 
-    private sealed record Confirmation(ClientRoutes Client) : IContinuation
+    private sealed record Confirmation(ClientRoutes Client) : IAnnouncement
     {
         public bool IsOver => Client.Handles.TrueForAll(static h => h.IsClosed || h.UnconfirmedOptions == 0);
     }

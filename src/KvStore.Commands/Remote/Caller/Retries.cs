@@ -36,7 +36,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
 
     private readonly Groups _groups = replica.Groups;
     private readonly HashSet<IncarnationId> _offered = [];
-    private Wait? _next;
+    private readonly Signal _change = new("route");
     private long _changedAtMs;
     private long _leaderChanges;
 
@@ -129,8 +129,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     {
         _leaderChanges = replica.Leadership.Changes;
         _offered.Clear();
-        _next?.End();
-        _next = null;
+        _change.Raise();
     }
 
     private static string NoLeader(Target target) => target == Target.Round ? Errors.NoRound : Errors.NoLeader;
@@ -152,19 +151,19 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
 
     private Verdict Defer(ref CommandContext context)
     {
-        _next ??= new("route");
+        var next = _change.Next;
         if (!context.Spec.Has(CommandFlags.Blocking))
-            return context.Await(_next);
+            return context.Await(next);
 
         // It keeps its deadline, and may be withdrawn before the others go on.
-        var (session, own) = (context.Session, new Wait(_next.Reason));
+        var (session, own) = (context.Session, new Wait(next.Reason));
         var client = blocked.WaitElsewhere(session, own.End);
         own.Then(() =>
         {
             if (session.Continuation == client)
                 blocked.Wake(session);
         });
-        _next.Then(own.End);
+        next.Then(own.End);
         context.Suspend(client);
         return Verdict.Wait;
     }

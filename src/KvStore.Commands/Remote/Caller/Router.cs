@@ -29,8 +29,7 @@ internal sealed class Router(
     RequestWriter writer,
     PipelineSender pipelines,
     Scatterer scatterer,
-    NodeCalls nodeCalls,
-    LeaderBarriers barriers)
+    NodeCalls nodeCalls)
 {
     /// <summary>Ends a remote session's run before its current command. Its caller sends the rest elsewhere.</summary>
     public static Verdict HandBack(ref CommandContext context, bool needsLeader = false)
@@ -60,16 +59,13 @@ internal sealed class Router(
             return context.Await(new Condition("peers", () => announcement.IsOver));
 
         // A query is sent in parts even to one group, because its reply is made here, where its cursor stays.
-        var isSentQuery = spec.Has(CommandFlags.Query) && destination != Destination.AfterBarrier;
-        if (destination == Destination.Groups || isSentQuery)
+        if (destination == Destination.Groups || spec.Has(CommandFlags.Query))
             return ToGroups(batch, ref context);
 
         // This node's memory may have filled since the commands were queued.
         if (spec.Role == TransactionRole.Executes
             && authorization.RefusalOfTransaction(session.Transaction!) is { } refusal)
             return Verdict.Refuse(refusal, spec.Role);
-        if (destination == Destination.AfterBarrier)
-            return AwaitBarrier(ref context);
         var target = destination == Destination.Round ? Target.Round : Target.Leader;
         return Send(batch, replica.Groups.Name, target, ref context);
     }
@@ -80,28 +76,6 @@ internal sealed class Router(
         var client = targets.RoutesOf(context.Session);
         client.Gather = start.Gather;
         return scatterer.Continue(client, ref context);
-    }
-
-    private Verdict AwaitBarrier(ref CommandContext context)
-    {
-        var (session, own) = (context.Session, replica.Groups.Name);
-        var wait = session.Batch.Barrier as SharedBarrier;
-        if (wait is not { IsOver: false })
-        {
-            session.Batch.Barrier = null;
-            if (wait?.Failure is { } bounce)
-            {
-                var level = session.Levels.Of(context.Spec.KindOf(context.Arguments, session));
-                if (retries.AfterBounce(bounce, isOptional: level == ConsistencyLevel.One, ref context) is { } verdict)
-                    return verdict;
-            }
-
-            if (!targets.HasLeader(own, Target.Leader))
-                return retries.AwaitNode(own, Target.Leader, ref context);
-            wait = barriers.Join(session);
-        }
-
-        return context.Await(wait.Wait);
     }
 
     private Verdict ToGroups(CommandBatch batch, ref CommandContext context)
