@@ -1,5 +1,5 @@
 using KvStore.Client;
-using KvStore.Commands.Families.Administration;
+using KvStore.Commands.Values;
 using KvStore.Core.Backup;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
@@ -40,7 +40,7 @@ public sealed record RestoreTarget(Reply Node, RangeSet Ranges, string? Group)
 
     /// <summary>The error with which the node would refuse an entry for its size, or null.</summary>
     public string? RefusalOf(ReadOnlySpan<byte> name, int valueLength) =>
-        KvImportCommand.RefusalOf(name, valueLength, _limits);
+        ImportedEntry.RefusalOf(name, valueLength, _limits);
 
     /// <summary>Counts an entry. Returns the error with which the node would refuse it, or null.</summary>
     public string? Add(ReadOnlySpan<byte> name, int valueLength, bool hasExpiry)

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
-using KvStore.Commands.Families.HyperLogLogs;
+using KvStore.Commands.Values;
 
 namespace KvStore.Bloom;
 
@@ -14,8 +14,8 @@ internal readonly record struct RedisHash(ulong First, ulong Step)
     /// <summary>Hashes an item. Only old filters have hashes of 32 bits.</summary>
     public static RedisHash Of(ReadOnlySpan<byte> item, bool isWide)
     {
-        var first = isWide ? Registers.Hash(item, WideSeed) : Narrow(item, NarrowSeed);
-        return new(first, isWide ? Registers.Hash(item, first) : Narrow(item, (uint)first));
+        var first = isWide ? MurmurHash.Of(item, WideSeed) : Narrow(item, NarrowSeed);
+        return new(first, isWide ? MurmurHash.Of(item, first) : Narrow(item, (uint)first));
     }
 
     // Austin Appleby's MurmurHash2, which is in the public domain.

@@ -4,7 +4,6 @@ using KvStore.Backup;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
 using KvStore.Cli.Certificates;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Doctor;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Export;
@@ -16,6 +15,8 @@ using KvStore.Cli.Sessions;
 using KvStore.Cli.Shards;
 using KvStore.Cli.Verbs;
 using KvStore.Cli.Verify;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli;
 
@@ -46,7 +47,7 @@ internal static class KvCommand
     }
 
     /// <summary>Runs a command, a session or a verb, and returns the exit code.</summary>
-    public static async Task<int> RunAsync(CommandLine line, Terminal terminal)
+    private static async Task<int> RunAsync(CommandLine line, Terminal terminal)
     {
         try
         {

@@ -1,4 +1,3 @@
-using KvStore.Cli;
 using KvStore.Host.Configuration;
 using KvStore.Host.Lifetime;
 using KvStore.Host.Memory;
@@ -6,6 +5,7 @@ using KvStore.Host.Metrics;
 using KvStore.Host.RedisConf;
 using KvStore.Hosting.Configuration;
 using KvStore.Hosting.Startup;
+using KvStore.Migration;
 using KvStore.Node;
 using KvStore.Node.Disk;
 using KvStore.Node.Observation;

@@ -1,5 +1,6 @@
 using KvStore.Bloom;
 using KvStore.Commands.Execution;
+using KvStore.Serving;
 using KvStore.Sketches.CountMin;
 using KvStore.Sketches.Cuckoo;
 using KvStore.Sketches.Digests;

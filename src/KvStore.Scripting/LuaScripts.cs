@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
-using KvStore.Commands.Views;
 using KvStore.Core.Memory;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Sandbox;
+using KvStore.Serving.Views;
 
 namespace KvStore.Scripting;
 

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
@@ -11,6 +10,8 @@ using KvStore.Search.Language;
 using KvStore.Search.Live;
 using KvStore.Search.Model;
 using KvStore.Search.Queries;
+using KvStore.Serving.Forwarding.Caller.Splitting;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search;
 

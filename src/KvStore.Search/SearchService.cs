@@ -8,6 +8,7 @@ using KvStore.Search.Jobs;
 using KvStore.Search.Live;
 using KvStore.Search.Model;
 using KvStore.Search.Queries;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search;
 

@@ -20,10 +20,12 @@ public sealed partial class CommandNameTests
         RegexOptions.IgnorePatternWhitespace, Timeout.Infinite)]
     private static partial Regex TestOfName { get; }
 
-    [Fact]
-    public void The_request_path_never_tests_the_name_or_the_help_of_a_command()
+    [Theory]
+    [InlineData("KvStore.Commands")]
+    [InlineData("KvStore.Serving")]
+    public void The_request_path_never_tests_the_name_or_the_help_of_a_command(string project)
     {
-        var root = Path.Combine(Repository.Root, "src", "KvStore.Commands");
+        var root = Path.Combine(Repository.Root, "src", project);
 
         var offenders =
             from file in Repository.SourceFiles(root)

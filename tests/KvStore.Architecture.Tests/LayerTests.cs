@@ -8,7 +8,7 @@ public sealed class LayerTests
     private static readonly string[] BelowTheNode =
     [
         "KvStore.Commands", "KvStore.Core", "KvStore.Hocon", "KvStore.Loop", "KvStore.Protocol", "KvStore.Scripting",
-        "KvStore.Search", "KvStore.History", "KvStore.Modules",
+        "KvStore.Search", "KvStore.History", "KvStore.Modules", "KvStore.Serving",
     ];
 
     private static readonly Dictionary<string, string[]> AllowedReferences = new(StringComparer.Ordinal)
@@ -20,12 +20,15 @@ public sealed class LayerTests
         ["KvStore.Loop"] = [],
         ["KvStore.Protocol"] = ["KvStore.Core"],
         ["KvStore.Commands"] = ["KvStore.Core", "KvStore.Protocol"],
-        ["KvStore.Scripting"] = ["KvStore.Commands", "KvStore.Protocol"],
-        ["KvStore.Search"] = ["KvStore.Commands", "KvStore.Protocol"],
+        ["KvStore.DataTypes"] = ["KvStore.Commands"],
+        ["KvStore.Serving"] = ["KvStore.Commands", "KvStore.DataTypes"],
+        ["KvStore.Scripting"] = ["KvStore.Commands", "KvStore.Protocol", "KvStore.Serving"],
+        ["KvStore.Search"] = ["KvStore.Commands", "KvStore.Protocol", "KvStore.Serving"],
         ["KvStore.Bloom"] = ["KvStore.Commands"],
         ["KvStore.Sketches"] = ["KvStore.Commands"],
         ["KvStore.TimeSeries"] = ["KvStore.Commands"],
-        ["KvStore.Modules"] = ["KvStore.Bloom", "KvStore.Commands", "KvStore.Sketches", "KvStore.TimeSeries"],
+        ["KvStore.Modules"] =
+            ["KvStore.Bloom", "KvStore.Commands", "KvStore.Serving", "KvStore.Sketches", "KvStore.TimeSeries"],
         ["KvStore.Actors"] = ["KvStore.Hocon", "KvStore.Loop"],
         ["KvStore.Actors.Remoting"] = ["KvStore.Actors"],
         ["KvStore.Actors.Cluster"] = ["KvStore.Actors.Remoting"],
@@ -38,7 +41,7 @@ public sealed class LayerTests
         ["KvStore.Host"] =
         [
             "KvStore.Backup", "KvStore.Cli", "KvStore.Client", "KvStore.Engine", "KvStore.Hosting", "KvStore.Node",
-            "KvStore.S3",
+            "KvStore.Migration", "KvStore.S3",
         ],
         ["KvStore.Testing"] = ["KvStore.Engine", "KvStore.Hosting", "KvStore.Node"],
         ["KvStore.AkkaCoordination"] = ["KvStore.Client"],
@@ -50,9 +53,11 @@ public sealed class LayerTests
         ["KvStore.History"] = ["KvStore.Core"],
         ["KvStore.Backup"] = ["KvStore.Client", "KvStore.Commands", "KvStore.History"],
         ["KvStore.S3"] = ["KvStore.Backup"],
+        ["KvStore.Migration"] = ["KvStore.Backup", "KvStore.Client", "KvStore.Modules"],
         ["KvStore.Cli"] =
         [
             "KvStore.Backup", "KvStore.Client", "KvStore.Commands", "KvStore.Modules", "KvStore.Protocol", "KvStore.S3",
+            "KvStore.Migration",
         ],
     };
 
@@ -72,6 +77,8 @@ public sealed class LayerTests
     [InlineData("KvStore.Loop")]
     [InlineData("KvStore.Protocol")]
     [InlineData("KvStore.Commands")]
+    [InlineData("KvStore.DataTypes")]
+    [InlineData("KvStore.Serving")]
     [InlineData("KvStore.Actors")]
     [InlineData("KvStore.Actors.Remoting")]
     [InlineData("KvStore.Actors.Cluster")]
@@ -87,6 +94,8 @@ public sealed class LayerTests
     [InlineData("KvStore.Core")]
     [InlineData("KvStore.Protocol")]
     [InlineData("KvStore.Commands")]
+    [InlineData("KvStore.DataTypes")]
+    [InlineData("KvStore.Serving")]
     public void A_pure_layer_uses_no_tasks_sockets_or_files(string project)
     {
         var users = Project.Named(project).LoadTypes().That().HaveDependencyOnAny(
@@ -106,8 +115,25 @@ public sealed class LayerTests
     public void Commands_leave_the_effects_of_a_replica_to_the_node(string name)
     {
         var type = Project.Named("KvStore.Core").LoadTypes().GetTypes().Single(type => type.Name == name);
-        Names(Project.Named("KvStore.Commands").LoadTypes().That().HaveDependencyOnAny(type.FullName)).ShouldBeEmpty();
+        foreach (var project in (string[])["KvStore.Commands", "KvStore.DataTypes", "KvStore.Serving"])
+            Names(Project.Named(project).LoadTypes().That().HaveDependencyOnAny(type.FullName)).ShouldBeEmpty();
     }
+
+    [Theory]
+    [InlineData("KvStore.DataTypes")]
+    [InlineData("KvStore.Bloom")]
+    [InlineData("KvStore.Sketches")]
+    [InlineData("KvStore.TimeSeries")]
+    public void A_data_type_reaches_the_node_only_through_its_context(string project)
+    {
+        var users = Project.Named(project).LoadTypes().That().HaveDependencyOnAny(
+            "KvStore.Core.Replication.Replica", "KvStore.Commands.Execution.CommandHost");
+        Names(users).ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void The_server_uses_no_code_of_kv() =>
+        Names(Project.Named("KvStore.Host").LoadTypes().That().HaveDependencyOnAny("KvStore.Cli")).ShouldBeEmpty();
 
     // Checked in the source, because the compiled code always names one engine.
     [Theory]

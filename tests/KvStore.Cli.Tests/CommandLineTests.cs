@@ -1,6 +1,6 @@
 using System.Text;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Tests;
 

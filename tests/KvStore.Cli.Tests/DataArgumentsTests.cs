@@ -1,5 +1,5 @@
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Tests;
 

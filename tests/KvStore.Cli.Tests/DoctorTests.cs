@@ -1,7 +1,8 @@
 using System.Text.Json.Nodes;
 using KvStore.Cli.Doctor;
-using KvStore.Commands.Views;
 using KvStore.Commands.Views.Health;
+using KvStore.Serving.Views;
+using KvStore.Serving.Views.Health;
 
 namespace KvStore.Cli.Tests;
 

@@ -1,11 +1,11 @@
 using System.Text;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Cli.Tests;
 

@@ -2,11 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Reflection;
 using KvStore.Commands;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
-using KvStore.Commands.Messaging;
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core;
@@ -16,6 +12,12 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Dispatch;
+using KvStore.Serving.Messaging;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
+using KvStore.Serving.Users;
+using KvStore.Serving.Views;
 
 namespace KvStore.Cli.Tests;
 

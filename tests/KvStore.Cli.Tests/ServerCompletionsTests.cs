@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Cli.Arguments;
 using KvStore.Cli.Sessions;
+using KvStore.Migration.Connections;
 
 namespace KvStore.Cli.Tests;
 

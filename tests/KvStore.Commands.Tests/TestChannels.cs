@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Commands.Messaging;
-using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Messaging;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests;
 

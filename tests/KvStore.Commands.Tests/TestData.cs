@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests;
 

@@ -1,12 +1,12 @@
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Waits;
-using KvStore.Commands.Remote;
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Dispatch;
+using KvStore.Serving.Forwarding;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Waits;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests;
 

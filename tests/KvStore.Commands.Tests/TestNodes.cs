@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.TestKit;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests;
 

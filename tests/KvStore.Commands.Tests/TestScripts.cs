@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Sessions;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests;
 

@@ -1,4 +1,5 @@
 using KvStore.Commands.Views;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests;
 

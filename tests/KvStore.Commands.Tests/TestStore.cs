@@ -1,8 +1,5 @@
 using System.Text;
-using KvStore.Commands.Dispatch;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Slices;
-using KvStore.Commands.Messaging;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views;
@@ -12,6 +9,13 @@ using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Dispatch;
+using KvStore.Serving.Messaging;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Slices;
+using KvStore.Serving.Sessions;
+using KvStore.Serving.Users;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests;
 

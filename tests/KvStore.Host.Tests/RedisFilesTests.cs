@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Cli;
 using KvStore.Hosting;
 using KvStore.Hosting.Startup;
+using KvStore.Migration;
 using KvStore.Node;
 using KvStore.Node.Disk;
 

@@ -1,5 +1,5 @@
 using System.Runtime.Loader;
-using KvStore.Commands.Views;
+using KvStore.Serving.Views;
 
 namespace KvStore.Scripting.Tests;
 

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Scripting.Tests;
 

@@ -1,10 +1,11 @@
 using System.Buffers;
 using KvStore.Client;
 using KvStore.Commands;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Cluster;

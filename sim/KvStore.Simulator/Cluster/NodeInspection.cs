@@ -1,7 +1,4 @@
 using System.Runtime.CompilerServices;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Blocking;
-using KvStore.Commands.Execution.Waits;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Consensus;
@@ -13,6 +10,9 @@ using KvStore.Node.Replication;
 using KvStore.Node.Services;
 using KvStore.Node.Shards;
 using KvStore.Node.Store;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Blocking;
+using KvStore.Serving.Pipeline.Waits;
 
 namespace KvStore.Simulator.Cluster;
 

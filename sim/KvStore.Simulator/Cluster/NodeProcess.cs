@@ -1,9 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using KvStore.Actors.Remoting;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Blocking;
-using KvStore.Commands.Execution.Waits;
 using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
@@ -15,6 +12,9 @@ using KvStore.Node.Disk;
 using KvStore.Node.Log;
 using KvStore.Node.Services;
 using KvStore.Node.Store;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Blocking;
+using KvStore.Serving.Pipeline.Waits;
 using KvStore.Simulator.Runtime;
 
 namespace KvStore.Simulator.Cluster;

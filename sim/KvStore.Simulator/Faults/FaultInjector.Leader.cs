@@ -1,4 +1,4 @@
-using KvStore.Commands.Remote.Callee;
+using KvStore.Serving.Forwarding.Callee;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Plans;
 

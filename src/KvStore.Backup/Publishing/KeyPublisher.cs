@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using KvStore.Client;
-using KvStore.Commands.Families.Administration;
+using KvStore.Commands.Values;
 using KvStore.Core.Replication.Messages;
 
 namespace KvStore.Backup.Publishing;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Commands.Families.Administration;
+using KvStore.Commands.Values;
 using KvStore.Core.Storage;
 
 namespace KvStore.Backup.Publishing;

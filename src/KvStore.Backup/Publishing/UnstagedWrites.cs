@@ -1,5 +1,5 @@
 using KvStore.Client;
-using KvStore.Commands.Families.Administration;
+using KvStore.Commands.Values;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Backup.Publishing;

@@ -1,7 +1,7 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
 using KvStore.Backup.Publishing;
-using KvStore.Commands.Families.Administration;
+using KvStore.Commands.Values;
 using KvStore.Core;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication.Messages;

@@ -1,4 +1,5 @@
-using KvStore.Cli.Errors;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Arguments;
 

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Cli.Errors;
 using KvStore.Client;
 using KvStore.Commands;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Arguments;
 
@@ -12,32 +13,16 @@ namespace KvStore.Cli.Arguments;
 /// looks like. Or <c>kv cluster verb [ node ]</c>, or <c>kv verb { word }</c> for the data, with options anywhere,
 /// since nothing there belongs to the server.
 /// </summary>
-internal sealed record CommandLine
+internal sealed record CommandLine : ConnectOptions
 {
-    /// <summary>How long to wait for a connection, and for each reply.</summary>
-    public TimeSpan Timeout { get; private init; } = TimeSpan.FromSeconds(10);
-
     /// <summary>Print replies as JSON.</summary>
     public bool Json { get; private init; }
-
-    /// <summary>The level of the commands; null for the default of the user or the node.</summary>
-    public KvConsistency? Consistency { get; private init; }
 
     /// <summary>Only print the help.</summary>
     public bool Help { get; private init; }
 
     /// <summary>Only print the version.</summary>
     public bool Version { get; private init; }
-
-    /// <summary>Where to connect to.</summary>
-    public Endpoint? Endpoint
-    {
-        get => field is null ? null : field with { Access = Access };
-        private init;
-    }
-
-    /// <summary>How to get in there.</summary>
-    public AccessOptions Access { get; private init; } = new();
 
     /// <summary>The command; empty for an interactive session.</summary>
     public IReadOnlyList<byte[]> Command { get; private init; } = [];
@@ -47,13 +32,6 @@ internal sealed record CommandLine
 
     /// <summary>What to do with the data, instead of a command; null for one.</summary>
     public DataArguments? Data { get; private init; }
-
-    /// <summary>A verb that a server runs on itself, at its default level. A slow machine must not fail it.</summary>
-    public static CommandLine InProcess(Func<Stream> connect, params string[] words) => Parse(words) with
-    {
-        Access = new() { Password = null, Connect = connect },
-        Timeout = TimeSpan.FromMinutes(10),
-    };
 
     /// <summary>Reads the words behind <c>kv</c>.</summary>
     /// <exception cref="UsageException">The words make no sense.</exception>

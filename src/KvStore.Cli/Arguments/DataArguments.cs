@@ -1,5 +1,5 @@
 using System.Globalization;
-using KvStore.Cli.Errors;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Arguments;
 

@@ -1,4 +1,4 @@
-using KvStore.Cli.Errors;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Arguments;
 

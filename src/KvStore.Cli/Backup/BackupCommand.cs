@@ -1,10 +1,11 @@
 using KvStore.Backup;
 using KvStore.Backup.Storage;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Core.Backup;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Backup;
 
@@ -82,23 +83,5 @@ internal sealed class BackupCommand(CommandLine line, Terminal terminal)
             + (deletions > 0 ? $", deletions: {deletions}" : "")
             + (indexes > 0 ? $", indexes and aliases: {indexes}" : "")
             + (pins > 0 ? $", pins: {pins}" : "");
-    }
-}
-
-/// <summary>What time it is on the node, by whose clock keys expire.</summary>
-internal static class NodeClock
-{
-    /// <summary>Unix milliseconds.</summary>
-    public static async Task<long> AskAsync(NodeConnection connection)
-    {
-        var reply = await connection.SendAsync("TIME");
-        // An operator's user may have only the commands for the data.
-        if (reply.ToString().StartsWith("NOPERM", StringComparison.Ordinal)
-            && (await connection.SendAsync("KVDATA", "IMPORT", "CHECK")).Find("time") is { } time)
-            return time.Integer;
-        var parts = reply.IsError ? throw new RefusedException(reply) : reply.Array(2);
-        return long.TryParse(parts[0].ToString(), out var seconds) && long.TryParse(parts[1].ToString(), out var micros)
-            ? (seconds * 1000) + (micros / 1000)
-            : throw new NoConnectionException("invalid reply to TIME from the node");
     }
 }

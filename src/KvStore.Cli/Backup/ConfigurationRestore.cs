@@ -1,9 +1,9 @@
 using System.Text;
 using KvStore.Backup;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Backup;
 

@@ -4,6 +4,7 @@ using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Backup;
 

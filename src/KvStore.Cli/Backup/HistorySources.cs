@@ -3,10 +3,10 @@ using KvStore.Backup.Archive;
 using KvStore.Backup.Storage;
 using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.History;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Backup;
 

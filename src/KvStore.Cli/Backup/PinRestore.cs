@@ -1,11 +1,11 @@
 using KvStore.Backup.Publishing;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
 using KvStore.Cli.Shards;
 using KvStore.Core.Storage;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Backup;
 

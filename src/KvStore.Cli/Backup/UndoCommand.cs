@@ -2,10 +2,11 @@ using KvStore.Backup;
 using KvStore.Backup.Publishing;
 using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Backup;
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using KvStore.Commands.Views.Health;
+using KvStore.Serving.Views.Health;
 
 namespace KvStore.Cli.Doctor;
 

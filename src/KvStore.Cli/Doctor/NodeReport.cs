@@ -1,4 +1,4 @@
-using KvStore.Commands.Views.Health;
+using KvStore.Serving.Views.Health;
 
 namespace KvStore.Cli.Doctor;
 

@@ -1,10 +1,12 @@
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Export.Follow;
-using KvStore.Cli.Import.Redis;
 using KvStore.Cli.Printing;
 using KvStore.Core.Storage;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Export;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Export;
 
@@ -18,7 +20,7 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
     {
         var path = line.Data!.Words is [not "-" and var word] ? word : null;
         var only = line.Data.Number("--db");
-        var rdb = RdbOptions.Of(line.Data);
+        var rdb = RdbOptionsOf(line.Data);
         if (!line.Data.Options.Contains("--format") && Path.GetExtension(path) == ".rdb")
             terminal.WriteError("kv: writing JSON Lines; for an RDB file, add --format rdb");
         using var connection = await NodeConnection.OpenAsync(line);
@@ -87,4 +89,29 @@ internal sealed class ExportCommand(CommandLine line, Terminal terminal)
 
     private static string Stopped(string? path, IExport export) =>
         $"stopped after {Keys(export)}; {(path is null ? "the output is incomplete" : "no file was written")}";
+
+    // Null for JSON Lines.
+    private static RdbOptions? RdbOptionsOf(DataArguments data)
+    {
+        var (format, server) = (data.Options["--format"].LastOrDefault(), data.Options["--for"].LastOrDefault());
+        if (format is not (null or "jsonl" or "rdb"))
+            throw new UsageException($"--format takes jsonl or rdb, not '{format}'");
+        if (format != "rdb")
+        {
+            return (server is null ? data.Flags.FirstOrDefault() : "--for") is { } option
+                ? throw new UsageException($"{option} needs --format rdb")
+                : null;
+        }
+        var dialect = server switch
+        {
+            null or "redis-7.0" => RdbDialect.Redis70,
+            "redis-7.4" => RdbDialect.Redis74,
+            "redis-8.8" => RdbDialect.Redis88,
+            "valkey-9" => RdbDialect.Valkey9,
+            _ => throw new UsageException($"--for takes redis-7.0, redis-7.4, redis-8.8 or valkey-9, not '{server}'"),
+        };
+        var flags = data.Flags;
+        var hasModules = flags.Contains("--with-modules");
+        return new(dialect, hasModules || flags.Contains("--with-json"), !flags.Contains("--no-functions"), hasModules);
+    }
 }

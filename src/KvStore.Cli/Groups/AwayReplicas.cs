@@ -1,4 +1,4 @@
-using KvStore.Cli.Connections;
+using KvStore.Migration.Connections;
 
 namespace KvStore.Cli.Groups;
 

@@ -1,11 +1,11 @@
 using System.Text;
 using KvStore.Backup;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Errors;
 using KvStore.Client;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Groups;
 

@@ -1,8 +1,8 @@
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Records;
-using KvStore.Cli.Import.Redis;
-using KvStore.Cli.Import.Text;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Records;
+using KvStore.Migration.Import.Redis;
+using KvStore.Migration.Import.Text;
 
 namespace KvStore.Cli.Import;
 

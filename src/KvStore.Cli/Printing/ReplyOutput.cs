@@ -2,7 +2,7 @@ using System.Buffers;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
 using KvStore.Client;
-using KvStore.Commands.Dispatch;
+using KvStore.Serving.Dispatch;
 
 namespace KvStore.Cli.Printing;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using KvStore.Client;
+using KvStore.Migration.Errors;
 using KvStore.Protocol.Resp;
 using KvStore.Protocol.Text;
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Cli.Lines;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Printing;
 

@@ -1,5 +1,5 @@
-using KvStore.Cli.Connections;
 using KvStore.Client;
+using KvStore.Migration.Connections;
 
 namespace KvStore.Cli.Sessions;
 

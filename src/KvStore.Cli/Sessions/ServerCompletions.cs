@@ -1,9 +1,8 @@
 using System.Text;
-using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Errors;
 using KvStore.Cli.Lines;
 using KvStore.Client;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Cli.Sessions;

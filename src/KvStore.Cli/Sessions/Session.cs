@@ -1,10 +1,11 @@
 using System.Text;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Lines;
 using KvStore.Cli.Printing;
 using KvStore.Client;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Cli.Sessions;

@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Cli.Connections;
 using KvStore.Client;
+using KvStore.Migration.Connections;
 
 namespace KvStore.Cli.Shards;
 

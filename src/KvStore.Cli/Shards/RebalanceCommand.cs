@@ -1,11 +1,12 @@
 using System.Globalization;
 using System.Text;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Commands.Views.Settings;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Shards;
 

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
+using KvStore.Migration.Connections;
 
 namespace KvStore.Cli.Verbs;
 

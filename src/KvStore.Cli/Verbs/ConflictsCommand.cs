@@ -1,11 +1,12 @@
 using System.Globalization;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Client;
-using KvStore.Commands.Families.Json;
 using KvStore.Core.Storage;
+using KvStore.DataTypes.Json;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Cli.Verbs;

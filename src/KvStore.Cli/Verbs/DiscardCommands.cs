@@ -1,9 +1,10 @@
 using System.Text;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.Cli.Printing;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Verbs;
 

@@ -1,6 +1,6 @@
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
 using KvStore.Client;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Verbs;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Errors;
 using KvStore.Cli.Printing;
 using KvStore.Cli.Sessions;
 using KvStore.Client;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Verbs;
 

@@ -1,8 +1,7 @@
-using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Errors;
 using KvStore.Cli.Groups;
 using KvStore.Client;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Verify;
 
@@ -32,7 +31,7 @@ internal sealed class VerifiedNode(string name, string endpoint, AccessOptions a
             if (Endpoint.Length == 0)
                 throw new NoConnectionException("its client address is unknown");
             _connection ??= await (listed?.ConnectAsync(access, timeout) ?? NodeConnection.OpenAsync(
-                Arguments.Endpoint.Take([Endpoint], out _) with { Access = access }, timeout));
+                Migration.Connections.Endpoint.Take([Endpoint], out _) with { Access = access }, timeout));
             Digest = await _connection.AskAsync("KVDATA", "DIGEST");
             Name = Digest.Text("name");
             Problem = Digest.Number("ready") != 0 ? null : "it is loading";

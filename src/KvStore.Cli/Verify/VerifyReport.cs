@@ -2,8 +2,8 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Printing;
+using KvStore.Migration.Connections;
 using KvStore.Protocol.Text;
 
 namespace KvStore.Cli.Verify;

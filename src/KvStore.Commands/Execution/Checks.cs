@@ -1,7 +1,7 @@
 namespace KvStore.Commands.Execution;
 
 /// <summary>
-/// The checks that apply to a command, from <see cref="Admission.ChecksFor"/>. A check runs only under its flag, so a
+/// The checks that apply to a command, from <c>Admission.ChecksFor</c>. A check runs only under its flag, so a
 /// command without any can run at once, as most calls of GET and SET do.
 /// </summary>
 [Flags]

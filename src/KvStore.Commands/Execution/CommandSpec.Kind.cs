@@ -15,27 +15,6 @@ public sealed partial class CommandSpec
     internal CallKind KindOf(in RequestArguments arguments) =>
         IsConditional?.Invoke(arguments) == true ? CallKind.ReadModifyWrite : _kind;
 
-    /// <summary>The kind of a connection's next call. That of EXEC depends on what was queued.</summary>
-    internal CallKind KindOf(in RequestArguments arguments, ClientSession session)
-    {
-        if (Role == TransactionRole.Executes)
-            return KindOfTransaction(session);
-        // WATCH inside MULTI is an error on any node.
-        if (Has(CommandFlags.Watches) && session.Transaction is not null)
-            return CallKind.Local;
-        return KindOf(arguments);
-    }
-
-    private static CallKind KindOfTransaction(ClientSession session)
-    {
-        // An error on any node.
-        if (session.Transaction is not { IsAborted: false } transaction)
-            return CallKind.Local;
-        // Even one that only reads must run where its watch is.
-        var hasRemoteWatch = session.Watch is { RemoteNumber: > 0 };
-        return CallKinds.OfTransaction(transaction.MayWrite || hasRemoteWatch, transaction.HasOrderedRead);
-    }
-
     private CallKind FindKind()
     {
         if (ExecutesOthers || Has(CommandFlags.Watches))

@@ -43,7 +43,7 @@ internal enum CommandTraits : long
     /// <summary>It changes the node itself, so an operator must wait for the stored users throughout a load.</summary>
     NeedsStoredUsers = 1L << 11,
 
-    /// <summary>Tools need it to report that the node is loading, and it shows no keys. It waits for no users.</summary>
+    /// <summary>Tools need it to see that the node is loading. It shows no keys, and waits for no users.</summary>
     ReportsLoading = 1L << 12,
 
     /// <summary>It may end a load that never ends by itself, so it waits only until the users are confirmed.</summary>
@@ -57,7 +57,7 @@ internal enum CommandTraits : long
 
     // Where does it run?
 
-    /// <summary>No follower can answer it linearizably: it needs the leader's clock, or keys that it does not name.</summary>
+    /// <summary>No follower answers it linearizably: it needs the leader's clock, or keys that it finds.</summary>
     ReadsOnLeader = 1L << 20,
 
     /// <summary>KVCLUSTER ON may run it: it is about one node, and leaves no state in its connection.</summary>
@@ -75,7 +75,7 @@ internal enum CommandTraits : long
     /// <summary>In a transaction, it runs on the node with the data, although it neither reads nor writes.</summary>
     RunsWithData = 1L << 25,
 
-    /// <summary>It may let other clients go on, so a pipeline sends it after its earlier writes to other groups.</summary>
+    /// <summary>It may let other clients go on, so it follows its pipeline's earlier writes to other groups.</summary>
     HandsOver = 1L << 26,
 
     /// <summary>It may change the version of RESP.</summary>
@@ -92,7 +92,7 @@ internal enum CommandTraits : long
     /// <summary>CLIENT PAUSE WRITE holds it, because in Redis this read may write.</summary>
     MayReplicate = 1L << 33,
 
-    /// <summary>It takes an element although it may add data, so clients that are blocked on its key go first.</summary>
+    /// <summary>It takes an element although it may add data, so clients blocked on its key go first.</summary>
     TakesElement = 1L << 34,
 
     /// <summary>Clients that are blocked on its key do not go first.</summary>

@@ -1,4 +1,3 @@
-using System.Text;
 using KvStore.Commands.Execution.Slices;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -57,9 +56,9 @@ internal static class KeyCounting
         foreach (var i in context.Spec.KeysIn(context.Arguments))
         {
             if (context.Keyspace.TypeOf(context[i]) != KeyType.None)
-                context.Counters.Hits++;
+                context.Lookups.Hits++;
             else
-                context.Counters.Misses++;
+                context.Lookups.Misses++;
         }
     }
 }
@@ -69,7 +68,7 @@ internal static class NoTouch
 {
     public static CommandMethod Around(CommandMethod method) => (ref CommandContext context) =>
     {
-        var data = context.Replica.Data;
+        var data = context.Host.Replica.Data;
         (var ignored, data.IgnoresUses) = (data.IgnoresUses, true);
         try
         {
@@ -106,7 +105,7 @@ internal static class AtomicWrites
 {
     public static CommandMethod Around(CommandMethod method) => (ref CommandContext context) =>
     {
-        var data = context.Replica.Data;
+        var data = context.Host.Replica.Data;
         var hasBegun = data.Scope.TryBeginCommand();
         try
         {
@@ -123,24 +122,12 @@ internal static class AtomicWrites
 /// <summary>Logs who ran a call that is <see cref="CommandTraits.Audited"/>.</summary>
 internal static class Audit
 {
-    private const int MaxCharacters = 400;
-
     public static CommandMethod After(CommandMethod method) => (ref CommandContext context) =>
     {
         method(ref context);
         // The method of a command that has begun a removal does not run again.
-        var isLastRun = !context.IsSuspended || context.Session.Continuation is Removal;
+        var isLastRun = !context.IsSuspended || context.Client.Continuation is Removal;
         if (isLastRun && context.Spec.Has(CommandTraits.Audited, context.Arguments))
-            context.Server.OnAdministered(context.Session, Describe(in context));
+            context.Host.Audit(in context);
     };
-
-    private static string Describe(ref readonly CommandContext context)
-    {
-        var text = new StringBuilder(context.Spec.Name.Replace('|', ' ').ToUpperInvariant());
-        // The first argument says what it is about: a user, a setting, a node.
-        var first = context.Spec.IsSubcommand ? 2 : 1;
-        for (var i = first; i < context.Count; i++)
-            text.Append(' ').Append(i > first && SlowCommand.IsSecret(in context, i) ? "(redacted)" : context.Text(i));
-        return text.Length <= MaxCharacters ? text.ToString() : text.ToString(0, MaxCharacters) + "…";
-    }
 }

@@ -39,7 +39,7 @@ public sealed class User
     /// <summary>Whether there is nothing to ask before a command of it is executed.</summary>
     public bool MayDoAll { get; private set; }
 
-    /// <summary>True for a <see cref="NodeJob"/>, which may use the commands that are disabled or renamed.</summary>
+    /// <summary>True for a job of the node, which may use the commands that are disabled or renamed.</summary>
     internal bool IsJob { get; init; }
 
     /// <summary>Its name and its rules without passwords, as they are sent to the leader.</summary>

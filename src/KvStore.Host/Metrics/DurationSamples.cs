@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Node.Observation;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Host.Metrics;
 

@@ -1,5 +1,5 @@
 using KvStore.Commands;
-using KvStore.Commands.Users;
+using KvStore.Serving.Users;
 
 namespace KvStore.Host.RedisConf;
 

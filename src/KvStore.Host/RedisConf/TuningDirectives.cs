@@ -1,5 +1,5 @@
-using KvStore.Commands.Execution;
 using KvStore.Core.Storage;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Host.RedisConf;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using KvStore.Client;
-using KvStore.Commands.Views.Health;
 using KvStore.Node;
+using KvStore.Serving.Views.Health;
 
 namespace KvStore.Hosting.Backups;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using KvStore.Commands.Views.Statistics;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Hosting.Web;
 

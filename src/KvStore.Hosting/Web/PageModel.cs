@@ -1,5 +1,6 @@
 using KvStore.Commands.Views.Statistics;
 using KvStore.Node.Observation;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Hosting.Web;
 

@@ -1,4 +1,4 @@
-using KvStore.Commands.Sessions;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Clients;
 

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Clients;
 

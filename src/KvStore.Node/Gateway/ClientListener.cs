@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
-using KvStore.Commands.Sessions;
 using KvStore.Engine;
 using KvStore.Loop;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Gateway;
 

@@ -1,9 +1,9 @@
 using System.Runtime.ExceptionServices;
 using KvStore.Commands;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Gateway;
 

@@ -1,7 +1,8 @@
-using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Blocking;
 using KvStore.Commands.Sessions;
 using KvStore.Node.Clients;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Blocking;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Gateway;
 

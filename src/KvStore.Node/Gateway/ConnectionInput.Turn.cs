@@ -1,7 +1,7 @@
-using KvStore.Commands.Sessions;
 using KvStore.Core.Flow;
 using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Gateway;
 

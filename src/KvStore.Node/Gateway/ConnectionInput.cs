@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Gateway;
 

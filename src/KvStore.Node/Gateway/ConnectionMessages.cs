@@ -1,4 +1,4 @@
-using KvStore.Commands.Execution;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Gateway;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using KvStore.Commands.Sessions;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Gateway;
 
@@ -38,7 +38,7 @@ internal sealed record ClientConnected(
     /// <summary>True if it came to the port on which the node answers as Redis Sentinel.</summary>
     public bool IsToSentinel { get; init; }
 
-    /// <inheritdoc cref="Commands.Sessions.ClientSession.PortShift"/>
+    /// <inheritdoc cref="Serving.Sessions.ClientSession.PortShift"/>
     public int PortShift { get; init; }
 
     /// <summary>Set if the node itself is the client.</summary>

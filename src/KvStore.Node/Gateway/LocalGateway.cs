@@ -2,8 +2,8 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using KvStore.Commands.Sessions;
 using KvStore.Node.Observation;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Gateway;
 

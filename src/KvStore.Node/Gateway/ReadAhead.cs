@@ -1,5 +1,5 @@
-using KvStore.Commands.Execution;
 using KvStore.Core.Flow;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Gateway;
 

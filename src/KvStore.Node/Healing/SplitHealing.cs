@@ -1,7 +1,7 @@
-using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine.Seam;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Healing;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Engine.Seam;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Healing;
 

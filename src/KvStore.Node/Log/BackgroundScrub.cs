@@ -4,6 +4,7 @@ using KvStore.Core.Log.Scrubbing;
 using KvStore.Core.Replication;
 using KvStore.Node.Disk;
 using KvStore.Node.Reporting;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 

@@ -1,6 +1,7 @@
 using KvStore.Commands.Views;
 using KvStore.Core.Log;
 using KvStore.Core.Replication.Entries;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 

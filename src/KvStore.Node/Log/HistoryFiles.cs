@@ -1,7 +1,7 @@
-using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Log;
 using KvStore.Node.Disk;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 

@@ -4,6 +4,7 @@ using KvStore.Core.Log.Retention;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Node.Disk;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 

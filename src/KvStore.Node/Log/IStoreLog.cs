@@ -1,6 +1,7 @@
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 

@@ -5,6 +5,7 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
 using KvStore.Node.Reporting;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 

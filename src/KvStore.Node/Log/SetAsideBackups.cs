@@ -1,4 +1,3 @@
-using KvStore.Commands.Views;
 using KvStore.Commands.Views.Health;
 using KvStore.Core.Backup;
 using KvStore.Core.Log;
@@ -7,6 +6,7 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Returning;
 using KvStore.Node.Polling;
 using KvStore.Node.Reporting;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 

@@ -1,10 +1,10 @@
-using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Flow;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Storage.Cold;
 using KvStore.Node.Reporting;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Node.Log;
 

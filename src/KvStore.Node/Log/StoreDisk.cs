@@ -6,6 +6,7 @@ using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
 using KvStore.Node.Polling;
 using KvStore.Node.Reporting;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Views;
 using KvStore.Core.Log;
 using KvStore.Core.Replication.Watching;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Log;
 

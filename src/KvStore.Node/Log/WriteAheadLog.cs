@@ -1,9 +1,9 @@
-using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Log;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Health;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Node.Disk;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Node.Log;
 

@@ -1,5 +1,5 @@
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Tiering;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Observation;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Execution;
 using KvStore.Commands.Views.Health;
 using KvStore.Core.Replication.Writes;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Observation;
 

@@ -1,7 +1,7 @@
-using KvStore.Commands.Messaging;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Shards;
+using KvStore.Serving.Messaging;
 
 namespace KvStore.Node.PubSub;
 

@@ -1,11 +1,11 @@
-using KvStore.Commands.Messaging;
-using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Reporting;
 using KvStore.Node.Shards;
 using KvStore.Protocol.Peer;
+using KvStore.Serving.Messaging;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.PubSub;
 

@@ -1,8 +1,8 @@
-using KvStore.Commands.Execution;
 using KvStore.Node.Disk;
 using KvStore.Node.Polling;
 using KvStore.Search;
 using KvStore.Search.Jobs;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Search;
 

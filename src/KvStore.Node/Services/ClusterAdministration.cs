@@ -1,5 +1,5 @@
-using KvStore.Commands.Views;
 using KvStore.Node.Healing;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Services;
 

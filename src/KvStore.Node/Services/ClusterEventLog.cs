@@ -1,4 +1,4 @@
-using KvStore.Commands.Views;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Services;
 

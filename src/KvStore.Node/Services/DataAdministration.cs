@@ -1,9 +1,9 @@
-using KvStore.Commands.Views;
 using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Shards;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Services;
 

@@ -3,6 +3,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 using KvStore.Core.Replication;
 using KvStore.Node.Reporting;
+using KvStore.Serving.Users;
 
 namespace KvStore.Node.Services;
 

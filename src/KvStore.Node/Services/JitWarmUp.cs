@@ -1,13 +1,13 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Protocol.Peer;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Dispatch;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Services;
 

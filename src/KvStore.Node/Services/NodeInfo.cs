@@ -1,7 +1,4 @@
 using System.Reflection;
-using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
-using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication;
 using KvStore.Engine;
 using KvStore.Engine.Seam;
@@ -11,6 +8,9 @@ using KvStore.Node.Log;
 using KvStore.Node.Observation;
 using KvStore.Node.Reporting;
 using KvStore.Node.Shards;
+using KvStore.Serving.Sessions;
+using KvStore.Serving.Views;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Node.Services;
 

@@ -1,10 +1,4 @@
 using KvStore.Commands;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Messaging;
-using KvStore.Commands.Users;
-using KvStore.Commands.Views;
-using KvStore.Commands.Views.Settings;
-using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Clients;
@@ -15,6 +9,12 @@ using KvStore.Node.Reporting;
 using KvStore.Node.Search;
 using KvStore.Node.Shards;
 using KvStore.Scripting;
+using KvStore.Serving.Messaging;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Users;
+using KvStore.Serving.Views;
+using KvStore.Serving.Views.Settings;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Node.Services;
 

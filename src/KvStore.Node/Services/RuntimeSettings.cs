@@ -1,9 +1,9 @@
-using KvStore.Commands.Messaging;
 using KvStore.Commands.Views.Settings;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Clients;
 using KvStore.Node.Disk;
+using KvStore.Serving.Messaging;
 
 namespace KvStore.Node.Services;
 

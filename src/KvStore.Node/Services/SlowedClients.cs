@@ -1,10 +1,10 @@
-using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Waits;
-using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core.Flow;
 using KvStore.Node.Clients;
 using KvStore.Node.Observation;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Waits;
+using KvStore.Serving.Sessions;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Services;
 

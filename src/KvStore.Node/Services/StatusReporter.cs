@@ -1,5 +1,3 @@
-using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
 using KvStore.Commands.Views.Shards;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
@@ -8,6 +6,8 @@ using KvStore.Engine;
 using KvStore.Node.Clients;
 using KvStore.Node.Healing;
 using KvStore.Node.Observation;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Services;
 

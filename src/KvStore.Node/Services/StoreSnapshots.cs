@@ -1,5 +1,6 @@
 using KvStore.Commands.Views;
 using KvStore.Node.Log;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Services;
 

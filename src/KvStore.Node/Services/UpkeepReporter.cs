@@ -1,10 +1,10 @@
-using KvStore.Commands.Views;
-using KvStore.Commands.Views.Health;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Disk;
 using KvStore.Node.Observation;
+using KvStore.Serving.Views;
+using KvStore.Serving.Views.Health;
 
 namespace KvStore.Node.Services;
 

@@ -2,6 +2,7 @@ using KvStore.Commands;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
+using KvStore.Serving.Users;
 
 namespace KvStore.Node;
 

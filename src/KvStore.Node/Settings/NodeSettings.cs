@@ -1,5 +1,4 @@
 using KvStore.Commands;
-using KvStore.Commands.Execution.Tracking;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 using KvStore.Commands.Views;
@@ -9,6 +8,7 @@ using KvStore.Core.Storage;
 using KvStore.Node.Disk;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Sandbox;
+using KvStore.Serving.Pipeline.Tracking;
 
 namespace KvStore.Node;
 

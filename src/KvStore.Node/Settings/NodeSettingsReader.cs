@@ -1,5 +1,4 @@
 using System.Net;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Consistency;
@@ -12,6 +11,7 @@ using KvStore.Node.Disk;
 using KvStore.Protocol.Peer;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Sandbox;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node;
 

@@ -1,10 +1,10 @@
-using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Node.Replication;
 using KvStore.Protocol.Peer;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Shards;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Context;
 using KvStore.Node.Clients;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Shards;
 

@@ -1,4 +1,3 @@
-using KvStore.Commands.Remote;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
@@ -8,6 +7,7 @@ using KvStore.Node.Log;
 using KvStore.Node.Polling;
 using KvStore.Node.Replication;
 using KvStore.Node.Reporting;
+using KvStore.Serving.Forwarding;
 
 namespace KvStore.Node.Shards;
 

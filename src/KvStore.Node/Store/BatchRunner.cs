@@ -1,16 +1,16 @@
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Blocking;
-using KvStore.Commands.Execution.Slices;
-using KvStore.Commands.Execution.Tracking;
-using KvStore.Commands.Execution.Waits;
-using KvStore.Commands.Messaging;
-using KvStore.Commands.Remote;
 using KvStore.Core.Replication.Messages;
 using KvStore.Loop;
 using KvStore.Node.Clients;
 using KvStore.Node.Polling;
 using KvStore.Node.Shards;
+using KvStore.Serving.Dispatch;
+using KvStore.Serving.Forwarding;
+using KvStore.Serving.Messaging;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Blocking;
+using KvStore.Serving.Pipeline.Slices;
+using KvStore.Serving.Pipeline.Tracking;
+using KvStore.Serving.Pipeline.Waits;
 
 namespace KvStore.Node.Store;
 

@@ -1,10 +1,10 @@
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Messages;
 using KvStore.Engine;
 using KvStore.Node.Clients;
 using KvStore.Node.Replication;
 using KvStore.Node.Shards;
+using KvStore.Serving.Dispatch;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Store;
 

@@ -1,7 +1,7 @@
-using KvStore.Commands.Execution;
-using KvStore.Commands.Remote.Callee;
-using KvStore.Commands.Sessions;
 using KvStore.Node.Clients;
+using KvStore.Serving.Forwarding.Callee;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Store;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using KvStore.Commands.Views;
+using KvStore.Serving.Views;
 
 namespace KvStore.Scripting.Native;
 

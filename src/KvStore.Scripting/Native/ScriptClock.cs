@@ -1,5 +1,5 @@
 using System.Runtime.ExceptionServices;
-using KvStore.Commands.Views;
+using KvStore.Serving.Views;
 
 namespace KvStore.Scripting.Native;
 

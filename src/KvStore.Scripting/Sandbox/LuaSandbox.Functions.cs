@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Native;
+using KvStore.Serving.Views;
 
 namespace KvStore.Scripting.Sandbox;
 

@@ -1,10 +1,10 @@
 using System.Text;
-using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Json;
 using KvStore.Scripting.Native;
 using KvStore.Scripting.Patterns;
 using KvStore.Scripting.Values;
+using KvStore.Serving.Views;
 
 namespace KvStore.Scripting.Sandbox;
 

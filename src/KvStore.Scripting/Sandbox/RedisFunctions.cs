@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
-using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting.Native;
 using KvStore.Scripting.Values;
+using KvStore.Serving.Views;
 
 namespace KvStore.Scripting.Sandbox;
 

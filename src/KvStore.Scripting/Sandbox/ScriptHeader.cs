@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.Views;
+using KvStore.Serving.Views;
 
 namespace KvStore.Scripting.Sandbox;
 

@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Model;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search.Aggregation;
 

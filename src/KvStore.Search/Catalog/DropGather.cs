@@ -1,11 +1,12 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Remote.Caller;
-using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Model;
+using KvStore.Serving.Forwarding.Caller;
+using KvStore.Serving.Forwarding.Caller.Splitting;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search.Catalog;
 

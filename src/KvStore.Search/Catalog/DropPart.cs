@@ -6,6 +6,7 @@ using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Documents;
 using KvStore.Search.Model;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search.Catalog;
 

@@ -3,6 +3,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Values;
 using KvStore.Search.Model;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search.Catalog;
 

@@ -1,11 +1,12 @@
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Core.Backup;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Search.Language;
 using KvStore.Search.Model;
+using KvStore.Serving.Forwarding.Caller.Splitting;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search.Catalog;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Families.Geo;
 using KvStore.Commands.Values;
 using KvStore.Commands.Values.Json;
+using KvStore.DataTypes.Geo;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Documents;

@@ -5,7 +5,8 @@ using KvStore.Core.Replication.Writes;
 using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
 using KvStore.Search.Model;
-using JsonDocuments = KvStore.Commands.Families.Json.Documents;
+using KvStore.Serving.Views;
+using JsonDocuments = KvStore.DataTypes.Json.Documents;
 
 namespace KvStore.Search.Documents;
 

@@ -1,4 +1,4 @@
-using KvStore.Commands.Families.Geo;
+using KvStore.DataTypes.Geo;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Expressions;

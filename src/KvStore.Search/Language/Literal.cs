@@ -1,5 +1,5 @@
 using System.Globalization;
-using KvStore.Commands.Families.Geo;
+using KvStore.DataTypes.Geo;
 using KvStore.Search.Model;
 
 namespace KvStore.Search.Language;

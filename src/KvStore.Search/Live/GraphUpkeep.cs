@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using KvStore.Commands.Views;
 using KvStore.Search.Catalog;
 using KvStore.Search.Jobs;
 using KvStore.Search.Model;
 using KvStore.Search.Vectors;
+using KvStore.Serving.Views;
 
 namespace KvStore.Search.Live;
 

@@ -3,6 +3,7 @@ using KvStore.Core.Replication.Tiering;
 using KvStore.Core.Replication.Writes;
 using KvStore.Search.Catalog;
 using KvStore.Search.Jobs;
+using KvStore.Serving.Views;
 
 namespace KvStore.Search.Live;
 

@@ -5,6 +5,7 @@ using KvStore.Core.Storage;
 using KvStore.Search.Catalog;
 using KvStore.Search.Jobs;
 using KvStore.Search.Model;
+using KvStore.Serving.Views;
 
 namespace KvStore.Search.Live;
 

@@ -1,10 +1,11 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Remote.Caller;
-using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Flow;
 using KvStore.Core.Replication.Messages;
 using KvStore.Search.Aggregation;
+using KvStore.Serving.Forwarding.Caller;
+using KvStore.Serving.Forwarding.Caller.Splitting;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search.Queries;
 

@@ -6,6 +6,7 @@ using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Jobs;
 using KvStore.Search.Model;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Search.Queries;
 

@@ -1,10 +1,10 @@
 using System.Text;
-using KvStore.Commands.Remote.Caller.Splitting;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Aggregation;
 using KvStore.Search.Model;
+using KvStore.Serving.Forwarding.Caller.Splitting;
 
 namespace KvStore.Search.Queries;
 

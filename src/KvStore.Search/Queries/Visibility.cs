@@ -1,6 +1,7 @@
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Values;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search.Queries;
 

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using KvStore.Commands.Families.HyperLogLogs;
+using KvStore.Commands.Values;
 
 namespace KvStore.Sketches.Cuckoo;
 
@@ -14,7 +14,7 @@ internal readonly record struct Fingerprint(byte Value, ulong Hash)
 
     public static Fingerprint Of(ReadOnlySpan<byte> item)
     {
-        var hash = Registers.Hash(item, seed: 0);
+        var hash = MurmurHash.Of(item, seed: 0);
         return new((byte)((hash % 255) + 1), hash);
     }
 }

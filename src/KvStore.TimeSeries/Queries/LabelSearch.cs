@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
-using KvStore.Commands.Users;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -41,13 +40,13 @@ internal sealed class LabelSearch(LabelQuery query, SteppedRead read)
     {
         if (SteppedRead.TryResume(ref context) || LabelQuery.Of(in context) is not { } query)
             return;
-        var (keyspace, placement, replica) = (context.Keyspace, context.Placement, context.Replica);
-        var (mayRead, isPart) = (FoundKeys.ReadableIn(in context), context.IsPart);
+        var (keyspace, replica) = (context.Keyspace, context.Facts);
+        var (mayRead, isPart) = (context.ReadableKeys(), context.IsPart);
         SteppedRead.Start(ref context, read =>
         {
             var search = new LabelSearch(query, read);
             read.Hold(query.SizeBytes);
-            return search.Scan(keyspace, mayRead, series => new Compactions(series, placement, replica).Latest())
+            return search.Scan(keyspace, mayRead, series => new Compactions(series, replica).Latest())
                 .Concat(isPart ? search.WritePart() : search.Write());
         });
     }

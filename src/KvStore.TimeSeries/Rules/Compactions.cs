@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
+using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.TimeSeries.Storage;
 
@@ -10,12 +10,11 @@ namespace KvStore.TimeSeries.Rules;
 /// Applies the rules of a series. A rule counts only while its two series name each other, so deleting or copying a
 /// key needs no hook. It rests while the two could be in different groups.
 /// </summary>
-internal sealed class Compactions(Series source, Placement placement, Core.Replication.Replica replica)
+internal sealed class Compactions(Series source, ReplicaFacts replica)
 {
     public Series Source => source;
 
-    public static Compactions Of(Series series, ref readonly CommandContext context) =>
-        new(series, context.Placement, context.Replica);
+    public static Compactions Of(Series series, ref readonly CommandContext context) => new(series, context.Facts);
 
     /// <summary>About the most bytes that the rules among these members repeat for one sample.</summary>
     public static long CostOfSample(in MemberList members, int keyBytes)
@@ -149,13 +148,7 @@ internal sealed class Compactions(Series source, Placement placement, Core.Repli
         && rule.IsValid ? rule : null;
 
     // As for the keys of a script: with several groups, only one slot or pin is sure to stay together.
-    private bool Reaches(byte[] key)
-    {
-        var database = source.Keyspace.Database;
-        return !replica.Groups.IsRouting
-            || (placement.Scopes.OfKey(database, source.Key).With(placement.Scopes.OfKey(database, key))
-                is { Slot: not SlotScope.Several, IsFenced: false } both && both.Owner == replica.Groups.Name);
-    }
+    private bool Reaches(byte[] key) => replica.StayTogether(source.Keyspace.Database, source.Key, key);
 
     private OpenBucket Compute(Rule rule, long start) =>
         Compute(rule, start, Math.Max(start, source.Horizon), Before(start));

@@ -46,7 +46,7 @@ internal static class SampleCommands
             return;
         }
         var count = series.Count(Math.Max(range.From, horizon), range.To).Sum();
-        var writer = new SeriesWriter(series.Collections, series.Key, context.Replica.Incarnation.Value);
+        var writer = new SeriesWriter(series.Collections, series.Key, context.Facts.Incarnation.Value);
         // The series must outlive its samples, even if a partition has taken its header.
         if (series.Get(SeriesMembers.Header).IsEmpty)
             new SeriesOptions(SeriesHeader.Default).Save(in context);
@@ -158,7 +158,7 @@ internal static class SampleCommands
         ref readonly CommandContext context, int key, in Lanes lanes, Sample sample, DuplicatePolicy policy,
         KeyEvent added, ref RuleFeeds feeds)
     {
-        var (collections, self) = (context.Keyspace.Collections(KeyType.Module), context.Replica.Incarnation.Value);
+        var (collections, self) = (context.Keyspace.Collections(KeyType.Module), context.Facts.Incarnation.Value);
         var header = HeaderOf(lanes.Members);
         var tail = lanes.FindTail(self);
         var last = tail.Last;

@@ -5,12 +5,13 @@ using KvStore.Backup.Redis;
 using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Export;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Migration;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Export;
 
 namespace KvStore.Cli.Tests.Backup;
 

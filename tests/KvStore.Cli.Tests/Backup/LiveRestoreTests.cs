@@ -4,12 +4,12 @@ using KvStore.Backup.Publishing;
 using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Printing;
 using KvStore.Client;
-using KvStore.Commands.Families.Administration;
+using KvStore.Commands.Values;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Migration.Connections;
 
 namespace KvStore.Cli.Tests.Backup;
 

@@ -3,11 +3,11 @@ using KvStore.Backup;
 using KvStore.Backup.Undo;
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Backup;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Printing;
 using KvStore.Client;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
+using KvStore.Migration.Connections;
 
 namespace KvStore.Cli.Tests.Backup;
 

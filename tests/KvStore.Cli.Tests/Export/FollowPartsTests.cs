@@ -1,9 +1,9 @@
 using KvStore.Cli.Export.Follow;
-using KvStore.Cli.Import.Follow;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.MutationStreams;
 using KvStore.Core.Replication.Watching;
+using KvStore.Migration.Import.Follow;
 
 namespace KvStore.Cli.Tests.Export;
 

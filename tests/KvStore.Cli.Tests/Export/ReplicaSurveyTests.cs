@@ -1,8 +1,8 @@
-using KvStore.Cli.Arguments;
 using KvStore.Cli.Export.Follow;
-using KvStore.Cli.Import.Redis;
 using KvStore.Cli.Tests.Import;
 using KvStore.Core.Replication.Operations;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Tests.Export;
 

@@ -1,7 +1,7 @@
-using KvStore.Cli.Arguments;
-using KvStore.Cli.Import.Follow;
-using KvStore.Cli.Import.Redis;
 using KvStore.Cli.Tests.Import;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Import.Follow;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Tests.Export;
 

@@ -1,5 +1,5 @@
-using KvStore.Cli.Import.Records;
-using KvStore.Cli.Import.Writing;
+using KvStore.Migration.Import.Records;
+using KvStore.Migration.Import.Writing;
 
 namespace KvStore.Cli.Tests.Import;
 

@@ -1,4 +1,4 @@
-using KvStore.Commands.Families.Administration;
+using KvStore.Commands.Values;
 
 namespace KvStore.Cli.Tests.Import;
 

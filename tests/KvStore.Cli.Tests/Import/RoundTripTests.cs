@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Cli.Export;
 using KvStore.Commands.Tests;
+using KvStore.Migration.Export;
 
 namespace KvStore.Cli.Tests.Import;
 

@@ -4,6 +4,7 @@ using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Slots;
 using KvStore.Core.Storage;
+using KvStore.Migration.Errors;
 using KvStore.Protocol.Resp;
 
 namespace KvStore.Cli.Tests.Shards;

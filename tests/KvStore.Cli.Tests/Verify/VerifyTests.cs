@@ -1,8 +1,8 @@
 using System.Text;
 using KvStore.Cli.Errors;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Storage;
+using KvStore.Serving.Views;
 
 namespace KvStore.Cli.Tests.Verify;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Commands.Families.Administration;
 using KvStore.Commands.Tests.Routing;
+using KvStore.Commands.Values;
 
 namespace KvStore.Commands.Tests.Administration;
 

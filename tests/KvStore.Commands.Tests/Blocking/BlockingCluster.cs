@@ -1,10 +1,10 @@
 using System.Text;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Dispatch;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Blocking;
 

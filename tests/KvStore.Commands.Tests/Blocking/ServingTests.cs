@@ -1,5 +1,6 @@
-using KvStore.Commands.Execution;
 using KvStore.Commands.Tests.Streams;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Blocking;
 
@@ -188,7 +189,7 @@ public sealed class ServingTests : IDisposable
         waiter.Output.ShouldBe(expected);
     }
 
-    private static List<string> Pushes(Sessions.ClientSession session)
+    private static List<string> Pushes(ClientSession session)
     {
         List<string> messages = [];
         while (session.Pushes!.TryTake(out var message))

@@ -1,6 +1,6 @@
-using KvStore.Commands.Messaging;
 using KvStore.Commands.Tests.Consensus;
 using KvStore.Commands.Tests.Routing;
+using KvStore.Serving.Messaging;
 
 namespace KvStore.Commands.Tests.Cluster;
 

@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Administration;
 using KvStore.Commands.Tests.Differential;
 using KvStore.Commands.Tests.Races;
+using KvStore.Commands.Values;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Tests.Confinement;

@@ -1,5 +1,5 @@
-using KvStore.Commands.Sessions;
-using KvStore.Commands.Users;
+using KvStore.Serving.Sessions;
+using KvStore.Serving.Users;
 
 namespace KvStore.Commands.Tests.Confinement;
 

@@ -1,6 +1,6 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Introspection;
 using KvStore.Commands.Tests.Races;
+using KvStore.Serving.Families.Introspection;
 
 namespace KvStore.Commands.Tests.Confinement;
 

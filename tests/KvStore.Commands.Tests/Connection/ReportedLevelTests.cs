@@ -5,6 +5,7 @@ using KvStore.Commands.Users;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Connection;
 

@@ -1,4 +1,4 @@
-using KvStore.Commands.Views.Statistics;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Commands.Tests.Diagnostics;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Views;
 using KvStore.Scripting;
 using KvStore.Scripting.Sandbox;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests.Differential;
 

@@ -1,8 +1,9 @@
 using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Execution;
 

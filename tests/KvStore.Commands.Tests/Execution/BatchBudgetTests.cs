@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Waits;
 
 namespace KvStore.Commands.Tests.Execution;
 

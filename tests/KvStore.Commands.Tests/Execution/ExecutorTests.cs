@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Execution;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Execution;
 

@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Execution;
 using KvStore.Core.Flow;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Dispatch;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Execution;
 

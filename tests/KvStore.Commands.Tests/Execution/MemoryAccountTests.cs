@@ -2,6 +2,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Execution;
 

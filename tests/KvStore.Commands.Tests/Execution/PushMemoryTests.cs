@@ -1,6 +1,6 @@
-using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Execution;
 

@@ -1,6 +1,7 @@
-using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Flow;
+using KvStore.Serving.Pipeline.Waits;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Execution;
 

@@ -1,5 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Forwarding;
 

@@ -1,7 +1,7 @@
-using KvStore.Commands.Execution;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Hashes;
 

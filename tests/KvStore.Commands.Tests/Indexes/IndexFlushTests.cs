@@ -1,6 +1,6 @@
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Tests.Consensus;
 using KvStore.Commands.Tests.Routing;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Indexes;
 

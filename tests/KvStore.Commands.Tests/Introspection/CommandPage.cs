@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Introspection;
 

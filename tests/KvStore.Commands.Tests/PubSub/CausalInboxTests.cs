@@ -1,6 +1,6 @@
-using KvStore.Commands.Messaging;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
+using KvStore.Serving.Messaging;
 
 namespace KvStore.Commands.Tests.PubSub;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.TestKit;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.PubSub;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using KvStore.Commands.Sessions;
 using KvStore.Protocol.Text;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.PubSub;
 

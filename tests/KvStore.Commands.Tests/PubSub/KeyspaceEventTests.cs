@@ -1,9 +1,9 @@
-using KvStore.Commands.Sessions;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.PubSub;
 

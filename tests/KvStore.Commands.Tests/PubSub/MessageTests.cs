@@ -1,5 +1,5 @@
-using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
+using KvStore.Serving.Sessions;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests.PubSub;
 

@@ -1,10 +1,10 @@
-using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
 using KvStore.Protocol.Peer;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.PubSub;
 

@@ -1,7 +1,8 @@
 using System.Text;
-using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Writes;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Removals;
 
@@ -48,7 +49,7 @@ public sealed class RemovingCommandTests
         sliced.SendAs(slicedEvents, "PING\n").ShouldBe(events);
     }
 
-    private static Sessions.ClientSession Listen(TestStore store)
+    private static ClientSession Listen(TestStore store)
     {
         var listener = TestStore.Connect(8);
         store.Notify("KA");

@@ -1,11 +1,11 @@
 using System.Text;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Families.Keys;
 using KvStore.Commands.Tests.Blocking;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Versioning;
+using KvStore.Serving.Families.Keys;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Removals;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Execution;
 using KvStore.Commands.Tests.Blocking;
 using KvStore.Core.Replication.Writes;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Removals;
 

@@ -59,7 +59,7 @@ public sealed class CausalityTests : IDisposable
     {
         var client = _groups.Connect("g3-1");
         client.Lines([.. Enumerable.Range(0, 50).Select(n => $"HSET {_data} {n} 1\nSADD {_guard} {n}")]);
-        (client.Session.Routes as Remote.Caller.ClientRoutes)!.Requests.ShouldBe(2);
+        (client.Session.Routes as Serving.Forwarding.Caller.ClientRoutes)!.Requests.ShouldBe(2);
     }
 
     [Fact]

@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Routing;
 

@@ -1,5 +1,5 @@
-using KvStore.Commands.Remote.Links;
 using KvStore.Core.Replication.Messages;
+using KvStore.Serving.Forwarding.Links;
 
 namespace KvStore.Commands.Tests.Routing;
 

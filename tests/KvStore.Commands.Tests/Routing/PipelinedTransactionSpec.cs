@@ -1,5 +1,5 @@
-using KvStore.Commands.Remote.Caller;
 using KvStore.Core.Replication.Context;
+using KvStore.Serving.Forwarding.Caller;
 
 namespace KvStore.Commands.Tests.Routing;
 

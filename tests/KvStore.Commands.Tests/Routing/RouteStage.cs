@@ -1,5 +1,6 @@
 using KvStore.Commands.Execution;
-using KvStore.Commands.Remote.Callee;
+using KvStore.Serving.Forwarding.Callee;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.Routing;
 

@@ -1,11 +1,11 @@
 using System.Text;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.TestKit;
 using KvStore.Core.Tests.Sharding;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests.Routing;
 

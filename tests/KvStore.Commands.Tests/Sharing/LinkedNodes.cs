@@ -1,10 +1,10 @@
 using System.Text;
-using KvStore.Commands.Messaging;
-using KvStore.Commands.Sessions;
-using KvStore.Commands.Views;
 using KvStore.Core;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Peer;
+using KvStore.Serving.Messaging;
+using KvStore.Serving.Sessions;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests.Sharing;
 

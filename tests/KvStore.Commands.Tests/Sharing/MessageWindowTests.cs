@@ -1,4 +1,4 @@
-using KvStore.Commands.Messaging;
+using KvStore.Serving.Messaging;
 
 namespace KvStore.Commands.Tests.Sharing;
 

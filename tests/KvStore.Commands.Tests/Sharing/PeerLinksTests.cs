@@ -1,5 +1,5 @@
-using KvStore.Commands.Messaging;
-using KvStore.Commands.Views;
+using KvStore.Serving.Messaging;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests.Sharing;
 

@@ -1,4 +1,4 @@
-using KvStore.Commands.Families.Geo;
+using KvStore.DataTypes.Geo;
 
 namespace KvStore.Commands.Tests.SortedSets;
 

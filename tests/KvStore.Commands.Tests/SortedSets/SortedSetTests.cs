@@ -2,6 +2,7 @@ using System.Text;
 using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests.SortedSets;
 

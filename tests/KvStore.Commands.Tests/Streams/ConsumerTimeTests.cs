@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Commands.Families.Streams.Storage;
 using KvStore.Commands.Tests.Routing;
 using KvStore.Core.Storage;
+using KvStore.DataTypes.Streams.Storage;
 
 namespace KvStore.Commands.Tests.Streams;
 

@@ -1,6 +1,6 @@
-using KvStore.Commands.Views;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests.Streams;
 

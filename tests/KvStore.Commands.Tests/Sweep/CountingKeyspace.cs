@@ -6,6 +6,7 @@ using KvStore.Core.Storage;
 using KvStore.Core.Storage.Documents;
 using KvStore.Core.Storage.Runs;
 using KvStore.Core.Versioning;
+using KvStore.Serving.Views;
 using Bytes = System.ReadOnlySpan<byte>;
 
 namespace KvStore.Commands.Tests.Sweep;

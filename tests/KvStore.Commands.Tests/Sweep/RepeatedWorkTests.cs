@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
-using KvStore.Commands.Families.Geo;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views;
+using KvStore.DataTypes.Geo;
 
 namespace KvStore.Commands.Tests.Sweep;
 

@@ -1,13 +1,14 @@
 using System.Text;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Execution.Slices;
-using KvStore.Commands.Execution.Waits;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Tests.Differential;
 using KvStore.Commands.Tests.Races;
 using KvStore.Commands.Views;
 using KvStore.Core.Replication.Context;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Waits;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Sweep;
 

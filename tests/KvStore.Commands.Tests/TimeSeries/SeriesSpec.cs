@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Commands.Execution;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Commands.Tests.TimeSeries;
 

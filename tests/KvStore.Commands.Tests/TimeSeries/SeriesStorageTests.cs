@@ -1,7 +1,7 @@
 using System.Buffers;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Core.Flow;
+using KvStore.Serving.Pipeline;
 using KvStore.TimeSeries;
 
 namespace KvStore.Commands.Tests.TimeSeries;

@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Core.Versioning;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Transactions;
 

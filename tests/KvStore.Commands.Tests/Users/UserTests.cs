@@ -1,7 +1,8 @@
-using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Users;
 

@@ -1,5 +1,6 @@
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Users;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Commands.Tests.Users;
 

@@ -1,12 +1,13 @@
 using System.Text;
 using KvStore.Commands;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Commands.Tests;
 using KvStore.Crossing.Tests.Judging;
 using KvStore.Node;
 using KvStore.Node.Clients;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Crossing.Tests.Sites;

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text;
-using KvStore.Cli;
 using KvStore.Client;
 using KvStore.Hosting;
 using KvStore.Hosting.Startup;
+using KvStore.Migration;
 
 namespace KvStore.Host.Tests.Rdb;
 

@@ -1,5 +1,5 @@
-using KvStore.Commands.Views.Statistics;
 using KvStore.Node.Observation;
+using KvStore.Serving.Views.Statistics;
 using Microsoft.Extensions.Time.Testing;
 
 namespace KvStore.Host.Tests.Web;

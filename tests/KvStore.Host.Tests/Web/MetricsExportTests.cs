@@ -2,10 +2,10 @@ using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using KvStore.Commands.Views.Statistics;
 using KvStore.Host.Metrics;
 using KvStore.Hosting.Web;
 using KvStore.Node;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Host.Tests.Web;
 

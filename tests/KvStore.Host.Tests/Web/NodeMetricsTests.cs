@@ -1,5 +1,5 @@
-using KvStore.Commands.Views.Statistics;
 using KvStore.Hosting.Web;
+using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Host.Tests.Web;
 

@@ -1,7 +1,7 @@
-using KvStore.Commands.Execution;
 using KvStore.Core.Flow;
 using KvStore.Node.Clients;
 using KvStore.Node.Gateway;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Tests.Gateway;
 

@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands.Execution;
 using KvStore.Node.Clients;
 using KvStore.Node.Gateway;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Tests.Gateway;
 

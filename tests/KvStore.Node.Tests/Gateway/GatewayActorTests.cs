@@ -3,9 +3,6 @@ using System.Net.Sockets;
 using System.Reflection;
 using System.Text;
 using KvStore.Commands;
-using KvStore.Commands.Dispatch;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Context;
 using KvStore.Node.Clients;
@@ -13,6 +10,9 @@ using KvStore.Node.Gateway;
 using KvStore.Protocol.Resp;
 using KvStore.Scripting;
 using KvStore.Scripting.Sandbox;
+using KvStore.Serving.Dispatch;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Tests.Gateway;
 

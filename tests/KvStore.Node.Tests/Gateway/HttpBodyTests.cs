@@ -1,10 +1,10 @@
 using System.IO.Pipelines;
 using System.Text;
-using KvStore.Commands.Execution;
 using KvStore.Hosting.Web.Access;
 using KvStore.Node.Clients;
 using KvStore.Node.Gateway;
 using KvStore.Node.Observation;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Tests.Gateway;
 

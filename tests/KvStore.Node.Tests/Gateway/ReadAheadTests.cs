@@ -1,5 +1,5 @@
-using KvStore.Commands.Execution;
 using KvStore.Node.Gateway;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Node.Tests.Gateway;
 

@@ -1,12 +1,12 @@
 using System.Text;
 using KvStore.Commands;
-using KvStore.Commands.Execution;
-using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Context;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Clients;
 using KvStore.Node.Shards;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
 
 namespace KvStore.Node.Tests.Store;
 

@@ -1,5 +1,4 @@
 using System.Text;
-using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Aggregation;
@@ -102,7 +101,7 @@ public sealed class CursorTests : IDisposable
 
         void Execute(ReplyWriter reply)
         {
-            var context = new CommandContext(_store.Parts, _store.Session, reply);
+            var context = _store.Parts.Executor.ContextFor(_store.Session, reply);
             context.Point(arguments.Take(0, arguments.Count));
             if (context.Is(1, "READ"u8))
                 _shop.Cursors.Read(ref context);

@@ -4,6 +4,7 @@ using KvStore.Core.Backup;
 using KvStore.Core.TestKit;
 using KvStore.Protocol.Resp;
 using KvStore.Search.Catalog;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Search.Tests.Catalog;
 

@@ -1,5 +1,6 @@
 using KvStore.Commands.Views;
 using KvStore.Search.Documents;
+using KvStore.Serving.Views;
 
 namespace KvStore.Search.Tests.Documents;
 

@@ -16,6 +16,7 @@ public sealed class MutantFileTests
         "sim/KvStore.Actors.Remoting/", "sim/KvStore.Actors.Cluster/", "src/KvStore.Node/", "sim/KvStore.Simulator/",
         "src/KvStore.Cli/", "src/KvStore.Backup/", "src/KvStore.Search/", "src/KvStore.History/",
         "src/KvStore.Bloom/", "src/KvStore.Sketches/", "src/KvStore.TimeSeries/",
+        "src/KvStore.DataTypes/", "src/KvStore.Migration/", "src/KvStore.Serving/",
     ];
 
     public static TheoryData<string> Names => [.. Mutant.Names];

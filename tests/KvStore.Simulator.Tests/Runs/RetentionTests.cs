@@ -1,6 +1,7 @@
 using KvStore.Commands.Views;
 using KvStore.Core.Log;
 using KvStore.Node.Disk;
+using KvStore.Serving.Views;
 using KvStore.Simulator.Cluster;
 using static KvStore.Simulator.Tests.Runs.FaultyDiskStage;
 

@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Text;
 using KvStore.Client;
-using KvStore.Commands.Views;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Replication.Watching;
 using KvStore.Core.Storage;
+using KvStore.Serving.Views;
 using KvStore.Simulator.Cluster;
 using KvStore.Simulator.Ledgers;
 

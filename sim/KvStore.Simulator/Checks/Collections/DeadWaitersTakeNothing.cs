@@ -1,5 +1,5 @@
-using KvStore.Commands.Execution.Blocking;
-using KvStore.Commands.Remote.Callee;
+using KvStore.Serving.Forwarding.Callee;
+using KvStore.Serving.Pipeline.Blocking;
 using KvStore.Simulator.Cluster;
 
 namespace KvStore.Simulator.Checks.Collections;

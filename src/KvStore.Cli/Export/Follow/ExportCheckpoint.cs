@@ -1,6 +1,6 @@
 using System.Globalization;
-using KvStore.Cli.Errors;
 using KvStore.Client;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Export.Follow;
 

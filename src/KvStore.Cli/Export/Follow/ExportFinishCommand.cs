@@ -1,8 +1,10 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Follow;
 using KvStore.Client;
 using KvStore.Core.Replication.Operations;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Follow;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,7 +1,9 @@
 using KvStore.Cli.Arguments;
 using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Redis;
 using KvStore.Cli.Verbs;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,8 +1,8 @@
-using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Redis;
-using KvStore.Cli.Import.Writing;
 using KvStore.Client;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Redis;
+using KvStore.Migration.Import.Writing;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,7 +1,7 @@
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
 using KvStore.Cli.Import.Follow;
 using KvStore.Cli.Printing;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Export.Follow;
 

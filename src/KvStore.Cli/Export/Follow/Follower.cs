@@ -1,8 +1,8 @@
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Follow;
-using KvStore.Cli.Import.Redis;
 using KvStore.Client;
 using KvStore.Core.Replication.Watching;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Follow;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Cli.Import.Writing;
 using KvStore.Client;
+using KvStore.Migration.Import.Writing;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,9 +1,10 @@
-using KvStore.Cli.Import.Redis;
 using KvStore.Client;
-using KvStore.Commands.Families.Hashes;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Modules;
 using KvStore.Core.Replication.Watching;
+using KvStore.DataTypes.Hashes;
+using KvStore.Migration.Export;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Export.Follow;
 

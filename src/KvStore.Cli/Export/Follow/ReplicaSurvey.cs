@@ -1,7 +1,7 @@
-using KvStore.Cli.Connections;
-using KvStore.Cli.Import.Redis;
 using KvStore.Client;
 using KvStore.Core.Replication.Operations;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,9 +1,10 @@
 using System.Globalization;
 using KvStore.Backup.Publishing;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Redis;
 using KvStore.Client;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,5 +1,5 @@
-using KvStore.Cli.Errors;
 using KvStore.Core.Replication.Watching;
+using KvStore.Migration.Errors;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,9 +1,9 @@
 using System.Text;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Records;
-using KvStore.Cli.Import.Writing;
 using KvStore.Client;
 using KvStore.Commands.Views.Modules;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Records;
+using KvStore.Migration.Import.Writing;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,10 +1,11 @@
 using System.Globalization;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Redis;
 using KvStore.Client;
 using KvStore.Commands;
-using KvStore.Commands.Families.Json;
-using KvStore.Commands.Families.Streams;
+using KvStore.DataTypes.Json;
+using KvStore.DataTypes.Streams;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Export;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,5 +1,5 @@
-using KvStore.Cli.Import.Follow;
 using KvStore.Client;
+using KvStore.Migration.Import.Follow;
 
 namespace KvStore.Cli.Export.Follow;
 

@@ -1,12 +1,14 @@
 using KvStore.Backup.Publishing;
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
 using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Records;
-using KvStore.Cli.Import.Redis;
-using KvStore.Cli.Import.Writing;
 using KvStore.Cli.Printing;
 using KvStore.Client;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Follow;
+using KvStore.Migration.Import.Records;
+using KvStore.Migration.Import.Redis;
+using KvStore.Migration.Import.Writing;
 
 namespace KvStore.Cli.Import.Follow;
 

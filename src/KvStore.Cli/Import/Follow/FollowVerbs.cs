@@ -1,8 +1,9 @@
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Redis;
 using KvStore.Cli.Printing;
 using KvStore.Client;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Import.Follow;
 

@@ -1,6 +1,7 @@
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Redis;
 using KvStore.Cli.Printing;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Follow;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Import.Follow;
 

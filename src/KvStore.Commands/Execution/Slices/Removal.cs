@@ -61,13 +61,13 @@ internal abstract class Removal : IContinuation
 /// <summary>The command that began a <see cref="Removal"/>.</summary>
 /// <param name="Shape">The command.</param>
 /// <param name="Arguments">Its own copy of the arguments.</param>
-/// <param name="Session">The connection for which it runs.</param>
+/// <param name="Client">The connection for which it runs.</param>
 /// <param name="Key">The key that it locks; null for a flush, which locks none.</param>
 /// <param name="Region">The keys that it may write to.</param>
 /// <param name="Pins">The pins of that region.</param>
 /// <param name="Clock">The replica's clock when it began. Members that were written later stay.</param>
 internal sealed record RemovingCommand(
-    CommandShape Shape, ArgumentList Arguments, ClientSession Session, byte[]? Key, KeyRegion Region, PinTable Pins,
+    CommandShape Shape, ArgumentList Arguments, ICommandClient Client, byte[]? Key, KeyRegion Region, PinTable Pins,
     ulong Clock)
 {
     /// <summary>Its region under the current pins.</summary>

@@ -64,7 +64,7 @@ public sealed class SlicedReply : SlicedWork
         _bytes += part.Length;
         if (_bytes > context.Limits.MaxReplyBytes)
             throw new ReplyTooLongException();
-        if (Copies * _bytes > context.Memory.ResultBytes)
+        if (Copies * _bytes > context.Host.ResultBytes)
             throw new ReplyTooLongException { LackingBytes = Copies * _bytes };
         _parts.Add(part.ToArray());
         Count += count;

@@ -17,7 +17,7 @@ internal sealed class SlicedTrim(KeyType type, Action<ReplyWriter, long> reply, 
         // The key may have expired, or a peer may have replaced it.
         if (context.Keyspace.TypeOf(Command.Key) != type)
             return true;
-        var goal = _taken + context.Replica.Writes.MembersPerSlice;
+        var goal = _taken + context.Facts.MembersPerSlice;
         // Not every writer can be made to wait, such as the next leader. Its members come after this command.
         foreach (var range in ranges)
         {

@@ -16,7 +16,7 @@ internal enum ReplyShape
 /// <summary>
 /// A long read that is written as an iterator, which writes the elements of its reply and yields after each short step.
 /// It must keep nothing that points into the keyspace across a step. It may be dropped, and started again.
-/// It fails after the step in which its reply and what it holds exceed <see cref="MemoryBudget.ResultBytes"/>.
+/// It fails after the step in which its reply and what it holds exceed the memory for one result.
 /// </summary>
 internal sealed class SteppedRead
 {
@@ -46,7 +46,7 @@ internal sealed class SteppedRead
     /// <summary>Runs the next slice of a command that has started; false if it has not.</summary>
     public static bool TryResume(ref CommandContext context)
     {
-        if (context.IsNested || context.Session.Continuation is not SlicedReply { Read: { } read })
+        if (context.IsNested || context.Client.Continuation is not SlicedReply { Read: { } read })
             return false;
         read.Run(ref context);
         return true;
@@ -57,18 +57,6 @@ internal sealed class SteppedRead
 
     public void Release(long bytes) => HeldBytes -= bytes;
 
-    private static long RoomOf(ref readonly CommandContext context)
-    {
-        var claim = context.Reply.Claim as ReplyClaim;
-        // A read that can wait for the memory of others does not fail for it.
-        var bytes = !context.IsNested && claim is { WaitsAfterSlice: true }
-            ? context.Memory.ResultBytes
-            : context.Memory.ResultBytesBeside(claim?.Bytes ?? 0);
-        // One node holds the parts of all groups at once.
-        var shares = context.IsPart ? context.Replica.Groups.Map.Groups.Count : 1;
-        return Math.Max(bytes / shares, ReplyBuffer.RetainedBytes);
-    }
-
     private static string Refusal(long roomBytes) =>
         $"OOM the command needs more than the {roomBytes} bytes that this node has for one result; ask for less at once";
 
@@ -76,7 +64,7 @@ internal sealed class SteppedRead
     {
         Reply = context.Reply;
         var (mark, slice) = (Reply.BeginDeferred(), new TurnSlice(in context));
-        var roomBytes = RoomOf(in context);
+        var roomBytes = context.Host.RoomForRead(in context);
         while (_steps.MoveNext())
         {
             if (_steps.Current.Error is { } error)
@@ -97,7 +85,7 @@ internal sealed class SteppedRead
             _earlier.Suspend(ref context, mark, count: 0, slice.Taken, next: 0, left: 0);
             return;
         }
-        if (context.Session.Continuation == _earlier)
+        if (context.Client.Continuation == _earlier)
             _earlier.Complete(ref context, mark);
         if (Shape == ReplyShape.Map)
             Reply.EndDeferredMap(mark, Count);

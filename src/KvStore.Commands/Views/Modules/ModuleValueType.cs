@@ -2,7 +2,6 @@ using System.Text;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Settings;
 using KvStore.Commands.Views.Types;
-using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
@@ -39,7 +38,7 @@ internal abstract class ModuleValueType(byte kind, string typeName) : Collection
     public abstract bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value);
 
     /// <summary>Why the cluster cannot store the type yet; null if it can.</summary>
-    public string? RefusalIn(Replica replica) => replica.Upgrades.Active >= SinceProtocol
+    internal string? RefusalIn(ReplicaFacts replica) => replica.Protocol >= SinceProtocol
         ? null
         : $"ERR {View.Titles} need protocol {SinceProtocol}; upgrade all nodes, and lift protocol-limit";
 

@@ -36,6 +36,6 @@ public readonly record struct ErrorFigure(string Code, long Count);
 /// <param name="Rejected">Calls that were refused before.</param>
 /// <param name="Failed">Calls that answered an error.</param>
 /// <param name="Microseconds">What all calls took.</param>
-/// <param name="Durations">How many calls took how long, by the bucket of <see cref="LatencyHistogram"/>.</param>
+/// <param name="Durations">How many calls took how long, by the bucket of <c>LatencyHistogram</c>.</param>
 public sealed record CommandFigures(
     string Name, long Calls, long Rejected, long Failed, double Microseconds, IReadOnlyList<long> Durations);

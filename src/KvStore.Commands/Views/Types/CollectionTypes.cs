@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text;
 using KvStore.Commands.Values.Rdb;
 using KvStore.Commands.Views.Modules;
-using KvStore.Core.Replication;
 using KvStore.Core.Storage;
 
 namespace KvStore.Commands.Views.Types;
@@ -86,7 +85,7 @@ internal sealed class CollectionTypes(ImmutableArray<CollectionType> builtIn, Im
     }
 
     /// <summary>Why the cluster cannot store this member of a module; null if it can.</summary>
-    public string? RefusalOfKind(ReadOnlySpan<byte> member, Replica replica) =>
+    internal string? RefusalOfKind(ReadOnlySpan<byte> member, ReplicaFacts replica) =>
         OfMember(KeyType.Module, member) is ModuleValueType module
             ? module.RefusalIn(replica)
             : "ERR the value is of a type that this release does not have";

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using KvStore.Commands.Families.Geo;
+using KvStore.DataTypes.Geo;
 using KvStore.Search.Indexing.Postings;
 using KvStore.Search.Indexing.Tables;
 using KvStore.Search.Model;

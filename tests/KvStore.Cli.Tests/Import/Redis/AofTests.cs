@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Aof;
-using KvStore.Cli.Import.Follow;
-using KvStore.Cli.Import.Records;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Aof;
+using KvStore.Migration.Import.Follow;
+using KvStore.Migration.Import.Records;
 
 namespace KvStore.Cli.Tests.Import.Redis;
 

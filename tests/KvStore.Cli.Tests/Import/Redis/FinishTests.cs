@@ -1,4 +1,4 @@
-using KvStore.Cli.Import.Follow;
+using KvStore.Migration.Import.Follow;
 
 namespace KvStore.Cli.Tests.Import.Redis;
 

@@ -1,7 +1,7 @@
 using KvStore.Cli.Arguments;
-using KvStore.Cli.Connections;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Follow;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Follow;
 
 namespace KvStore.Cli.Tests.Import.Redis;
 

@@ -1,5 +1,5 @@
-using KvStore.Cli.Import.Records;
-using KvStore.Cli.Import.Redis;
+using KvStore.Migration.Import.Records;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Tests.Import.Redis;
 

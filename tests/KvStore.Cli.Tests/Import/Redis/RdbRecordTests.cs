@@ -1,5 +1,5 @@
 using System.Text;
-using KvStore.Cli.Import.Records;
+using KvStore.Migration.Import.Records;
 
 namespace KvStore.Cli.Tests.Import.Redis;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using KvStore.Cli.Import.Records;
-using KvStore.Cli.Import.Redis;
+using KvStore.Migration.Import.Records;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Tests.Import.Redis;
 

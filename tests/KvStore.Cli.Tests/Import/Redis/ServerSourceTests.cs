@@ -1,12 +1,12 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using KvStore.Cli.Arguments;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Records;
-using KvStore.Cli.Import.Redis;
-using KvStore.Cli.Import.Writing;
 using KvStore.Client;
 using KvStore.Core;
+using KvStore.Migration.Connections;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Records;
+using KvStore.Migration.Import.Redis;
+using KvStore.Migration.Import.Writing;
 
 namespace KvStore.Cli.Tests.Import.Redis;
 

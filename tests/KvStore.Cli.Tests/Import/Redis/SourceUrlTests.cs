@@ -1,5 +1,6 @@
 using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Redis;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Redis;
 
 namespace KvStore.Cli.Tests.Import.Redis;
 

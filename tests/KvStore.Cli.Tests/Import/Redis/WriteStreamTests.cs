@@ -1,7 +1,7 @@
 using System.Text;
-using KvStore.Cli.Errors;
-using KvStore.Cli.Import.Follow;
 using KvStore.Client;
+using KvStore.Migration.Errors;
+using KvStore.Migration.Import.Follow;
 
 namespace KvStore.Cli.Tests.Import.Redis;
 

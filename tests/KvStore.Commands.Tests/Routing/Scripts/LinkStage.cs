@@ -1,8 +1,8 @@
 using System.Text;
-using KvStore.Commands.Remote.Links;
 using KvStore.Core;
 using KvStore.Core.Binary;
 using KvStore.Core.Replication.Messages;
+using KvStore.Serving.Forwarding.Links;
 
 namespace KvStore.Commands.Tests.Routing.Scripts;
 

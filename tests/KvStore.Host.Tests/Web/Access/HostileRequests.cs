@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using KvStore.Commands.Families.Administration;
+using KvStore.Commands.Values;
 
 namespace KvStore.Host.Tests.Web.Access;
 

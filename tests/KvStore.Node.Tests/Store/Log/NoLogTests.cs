@@ -5,6 +5,7 @@ using KvStore.Core.Replication.LogItems;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Log;
 using KvStore.Node.Reporting;
+using KvStore.Serving.Views;
 
 namespace KvStore.Node.Tests.Store.Log;
 

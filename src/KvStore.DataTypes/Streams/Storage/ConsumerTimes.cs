@@ -1,0 +1,60 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using KvStore.Commands.Views;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Storage;
+
+namespace KvStore.DataTypes.Streams.Storage;
+
+/// <summary>The value of a consumer's member. Times are Unix milliseconds.</summary>
+/// <param name="SeenAtMs">When it last tried to read or claim.</param>
+/// <param name="ActiveAtMs">When an entry last became pending for it, or <see cref="Never"/>.</param>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct ConsumerTimes(long SeenAtMs, long ActiveAtMs)
+{
+    public const int MaxSize = 2 * sizeof(long);
+    public const long Never = -1;
+
+    // Recording a poll is a replicated write, so the interval doubles between these bounds while nothing arrives.
+    private const long MinPollIntervalMs = 100;
+    private const long MaxPollIntervalMs = 1_000;
+
+    /// <summary>For a source that has only one time. Redis loads its older files in the same way.</summary>
+    public ConsumerTimes(long atMs)
+        : this(atMs, atMs)
+    {
+    }
+
+    public static ConsumerTimes Read(ReadOnlySpan<byte> value) =>
+        new(value.Int64At(0), value.Int64At(value.Length >= MaxSize ? sizeof(long) : 0));
+
+    public static bool StoresActiveTime(ReplicaFacts replica) => replica.Protocol >= ProtocolVersion.PeerHealth;
+
+    /// <summary>The value of any restored entry, without an active time that the protocol does not allow.</summary>
+    public static ReadOnlySpan<byte> Storable(ReplicaFacts replica, scoped StorageKey name, ReadOnlySpan<byte> value) =>
+        StreamParts.HasActiveTime(name, value) && !StoresActiveTime(replica)
+            ? value[..StreamParts.SeenTimeSize]
+            : value;
+
+    public static void DropActiveTimes(List<(byte[] Name, byte[] Value)> members)
+    {
+        foreach (ref var member in CollectionsMarshal.AsSpan(members))
+        {
+            if (StreamParts.KindOf(member.Name) == StreamParts.ConsumerKind)
+                member.Value = member.Value[..StreamParts.SeenTimeSize];
+        }
+    }
+
+    /// <summary>Whether a poll must be recorded. A time from a clock that was ahead is stale too.</summary>
+    public bool IsStaleAt(long nowMs, bool hasActiveTime) => (ulong)(nowMs - SeenAtMs) >= (ulong)(hasActiveTime
+        ? Math.Clamp(SeenAtMs - ActiveAtMs, MinPollIntervalMs, MaxPollIntervalMs)
+        : MaxPollIntervalMs);
+
+    /// <summary>Encodes it into <see cref="MaxSize"/> bytes, and returns those to store.</summary>
+    public Span<byte> Write(Span<byte> buffer)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(buffer, SeenAtMs);
+        BinaryPrimitives.WriteInt64BigEndian(buffer[sizeof(long)..], ActiveAtMs);
+        return buffer[..(ActiveAtMs == SeenAtMs ? sizeof(long) : MaxSize)];
+    }
+}

@@ -1,0 +1,162 @@
+using System.Text;
+using System.Threading.Channels;
+using KvStore.Client;
+using KvStore.Migration.Errors;
+
+namespace KvStore.Migration.Connections;
+
+/// <summary>
+/// The client's connection as this program needs it: errors are replies, which are printed, and whatever ends a
+/// connection is a line for a person.
+/// </summary>
+internal sealed class NodeConnection : IDisposable
+{
+    /// <summary>Messages that wait to be printed. When there are more, the connection is not read meanwhile.</summary>
+    private const int MostMessages = 1000;
+
+    private readonly Channel<Reply> _messages = Channel.CreateBounded<Reply>(MostMessages);
+    private TimeSpan _timeout;
+    private KvConnection? _connection;
+    private volatile bool _takesMessages;
+
+    private NodeConnection(TimeSpan timeout) => _timeout = timeout;
+
+    /// <summary>The address that answered, for the prompt.</summary>
+    public string Address => Connection.Address;
+
+    private KvConnection Connection => _connection!;
+
+    /// <summary>Connects to the first address of the host that answers, IPv4 before IPv6.</summary>
+    /// <exception cref="NoConnectionException">None did in time.</exception>
+    public static async Task<NodeConnection> OpenAsync(Endpoint endpoint, TimeSpan timeout)
+    {
+        var node = new NodeConnection(timeout);
+        try
+        {
+            node._connection = await KvConnection.OpenAsync(
+                new KvEndpoint(endpoint.Host, endpoint.Port), endpoint.Access.Options(timeout), node.OnMessageAsync);
+        }
+        catch (KvConnectionException error)
+        {
+            throw new NoConnectionException(error.Message);
+        }
+        _ = node.EndMessagesAsync();
+        if (endpoint.Access.Password is not null)
+            await node.LogInAsync(endpoint);
+        return node;
+    }
+
+    /// <summary>Connects for a person's commands, at the level that the options ask for.</summary>
+    /// <exception cref="NoConnectionException">No address answered in time.</exception>
+    /// <exception cref="RefusedException">The node refuses the level.</exception>
+    public static async Task<NodeConnection> OpenAsync(ConnectOptions options)
+    {
+        var node = await OpenAsync(options.Endpoint!, options.Timeout);
+        if (options.Consistency is not { } level)
+            return node;
+        try
+        {
+            var reply = await node.SendAsync(["CONSISTENCY"u8.ToArray(), Encoding.ASCII.GetBytes(level.ToString())]);
+            return reply.IsError ? throw new RefusedException(reply) : node;
+        }
+        catch
+        {
+            node.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Waits longer for each later reply.</summary>
+    public void ExtendTimeout(TimeSpan more) => _timeout += more;
+
+    /// <summary>Sends one command and returns its reply. Others may be sent before it has come.</summary>
+    /// <exception cref="NoConnectionException">The connection broke, or no reply came in time.</exception>
+    public Task<Reply> SendAsync(IReadOnlyList<byte[]> command) => SendAsync(command, TimeSpan.Zero);
+
+    /// <summary>Sends a command whose reply may take longer than the timeout.</summary>
+    /// <exception cref="NoConnectionException">The connection broke, or no reply came in time.</exception>
+    public async Task<Reply> SendAsync(IReadOnlyList<byte[]> command, TimeSpan moreTime)
+    {
+        KvValue[] words = [.. command];
+        var blocksFor = BlockingTime.Of(words);
+        var timeout = blocksFor == Timeout.InfiniteTimeSpan ? blocksFor : _timeout + blocksFor + moreTime;
+        try
+        {
+            return await Connection.ExecuteAsync(words).WaitAsync(timeout);
+        }
+        catch (KvErrorException error)
+        {
+            return error.Reply;
+        }
+        catch (KvException error)
+        {
+            throw new NoConnectionException(error.Message);
+        }
+        catch (TimeoutException)
+        {
+            throw new NoConnectionException(
+                $"no reply from {Connection.Endpoint} within {timeout.TotalSeconds:0.###} s");
+        }
+    }
+
+    /// <summary>Sends a request that encodes its commands and collects their replies itself.</summary>
+    public void Send(Request request)
+    {
+        if (!Connection.TrySend(request))
+            request.Fail(new KvConnectionException($"lost the connection to {Connection.Endpoint}"));
+    }
+
+    /// <summary>Sends a command that subscribes; <see cref="ReceiveAsync"/> has what follows the answer.</summary>
+    /// <exception cref="NoConnectionException">The connection broke, or no answer came in time.</exception>
+    public Task<Reply> SubscribeAsync(IReadOnlyList<byte[]> command)
+    {
+        _takesMessages = true;
+        return SendAsync(command);
+    }
+
+    /// <summary>Waits for the next message, for as long as it takes.</summary>
+    /// <exception cref="NoConnectionException">The connection broke.</exception>
+    public async Task<Reply> ReceiveAsync()
+    {
+        try
+        {
+            return await _messages.Reader.ReadAsync();
+        }
+        catch (ChannelClosedException error)
+        {
+            throw new NoConnectionException(error.InnerException?.Message ?? error.Message);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _connection?.Dispose();
+
+    private async Task LogInAsync(Endpoint endpoint)
+    {
+        try
+        {
+            await Connection.CheckAsync().WaitAsync(_timeout);
+        }
+        catch (KvErrorException error) when (error.Code == "WRONGPASS")
+        {
+            Dispose();
+            var hint = endpoint.Access.Password switch
+            {
+                "" => " The password is empty.",
+                { } password when password.Trim() != password => " The password begins or ends with white space.",
+                _ => "",
+            };
+            throw new NoConnectionException(
+                $"{endpoint} rejected the login of '{endpoint.Access.User}': {error.Message}{hint}");
+        }
+        catch (Exception error) when (error is KvException or TimeoutException)
+        {
+            // Another answer, or none, is for the command that follows to meet.
+        }
+    }
+
+    private ValueTask OnMessageAsync(Reply message) =>
+        _takesMessages ? _messages.Writer.WriteAsync(message) : ValueTask.CompletedTask;
+
+    private async Task EndMessagesAsync() => _messages.Writer.TryComplete(await Connection.Ended);
+}

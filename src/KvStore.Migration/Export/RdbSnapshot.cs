@@ -1,0 +1,57 @@
+using KvStore.Backup.Redis;
+using KvStore.Commands;
+using KvStore.Commands.Views.Modules;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+using KvStore.Serving.Views;
+
+namespace KvStore.Migration.Export;
+
+/// <summary>Writes a copy of one moment as an RDB file, in the oldest format that has all of its data.</summary>
+internal sealed class RdbSnapshot(ExactSnapshot snapshot, Stream output, bool isForValkey)
+{
+    private readonly ReplyBuffer _dump = new(Array.MaxLength);
+    private string? _ownLayout;
+
+    /// <summary>Writes the file. Returns why Redis would not get all data from it; otherwise null.</summary>
+    public string? Write(CancellationToken cancellation)
+    {
+        var dialect = !snapshot.MayHaveFieldDeadlines ? RdbDialect.Redis70
+            : isForValkey ? RdbDialect.Valkey9
+            : RdbDialect.Redis74;
+        var writer = new RdbWriter(output, dialect);
+        var values = new RdbValues(writer, dialect);
+        foreach (var library in snapshot.Libraries)
+            writer.WriteLibrary(library.Span);
+        var views = new DatabaseView?[StorageKey.MaxDatabases];
+        foreach (var (data, database, name) in snapshot.Keys())
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var view = views[database] ??= new(data, database);
+            if (!view.TryGetExpiry(name, out var expiresAtMs))
+                continue;
+            var key = new ExportedKey(database, name, Type: "", expiresAtMs > 0 ? expiresAtMs : -1);
+            if (view.TryGet(name, out var text, out var type))
+                values.WriteString(key, text);
+            else if (!values.TryWrite(key, type, view.Collections(type)))
+                writer.WriteKey(key, Dump(view, name, type));
+        }
+        writer.Complete();
+        return _ownLayout is not null ? $"has {_ownLayout} in KvStore's layout, so only KvStore can load it"
+            : snapshot.HasIndexes ? "lacks the search indexes"
+            : null;
+    }
+
+    private ReadOnlySpan<byte> Dump(DatabaseView view, byte[] key, KeyType type)
+    {
+        _dump.Clear();
+        var reply = new ReplyWriter(_dump);
+        reply.Begin(ReplyFormat.Resp2);
+        var collection = StoreCommands.Table.Types.OfKey(view, key, type);
+        collection.Dump(view.Collections(type), key, reply);
+        var payload = _dump.Written[(_dump.Written.IndexOf((byte)'\n') + 1)..^"\r\n".Length];
+        if (collection is ModuleValueType module && ModuleDump.IsOwn(payload))
+            _ownLayout ??= module.View.Titles;
+        return payload;
+    }
+}

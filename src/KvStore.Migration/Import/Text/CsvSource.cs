@@ -1,0 +1,88 @@
+using System.Buffers;
+using System.Text;
+using KvStore.Migration.Import.Records;
+
+namespace KvStore.Migration.Import.Text;
+
+/// <summary>Reads strings from CSV with two columns, key and value. Numbers and dates stay as they are.</summary>
+internal sealed class CsvSource(TextFile file, CsvOptions options, Action<string> onNotice) : IImportSource
+{
+    private readonly ArrayBufferWriter<byte> _key = new();
+    private readonly ArrayBufferWriter<byte> _value = new();
+    private CsvLayout? _layout;
+
+    /// <inheritdoc/>
+    public bool CanReadTwice => true;
+
+    /// <inheritdoc/>
+    public long Position => file.Position;
+
+    /// <inheritdoc/>
+    public long Total => file.Length;
+
+    public static bool CanDelimit(char delimiter) => delimiter is '\t' or (>= ' ' and <= '~' and not ('"' or '#'));
+
+    /// <summary>A delimiter as the value of <c>--delimiter</c>.</summary>
+    public static string NameOf(char delimiter) => delimiter == '\t' ? "tab" : $"'{delimiter}'";
+
+    /// <inheritdoc/>
+    public Task ReadAsync(IRecordSink sink)
+    {
+        try
+        {
+            var isFirstPass = _layout is null;
+            _layout ??= CsvLayout.Detect(file, options);
+            using var rows = new CsvRows(file, _layout.Delimiter, _layout.SkippedLines, _layout.HasQuoting)
+            {
+                Trims = options.Trims == true,
+            };
+            var doubts = isFirstPass ? new CsvDoubts(options, _layout) : null;
+            while (rows.MoveNext())
+            {
+                if (rows.Line <= _layout.LastHeadingLine)
+                    continue;
+                Read(rows, _layout, sink);
+                doubts?.Check(rows);
+            }
+            if (isFirstPass && _layout.Note is { } note)
+                onNotice($"note: {note}");
+            foreach (var warning in doubts?.Warnings() ?? [])
+                onNotice($"warning: {warning}");
+        }
+        catch (DecoderFallbackException)
+        {
+            throw file.Invalid();
+        }
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        // The caller closes the file.
+    }
+
+    private void Read(CsvRows rows, CsvLayout layout, IRecordSink sink)
+    {
+        var key = rows.Cell(layout.KeyColumn, _key);
+        var value = rows.Cell(1 - layout.KeyColumn, _value);
+        if (rows.Cells < 2 || rows.UsedCells > 2)
+        {
+            var advice = rows.Cells < 2 ? "--skip-lines skips a title" : "put a value that contains it in quotes";
+            throw DamagedInputException.AtLine(
+                rows.Line,
+                $"expected 2 columns, key and value, but found {rows.UsedCells} with the delimiter "
+                + $"{NameOf(layout.Delimiter)}; {advice}, and --delimiter chooses another one");
+        }
+        if (key.IsEmpty)
+            throw DamagedInputException.AtLine(rows.Line, "the key is empty");
+        if (options.HasHeader != false && key.Length < 8 && CsvLayout.IsHeader(rows.Cell(0), rows.Cell(1)))
+        {
+            throw DamagedInputException.AtLine(
+                rows.Line,
+                $"a header below other rows; remove it, skip the lines above it with --skip-lines {rows.Line - 1}, "
+                + "or import it as data with --no-header");
+        }
+        sink.String(new RecordKey(0, key), value);
+    }
+}

@@ -1,0 +1,66 @@
+using KvStore.Commands.Execution;
+using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+
+namespace KvStore.Serving.Dispatch;
+
+/// <summary>
+/// Keeps clients from repeating a pipeline that has run in part. On a standalone Redis, LOADING refuses all of a
+/// pipeline, and CLUSTERDOWN and TRYAGAIN do not occur. So go-redis sends the whole pipeline again if its first reply
+/// has one of these codes, and redis-py if any reply is LOADING. Where that could apply a command twice, the error gets
+/// <see cref="Errors.UnavailablePrefix"/>, which neither of them knows.
+/// </summary>
+internal static class PipelineErrors
+{
+    /// <summary>
+    /// A client's first packet, TLS record or buffer holds more than this. So it cannot end exactly after a shorter
+    /// request, and hide that others follow.
+    /// </summary>
+    private const int MaxLoneRequestBytes = 1024;
+
+    /// <summary>The type, length and line ends of a short argument.</summary>
+    private const int FramingBytes = 9;
+
+    /// <summary>The error to send for the refusal of the batch's current command.</summary>
+    public static string Guard(string error, CommandBatch batch, ref readonly CommandContext context)
+    {
+        var session = context.Session;
+        // A refusal discards a transaction as a whole, and cluster clients repeat only the refused commands.
+        if (session.Transaction is not null || session.Remote is not null || context.Reply.Format == ReplyFormat.Text
+            || context.IsClusterClient)
+            return error;
+        var isUnsafe = error is Errors.Loading or Errors.Stopping
+            ? IsLoadingUnsafe(batch, in context)
+            : Errors.IsOfGroups(error) && MayBeFollowed(batch, in context);
+        return isUnsafe ? Errors.UnavailablePrefix + error : error;
+    }
+
+    /// <summary>Replaces the error of a repeated write, which would deny that its first run had an effect.</summary>
+    public static void KeepDoubt(CommandBatch batch)
+    {
+        // Such a write answers OK or a number, also in the text protocol.
+        if (batch.Output.Written[^batch.Reply.WrittenBytes..] is not [(byte)'-' or (byte)'E', ..])
+            return;
+        batch.Reply.Rollback();
+        batch.Reply.Error(Errors.LeaderLost);
+        batch.Reply.ForgetError();
+    }
+
+    // Other clients need LOADING to fail over. The dispatcher refuses the rest of the batch, but for commands that it
+    // has already sent to other nodes.
+    private static bool IsLoadingUnsafe(CommandBatch batch, ref readonly CommandContext context) =>
+        batch is { Next: 1, IsContinuation: false }
+            ? context.Session.Routes is { HasReplies: true }
+            : context.Session.LibraryName.StartsWith("redis-py", StringComparison.Ordinal);
+
+    // Not only the batch's first command: a proxy may have joined several pipelines.
+    private static bool MayBeFollowed(CommandBatch batch, ref readonly CommandContext context)
+    {
+        if (batch.Next < batch.Count || batch.HasMoreInput)
+            return true;
+        var sizeBytes = 0L;
+        for (var i = 0; i < context.Count; i++)
+            sizeBytes += FramingBytes + context[i].Length;
+        return sizeBytes > MaxLoneRequestBytes;
+    }
+}

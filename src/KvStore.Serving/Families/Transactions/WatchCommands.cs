@@ -1,0 +1,39 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Sessions;
+
+namespace KvStore.Serving.Families.Transactions;
+
+/// <summary>WATCH and UNWATCH: EXEC executes only if no watched key has changed.</summary>
+internal static class WatchCommands
+{
+    public static void Watch(ref CommandContext context)
+    {
+        if (context.Session.Transaction is not null)
+        {
+            context.Reply.Error("ERR WATCH inside MULTI is not allowed"u8);
+            return;
+        }
+        var watch = context.Session.Watch ??= new Watch();
+        for (var i = 1; i < context.Count; i++)
+        {
+            var exists = context.Keyspace.TypeOf(context[i]) != KeyType.None;
+            context.Watched.Add(watch, context.Session, context[i], exists);
+        }
+        if (watch.Bytes > context.InitialLimits.MaxTransactionBytes)
+        {
+            context.Connections.Unwatch(context.Session);
+            context.Reply.Error(RequestError.WatchTooLong(watch.Bytes, context.InitialLimits).Message);
+            return;
+        }
+        context.Reply.Ok();
+    }
+
+    public static void Unwatch(ref CommandContext context)
+    {
+        context.Connections.Unwatch(context.Session);
+        context.Reply.Ok();
+    }
+}

@@ -1,0 +1,42 @@
+using KvStore.Core.Flow;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Serving.Pipeline.Waits;
+using KvStore.Serving.Sessions;
+
+namespace KvStore.Serving.Forwarding.Callee;
+
+/// <content>A request waits for credit and for cold values outside the rounds, so its timeout does not run.</content>
+internal sealed partial class Rounds
+{
+    private readonly BatchLimits _limits;
+    private readonly ReadyQueue _ready;
+    private readonly ColdKeys _cold;
+
+    private bool TryPark(RemoteSession remote)
+    {
+        var session = remote.Session;
+        var turn = session.Wait is Claim { HasTurn: true } claim ? claim : null;
+        if (session.Wait is not { IsOver: false })
+        {
+            var wait = _limits.Find(remote.Commands, session, turn) ?? _cold.ForRound(remote.Commands, session);
+            if (wait is null || !HasVoters(remote))
+                return false;
+            session.WaitFor(wait);
+        }
+        _ready.Park(session, remote.Continue);
+        return true;
+    }
+
+    // Such a request waits for the voters instead, and times out. Nor may it keep a grant from other writers.
+    private void EndWaitsWithoutVoters()
+    {
+        var claimants = _ready.Parked.Concat(_waiting.Select(static w => w.Session.Session));
+        foreach (var session in claimants.Where(IsStranded).ToList())
+            session.EndWait()?.EndTurn();
+
+        bool IsStranded(ClientSession session) =>
+            session is { Wait: not null, Remote: RemoteSession { IsInRounds: true } remote } && !HasVoters(remote);
+    }
+
+    private bool HasVoters(RemoteSession s) => _sequencer.HearsVoters(s.Request?.Level ?? ConsistencyLevel.Quorum);
+}

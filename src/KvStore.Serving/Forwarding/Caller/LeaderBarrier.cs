@@ -1,0 +1,139 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Serving.Forwarding.Links;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Routing;
+using KvStore.Serving.Sessions;
+
+namespace KvStore.Serving.Forwarding.Caller;
+
+/// <summary>
+/// An empty request to a group's leader, which ends once this node has the leader's position, like Raft's ReadIndex.
+/// One is in flight at a time. It has two uses:
+/// <list type="bullet">
+/// <item>The reads of this node's group wait for it, and then run here.</item>
+/// <item>It tests a leader for which a command waits. If no barrier ends in time for a leader timeout, commands
+/// <see cref="Route">fall back</see> to a replica until one does.</item>
+/// </list>
+/// </summary>
+internal sealed class LeaderBarrier(
+    string group, CommandParts parts, NodeChooser nodes, Targets targets, RequestWriter writer)
+{
+    private readonly Replica _replica = parts.Views.Replica;
+
+    // Its requests belong to no connection.
+    private readonly ClientRoutes _routes = targets.RoutesOf(new(id: 0, "", "", connectedAtMs: 0));
+    private SharedBarrier _next = new();
+    private (SharedBarrier Barrier, SessionHandle Handle, long AtMs)? _sent;
+
+    // Since when the leader has been awaited without a timely answer; null while it is not awaited.
+    private long? _wantedSinceMs;
+
+    // After a failure, a barrier without readers waits for the next tick or leader.
+    private bool _hasFailed;
+
+    /// <summary>True if <see cref="Flush"/> has something to do.</summary>
+    public bool IsDue => _sent is null && (_next.Readers.Count > 0 || (_wantedSinceMs is not null && !_hasFailed));
+
+    private long NowMs => _replica.Groups.RunningMs;
+
+    private bool IsLeading => group == _replica.Groups.Name && _replica.Leadership.IsLeading;
+
+    /// <summary>Has the leader tested, because a command waits for it.</summary>
+    public void Want() => _wantedSinceMs ??= NowMs;
+
+    /// <summary>Adds a batch to the next barrier. It is woken when that ends, or when the leader is skipped.</summary>
+    public SharedBarrier Join(ClientSession session)
+    {
+        Want();
+        _next.Readers.Add(session);
+        session.Batch.Barrier = _next;
+        return _next;
+    }
+
+    /// <summary>Sends one barrier for all reads that have arrived since the last.</summary>
+    public void Flush()
+    {
+        if (!IsDue)
+            return;
+        var wait = _next;
+        _next = new();
+        if (targets.SessionAt(group, Target.Leader, _routes) is not { } handle)
+        {
+            _hasFailed = true;
+            End(wait, isCaughtUp: false);
+            return;
+        }
+
+        _routes.Ask(handle, isBarrier: true);
+        writer.WriteBarrier(handle);
+        _sent = (wait, handle, NowMs);
+    }
+
+    /// <summary>Ends the barrier that has its answer. Call it after every input.</summary>
+    public void Settle()
+    {
+        if (_sent is not ({ } wait, { Outcome: { } outcome } handle, var sentMs))
+            return;
+        _sent = null;
+        _routes.ClearAsked();
+        _hasFailed = outcome != RunOutcome.Ran;
+        if (_hasFailed)
+            wait.Failure = new(handle);
+        else if (!IsLate(sentMs))
+            OnLeaderFound();
+        if (!_hasFailed && wait.Readers.Count > 0)
+            parts.Statistics.CountAtLevel(ConsistencyLevel.Leader, handle.SentAt, wait.Readers.Count);
+        End(wait, isCaughtUp: !_hasFailed);
+    }
+
+    /// <summary>Call it with each tick, and when the leader has changed.</summary>
+    public void Update()
+    {
+        _hasFailed = false;
+        if (_sent is ({ } wait, { Outcome: null } handle, _) && handle.Link.Node != nodes.LeaderOf(group))
+        {
+            // A barrier changes nothing, so it need not outwait the lease of a former leader.
+            _sent = null;
+            _routes.Close();
+            _routes.ClearAsked();
+            End(wait, isCaughtUp: false);
+        }
+
+        if (IsLeading)
+        {
+            OnLeaderFound();
+        }
+        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && parts.Routes.Skipped.Add(group))
+        {
+            _replica.Leadership.Forwards.Fallbacks++;
+            _sent?.Barrier.Wait.End();
+            _next.Wait.End();
+        }
+    }
+
+    private void OnLeaderFound()
+    {
+        _wantedSinceMs = _next.Readers.Count > 0 ? NowMs : null;
+        parts.Routes.Skipped.Remove(group);
+        nodes.NoteFound(group, Target.Leader);
+    }
+
+    // A leader in a long command is waited for, as one Redis would be.
+    private bool IsLate(long sinceMs) =>
+        NowMs - sinceMs - _replica.Administration.Settings.LeaderTimeoutMs is >= 0 and var overMs
+        && overMs >= (nodes.LeaderOf(group) is { } leader ? _replica.Health.Of(leader).PatienceMs : 0);
+
+    private void End(SharedBarrier wait, bool isCaughtUp)
+    {
+        wait.IsOver = true;
+        foreach (var session in wait.Readers)
+        {
+            // A reader that has fallen back may be in its next batch.
+            if (session.Batch.Barrier == wait)
+                session.Batch.IsCaughtUp |= isCaughtUp;
+        }
+
+        wait.Wait.End();
+    }
+}

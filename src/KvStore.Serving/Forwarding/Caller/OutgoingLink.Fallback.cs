@@ -1,0 +1,52 @@
+using KvStore.Serving.Forwarding.Links;
+
+namespace KvStore.Serving.Forwarding.Caller;
+
+/// <content>Takes requests away from a leader that does not answer, without ending the link.</content>
+internal sealed partial class OutgoingLink
+{
+    // The writes whose sessions are closed, but which the callee may still run.
+    private readonly List<SessionHandle> _givenUp = [];
+
+    /// <summary>Counts a tick for its requests to the leader, and returns whether one has waited for a whole.</summary>
+    public bool AwaitsLeader()
+    {
+        var awaits = false;
+        foreach (var handle in _handles.Values)
+            awaits |= handle is { Outcome: null, Target: Target.Leader, BlockedAs: 0 } && ++handle.Ticks > 1;
+        return awaits;
+    }
+
+    /// <summary>Gives up the requests that can do without the leader. A write ends once it cannot run.</summary>
+    public void GiveUpOptional()
+    {
+        foreach (var handle in _handles.Values.Where(static h => h is { Outcome: null, IsOptional: true }).ToList())
+        {
+            Close(handle);
+            handle.Client.OnSessionLost(handle);
+            if (handle is { Unrepeatable: > 0, Replies.Count: 0 })
+            {
+                _givenUp.Add(handle);
+                link.Fence();
+            }
+            else
+            {
+                Finish(handle, RunOutcome.Lost);
+            }
+        }
+    }
+
+    /// <summary>Ends the writes that were given up, if the link's fence holds.</summary>
+    public void EndGivenUp()
+    {
+        if (_givenUp.Count > 0 && link.IsFenced)
+            LoseGivenUp();
+    }
+
+    private void LoseGivenUp()
+    {
+        foreach (var handle in _givenUp.Where(static handle => handle.Outcome is null))
+            Finish(handle, RunOutcome.Lost);
+        _givenUp.Clear();
+    }
+}

@@ -1,0 +1,67 @@
+using KvStore.Core.Replication;
+using KvStore.Serving.Forwarding.Links;
+
+namespace KvStore.Serving.Forwarding.Caller;
+
+/// <summary>
+/// Requests for a round that may have been committed without a reply. Each is sent again, unchanged, to the next leader
+/// of its group, which answers from its receipts or else runs it. Its connection goes on waiting meanwhile.
+/// </summary>
+internal sealed class Repeats(Replica replica, NodeChooser nodes, OutgoingLinks links, RequestWriter writer)
+{
+    /// <summary>A request is repeated at once this often, and then with each tick.</summary>
+    private const int QuickRepeats = 3;
+
+    private readonly List<SessionHandle> _waiting = [];
+
+    /// <summary>Takes a request whose session has ended.</summary>
+    public void Add(SessionHandle handle)
+    {
+        if (handle.Repeats++ == 0)
+            handle.DoubtSinceMs = replica.Groups.RunningMs;
+        _waiting.Add(handle);
+    }
+
+    /// <summary>Sends the requests whose group has a leader. Call it after every input.</summary>
+    public void Settle()
+    {
+        if (_waiting.Count > 0)
+            _waiting.RemoveAll(handle => handle.Repeats <= QuickRepeats && TrySend(handle));
+    }
+
+    /// <summary>Also gives up the requests that have been in doubt for too long.</summary>
+    public void Tick()
+    {
+        // The next leader may need seconds to recover a large entry.
+        var dueMs = replica.Groups.RunningMs - replica.Administration.Settings.QuorumTimeoutMs
+            - replica.Health.QuorumPatienceMs;
+        foreach (var handle in _waiting)
+        {
+            if (handle.Outcome is null && handle.DoubtSinceMs <= dueMs)
+                handle.Client.OnEnded(handle, RunOutcome.Lost);
+        }
+
+        _waiting.RemoveAll(TrySend);
+    }
+
+    // True also if the request has ended meanwhile.
+    private bool TrySend(SessionHandle handle)
+    {
+        if (handle.Outcome is not null)
+            return true;
+        // A receipt names the caller's incarnation, so after a rebuild the leader would run the request again.
+        if (handle.Link.Link.Address.From != replica.Incarnation)
+        {
+            handle.Client.OnEnded(handle, RunOutcome.Lost);
+            return true;
+        }
+
+        if (nodes.LeaderOf(handle.Link.Group, Target.Round) is not { } leader)
+            return false;
+        links.To(leader, handle.Link.Group).Attach(handle);
+        writer.Repeat(handle);
+        if (handle.IsWithdrawn)
+            handle.Link.Cancel(handle, Cancellation.Withdrawn);
+        return true;
+    }
+}

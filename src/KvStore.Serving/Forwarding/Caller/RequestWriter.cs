@@ -1,0 +1,307 @@
+using System.Buffers.Binary;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Binary;
+using KvStore.Core.Replication.Consistency;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+using KvStore.Serving.Forwarding.Links;
+using KvStore.Serving.Pipeline;
+using KvStore.Serving.Pipeline.Blocking;
+using KvStore.Serving.Pipeline.Routing;
+using KvStore.Serving.Sessions;
+
+namespace KvStore.Serving.Forwarding.Caller;
+
+/// <summary>Writes requests in <see cref="RequestFormat"/>, one at a time.</summary>
+internal sealed class RequestWriter(
+    LinkTransport transport, LocalTracking reads, RouteFinder routes, TimeProvider time)
+{
+    private readonly List<(CommandSpec Spec, RequestArguments Arguments)> _tracked = [];
+    private SessionHandle _handle = null!;
+    private int _commands;
+    private int _start;
+
+    /// <summary>The size of the request so far.</summary>
+    public int Length => transport.Frame.Length - _start;
+
+    private static RequestArguments Exec { get; } = OneArgument("exec"u8);
+
+    /// <summary>Begins a request for which <see cref="ClientRoutes.Ask"/> was called.</summary>
+    /// <param name="handle">The session.</param>
+    /// <param name="context">The connection's current command.</param>
+    /// <param name="region">For a command on all keys: the ranges that the callee's group must serve.</param>
+    /// <param name="writes">For WAIT: the connection's writes in that group.</param>
+    public void Begin(
+        SessionHandle handle, ref readonly CommandContext context, KeyRegion region = default,
+        VersionVector? writes = null)
+    {
+        var session = context.Session;
+        (_handle, _commands, handle.SentAt) = (handle, 0, time.GetTimestamp());
+        if (session.Tracking is not null && handle.Link.IsPeer && IsForLeader(handle))
+            reads.Hold(handle, in context);
+        WriteClient(handle);
+        WriteTracking(handle, isLate: true);
+
+        var doubt = (session.Continuation as BlockedClient)?.Doubt;
+        var flags = FlagsOf(handle, in context)
+            | (region.IsEmpty ? RequestFlags.None : RequestFlags.Region)
+            | (doubt is null ? RequestFlags.None : RequestFlags.Doubt)
+            | (writes is null ? RequestFlags.None : RequestFlags.Writes);
+        var to = transport.BeginFrame(FrameKind.Run, handle.Id);
+        _start = to.Length;
+        to.Byte((byte)flags);
+        if (handle.Target == Target.Round)
+            WriteRound(to, handle);
+        WriteDatabase(to, handle, in context);
+        // A leader that has lost its role since then hands back even the commands that only prefer it.
+        var levels = handle is { Target: Target.Leader } or { Target: Target.Replica, Link.Link.IsLocal: true }
+            ? routes.LevelsIn(handle.Link.Group, session)
+            : session.Levels;
+        WriteLevels(to, levels, isScanning: handle.Target == Target.Cursor);
+        to.Int64(++handle.Client.Requests);
+        to.Int64(session.Watch?.RemoteNumber ?? 0);
+        if (!region.IsEmpty)
+            to.Region(region);
+        if (doubt is not null)
+        {
+            to.ShortText(doubt.Group);
+            to.Incarnation(doubt.Leader);
+            to.Int64(doubt.Number);
+        }
+
+        if (writes is not null)
+            to.Vector(writes);
+    }
+
+    public void Add(CommandSpec spec, RequestArguments arguments)
+    {
+        Write(spec, arguments);
+        _commands++;
+        if (_handle.Target == Target.Round)
+            RaiseLevel(_handle.Client.Session.Levels.Of(spec.KindOf(arguments)));
+        if (spec.MayWrite)
+            _handle.Unrepeatable = _commands;
+        NoteRepeatable(spec, arguments);
+    }
+
+    /// <summary>Adds a later transaction from MULTI to EXEC. The callee queues it, and answers each command.</summary>
+    public void Add(CommandBatch batch, PipelinedTransaction transaction)
+    {
+        var session = _handle.Client.Session;
+        var mayRepeat = transaction.LevelAt(session.Levels) == ConsistencyLevel.One
+            && transaction.LevelAt(routes.LevelsIn(_handle.Link.Group, session)) == ConsistencyLevel.Leader;
+        for (var at = transaction.Multi; at <= transaction.Exec; at++, _commands++)
+        {
+            Write(PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]));
+            if (_handle.Target == Target.Leader)
+                _handle.MayRepeat.Add(mayRepeat);
+        }
+
+        RaiseLevel(session.Levels.Strongest);
+        if (transaction.MayWrite)
+            _handle.Unrepeatable = _commands;
+    }
+
+    /// <summary>Adds the transaction that this node has queued, as the first command. It has one reply.</summary>
+    public void Add(CommandSpec exec, Transaction transaction, bool isFollowed)
+    {
+        _commands++;
+        RequestFormat.WriteCommand(transport.Frame, Exec);
+        RaiseLevel(_handle.Client.Session.Levels.Strongest);
+        foreach (ref readonly var command in transaction.Commands)
+        {
+            if (command.Command is not CommandSpec spec || !RequestFormat.RunsRemotely(spec))
+                continue;
+            Write(spec, transaction.ArgumentsOf(command));
+
+            // A message must not be published twice either.
+            if (!spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandTraits.Selects))
+                _handle.Unrepeatable = 1;
+        }
+
+        if (isFollowed)
+            RequestFormat.WriteCommand(transport.Frame, Exec);
+        NoteRepeatable(exec, Exec);
+        if (_handle is { Target: Target.Leader, Unrepeatable: > 0 })
+            _handle.MayRepeat[0] = false;
+    }
+
+    /// <summary>Writes a request without a connection or commands, for which the handle was asked.</summary>
+    public void WriteBarrier(SessionHandle handle)
+    {
+        handle.SentAt = time.GetTimestamp();
+        if (handle.SentRules is null)
+            WriteClient(handle, address: "", name: [], rules: handle.SentRules = []);
+        var to = transport.BeginFrame(FrameKind.Run, handle.Id);
+        to.Byte((byte)RequestFlags.ForLeader);
+        to.Byte(0);
+        WriteLevels(to, default, isScanning: false);
+        to.Int64(++handle.Client.Requests);
+        to.Int64(0);
+        transport.EndFrame(handle.Link.Link);
+        transport.AppendPosition(handle.Link.Link);
+    }
+
+    public void End()
+    {
+        if (_handle.Target == Target.Round)
+        {
+            var request = transport.Frame.Bytes[_start..];
+            request[RequestFormat.RoundOffset] = (byte)_handle.Level;
+            request[RequestFormat.RoundOffset + 1] = _handle.Unrepeatable > 0 ? (byte)1 : (byte)0;
+            _handle.Request = _handle.Unrepeatable > 0 ? request.ToArray() : null;
+        }
+
+        transport.EndFrame(_handle.Link.Link);
+        transport.AppendPosition(_handle.Link.Link);
+
+        // Only now, because a full table invalidates other keys, which may write a frame.
+        foreach (var (spec, arguments) in _tracked)
+            reads.Track(_handle, spec, arguments);
+        _tracked.Clear();
+    }
+
+    /// <summary>Sends a request for a round again, to the session that its handle has now.</summary>
+    public void Repeat(SessionHandle handle)
+    {
+        WriteClient(handle);
+        WriteTracking(handle, isLate: true);
+        var request = handle.Request.AsSpan();
+        request[RequestFormat.RoundOffset + 2] = 1;
+        BinaryPrimitives.WriteInt64LittleEndian(request[(RequestFormat.RoundOffset + 3)..], handle.Since ??= 0);
+        transport.BeginFrame(FrameKind.Run, handle.Id).Rest(request);
+        transport.EndFrame(handle.Link.Link);
+        transport.AppendPosition(handle.Link.Link);
+    }
+
+    /// <summary>Sends the options of CLIENT TRACKING to a session that needs them, if they have changed.</summary>
+    /// <param name="handle">The session.</param>
+    /// <param name="isLate">True if the connection may already rely on them.</param>
+    public void WriteTracking(SessionHandle handle, bool isLate)
+    {
+        var tracking = handle.Client.Session.Tracking;
+        handle.TracksKeys =
+            tracking is not null && handle.Target != Target.Named && (handle.TracksKeys || handle.IsTrackedThere);
+        // For NOLOOP, the callee reports the versions that it writes.
+        var isNeeded = handle.TracksKeys || (handle.Held is not null && tracking is { SkipsOwnWrites: true });
+        if (handle.TrackingVersion == (tracking?.Version ?? 0) || (handle.TrackingVersion == 0 && !isNeeded))
+            return;
+        handle.TrackingVersion = tracking?.Version ?? 0;
+        handle.UnconfirmedOptions++;
+        var to = transport.BeginFrame(FrameKind.Track, handle.Id);
+        to.Flag(tracking is not null);
+        to.Flag(tracking is { SkipsOwnWrites: true });
+        to.Flag(tracking is { Mode: TrackingMode.Broadcast });
+
+        // One session reports the changes of each group.
+        var prefixes = handle.Target == Target.Replica ? tracking?.Prefixes ?? [] : [];
+        handle.HasMissedChanges |= isLate && prefixes.Count > 0;
+        foreach (var prefix in prefixes)
+            to.Block(prefix);
+        transport.EndFrame(handle.Link.Link);
+    }
+
+    private static void WriteDatabase(ByteWriter to, SessionHandle handle, ref readonly CommandContext context)
+    {
+        var (session, protocol) = (context.Session, context.Replica.Upgrades.Active);
+        var isMonitored = context.Executor.ShowCall is not null && !handle.IsInOwnRound
+            && protocol >= ProtocolVersion.LastingFaults;
+        var flags = (session.IgnoresUses ? RequestFormat.IgnoresUses : 0)
+            + (isMonitored ? RequestFormat.IsMonitored : 0);
+        if (context.Databases.Usable == StorageKey.FirstDatabases)
+        {
+            // Until protocol 18, only commands that use no keys are admitted in a further database.
+            to.Byte((byte)(flags + (session.Database < StorageKey.FirstDatabases ? session.Database : 0)));
+            return;
+        }
+        to.Byte((byte)(flags + RequestFormat.HasFurtherDatabases));
+        to.UInt16((ushort)session.Database);
+        to.UInt16((ushort)context.Databases.Usable);
+    }
+
+    private void WriteClient(SessionHandle handle)
+    {
+        var session = handle.Client.Session;
+        var user = session.User.Forwarded;
+        if (ReferenceEquals(handle.SentRules, user.Permissions))
+            return;
+        handle.SentRules = user.Permissions;
+        WriteClient(handle, session.Address, user.Name, session.User.MayDoAll ? [] : user.Permissions);
+    }
+
+    private void WriteClient(SessionHandle handle, string address, ReadOnlySpan<byte> name, ReadOnlySpan<byte> rules)
+    {
+        var to = transport.BeginFrame(FrameKind.Client, handle.Id);
+        to.ShortText(address);
+        to.Block(name);
+        to.Block(rules);
+        transport.EndFrame(handle.Link.Link);
+    }
+
+    // Decided now, since the keys of a delete are gone once it has run.
+    private void NoteRepeatable(CommandSpec spec, RequestArguments arguments)
+    {
+        if (_handle.Target == Target.Leader)
+            _handle.MayRepeat.Add(routes.MayRepeat(_handle.Link.Group, spec, arguments, _handle.Client.Session));
+    }
+
+    // End and Repeat fill in all but the client.
+    private static void WriteRound(ByteWriter to, SessionHandle handle)
+    {
+        (handle.Level, handle.Since) = (ConsistencyLevel.Quorum, handle.Link.Committed);
+        to.Append(3 + sizeof(long)).Clear();
+        to.Int64(handle.Client.Number);
+    }
+
+    private void RaiseLevel(ConsistencyLevel level) => _handle.Level = ConsistencyLevels.Stronger(_handle.Level, level);
+
+    private static bool IsForLeader(SessionHandle handle) => handle.Target is Target.Leader or Target.Round;
+
+    private void Write(CommandSpec spec, RequestArguments arguments)
+    {
+        RequestFormat.WriteCommand(transport.Frame, arguments);
+        if (_handle.Client.Session.Tracking is not null && !_handle.IsTrackedThere)
+            _tracked.Add((spec, arguments));
+    }
+
+    private static RequestFlags FlagsOf(SessionHandle handle, ref readonly CommandContext context)
+    {
+        var (session, format) = (context.Session, context.Reply.Format);
+        var isTransaction = context.Spec.Role == TransactionRole.Executes;
+
+        // After a HELLO in the transaction the protocol is not known yet, and every client can read RESP2.
+        if (isTransaction && format != ReplyFormat.Text)
+        {
+            foreach (ref readonly var command in session.Transaction!.Commands)
+            {
+                if (((CommandSpec)command.Command).Has(CommandTraits.ChangesProtocol))
+                    format = ReplyFormat.Resp2;
+            }
+        }
+
+        var tracksReads = session.Tracking is { TracksReads: true } && handle.IsTrackedThere;
+        return (ReplyWriter.RelayFormatOf(format) == ReplyFormat.Resp3 ? RequestFlags.Resp3 : RequestFlags.None)
+            | (isTransaction ? RequestFlags.Transaction : RequestFlags.None)
+            | (IsForLeader(handle) ? RequestFlags.ForLeader : RequestFlags.None)
+            | (handle.Target == Target.Round ? RequestFlags.Round : RequestFlags.None)
+            | (tracksReads ? RequestFlags.TracksReads : RequestFlags.None);
+    }
+
+    // A scan promises only the keys that were there when it began, so it may go on at a follower.
+    private static void WriteLevels(ByteWriter to, ConsistencyLevels levels, bool isScanning)
+    {
+        to.Byte((byte)(isScanning ? ConsistencyLevel.One : levels.Read));
+        to.Byte((byte)levels.Write);
+        to.Byte((byte)levels.Conditional);
+    }
+
+    private static RequestArguments OneArgument(ReadOnlySpan<byte> name)
+    {
+        var arguments = new ArgumentList();
+        arguments.Add(name);
+        return arguments.Take(0, 1);
+    }
+}

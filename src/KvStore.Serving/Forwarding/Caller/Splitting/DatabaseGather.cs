@@ -1,0 +1,79 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
+
+namespace KvStore.Serving.Forwarding.Caller.Splitting;
+
+/// <summary>
+/// DBSIZE, KEYS, RANDOMKEY, FLUSHDB, FLUSHALL, KVDATA MARK and commands with a <see cref="CommandSpec.Join"/>. A group
+/// runs its part only if it serves exactly the ranges that the caller expects, so every range is covered while slots
+/// move.
+/// </summary>
+internal class DatabaseGather(CommandSpec spec) : Gather
+{
+    private readonly List<(KeyRegion Region, ReadOnlyMemory<byte> Reply)> _replies = [];
+    private PinTable _pins = PinTable.None;
+
+    /// <inheritdoc/>
+    public override bool ExpectsRegion => true;
+
+    protected IEnumerable<ReadOnlyMemory<byte>> Replies => _replies.Select(static part => part.Reply);
+
+    private KeyRegion Covered => _replies.Aggregate(KeyRegion.None, static (all, part) => all.With(part.Region));
+
+    /// <inheritdoc/>
+    public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
+    {
+        if (Covered == _pins.Everything)
+            return [];
+        // A read begins again, or it could count a range twice.
+        if (!spec.Writes || !map.Pins.HasSameKeys(_pins))
+            _replies.Clear();
+        _pins = map.Pins;
+        var (covered, arguments) = (Covered, PartOf(context.Arguments));
+        return
+        [
+            .. map.Groups.Where(group => !group.Owned.Without(covered).IsEmpty)
+                .Select(group => new Part(group.Name, arguments, group.Owned, [])),
+        ];
+    }
+
+    /// <inheritdoc/>
+    public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply) => _replies.Add((handle.Region, reply));
+
+    /// <inheritdoc/>
+    public override void Join(ref CommandContext context)
+    {
+        switch (spec.Response)
+        {
+            case var _ when spec.Join is { } join:
+                join([.. Replies], ref context);
+                break;
+            case ResponsePolicy.Sum:
+                context.Reply.Integer(_replies.Sum(static part => RespValues.NumberOf(part.Reply)));
+                break;
+            case ResponsePolicy.Concatenation:
+                context.Reply.ThrowIfTooLong(_replies.Sum(static part => (long)part.Reply.Length));
+                context.Reply.Array((int)_replies.Sum(static part => RespValues.NumberOf(part.Reply)));
+                foreach (var (_, reply) in _replies)
+                    context.Reply.Relay(RespValues.ElementsOf(reply).Span);
+                break;
+            case ResponsePolicy.AnyValue:
+                var found = _replies.FindAll(static part => !RespValues.IsNull(part.Reply));
+                if (found.Count == 0)
+                    context.Reply.Null();
+                else
+                    context.Reply.Relay(found[(int)(context.Keyspace.NextRandom() % (uint)found.Count)].Reply.Span);
+                break;
+            default:
+                IndexChanges.DropIfFlushed(in context);
+                context.Reply.Ok();
+                break;
+        }
+    }
+
+    protected virtual RequestArguments PartOf(RequestArguments command) => command;
+}

@@ -1,0 +1,79 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Writes;
+using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline.Routing;
+using KvStore.Serving.Sessions;
+
+namespace KvStore.Serving.Pipeline;
+
+/// <content>Whether this node serves, can log, and has the memory for a call.</content>
+internal sealed partial class Authorization
+{
+    private readonly ClientWrites _writes = views.Replica.Data.Writes;
+
+    /// <summary>Reads the node's state for a run of a batch.</summary>
+    /// <param name="hasStarted">True for a command that has already started: a stopping node lets it finish.</param>
+    public NodeState ReadState(bool hasStarted)
+    {
+        var server = views.Server;
+        if (server.Stopping && !hasStarted)
+            return new(Errors.Stopping, server.WriteRefusal);
+        return new(server.Loading ? Errors.Loading : null, server.WriteRefusal);
+    }
+
+    private static long SizeOf(RequestArguments arguments)
+    {
+        var bytes = 0L;
+        for (var i = 0; i < arguments.Count; i++)
+            bytes += arguments[i].Length;
+        return bytes;
+    }
+
+    // Evicts keys if the command needs memory.
+    private string? RefusalByNode(CommandSpec spec, bool isInGroup, ref readonly NodeState state)
+    {
+        if (state.ClosedTo(spec) is { } closed)
+            return closed;
+        // This node's memory and disk do not matter to a command that another group runs.
+        if (!isInGroup)
+            return null;
+        if (state.WriteRefusal is not null && spec.Writes && !MayFlushFullDisk(spec))
+            return state.WriteRefusal;
+        if (!spec.NeedsRoom || eviction.IsActive || views.Databases[0].MakeRoom())
+            return null;
+        counters.Rejected++;
+        return _writes.DiskRefusal ?? Errors.OutOfMemory;
+    }
+
+    private bool MayFlushFullDisk(CommandSpec spec) => spec.FlushesAll && views.Server.TakesFlush;
+
+    // The copies of a large request: for the node or round that runs it, and for the log.
+    private string? RefusalByMemory(Route route, ref readonly CommandContext context)
+    {
+        var (spec, session, bytes) = (context.Spec, context.Session, SizeOf(context.Arguments));
+        var isSent = !route.RunsHere && session.Continuation is null;
+        var queuedBytes = spec.Role == TransactionRole.Executes ? session.QueuedBytes : 0;
+        if (isSent && _writes.Account.RefusalOfForwarding(bytes + queuedBytes) is { } refusal)
+            return refusal;
+        return route.IsInGroup && spec.NeedsRoom ? _writes.Account.RefusalOfArguments(bytes) : null;
+    }
+
+    private string? RefusalToQueue(
+        CommandSpec spec, RequestArguments arguments, ClientSession session, ref readonly NodeState state)
+    {
+        if (spec.Has(CommandFlags.NoMulti))
+            return Errors.NotInTransaction;
+        var isInGroup = !_replica.Groups.IsRouting || placement.RunsHere(spec, arguments, session);
+        if (RefusalByNode(spec, isInGroup, in state) is { } byNode)
+            return byNode;
+        var bytes = session.QueuedBytes + spec.MaxWrittenBytes(arguments);
+        if (bytes > limits().MaxTransactionBytes)
+            return RequestError.TransactionTooLong(bytes, limits()).Message;
+        if (isInGroup && spec.NeedsRoom && _writes.Account.RefusalOfArguments(bytes) is { } byMemory)
+            return byMemory;
+        if (bytes <= RequestLimits.LargeRequestBytes)
+            return null;
+        var roomBytes = _writes.Account.LongestRequestBytes;
+        return bytes > roomBytes ? RequestError.LacksMemory(roomBytes).Message : null;
+    }
+}

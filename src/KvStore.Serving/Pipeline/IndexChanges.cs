@@ -1,0 +1,51 @@
+using KvStore.Commands.Execution;
+using KvStore.Core.Replication.Messages;
+
+namespace KvStore.Serving.Pipeline;
+
+/// <summary>Changes the replicated definitions of indexes and aliases for a command.</summary>
+internal static class IndexChanges
+{
+    /// <summary>
+    /// Stores changes, and has the reply wait until the live nodes have them. Empty text deletes a name. Returns null,
+    /// or an error line.
+    /// </summary>
+    public static string? Put(ref readonly CommandContext context, IReadOnlyList<(string Name, string Text)> changes)
+    {
+        var definitions = context.Replica.Definitions;
+        var before = definitions.Current;
+        if (definitions.PutIndexes(changes) is { } error)
+            return error;
+        var undo = new List<(string, string)>();
+        foreach (var (name, _) in changes)
+            undo.Add((name, before.FindIndex(name)));
+        context.Running.OnRollback(() => definitions.PutIndexes(undo));
+        SharedChanges.AwaitDefinitions(in context);
+        return null;
+    }
+
+    /// <summary>Whether the command is a flush that has indexes to drop.</summary>
+    public static bool DropsAll(ref readonly CommandContext context) =>
+        context.Replica.Definitions.Current.HasIndexes
+        && (context.Spec.FlushesAll || (context.Spec.FlushesSelected && context.Keyspace.Database == 0))
+        && !KeepsIndexes(in context);
+
+    /// <summary>Whether a flush has the option with which tools replace only the keys.</summary>
+    public static bool KeepsIndexes(ref readonly CommandContext context) =>
+        context.Count == 2 && context.Is(1, "KEEPINDEXES"u8)
+        && (context.Replica.Upgrades.Active >= ProtocolVersion.LastingFaults
+            || context.Replica.Definitions.Current.HasIndexes);
+
+    /// <summary>
+    /// Drops all indexes if the command, which has succeeded, is such a flush. The client's node does so, because only
+    /// it learns that all groups have committed. In a transaction or script, the next command must see the change.
+    /// A flush that is one entry of consensus includes the drop, since it may commit after its client has gone.
+    /// </summary>
+    public static void DropIfFlushed(ref readonly CommandContext context)
+    {
+        var isOneEntry = context.Replica is { Scope.IsDrafting: true, Quorum.Sequencer.CarriesDefinitions: true }
+            && (context.Session.ExpectedRegion.IsEmpty || context.Replica.Groups.Map.Groups.Count == 1);
+        if (DropsAll(in context) && (context.IsNested || isOneEntry || context.Session.Remote is null))
+            Put(in context, [.. context.Replica.Definitions.Current.Indexes.Select(static index => (index.Name, ""))]);
+    }
+}

@@ -1,0 +1,128 @@
+using System.Runtime.InteropServices;
+using KvStore.Commands.Execution;
+using KvStore.Commands.Sessions;
+using KvStore.Core.Replication.Consistency;
+
+namespace KvStore.Serving.Pipeline.Routing;
+
+/// <summary>Where a call runs.</summary>
+internal enum Destination : byte
+{
+    /// <summary>On this node, with its data as it is.</summary>
+    Here,
+
+    /// <summary>On this follower, once it has the writes that the leader had when the batch arrived.</summary>
+    AfterBarrier,
+
+    /// <summary>On this follower, once it has the commits that a majority confirms: Raft's ReadIndex.</summary>
+    AfterReadIndex,
+
+    /// <summary>On this group's leader.</summary>
+    Leader,
+
+    /// <summary>On this group's leader, in a round of consensus.</summary>
+    Round,
+
+    /// <summary>In the groups or on the nodes that it concerns. A forwarded call returns to its caller.</summary>
+    Groups,
+}
+
+/// <summary>
+/// The answer to "where does this call run?", as a pure function of <see cref="IRouteFacts"/>.
+/// <list type="number">
+/// <item>The call's <see cref="CallKind"/> selects one of its connection's levels.</item>
+/// <item>Level one is raised to leader while the leader answers, so that a healthy group behaves like one Redis.
+/// Otherwise the call falls back to the level that it was promised.</item>
+/// <item>The level and this node's role give the destination. Writes go to the leader, as in primary-backup
+/// replication. Reads stay on their node, so that large replies and cursors do not cross the network.</item>
+/// </list>
+/// A route is not stored. After any wait, the call is routed again.
+/// </summary>
+/// <param name="Destination">Where it runs.</param>
+/// <param name="Level">Its level in this node's group; null if it is not for this group alone.</param>
+[StructLayout(LayoutKind.Auto)]
+internal readonly record struct Route(Destination Destination, ConsistencyLevel? Level)
+{
+    public bool IsInGroup => Level is not null;
+
+    /// <summary>True if the call runs without a request of its own to another node.</summary>
+    public bool RunsHere => Destination is Destination.Here or Destination.AfterReadIndex;
+
+    /// <summary>The route of a call that this node has received.</summary>
+    public static Route Of<T>(T call)
+        where T : IRouteFacts
+    {
+        if (call.NeedsOtherNodes())
+            return new(Destination.Groups, Level: null);
+        var level = LevelOf(call);
+        return new(DestinationAt(level, call), level);
+    }
+
+    /// <summary>The level of a call now, in any group.</summary>
+    public static ConsistencyLevel LevelOf<T>(T call)
+        where T : IRouteFacts
+    {
+        var level = LevelsNow(call).Of(call.Kind);
+        if (level != ConsistencyLevel.One)
+            return level;
+        // Only a replica knows the types of its keys, and the state of its indexes.
+        var needsLeader = call.IsOwnGroup ? DeletesOrderedType(call) || call.AwaitsIndexes() : WasSentBack(call);
+        return needsLeader ? ConsistencyLevel.Leader : ConsistencyLevel.One;
+    }
+
+    /// <summary>Whether a call only prefers the leader, and so may run again if its outcome there is unknown.</summary>
+    public static bool MayRepeat<T>(T call)
+        where T : IRouteFacts
+    {
+        var kind = call.Kind;
+        if (call.Promised.Of(kind) != ConsistencyLevel.One || LevelsNow(call).Of(kind) != ConsistencyLevel.Leader)
+            return false;
+        // A second SWAPDB would undo the first.
+        if (call.Spec.Reach == Reach.Swap)
+            return false;
+        return call.IsOwnGroup ? !DeletesOrderedType(call) : !IsOrderedDelete(call);
+    }
+
+    private static Destination DestinationAt<T>(ConsistencyLevel level, T call)
+        where T : IRouteFacts
+    {
+        if (call.IsInRound)
+            return call.MustLeaveRound() ? Destination.Groups : Destination.Here;
+        if (level == ConsistencyLevel.One)
+            return Destination.Here;
+        // It cannot apply the leader's writes, so the call is refused here.
+        if (call is { IsLoading: true, IsForwarded: false })
+            return Destination.Here;
+        if (level > ConsistencyLevel.Leader)
+            return call.MayUseReadIndex() ? Destination.AfterReadIndex : Destination.Round;
+        return call.IsLeading ? Destination.Here : DestinationFromFollower(call);
+    }
+
+    private static Destination DestinationFromFollower<T>(T call)
+        where T : IRouteFacts
+    {
+        if (call.IsForwarded || call.AwaitsIndexes())
+            return Destination.Leader;
+        var needsLeader = call.Kind.MayWrite() || (call.IsCaughtUp && call.FindsExpiredKey());
+        if (needsLeader && !call.RefusesWrites)
+            return Destination.Leader;
+        // A node that cannot log refuses the writes of a script itself. Its reads still keep their level.
+        var needsBarrier = !needsLeader || call.Promised.Read == ConsistencyLevel.Leader;
+        return needsBarrier && !call.IsCaughtUp ? Destination.AfterBarrier : Destination.Here;
+    }
+
+    // An operator's command, such as an import, is meant for the node that gets it.
+    private static ConsistencyLevels LevelsNow<T>(T call)
+        where T : IRouteFacts =>
+        call.SkipsLeader || call.Spec.Has(CommandFlags.Admin) ? call.Promised : call.Preferred;
+
+    private static bool IsOrderedDelete<T>(T call)
+        where T : IRouteFacts => call.Spec.IsDelete && call.Promised.OfOrderedWrites == ConsistencyLevel.Leader;
+
+    private static bool DeletesOrderedType<T>(T call)
+        where T : IRouteFacts => IsOrderedDelete(call) && call.FindsOrderedType();
+
+    private static bool WasSentBack<T>(T call)
+        where T : IRouteFacts =>
+        call.WasHandedBack && !call.SkipsLeader && call.Spec.Has(CommandFlags.ReadOnly | CommandFlags.Write);
+}

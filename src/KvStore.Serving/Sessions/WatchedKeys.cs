@@ -1,0 +1,151 @@
+using KvStore.Core.Memory;
+using KvStore.Core.Slots;
+using KvStore.Core.Storage;
+
+namespace KvStore.Serving.Sessions;
+
+/// <summary>The keys that one connection watches, as storage keys, and whether one of them has changed.</summary>
+internal sealed class Watch
+{
+    public List<byte[]> Keys { get; } = [];
+
+    /// <summary>What they take, with what it takes to find them.</summary>
+    public long Bytes { get; set; }
+
+    /// <summary>True when a watched key has changed: the next transaction is not executed.</summary>
+    public bool IsBroken { get; set; }
+
+    /// <summary>
+    /// True if it began in a draft. It then learns of writes when they are drafted, not at the commit.
+    /// </summary>
+    public bool IsInRounds { get; set; }
+
+    /// <summary>The keys that remote sessions watch for the connection, within their limits.</summary>
+    public HashSet<byte[]> RemoteKeys { get; } = new(BytesComparer.Instance);
+
+    /// <summary>How many keys it watches here, plus those on other nodes.</summary>
+    public int Count => Keys.Count + RemoteKeys.Count;
+
+    /// <summary>The number of the last request that had a remote session watch keys; 0 for none.</summary>
+    public long RemoteNumber { get; set; }
+}
+
+/// <summary>
+/// Finds the connections that watch a key when a client, a peer, a repair or time has changed it. It observes the
+/// keyspace while there are any. Used on the store's turn only.
+/// </summary>
+internal sealed class WatchedKeys(ChangeFeed changes, RunningTransaction transaction) : IChangeListener
+{
+    /// <summary>What a watched key takes beside its bytes, roughly.</summary>
+    private const int OverheadBytes = 128;
+
+    // For each key those who watch it, and whether there was one when they began.
+    private readonly Dictionary<byte[], Dictionary<Watch, bool>> _watched = new(BytesComparer.Instance);
+
+    private byte[] _name = [];
+
+    /// <summary>How many keys are watched on this node, also for the clients of others.</summary>
+    public int Count => _watched.Count;
+
+    /// <summary>Has a change of a key break a watch.</summary>
+    /// <param name="watch">The watch.</param>
+    /// <param name="session">Its connection.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="exists">Whether it is there now.</param>
+    public void Add(Watch watch, ClientSession session, ReadOnlySpan<byte> key, bool exists)
+    {
+        var name = new StorageKey(session.Database, key).ToArray();
+        if (!_watched.TryGetValue(name, out var watches))
+        {
+            if (_watched.Count == 0)
+                changes.SubscribeEarly(this);
+            _watched.Add(name, watches = []);
+        }
+        if (!watches.TryAdd(watch, exists))
+            return;
+        watch.Keys.Add(name);
+        watch.IsInRounds = session.IsInRounds;
+        watch.Bytes += name.Length + OverheadBytes;
+    }
+
+    /// <summary>Begins a second watch in the same state, which must be removed too. Null for none.</summary>
+    public Watch? Copy(Watch? watch)
+    {
+        if (watch is null)
+            return null;
+        var copy = new Watch { Bytes = watch.Bytes, IsBroken = watch.IsBroken, IsInRounds = watch.IsInRounds };
+        copy.Keys.AddRange(watch.Keys);
+        foreach (var name in watch.Keys)
+            _watched[name].Add(copy, _watched[name][watch]);
+        return copy;
+    }
+
+    /// <summary>Forgets a watch.</summary>
+    public void Remove(Watch watch)
+    {
+        foreach (var name in watch.Keys)
+        {
+            if (_watched.TryGetValue(name, out var watches) && watches.Remove(watch) && watches.Count == 0)
+                Forget(name);
+        }
+        watch.Keys.Clear();
+    }
+
+    /// <summary>Breaks the watches on the keys of a region.</summary>
+    public void BreakIn(KeyRegion region, PinTable pins)
+    {
+        foreach (var (_, watches) in _watched.Where(key => region.Contains(pins.PlaceOf(key.Key))))
+            Break(watches, isGone: false, WriteStage.Committed);
+    }
+
+    /// <inheritdoc/>
+    public void OnChange(in Change change)
+    {
+        if (change.AffectsAllKeys)
+        {
+            foreach (var watches in _watched.Values)
+                BreakAtCommit(watches, isGone: true, change.Stage);
+        }
+        else if (_watched.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(KeyOf(change.Name), out var watches))
+        {
+            // An expiry is never undone, so it concerns every watch at once.
+            if (change.Kind == ChangeKind.Expired)
+                Break(watches, isGone: true, WriteStage.Committed);
+            else if (change.Kind == ChangeKind.Written && !change.IsPoll)
+                BreakAtCommit(watches, isGone: change.Entry.Kind != EntryKind.Value, change.Stage);
+        }
+    }
+
+    // Removing a key that was absent is no change.
+    private static void Break(Dictionary<Watch, bool> watches, bool isGone, WriteStage stage)
+    {
+        foreach (var (watch, existed) in watches)
+        {
+            var ignored = watch.IsInRounds ? WriteStage.Decided : WriteStage.Drafted;
+            watch.IsBroken |= (existed || !isGone) && stage != ignored;
+        }
+    }
+
+    private void BreakAtCommit(Dictionary<Watch, bool> watches, bool isGone, WriteStage stage)
+    {
+        if (transaction.IsWriting)
+            Hold(watches, isGone, stage);
+        else
+            Break(watches, isGone, stage);
+    }
+
+    // Its own method, so that a write outside a transaction allocates no closure.
+    private void Hold(Dictionary<Watch, bool> watches, bool isGone, WriteStage stage) =>
+        transaction.Hold(() => Break(watches, isGone, stage));
+
+    // Valid until the next call.
+    private ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> entry) =>
+        StorageKey.Parse(entry) is { IsMember: true } name ? name.Owner.In(ref _name) : entry;
+
+    private void Forget(byte[] name)
+    {
+        _watched.Remove(name);
+        if (_watched.Count == 0)
+            changes.Unsubscribe(this);
+    }
+}

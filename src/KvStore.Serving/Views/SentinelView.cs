@@ -1,0 +1,41 @@
+using KvStore.Core.Replication;
+using KvStore.Core.Replication.Leader;
+
+namespace KvStore.Serving.Views;
+
+/// <summary>
+/// This node's group as Redis Sentinel presents it. Clients believe any one sentinel, so only a leader that a majority
+/// follows becomes the master. Used on the store's turn.
+/// </summary>
+public sealed class SentinelView(Replica replica)
+{
+    private TopologyNode? _lastMaster;
+
+    /// <summary>True if the node has a port for Sentinel clients.</summary>
+    public bool IsEnabled { get; set; }
+
+    /// <summary>The name by which they ask for the master.</summary>
+    public string MasterName { get; set; } = "mymaster";
+
+    /// <summary>Describes the group, and remembers its master for the time when there is no majority.</summary>
+    internal SentinelGroup Observe()
+    {
+        var nodes = ClusterTopology.OwnShard(replica.Groups)?.Nodes ?? [];
+        var votes = replica.Quorum.Sequencer.CountVoters();
+        _lastMaster = nodes.FirstOrDefault(node => node.Heartbeat.Replica == votes.Leader) ?? _lastMaster;
+        if (_lastMaster is not { } last)
+            return new(Master: null, nodes, votes);
+        var master = nodes.FirstOrDefault(node => node.Address == last.Address) ?? last with { IsAlive = false };
+        // A master that is in a minority with this node has probably been replaced.
+        return new(master.IsAlive && 2 * votes.Heard < votes.Voters ? null : master, nodes, votes);
+    }
+}
+
+/// <summary>A group at one moment.</summary>
+/// <param name="Master">The last leader that had a majority; null if clients must ask another sentinel.</param>
+/// <param name="Nodes">Its members, each of which is a sentinel.</param>
+/// <param name="Votes">The voters that this node hears.</param>
+internal sealed record SentinelGroup(TopologyNode? Master, IReadOnlyList<TopologyNode> Nodes, MajorityView Votes)
+{
+    public IReadOnlyList<TopologyNode> Replicas { get; } = [.. Nodes.Where(node => node.Address != Master?.Address)];
+}
