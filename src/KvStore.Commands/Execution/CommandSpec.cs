@@ -204,12 +204,7 @@ public sealed partial class CommandSpec : CommandShape
     internal long MaxWrittenBytes(RequestArguments arguments)
     {
         var keys = Keys.Count(arguments.Count);
-        // Any argument of a write to a set, sorted set, list or stream may be a member. Other commands take pairs.
-        var takesMembers = keys == 1 && Has(CommandFlags.Leader) && !IsOrderedRead;
-        var records = Math.Max(1, takesMembers ? arguments.Count - 2 : Math.Max(keys, (arguments.Count - 1) / 2));
-        var bytes = (long)records * (RecordOverheadBytes + (takesMembers ? MemberOverheadBytes : 0));
-        if (takesMembers && HeaderBytes > 0)
-            (records, bytes) = (records + 1, bytes + RecordOverheadBytes + HeaderBytes);
+        var (records, bytes) = RecordsFor(arguments.Count, keys);
         for (var i = 0; i < arguments.Count; i++)
             bytes += arguments[i].Length;
         return keys == 1 ? bytes + ((records - 1L) * arguments[Keys.First].Length) : bytes;
@@ -225,8 +220,7 @@ public sealed partial class CommandSpec : CommandShape
         Checks = If(SinceProtocol != 0, Checks.Permission)
             | If(Has(CommandFlags.Routed), Checks.Routing)
             | If(MayUseSeveralKeys, Checks.SeveralKeys)
-            | If(IsDelete || Role != TransactionRole.Queued || Has(CommandFlags.Query | CommandFlags.OnlyLinearizable),
-                Checks.OwnLevel)
+            | If(HasOwnLevel(), Checks.OwnLevel)
             | If(Has(CommandFlags.Blocking), Checks.Blocking)
             // EXEC and FLUSHALL, which have no keys, may change definitions too.
             | If(Has(CommandFlags.Defines) || !HasKeys, Checks.Definitions);
@@ -249,13 +243,41 @@ public sealed partial class CommandSpec : CommandShape
     internal CommandSpec? Resolve(RequestArguments arguments) =>
         HasSubcommands && arguments.Count > 1 ? FindSubcommand(arguments[1]) : this;
 
+    // How many records a call may write, and the bytes that they take beside its arguments.
+    private (int Records, long Bytes) RecordsFor(int count, int keys)
+    {
+        var isOrderedWrite = Has(CommandFlags.Leader) && !IsOrderedRead;
+        if (keys != 1 || !isOrderedWrite)
+        {
+            var pairs = Math.Max(1, Math.Max(keys, (count - 1) / 2));
+            return (pairs, (long)pairs * RecordOverheadBytes);
+        }
+
+        // Any argument of a write to a set, sorted set, list or stream may be a member.
+        var members = Math.Max(1, count - 2);
+        var bytes = (long)members * (RecordOverheadBytes + MemberOverheadBytes);
+        if (HeaderBytes == 0)
+            return (members, bytes);
+        return (members + 1, bytes + RecordOverheadBytes + HeaderBytes);
+    }
+
+    private bool HasOwnLevel()
+    {
+        if (IsDelete || Role != TransactionRole.Queued)
+            return true;
+        return Has(CommandFlags.Query | CommandFlags.OnlyLinearizable);
+    }
+
     private int CountQuickArguments()
     {
         if (Has(CommandFlags.Admin))
             return 0;
         if (Has(CommandFlags.ConstantTime))
             return int.MaxValue;
-        var isFastWrite = Writes && (IsQuick || Has(CommandFlags.Fast));
-        return isFastWrite && !MayUseSeveralKeys ? Math.Abs(Arity) : 0;
+        if (!Writes || MayUseSeveralKeys)
+            return 0;
+        if (IsQuick || Has(CommandFlags.Fast))
+            return Math.Abs(Arity);
+        return 0;
     }
 }

@@ -21,11 +21,16 @@ public readonly record struct KeyPositions(int First, int Last, int Step)
     public static KeyPositions KeysAndValues => new(1, -1, 2);
 
     /// <summary>The keys after the count at <paramref name="index"/>; none if it is not a count that fits.</summary>
-    public static KeyPositions Counted(RequestArguments arguments, int index) =>
-        index < arguments.Count && AsciiInteger.TryParse(arguments[index], out var count)
-        && count > 0 && count < arguments.Count - index
-            ? new(index + 1, index + (int)count, 1)
-            : NoKey;
+    public static KeyPositions Counted(RequestArguments arguments, int index)
+    {
+        if (index >= arguments.Count)
+            return NoKey;
+        if (!AsciiInteger.TryParse(arguments[index], out var count))
+            return NoKey;
+        if (count <= 0 || count >= arguments.Count - index)
+            return NoKey;
+        return new(index + 1, index + (int)count, 1);
+    }
 
     /// <summary>How many keys a command of <paramref name="count"/> arguments has, the name included.</summary>
     public int Count(int count)

@@ -14,13 +14,18 @@ public readonly record struct ConsistencyLevels(
     public LocalCommands Local { get; init; }
 
     /// <summary>The levels that apply while there is a leader. Without one, commands fall back to these.</summary>
-    internal ConsistencyLevels Preferred => Local == LocalCommands.All || OfConditionals == ConsistencyLevel.One
-        ? this
-        : this with
+    internal ConsistencyLevels Preferred
+    {
+        get
         {
-            Read = Local == LocalCommands.Reads ? Read : Stronger(Read, ConsistencyLevel.Leader),
-            Write = Stronger(Write, ConsistencyLevel.Leader),
-        };
+            if (Local == LocalCommands.All || OfConditionals == ConsistencyLevel.One)
+                return this;
+            var writesAtLeader = this with { Write = Stronger(Write, ConsistencyLevel.Leader) };
+            if (Local == LocalCommands.Reads)
+                return writesAtLeader;
+            return writesAtLeader with { Read = Stronger(Read, ConsistencyLevel.Leader) };
+        }
+    }
 
     /// <summary>The level of a write that depends on what it finds.</summary>
     internal ConsistencyLevel OfConditionals => Conditional > Write ? Conditional : Write;
@@ -37,8 +42,12 @@ public readonly record struct ConsistencyLevels(
         Read == ConsistencyLevel.One && OfConditionals != ConsistencyLevel.One ? ConsistencyLevel.Leader : Read;
 
     /// <summary>The level that includes both. Level all is the strongest, although it is not the last.</summary>
-    public static ConsistencyLevel Stronger(ConsistencyLevel one, ConsistencyLevel other) =>
-        other != ConsistencyLevel.All && (one == ConsistencyLevel.All || one > other) ? one : other;
+    public static ConsistencyLevel Stronger(ConsistencyLevel one, ConsistencyLevel other)
+    {
+        if (one == ConsistencyLevel.All || other == ConsistencyLevel.All)
+            return ConsistencyLevel.All;
+        return one > other ? one : other;
+    }
 
     /// <summary>The level of a call.</summary>
     internal ConsistencyLevel Of(CallKind kind) => kind switch
@@ -68,11 +77,19 @@ internal readonly record struct ChosenLevels(NamedLevel? Read, NamedLevel? Write
     public ConsistencyLevels Over(ConsistencyLevels defaults) =>
         new(Read?.Level ?? defaults.Read, Write?.Level ?? defaults.Write, ConditionalOver(defaults.Conditional))
         {
-            Local = Write == NamedLevel.One ? LocalCommands.All
-                : defaults.Local != LocalCommands.Off ? defaults.Local
-                : Read == NamedLevel.One || ReadsLocally ? LocalCommands.Reads
-                : LocalCommands.Off,
+            Local = LocalOver(defaults.Local),
         };
+
+    private LocalCommands LocalOver(LocalCommands ofNode)
+    {
+        if (Write == NamedLevel.One)
+            return LocalCommands.All;
+        if (ofNode != LocalCommands.Off)
+            return ofNode;
+        if (Read == NamedLevel.One || ReadsLocally)
+            return LocalCommands.Reads;
+        return LocalCommands.Off;
+    }
 
     // A client that chooses its write level chooses it for all writes, so the default of leader does not raise it.
     private ConsistencyLevel ConditionalOver(ConsistencyLevel ofNode)

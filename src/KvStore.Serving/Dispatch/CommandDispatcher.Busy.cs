@@ -77,7 +77,7 @@ public sealed partial class CommandDispatcher
         {
             // The client may already have sent the transaction, which must not commit unguarded.
             if (spec.Has(CommandFlags.Watches))
-                (context.Session.Watch ??= new Watch()).IsBroken = true;
+                context.Session.BreakWatch();
             return Verdict.Refuse(LongScripts.BusyError(_blocking!), spec.Role);
         }
         var checks = _admission.ChecksFor(spec, in context, in state);

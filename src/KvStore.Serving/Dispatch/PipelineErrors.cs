@@ -24,15 +24,13 @@ internal static class PipelineErrors
     /// <summary>The error to send for the refusal of the batch's current command.</summary>
     public static string Guard(string error, CommandBatch batch, ref readonly CommandContext context)
     {
-        var session = context.Session;
-        // A refusal discards a transaction as a whole, and cluster clients repeat only the refused commands.
-        if (session.Transaction is not null || session.Remote is not null || context.Reply.Format == ReplyFormat.Text
-            || context.IsClusterClient)
+        // A refusal discards a transaction as a whole.
+        if (context.Session is not { Transaction: null, Remote: null })
             return error;
-        var isUnsafe = error is Errors.Loading or Errors.Stopping
-            ? IsLoadingUnsafe(batch, in context)
-            : Errors.IsOfGroups(error) && MayBeFollowed(batch, in context);
-        return isUnsafe ? Errors.UnavailablePrefix + error : error;
+        // Cluster clients repeat only the refused commands.
+        if (context.Reply.Format == ReplyFormat.Text || context.IsClusterClient)
+            return error;
+        return IsUnsafe(error, batch, in context) ? Errors.UnavailablePrefix + error : error;
     }
 
     /// <summary>Replaces the error of a repeated write, which would deny that its first run had an effect.</summary>
@@ -46,12 +44,16 @@ internal static class PipelineErrors
         batch.Reply.ForgetError();
     }
 
-    // Other clients need LOADING to fail over. The dispatcher refuses the rest of the batch, but for commands that it
-    // has already sent to other nodes.
-    private static bool IsLoadingUnsafe(CommandBatch batch, ref readonly CommandContext context) =>
-        batch is { Next: 1, IsContinuation: false }
-            ? context.Session.Routes is { HasReplies: true }
-            : context.Session.LibraryName.StartsWith("redis-py", StringComparison.Ordinal);
+    private static bool IsUnsafe(string error, CommandBatch batch, ref readonly CommandContext context)
+    {
+        if (error is not (Errors.Loading or Errors.Stopping))
+            return Errors.IsOfGroups(error) && MayBeFollowed(batch, in context);
+        // Other clients need LOADING to fail over. The dispatcher refuses the rest of the batch, but for commands that
+        // it has already sent to other nodes.
+        if (batch is { Next: 1, IsContinuation: false })
+            return context.Session.Routes is { HasReplies: true };
+        return context.Session.LibraryName.StartsWith("redis-py", StringComparison.Ordinal);
+    }
 
     // Not only the batch's first command: a proxy may have joined several pipelines.
     private static bool MayBeFollowed(CommandBatch batch, ref readonly CommandContext context)

@@ -32,7 +32,8 @@ internal sealed class Reruns(CommandParts parts)
         {
             if (TryCall(spec, transaction, ref context))
             {
-                session.Reruns = context.IsSuspended ? session.Reruns : default;
+                if (!context.IsSuspended)
+                    session.Reruns = default;
                 return;
             }
             context.Select(database);
@@ -54,8 +55,9 @@ internal sealed class Reruns(CommandParts parts)
         foreach (ref readonly var queued in transaction.Commands)
         {
             var spec = (CommandSpec)queued.Command;
-            var changesOnlyData = spec.IsScript || !(spec.Has(CommandFlags.NoScript) || spec.Has(CommandFlags.Admin));
-            if (!changesOnlyData || (spec.Has(CommandFlags.PubSub) && !transaction.MayWrite))
+            if (!spec.IsScript && spec.Has(CommandFlags.NoScript | CommandFlags.Admin))
+                return false;
+            if (spec.Has(CommandFlags.PubSub) && !transaction.MayWrite)
                 return false;
         }
         return true;
@@ -67,8 +69,7 @@ internal sealed class Reruns(CommandParts parts)
         var session = context.Session;
         var isUndoable = session.Continuation is null && _keys.WritesColdKey(spec, context.Arguments, session)
             && _running.TryBegin();
-        var isRepeatable = isUndoable || spec.IsScript || spec.ValueUse == ValueUse.Unnamed
-            || !(spec.MayWrite || spec.Has(CommandFlags.Admin));
+        var isRepeatable = isUndoable || IsRepeatable(spec);
         (_running.Unreadable, _running.HasLastingEffects) = (null, false);
         try
         {
@@ -87,14 +88,28 @@ internal sealed class Reruns(CommandParts parts)
             if (isUndoable)
                 _running.End();
         }
+        if (!MayRerun(session))
+            return true;
         // A transaction or script has caught the error, and has rolled itself back.
-        return !MayRerun(session)
-            || !(spec.IsScript || (spec.Role == TransactionRole.Executes && IsUndone(transaction!)));
+        if (spec.Role == TransactionRole.Executes)
+            return !IsUndone(transaction!);
+        return !spec.IsScript;
     }
 
-    private bool MayRerun(ClientSession session) =>
-        _running is { Unreadable.MayBeRepaired: true, HasLastingEffects: false }
-        && session.Reruns.Count < MaxReruns && session.Continuation is not IRoutes;
+    // Whether it can run again without a rollback.
+    private static bool IsRepeatable(CommandSpec spec)
+    {
+        if (spec.IsScript || spec.ValueUse == ValueUse.Unnamed)
+            return true;
+        return !spec.MayWrite && !spec.Has(CommandFlags.Admin);
+    }
+
+    private bool MayRerun(ClientSession session)
+    {
+        if (_running is not { Unreadable.MayBeRepaired: true, HasLastingEffects: false })
+            return false;
+        return session is { Reruns.Count: < MaxReruns, Continuation: not IRoutes };
+    }
 
     private void AwaitRepairs(CommandSpec spec, ref CommandContext context)
     {

@@ -71,11 +71,12 @@ public sealed class RemoteExecution
         (_indexReads, _limits) = (parts.FollowerReads, parts.BatchLimits);
         parts.FollowerReads.FlushNeeded = _transport.RequestFlush;
         _holdsReads = () => parts.Waiters.HasOffers || waiters.HasReadyForRound || parts.Removals.Count > 0;
+        var plan = new PipelinePlan(replica, placement, admission, parts.Routes, targets);
         Router = new(
             replica, placement, parts.Authorization, blocked, targets, _retries, writer,
-            new(replica, placement, admission, parts.Routes, targets, writer), _scatterer, _nodeCalls);
-        Replies = new(
-            parts.Executor, parts.Statistics, blocked, replica.Leadership, targets, _retries, reads, _scatterer);
+            new(replica, plan, targets, writer), _scatterer, _nodeCalls);
+        var store = new RemoteReplies(parts.Statistics, replica.Leadership, targets);
+        Replies = new(parts.Executor, parts.Statistics, blocked, store, _retries, reads, _scatterer);
         (tracking.Started, tracking.Stopped) = (_tracking.OnStarted, _tracking.OnStopped);
         replica.Groups.MapChanged += (_, _) => _retries.OnMapChanged();
     }

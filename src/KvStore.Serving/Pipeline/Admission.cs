@@ -139,12 +139,21 @@ internal sealed class Admission(
         if (route.IsInGroup && checks.Has(Checks.SeveralKeys) && !_groups.IsRouting)
             placement.Crossings.OnCommand(context.Spec, context.Arguments, context.Session);
         if (route.Destination == Destination.AfterReadIndex)
+        {
             followerReads.OnRead(context.Session);
-        else if (!route.RunsHere || !checks.Has(Checks.Round))
-            return;
-        if (route.Level == ConsistencyLevel.Linearizable)
+            CountLevel(route.Level);
+        }
+        else if (route.RunsHere && checks.Has(Checks.Round))
+        {
+            CountLevel(route.Level);
+        }
+    }
+
+    private void CountLevel(ConsistencyLevel? level)
+    {
+        if (level == ConsistencyLevel.Linearizable)
             counters.Linearizable++;
-        else if (route.Level > ConsistencyLevel.Leader)
+        else if (level > ConsistencyLevel.Leader)
             counters.AtQuorum++;
     }
 }

@@ -37,15 +37,22 @@ internal sealed partial class Authorization
         // This node's memory and disk do not matter to a command that another group runs.
         if (!isInGroup)
             return null;
-        if (state.WriteRefusal is not null && spec.Writes && !MayFlushFullDisk(spec))
+        if (state.WriteRefusal is not null && NeedsLog(spec))
             return state.WriteRefusal;
-        if (!spec.NeedsRoom || eviction.IsActive || views.Databases[0].MakeRoom())
+        // During an eviction the command waits, and is not refused.
+        if (!spec.NeedsRoom || eviction.IsActive)
+            return null;
+        if (views.Databases[0].MakeRoom())
             return null;
         counters.Rejected++;
         return _writes.DiskRefusal ?? Errors.OutOfMemory;
     }
 
-    private bool MayFlushFullDisk(CommandSpec spec) => spec.FlushesAll && views.Server.TakesFlush;
+    private bool NeedsLog(CommandSpec spec)
+    {
+        var flushesFullDisk = spec.FlushesAll && views.Server.TakesFlush;
+        return spec.Writes && !flushesFullDisk;
+    }
 
     // The copies of a large request: for the node or round that runs it, and for the log.
     private string? RefusalByMemory(Route route, ref readonly CommandContext context)
@@ -55,7 +62,14 @@ internal sealed partial class Authorization
         var queuedBytes = spec.Role == TransactionRole.Executes ? session.QueuedBytes : 0;
         if (isSent && _writes.Account.RefusalOfForwarding(bytes + queuedBytes) is { } refusal)
             return refusal;
-        return route.IsInGroup && spec.NeedsRoom ? _writes.Account.RefusalOfArguments(bytes) : null;
+        return route.IsInGroup ? RefusalOfArguments(spec, bytes) : null;
+    }
+
+    private string? RefusalOfArguments(CommandSpec spec, long bytes)
+    {
+        if (!spec.NeedsRoom)
+            return null;
+        return _writes.Account.RefusalOfArguments(bytes);
     }
 
     private string? RefusalToQueue(
@@ -69,7 +83,7 @@ internal sealed partial class Authorization
         var bytes = session.QueuedBytes + spec.MaxWrittenBytes(arguments);
         if (bytes > limits().MaxTransactionBytes)
             return RequestError.TransactionTooLong(bytes, limits()).Message;
-        if (isInGroup && spec.NeedsRoom && _writes.Account.RefusalOfArguments(bytes) is { } byMemory)
+        if (isInGroup && RefusalOfArguments(spec, bytes) is { } byMemory)
             return byMemory;
         if (bytes <= RequestLimits.LargeRequestBytes)
             return null;

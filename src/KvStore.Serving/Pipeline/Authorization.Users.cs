@@ -35,8 +35,7 @@ internal sealed partial class Authorization
     {
         if (!session.User.MayDoAll && views.Users.RefusalOf(spec, arguments, session, origin) is { } denial)
             return denial;
-        var isTooNew = spec.SinceProtocol != 0 && spec.SinceProtocol > _replica.Upgrades.Active;
-        if (isTooNew && !spec.IsNeverForwarded)
+        if (!spec.IsNeverForwarded && spec.SinceProtocol > _replica.Upgrades.Active)
             return RefusalByProtocol(spec, origin);
         if (IsTooEarlyFor(session) && !spec.Has(CommandTraits.IgnoresDatabase))
             return RefusalByDatabase(session, origin);
@@ -57,13 +56,19 @@ internal sealed partial class Authorization
             : views.Databases.RefusalByProtocol(session.Database);
 
     // Clients retry after LOADING, which is safe only if no part of a script or transaction has run.
-    private bool MayRetrySoon(byte protocol, CommandOrigin origin) =>
-        origin == CommandOrigin.Connection && (views.Server.Loading || protocol <= _replica.Upgrades.Target);
+    private bool MayRetrySoon(byte protocol, CommandOrigin origin)
+    {
+        if (origin != CommandOrigin.Connection)
+            return false;
+        return views.Server.Loading || protocol <= _replica.Upgrades.Target;
+    }
 
     // Until the stored users are loaded, a default user that has a password still looks open.
     private bool MustWaitForUsers(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
-        if (!spec.Has(CommandFlags.Admin) || !views.Server.Loading || views.Users.IsConfigured(session.User.Name))
+        if (!spec.Has(CommandFlags.Admin) || !views.Server.Loading)
+            return false;
+        if (views.Users.IsConfigured(session.User.Name))
             return false;
         if (spec.Has(CommandTraits.NeedsStoredUsers))
             return true;

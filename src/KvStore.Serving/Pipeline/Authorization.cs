@@ -74,10 +74,14 @@ internal sealed partial class Authorization(
         ?? RollingBack(RefusalByLevel(spec, arguments, session));
 
     /// <summary>Why a staged command, which no parser has seen, may not run; null if it may.</summary>
-    public string? RefusalInStage(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        Denial(spec, arguments, session, CommandOrigin.Connection)
-        ?? RollingBack(RefusalByLevel(spec, arguments, session))
-        ?? RefusalBySize(spec, arguments);
+    public string? RefusalInStage(CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        if (Denial(spec, arguments, session, CommandOrigin.Connection) is { } denial)
+            return denial;
+        if (RefusalByLevel(spec, arguments, session) is { } unsupported)
+            return RollingBack(unsupported);
+        return RefusalBySize(spec, arguments);
+    }
 
     /// <summary>Why a blocking command whose key is ready may no longer run; null if it may.</summary>
     public string? RefusalOfWaiter(CommandSpec spec, RequestArguments arguments, ClientSession session)
@@ -96,9 +100,11 @@ internal sealed partial class Authorization(
             return "ERR Wrong number of args calling Redis command from script";
         if (spec.Has(CommandFlags.NoScript))
             return "ERR This Redis command is not allowed from script";
-        return Denial(spec, arguments, script.Session, CommandOrigin.Script)
-            ?? script.RefusalAsReadOnly(spec)
-            ?? RollingBack(LimitOfScript(spec, arguments, script));
+        if (Denial(spec, arguments, script.Session, CommandOrigin.Script) is { } denial)
+            return denial;
+        if (script.RefusalAsReadOnly(spec) is { } readOnly)
+            return readOnly;
+        return RollingBack(LimitOfScript(spec, arguments, script));
     }
 
     private static string? RefusalByLevel(CommandSpec spec, RequestArguments arguments, ClientSession session)
@@ -118,16 +124,21 @@ internal sealed partial class Authorization(
         var usesData = spec.MayWrite || spec.Has(CommandFlags.ReadOnly);
         if (session.IsMonitor && usesData)
             return Errors.NotForMonitors;
-        var isLimited = session is { IsSubscribed: true, RespVersion: not 3 };
-        return isLimited && !spec.Has(CommandFlags.Subscribed) ? Errors.OnlyForSubscribers(spec) : null;
+        if (spec.Has(CommandFlags.Subscribed))
+            return null;
+        if (session is { IsSubscribed: true, RespVersion: not 3 })
+            return Errors.OnlyForSubscribers(spec);
+        return null;
     }
 
     private string? LimitOfScript(CommandSpec spec, RequestArguments arguments, ScriptScope script)
     {
-        if ((placement.RefusalInScript(spec, arguments, script) ?? RefusalBySize(spec, arguments)) is { } refusal)
-            return refusal;
+        if (placement.RefusalInScript(spec, arguments, script) is { } misplaced)
+            return misplaced;
+        if (RefusalBySize(spec, arguments) is { } tooLong)
+            return tooLong;
         // A script that has written is not stopped halfway by the node's state.
-        var heedsNode = !script.HasWritten && !script.AllowsOom;
+        var heedsNode = script is { HasWritten: false, AllowsOom: false };
         var state = ReadState(hasStarted: true);
         if (heedsNode && RefusalByNode(spec, isInGroup: true, in state) is { } byNode)
             return byNode;
@@ -139,10 +150,15 @@ internal sealed partial class Authorization(
     {
         var refusal = RefusalToQueue(spec, arguments, session, in state);
         // Permissions are checked when a command is queued, and again when it runs.
-        if (spec.Has(CommandTraits.Selects) && AsciiInteger.TryParse(arguments[1], out var index)
-            && index == (int)index)
-            session.Transaction!.Database = (int)index;
+        if (spec.Has(CommandTraits.Selects))
+            SelectInQueue(session.Transaction!, arguments[1]);
         return refusal is null ? new Verdict(VerdictKind.Queue) : Verdict.Refuse(refusal);
+    }
+
+    private static void SelectInQueue(Transaction transaction, ReadOnlySpan<byte> database)
+    {
+        if (AsciiInteger.TryParse(database, out var index) && index == (int)index)
+            transaction.Database = (int)index;
     }
 
     // The parser has already checked this for commands that a connection sends.

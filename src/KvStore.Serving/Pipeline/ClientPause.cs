@@ -25,15 +25,17 @@ internal sealed class ClientPause(CommandViews views, FunctionLibraries librarie
 
     private long MsLeft => (long)_time.GetElapsedTime(_time.GetTimestamp(), _until).TotalMilliseconds;
 
-    /// <summary>Begins a pause. One that is under way is neither shortened nor lessened.</summary>
+    /// <summary>Begins a pause. One that is running is neither shortened nor weakened.</summary>
     public void Begin(long milliseconds, bool isForWrites)
     {
         var isRunning = _until > _time.GetTimestamp();
         var frequency = _time.TimestampFrequency;
         var ticks = (Int128)milliseconds * frequency / 1000;
         var until = (long)Int128.Min(_time.GetTimestamp() + ticks, long.MaxValue);
-        _isForWrites = isForWrites && (!isRunning || _isForWrites);
-        _until = isRunning ? Math.Max(_until, until) : until;
+        if (isRunning)
+            (_until, _isForWrites) = (Math.Max(_until, until), isForWrites && _isForWrites);
+        else
+            (_until, _isForWrites) = (until, isForWrites);
     }
 
     /// <summary>Ends it; who waits goes on within the next tenth of a second.</summary>
@@ -64,23 +66,32 @@ internal sealed class ClientPause(CommandViews views, FunctionLibraries librarie
             _until = 0;
             return false;
         }
+        if (session is not { Continuation: null, Remote: null })
+            return false;
         // Redis keeps CLIENT UNPAUSE waiting too, so that a pause can't be ended that is too long.
-        return session is { Continuation: null, Remote: null } && !spec.Has(CommandTraits.EndsPause)
-            // A client that has not logged in must not have libraries compiled.
-            && (!_isForWrites || (session.User != User.Anonymous && Replicates(spec, arguments, session)));
+        if (spec.Has(CommandTraits.EndsPause))
+            return false;
+        if (!_isForWrites)
+            return true;
+        // A client that has not logged in must not have libraries compiled.
+        return session.User != User.Anonymous && Replicates(spec, arguments, session);
     }
 
     // Whether Redis could send the command to its replicas.
     private bool Replicates(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
-        if (spec.Role != TransactionRole.Executes)
+        if (spec.Role == TransactionRole.Executes)
+            return session.Transaction is { } queued && Replicates(queued, session);
+        if (spec.Has(CommandTraits.Publishes | CommandTraits.MayReplicate))
+            return true;
+        return spec.MayWrite && !FlagsOf(spec, arguments).HasFlag(ScriptFlags.NoWrites);
+    }
+
+    private bool Replicates(Transaction transaction, ClientSession session)
+    {
+        foreach (ref readonly var command in transaction.Commands)
         {
-            return spec.Has(CommandTraits.Publishes | CommandTraits.MayReplicate)
-                || (spec.MayWrite && !FlagsOf(spec, arguments).HasFlag(ScriptFlags.NoWrites));
-        }
-        foreach (ref readonly var command in session.Transaction is { } queued ? queued.Commands : [])
-        {
-            if (Replicates((CommandSpec)command.Command, session.Transaction!.ArgumentsOf(command), session))
+            if (Replicates((CommandSpec)command.Command, transaction.ArgumentsOf(command), session))
                 return true;
         }
         return false;

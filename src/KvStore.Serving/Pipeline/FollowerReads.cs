@@ -78,10 +78,13 @@ internal sealed class FollowerReads(CommandViews views, CommandTable table, Call
     // The others depend on the leader's clock, on a cursor, or on keys that they do not name.
     private static bool IsEligible(CommandSpec spec)
     {
-        var onlyReads = spec.Has(CommandFlags.ReadOnly) && !spec.MayWrite;
-        var needsLeader = spec.Has(CommandFlags.Blocking | CommandFlags.Watches)
-            || spec.Has(CommandTraits.ReadsOnLeader);
-        return onlyReads && !needsLeader && spec.Reach is Reach.Keys or Reach.EachKey;
+        if (!spec.Has(CommandFlags.ReadOnly) || spec.MayWrite)
+            return false;
+        if (spec.Has(CommandFlags.Blocking | CommandFlags.Watches))
+            return false;
+        if (spec.Has(CommandTraits.ReadsOnLeader))
+            return false;
+        return spec.Reach is Reach.Keys or Reach.EachKey;
     }
 
     private ReadWait Join()

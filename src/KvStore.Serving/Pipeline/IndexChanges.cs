@@ -25,16 +25,26 @@ internal static class IndexChanges
     }
 
     /// <summary>Whether the command is a flush that has indexes to drop.</summary>
-    public static bool DropsAll(ref readonly CommandContext context) =>
-        context.Replica.Definitions.Current.HasIndexes
-        && (context.Spec.FlushesAll || (context.Spec.FlushesSelected && context.Keyspace.Database == 0))
-        && !KeepsIndexes(in context);
+    public static bool DropsAll(ref readonly CommandContext context)
+    {
+        if (!context.Replica.Definitions.Current.HasIndexes)
+            return false;
+        if (KeepsIndexes(in context))
+            return false;
+        if (context.Spec.FlushesSelected)
+            return context.Keyspace.Database == 0;
+        return context.Spec.FlushesAll;
+    }
 
     /// <summary>Whether a flush has the option with which tools replace only the keys.</summary>
-    public static bool KeepsIndexes(ref readonly CommandContext context) =>
-        context.Count == 2 && context.Is(1, "KEEPINDEXES"u8)
-        && (context.Replica.Upgrades.Active >= ProtocolVersion.LastingFaults
-            || context.Replica.Definitions.Current.HasIndexes);
+    public static bool KeepsIndexes(ref readonly CommandContext context)
+    {
+        if (context.Count != 2 || !context.Is(1, "KEEPINDEXES"u8))
+            return false;
+        if (context.Replica.Definitions.Current.HasIndexes)
+            return true;
+        return context.Facts.Protocol >= ProtocolVersion.LastingFaults;
+    }
 
     /// <summary>
     /// Drops all indexes if the command, which has succeeded, is such a flush. The client's node does so, because only
@@ -43,9 +53,16 @@ internal static class IndexChanges
     /// </summary>
     public static void DropIfFlushed(ref readonly CommandContext context)
     {
-        var isOneEntry = context.Replica is { Scope.IsDrafting: true, Quorum.Sequencer.CarriesDefinitions: true }
-            && (context.Session.ExpectedRegion.IsEmpty || context.Replica.Groups.Map.Groups.Count == 1);
-        if (DropsAll(in context) && (context.IsNested || isOneEntry || context.Session.Remote is null))
+        if (DropsAll(in context) && IsDroppedHere(in context))
             Put(in context, [.. context.Replica.Definitions.Current.Indexes.Select(static index => (index.Name, ""))]);
+    }
+
+    private static bool IsDroppedHere(ref readonly CommandContext context)
+    {
+        if (context.IsNested || context.Session.Remote is null)
+            return true;
+        if (context.Replica is not { Scope.IsDrafting: true, Quorum.Sequencer.CarriesDefinitions: true })
+            return false;
+        return !context.IsPart || context.Replica.Groups.Map.Groups.Count == 1;
     }
 }

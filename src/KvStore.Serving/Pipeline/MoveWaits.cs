@@ -28,9 +28,14 @@ internal sealed class MoveWaits
     /// <summary>Whether a command must wait. One that has begun, or was forwarded to this node, goes on.</summary>
     public bool Holds(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
+        if (Current is null || session is not { Remote: null, Continuation: null })
+            return false;
         // A blocking pop must keep its timeout, and runs out of elements once the pushes wait.
-        if (Current is null || session is not { Remote: null, Continuation: null } || spec.Has(CommandFlags.Blocking)
-            || !(spec.Role == TransactionRole.Executes ? session.Transaction is { MayWrite: true } : spec.MayWrite))
+        if (spec.Has(CommandFlags.Blocking))
+            return false;
+        var isExec = spec.Role == TransactionRole.Executes;
+        var mayWrite = isExec ? session.Transaction is { MayWrite: true } : spec.MayWrite;
+        if (!mayWrite)
             return false;
         _hasHeldKey = false;
         _keys.Of(spec, arguments, session);

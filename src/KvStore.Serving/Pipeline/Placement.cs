@@ -4,6 +4,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Sharding;
+using KvStore.Core.Slots;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Sessions;
 using KvStore.Serving.Views;
@@ -34,6 +35,8 @@ internal sealed class Placement
 
     public MoveWaits Moves { get; }
 
+    private RangeSet FencedRanges => _groups.Owned.Without(_groups.Served).Ranges;
+
     /// <summary>The scope of a connection's command that satisfies its arity. That of SCAN is its next page.</summary>
     public SlotScope Of(CommandSpec spec, RequestArguments arguments, ClientSession session) =>
         spec.Reach == Reach.Cursor
@@ -43,23 +46,20 @@ internal sealed class Placement
     /// <summary>Whether a command may run here now.</summary>
     public bool RunsHere(CommandSpec spec, RequestArguments arguments, ClientSession session)
     {
-        var reach = spec.Reach;
         // The command covers all that the group owns, so not while a fence hides keys that the sender sees as moved.
         if (!session.ExpectedRegion.IsEmpty)
             return session.ExpectedRegion == _groups.Served && _groups.Served == _groups.Owned;
-        if (reach is Reach.None or Reach.Node or Reach.AllNodes || !_groups.IsRouting)
+        if (!_groups.IsRouting)
             return true;
-        // A client of Redis Cluster sends these to every group itself.
-        if (reach is Reach.Database or Reach.Cursor && IsClusterClient(session)
-            && !spec.Has(CommandFlags.Query | CommandFlags.Extension))
+        return spec.Reach switch
         {
-            var fenced = _groups.Owned.Without(_groups.Served).Ranges;
-            return reach == Reach.Database
-                ? fenced.IsEmpty
-                : !fenced.Contains(CursorTag.RangeOf(CursorOf(spec, arguments, session)));
-        }
-        var scope = Of(spec, arguments, session);
-        return Serves(scope) && (reach is Reach.EachKey or Reach.Cursor || scope.Slot != SlotScope.Several);
+            Reach.None or Reach.Node or Reach.AllNodes => true,
+            Reach.Database when IsSentToEachGroup(spec, session) => FencedRanges.IsEmpty,
+            Reach.Cursor when IsSentToEachGroup(spec, session) =>
+                !FencedRanges.Contains(CursorTag.RangeOf(CursorOf(spec, arguments, session))),
+            Reach.EachKey or Reach.Cursor => Serves(Of(spec, arguments, session)),
+            _ => ServesTogether(Of(spec, arguments, session)),
+        };
     }
 
     /// <summary>Whether a connection finds the groups itself, and gets MOVED instead of being forwarded.</summary>
@@ -70,9 +70,7 @@ internal sealed class Placement
     public bool NeedsOthers(CommandSpec spec, RequestArguments arguments, ClientSession session) => spec.Reach switch
     {
         Reach.Cursor when IsClusterClient(session) => false,
-        Reach.Cursor or Reach.MemberCursor => CursorOf(spec, arguments, session) is var cursor
-            && CursorTag.IsTagged(cursor) && !CursorTag.IsFrom(cursor, _replica.Incarnation)
-            && _groups.Nodes.Any(node => CursorTag.IsFrom(cursor, node.Replica)),
+        Reach.Cursor or Reach.MemberCursor => IsFromOtherNode(CursorOf(spec, arguments, session)),
         Reach.Wait => session.Routes is { HasWritten: true },
         Reach.Session => true,
         Reach.AllNodes => !IsClusterClient(session),
@@ -81,20 +79,28 @@ internal sealed class Placement
     };
 
     /// <summary>Whether KVCLUSTER ON names a node. An incarnation pins one process, as a cursor needs.</summary>
-    public static bool Names(RequestArguments arguments, string name, IncarnationId incarnation) =>
-        Encoding.UTF8.GetString(arguments[2]) is var given && (given == name || given == $"{incarnation:x16}");
+    public static bool Names(RequestArguments arguments, string name, IncarnationId incarnation)
+    {
+        var given = Encoding.UTF8.GetString(arguments[2]);
+        return given == name || given == $"{incarnation:x16}";
+    }
 
     /// <summary>Whether a command must be refused because it uses several slots at once.</summary>
-    public bool IsCrossSlot(CommandSpec spec, SlotScope scope) =>
-        scope.Slot == SlotScope.Several && _groups.IsSplit
-        && spec.Reach is not (Reach.EachKey or Reach.Database or Reach.Cursor);
+    public bool IsCrossSlot(CommandSpec spec, SlotScope scope)
+    {
+        if (scope.Slot != SlotScope.Several || !_groups.IsSplit)
+            return false;
+        // These are split among the groups.
+        return spec.Reach is not (Reach.EachKey or Reach.Database or Reach.Cursor);
+    }
 
     /// <summary>Why a script may not call a command; null if it may.</summary>
     public string? RefusalInScript(CommandSpec spec, RequestArguments arguments, ScriptScope script)
     {
         var scope = Scopes.Of(spec, arguments, script.Session);
-        if (scope.IsEmpty || (!script.Slots.IsEmpty && script.Slots.With(scope) is { Slot: not SlotScope.Several } both
-            && !both.IsFenced))
+        if (scope.IsEmpty)
+            return null;
+        if (!script.Slots.IsEmpty && script.Slots.With(scope) is { Slot: not SlotScope.Several, IsFenced: false })
             return null;
         if (_groups.IsRouting)
             return Errors.OtherSlotInScript;
@@ -111,5 +117,25 @@ internal sealed class Placement
         _ => 0,
     };
 
-    private bool Serves(SlotScope scope) => scope.IsEmpty || (scope.Owner == _groups.Name && !scope.IsFenced);
+    // A client of Redis Cluster sends a command on all keys to every group itself.
+    private bool IsSentToEachGroup(CommandSpec spec, ClientSession session) =>
+        IsClusterClient(session) && !spec.Has(CommandFlags.Query | CommandFlags.Extension);
+
+    private bool IsFromOtherNode(ulong cursor)
+    {
+        if (!CursorTag.IsTagged(cursor))
+            return false;
+        if (CursorTag.IsFrom(cursor, _replica.Incarnation))
+            return false;
+        return _groups.Nodes.Any(node => CursorTag.IsFrom(cursor, node.Replica));
+    }
+
+    private bool Serves(SlotScope scope)
+    {
+        if (scope.IsEmpty)
+            return true;
+        return scope.Owner == _groups.Name && !scope.IsFenced;
+    }
+
+    private bool ServesTogether(SlotScope scope) => Serves(scope) && scope.Slot != SlotScope.Several;
 }

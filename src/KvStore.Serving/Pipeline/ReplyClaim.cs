@@ -54,29 +54,16 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
 
     private bool HasTurn => session.Command.Turn == budget.Replies;
 
-    private bool IsRepeatable =>
-        session is { Continuation: null, Transaction: null, Routes: not { HasRead: true } }
-        && !IsJoining && IsPlainRead;
-
     private CommandSpec? Running => batch.Next > 0 ? batch[batch.Next - 1].Command as CommandSpec : null;
-
-    private bool IsPlainRead => Running is { ExecutesOthers: false } spec
-        && spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Blocking | CommandFlags.Query);
 
     /// <inheritdoc/>
     public void Admit(int sizeBytes, int valueBytes, bool isDirect)
     {
-        var (canWait, isRemote) = (isDirect && IsRepeatable, session.Remote is not null);
-        // No wait helps a reply that does not fit alone. Its earlier buffers and cold values are still on the heap.
-        var neededBytes = isRemote ? CopiesOfRemoteReply * sizeBytes : sizeBytes + (3 * _outputBytes);
-        if (sizeBytes > LargeValueBytes && neededBytes > budget.RoomBytes())
-            throw new ReplyTooLongException { LackingBytes = sizeBytes };
-        if (!isRemote && !IsPlainRead)
-            _long = (Running, sizeBytes);
-        if (canWait && !isRemote && !HasTurn && budget.IsShort(Bytes))
-            throw new ReplyTooLongException { LackingBytes = sizeBytes, CanWait = true };
-        if (valueBytes > LargeValueBytes && (isRemote || !canWait) && !budget.FitsHeap(sizeBytes, Bytes, isDirect))
-            throw new ReplyTooLongException { LackingBytes = sizeBytes, CanWait = canWait };
+        var canWait = isDirect && IsRepeatable();
+        if (session.Remote is null)
+            AdmitLocal(sizeBytes, valueBytes, isDirect, canWait);
+        else
+            AdmitRemote(sizeBytes, valueBytes, isDirect, canWait);
     }
 
     /// <inheritdoc/>
@@ -112,7 +99,9 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>The wait of a batch that repeats the command with the long reply, while memory is short.</summary>
     internal Claim? AwaitAhead()
     {
-        if (_long.Spec is null || batch.Output.Length > 0 || session.Routes is { HasReplies: true })
+        if (_long.Spec is null)
+            return null;
+        if (batch.Output.Length > 0 || session.Routes is { HasReplies: true })
             return null;
         for (var at = batch.Next; at < batch.Count; at++)
         {
@@ -127,11 +116,11 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>Reserves room for the replies to a request, or returns the wait for that.</summary>
     internal Claim? Reserve(CommandSpec spec)
     {
-        if (!ExpectsLong || !(spec.Has(CommandFlags.ReadOnly) || (HasTurn && !spec.Has(CommandFlags.Blocking))))
+        if (!ExpectsLong || !ReservesFor(spec))
             return null;
         // They are held twice: as they arrive, and in the output.
         var bytes = Math.Max(_relayedBytes, 2 * _expectedBytes);
-        if (!HasTurn && session is { Continuation: null, Routes.HasReplies: false } && budget.IsShort(Bytes))
+        if (session is { Continuation: null, Routes.HasReplies: false } && MustQueue())
             return _claim.Ask(bytes);
         Hold(ref _relayedBytes, bytes);
         return null;
@@ -165,9 +154,66 @@ public sealed class ReplyClaim(MemoryBudget budget, CommandBatch batch, ClientSe
     /// <summary>Gives back what a read in slices has held, once it has ended.</summary>
     internal void OnRun()
     {
-        if ((_slicedBytes | _reservedBytes) == 0 || session.Continuation is SlicedReply || session.Wait == _claim)
+        if ((_slicedBytes | _reservedBytes) == 0)
+            return;
+        if (session.Continuation is SlicedReply || session.Wait == _claim)
             return;
         Hold(ref _slicedBytes, _reservedBytes = 0);
+    }
+
+    private void AdmitLocal(int sizeBytes, int valueBytes, bool isDirect, bool canWait)
+    {
+        // Its earlier buffers and cold values are still on the heap.
+        RequireRoomAlone(sizeBytes, neededBytes: sizeBytes + (3 * _outputBytes));
+        if (!IsPlainRead())
+            _long = (Running, sizeBytes);
+        if (!canWait)
+            RequireHeap(sizeBytes, valueBytes, isDirect, canWait);
+        else if (MustQueue())
+            throw new ReplyTooLongException { LackingBytes = sizeBytes, CanWait = true };
+    }
+
+    private void AdmitRemote(int sizeBytes, int valueBytes, bool isDirect, bool canWait)
+    {
+        RequireRoomAlone(sizeBytes, neededBytes: CopiesOfRemoteReply * sizeBytes);
+        RequireHeap(sizeBytes, valueBytes, isDirect, canWait);
+    }
+
+    // No wait helps a reply that does not fit alone.
+    private void RequireRoomAlone(int sizeBytes, long neededBytes)
+    {
+        if (sizeBytes > LargeValueBytes && neededBytes > budget.RoomBytes())
+            throw new ReplyTooLongException { LackingBytes = sizeBytes };
+    }
+
+    private void RequireHeap(int sizeBytes, int valueBytes, bool isDirect, bool canWait)
+    {
+        if (valueBytes > LargeValueBytes && !budget.FitsHeap(sizeBytes, Bytes, isDirect))
+            throw new ReplyTooLongException { LackingBytes = sizeBytes, CanWait = canWait };
+    }
+
+    private bool MustQueue() => !HasTurn && budget.IsShort(Bytes);
+
+    private bool IsRepeatable()
+    {
+        if (session is not { Continuation: null, Transaction: null, Routes: not { HasRead: true } })
+            return false;
+        return !IsJoining && IsPlainRead();
+    }
+
+    private bool IsPlainRead()
+    {
+        if (Running is not { ExecutesOthers: false } spec)
+            return false;
+        return spec.Has(CommandFlags.ReadOnly) && !spec.Has(CommandFlags.Blocking | CommandFlags.Query);
+    }
+
+    // Any other command has room only with the turn that it has waited for.
+    private bool ReservesFor(CommandSpec spec)
+    {
+        if (spec.Has(CommandFlags.ReadOnly))
+            return true;
+        return HasTurn && !spec.Has(CommandFlags.Blocking);
     }
 
     private void Hold(ref long heldBytes, long bytes)

@@ -39,7 +39,9 @@ internal sealed class ScopeFinder(
         if (OfKeys(declared, arguments, database) is { IsEmpty: false } scope)
             return scope;
         var pins = groups.Map.Pins;
-        for (var i = 3; i < arguments.Count && !pins.IsEmpty; i++)
+        if (pins.IsEmpty)
+            return default;
+        for (var i = 3; i < arguments.Count; i++)
         {
             if (pins.NumberOf(database, arguments[i]) != 0)
                 return OfKey(database, arguments[i]);
@@ -53,9 +55,9 @@ internal sealed class ScopeFinder(
         var map = groups.Map;
         var place = map.Pins.PlaceOf(database, key);
         var (ranges, slot) = (RangeSet.OfSlot(place.Slot), place.Pin == 0 ? place.Slot : SlotScope.Pinned);
-        return groups.Served.Contains(place)
-            ? new(ranges, slot, groups.Name, IsFenced: false, HasPins: place.Pin != 0)
-            : new(ranges, slot, map.OwnerOf(place).Name, map.Fenced.Contains(place), HasPins: place.Pin != 0);
+        if (groups.Served.Contains(place))
+            return new(ranges, slot, groups.Name, IsFenced: false, HasPins: place.Pin != 0);
+        return new(ranges, slot, map.OwnerOf(place).Name, map.Fenced.Contains(place), HasPins: place.Pin != 0);
     }
 
     public SlotScope OfRegion(KeyRegion region)
@@ -66,16 +68,20 @@ internal sealed class ScopeFinder(
     }
 
     // A malformed number is an error of the command, wherever it runs.
-    private static int DatabaseIn(ReadOnlySpan<byte> text, int otherwise) =>
-        Utf8Parser.TryParse(text, out int number, out var length) && length == text.Length
-        && number is >= 0 and < StorageKey.MaxDatabases
-            ? number
-            : otherwise;
+    private static int DatabaseIn(ReadOnlySpan<byte> text, int otherwise)
+    {
+        if (!Utf8Parser.TryParse(text, out int number, out var length) || length != text.Length)
+            return otherwise;
+        if (number is < 0 or >= StorageKey.MaxDatabases)
+            return otherwise;
+        return number;
+    }
 
     private SlotScope Of(CommandSpec spec, RequestArguments arguments, int database) => spec.Reach switch
     {
         Reach.Keys or Reach.MemberCursor => OfKeys(spec.KeysIn(arguments), arguments, database),
-        Reach.Transfer => OfTransfer(arguments, isCopy: spec.Databases == DatabaseUse.Option, database),
+        Reach.Transfer when spec.Databases == DatabaseUse.Option => OfCopy(arguments, database),
+        Reach.Transfer => OfMove(arguments, database),
         // A key without its value is a syntax error on any node.
         Reach.EachKey when (arguments.Count - 1) % spec.Keys.Step == 0 =>
             OfKeys(spec.KeysIn(arguments), arguments, database),
@@ -117,12 +123,18 @@ internal sealed class ScopeFinder(
     private bool IsSelectable(ReadOnlySpan<byte> text, ClientSession session, out long database) =>
         AsciiInteger.TryParse(text, out database) && databases.RefusalOf(session, database) is null;
 
-    private SlotScope OfTransfer(RequestArguments arguments, bool isCopy, int database)
+    private SlotScope OfMove(RequestArguments arguments, int database) =>
+        OfKey(database, arguments[1]).With(OfKey(DatabaseIn(arguments[2], database), arguments[1]));
+
+    private SlotScope OfCopy(RequestArguments arguments, int database)
     {
-        var target = isCopy ? database : DatabaseIn(arguments[2], database);
-        for (var i = 3; isCopy && i + 1 < arguments.Count; i++)
-            target = Ascii.EqualsIgnoreCase(arguments[i], "DB"u8) ? DatabaseIn(arguments[++i], target) : target;
-        return OfKey(database, arguments[1]).With(OfKey(target, arguments[isCopy ? 2 : 1]));
+        var target = database;
+        for (var i = 3; i + 1 < arguments.Count; i++)
+        {
+            if (Ascii.EqualsIgnoreCase(arguments[i], "DB"u8))
+                target = DatabaseIn(arguments[++i], target);
+        }
+        return OfKey(database, arguments[1]).With(OfKey(target, arguments[2]));
     }
 
     private SlotScope OfDatabase(int database)

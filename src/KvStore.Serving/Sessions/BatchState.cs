@@ -33,6 +33,13 @@ internal struct BatchState
     /// <summary>The limit with which it goes on after the one that it waits for.</summary>
     public int NextLimit { get; set; }
 
+    /// <summary>Adds a place to <see cref="RepeatedWrites"/>.</summary>
+    public void NoteRepeatedWrite(int at)
+    {
+        RepeatedWrites ??= [];
+        RepeatedWrites.Add(at);
+    }
+
     /// <summary>
     /// Has it take another barrier, which fetches the writes that are missing before those that came out of order. Call
     /// this before it goes on after a wait.

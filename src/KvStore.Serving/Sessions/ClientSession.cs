@@ -290,6 +290,13 @@ public sealed partial class ClientSession : ICommandClient
             Pushes?.MoveTo(reply);
     }
 
+    /// <summary>Makes its next EXEC fail, as if a watched key had changed.</summary>
+    internal void BreakWatch()
+    {
+        Watch ??= new Watch();
+        Watch.IsBroken = true;
+    }
+
     /// <summary>Notes what it has subscribed to.</summary>
     internal void Subscribed(SubscriptionCounts subscriptions)
     {

@@ -63,9 +63,11 @@ internal sealed class DraftRunner(
 
         // The first attempt may still arrive, and must not write where this one has found nothing to do.
         NeedsEntry |= request.IsRepeat;
-        var roomBytes = outcome == RunOutcome.Failed ? -1 : (sequencer.RoomBytes - receipts.Drafted.Length) / 2;
-        // The next leader may lack the change, and must not replay its acknowledgement then.
-        if ((hasDefined && !sequencer.CarriesDefinitions) || running.ScriptChanges != scriptChanges)
+        // The next leader may lack such a change, and must not replay its acknowledgement then.
+        var definedOutsideEntry = hasDefined && !sequencer.CarriesDefinitions;
+        var hasChangedScripts = running.ScriptChanges != scriptChanges;
+        var roomBytes = (sequencer.RoomBytes - receipts.Drafted.Length) / 2;
+        if (outcome == RunOutcome.Failed || definedOutsideEntry || hasChangedScripts)
             roomBytes = -1;
         receipts.Add(request.Client, request.Number, session.Replies(), roomBytes - Receipts.HeadBytes);
     }
@@ -87,7 +89,9 @@ internal sealed class DraftRunner(
         if (!request.MayWrite)
             return null;
         var receipt = receipts.Find(request.Client);
-        if (!(receipt?.Request >= request.Number) && !(request.IsRepeat && request.Since < receipts.CompleteAfter))
+        var hasReceipt = receipt?.Request >= request.Number;
+        var receiptMayBeGone = request.IsRepeat && request.Since < receipts.CompleteAfter;
+        if (!hasReceipt && !receiptMayBeGone)
             return null;
         if (receipt is { Replies: { } replies } && receipt.Value.Request == request.Number)
         {

@@ -5,6 +5,7 @@ using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding.Links;
+using KvStore.Serving.Pipeline;
 using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Forwarding.Callee;
@@ -96,15 +97,16 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     public void UpdateCredit()
     {
         Credit.Report(link.UnacknowledgedBytes);
-        if (_sample is var (fromBytes, bytes, sentMs) && link.AcknowledgedBytes - fromBytes > bytes - link.SegmentBytes)
+        if (_sample is not var (fromBytes, bytes, sentMs))
         {
-            Credit.Follow(bytes, replica.ElapsedMs - sentMs, replica.Health.Of(link.Address.To).FlightMs);
-            _sample = null;
+            if (link.UnacknowledgedBytes >= Credit.LeastBytes)
+                _sample = (link.AcknowledgedBytes, link.UnacknowledgedBytes, replica.ElapsedMs);
+            return;
         }
-        else if (_sample is null && link.UnacknowledgedBytes >= Credit.LeastBytes)
-        {
-            _sample = (link.AcknowledgedBytes, link.UnacknowledgedBytes, replica.ElapsedMs);
-        }
+        if (link.AcknowledgedBytes - fromBytes <= bytes - link.SegmentBytes)
+            return;
+        Credit.Follow(bytes, replica.ElapsedMs - sentMs, replica.Health.Of(link.Address.To).FlightMs);
+        _sample = null;
     }
 
     public bool HasAnswered(long probe) => link.Acknowledged >= probe;
@@ -158,10 +160,11 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     {
         var leadership = replica.Leadership;
         var isDeposed = IsClosed || !leadership.IsClaiming;
+        var leaderRefusal = isDeposed ? RunOutcome.NeedsLeader : RunOutcome.Overdue;
         while (_forLeader.TryTake(HasLease && leadership.IsLeading, isDeposed, out var next, out var reached))
-            Start(next, reached is not null ? null : isDeposed ? RunOutcome.NeedsLeader : RunOutcome.Overdue);
+            Start(next, hasPosition: reached is not null, otherwise: leaderRefusal);
         while (_forReplica.TryTake(HasLease, isRefused: false, out var next, out var reached))
-            Start(next, reached is not null ? null : RunOutcome.Overdue);
+            Start(next, hasPosition: reached is not null, otherwise: RunOutcome.Overdue);
     }
 
     /// <summary>Has the store run a session's batch again.</summary>
@@ -228,8 +231,9 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         if (_isOverrun || !IsOpen(session))
             return;
         var to = transport.BeginFrame(FrameKind.Invalidate, session.Id);
-        to.Int32(keys?.Count ?? 0);
-        foreach (var key in keys ?? [])
+        keys ??= [];
+        to.Int32(keys.Count);
+        foreach (var key in keys)
             to.Block(key);
         transport.EndFrame(link);
     }
@@ -259,30 +263,30 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
         ended.ForEach(static session => session.Close());
     }
 
-    private void Start((RemoteSession Session, long Number) request, RunOutcome? refusal)
+    private void Start((RemoteSession Session, long Number) request, bool hasPosition, RunOutcome otherwise)
     {
-        var (session, commands) = (request.Session, request.Session.Commands);
-
+        var session = request.Session;
         // It was withdrawn or closed meanwhile.
         if (session.Request?.Number != request.Number)
             return;
 
         // An operator needs KVCLUSTER ON most for a node that does not serve.
-        var first = commands.Count > 0 ? commands[0].Command as CommandSpec : null;
-        if (IsClosed && first?.Has(CommandTraits.PassesClosedNode) != true)
-        {
+        if (IsClosed && !session.Commands.BeginsWith(CommandTraits.PassesClosedNode))
             session.Finish(RunOutcome.Closed);
-        }
-        else if (refusal is not null || commands.Count == 0)
-        {
-            session.Finish(refusal ?? RunOutcome.Ran);
-        }
+        else if (!hasPosition)
+            session.Finish(otherwise);
+        else if (session.Commands.Count == 0)
+            session.Finish(RunOutcome.Ran);
         else
-        {
-            session.HasStarted = true;
-            replica.Leadership.Forwards.Run += session.Request.Value.IsForLeader && !session.IsInRounds ? 1 : 0;
-            all.Queue(session);
-        }
+            Queue(session);
+    }
+
+    private void Queue(RemoteSession session)
+    {
+        session.HasStarted = true;
+        if (session is { Request.IsForLeader: true, IsInRounds: false })
+            replica.Leadership.Forwards.Run++;
+        all.Queue(session);
     }
 
     private void SendWritten(RemoteSession session, VersionRuns written)

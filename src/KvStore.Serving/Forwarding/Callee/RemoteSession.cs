@@ -75,7 +75,7 @@ public sealed class RemoteSession : IRemoteSession
 
     /// <summary>True if a round only confirms that this node has every acknowledged write.</summary>
     internal bool RunsAfterRound =>
-        Commands.Count == 1 && Commands[0].Command is CommandSpec spec && spec.Has(CommandFlags.Query);
+        Commands.Count == 1 && Commands.BeginsWith(CommandFlags.Query);
 
     /// <summary>The size of the replies to its request so far.</summary>
     internal long ReplyBytes => _replyBytes + Commands.Output.Length;
@@ -125,8 +125,13 @@ public sealed class RemoteSession : IRemoteSession
             _link.Continue(this);
     }
 
-    void IRemoteSession.Stop(bool needsLeader) =>
-        _stoppedAs = _link.IsClosed ? RunOutcome.Closed : needsLeader ? RunOutcome.NeedsLeader : RunOutcome.Ran;
+    void IRemoteSession.Stop(bool needsLeader)
+    {
+        if (_link.IsClosed)
+            _stoppedAs = RunOutcome.Closed;
+        else
+            _stoppedAs = needsLeader ? RunOutcome.NeedsLeader : RunOutcome.Ran;
+    }
 
     void IRemoteSession.Invalidate(IReadOnlyList<byte[]>? keys) => _link.Invalidate(this, keys);
 
@@ -167,7 +172,7 @@ public sealed class RemoteSession : IRemoteSession
         if (request.Watch == 0 || isBroken)
             _connections.Unwatch(Session);
         if (request.Watch != 0 && isBroken)
-            (Session.Watch ??= new Watch()).IsBroken = true;
+            Session.BreakWatch();
     }
 
     /// <summary>Runs its batch in a draft. Returns null if the command is blocked.</summary>
@@ -229,8 +234,7 @@ public sealed class RemoteSession : IRemoteSession
     {
         if (Request is not { } request || _isBlocked)
             throw new CorruptStateException("A remote session was answered without a request, or while it was queued.");
-        var first = Commands.Count > 0 ? Commands[0].Command as CommandSpec : null;
-        if (first?.Has(CommandFlags.Watches) == true && Commands.Output.Written is [(byte)'+', ..])
+        if (Commands.BeginsWith(CommandFlags.Watches) && Commands.Output.Written is [(byte)'+', ..])
             _watchNumber = request.Number;
         _link.Reply(this, outcome, _replies);
         _lastReplyBytes = ReplyBytes;
@@ -285,11 +289,15 @@ public sealed class RemoteSession : IRemoteSession
             status = BatchStatus.Close;
         }
 
-        // A store that stops gives back even the batches that are blocked.
-        if (_isBlocked && status == BatchStatus.Close)
-            Close();
+        if (status == BatchStatus.Close)
+        {
+            // A store that stops gives back even the batches that are blocked.
+            if (_isBlocked)
+                Close();
+            return RunOutcome.Failed;
+        }
         if (status != BatchStatus.OutputFull || Session.Closing)
-            return status == BatchStatus.Close ? RunOutcome.Failed : _stoppedAs ?? RunOutcome.Ran;
+            return _stoppedAs ?? RunOutcome.Ran;
 
         if (Commands.Output.Length > 0)
             _replies.Add(Commands.Output.Written.ToArray());

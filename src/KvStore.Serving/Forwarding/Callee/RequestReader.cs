@@ -59,15 +59,7 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
         if (remote.Request is not null)
             throw from.Malformed("a second request for one session");
         var round = flags.HasFlag(RequestFlags.Round) ? ReadRound(ref from, caller) : default;
-        var database = from.Byte();
-        session.IgnoresUses = database >= RequestFormat.IgnoresUses;
-        session.Remote!.Trace = (database & RequestFormat.IsMonitored) == 0 ? null : new(remote.Commands);
-        var hasFurther = database % RequestFormat.IsMonitored == RequestFormat.HasFurtherDatabases;
-        session.Database = hasFurther ? from.UInt16() : database % RequestFormat.IsMonitored;
-        session.Remote.Databases = hasFurther ? from.UInt16() : StorageKey.FirstDatabases;
-        if (session.Database >= (hasFurther ? StorageKey.MaxDatabases : StorageKey.FirstDatabases)
-            || session.Remote.Databases > StorageKey.MaxDatabases)
-            throw from.Malformed("an unknown database");
+        ReadDatabase(ref from, remote);
         session.RespVersion = flags.HasFlag(RequestFlags.Resp3) ? 3 : 2;
         session.Chosen = new ChosenLevels(new(ReadLevel(ref from)), new(ReadLevel(ref from)), ReadLevel(ref from));
         var (number, watch) = (from.Number(), from.Number());
@@ -104,15 +96,33 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
     public void ReadTracking(ref ByteReader from, ClientSession session)
     {
         var (isOn, skipsOwnWrites, isBroadcast) = (from.Flag(), from.Flag(), from.Flag());
-        if (!isOn || isBroadcast || session.Tracking is { Mode: TrackingMode.Broadcast })
-            tracking.Stop(session);
         if (!isOn)
+        {
+            tracking.Stop(session);
             return;
+        }
+        // The prefixes replace the earlier ones.
+        if (isBroadcast || session.Tracking is { Mode: TrackingMode.Broadcast })
+            tracking.Stop(session);
         var tracker = tracking.Start(session);
         tracker.State.SkipsOwnWrites = skipsOwnWrites;
         tracker.State.Mode = isBroadcast ? TrackingMode.Broadcast : TrackingMode.Default;
         while (!from.IsEmpty)
             tracking.Broadcasts.Add(tracker, from.Block().ToArray());
+    }
+
+    private static void ReadDatabase(ref ByteReader from, RemoteSession remote)
+    {
+        var (session, state, flags) = (remote.Session, remote.Session.Remote!, from.Byte());
+        session.IgnoresUses = flags >= RequestFormat.IgnoresUses;
+        state.Trace = (flags & RequestFormat.IsMonitored) == 0 ? null : new(remote.Commands);
+        var (database, limit) = (flags % RequestFormat.IsMonitored, StorageKey.FirstDatabases);
+        state.Databases = StorageKey.FirstDatabases;
+        if (database == RequestFormat.HasFurtherDatabases)
+            (database, state.Databases, limit) = (from.UInt16(), from.UInt16(), StorageKey.MaxDatabases);
+        session.Database = database;
+        if (database >= limit || state.Databases > StorageKey.MaxDatabases)
+            throw from.Malformed("an unknown database");
     }
 
     // Of a transaction that the caller has queued, only the leading EXEC goes into the batch.
@@ -136,8 +146,8 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
                 continue;
             }
 
-            spec = spec.Subcommands.Count > 0 && arguments.Count > 1 ? spec.FindSubcommand(arguments[1]) : spec;
-            if (spec is null || !spec.Accepts(arguments.Count) || !RequestFormat.RunsRemotely(spec))
+            spec = spec.Resolve(arguments);
+            if (spec?.Accepts(arguments.Count) != true || !RequestFormat.RunsRemotely(spec))
                 throw from.Malformed("a command that this node does not run for others");
             transaction.Add(spec, arguments, spec.MaxWrittenBytes(arguments));
         }

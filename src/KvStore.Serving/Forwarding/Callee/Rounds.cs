@@ -96,7 +96,9 @@ internal sealed partial class Rounds
         DropClosed();
         if (_replica.Data.Writes.IsEvictionPaused)
             RenewWaitsForRoom();
-        if (hasAnswered || _open is not null || !HasWork || !MayBegin())
+        if (hasAnswered || _open is not null)
+            return;
+        if (!HasWork || !MayBegin())
             return;
         var hearsAll = _sequencer.HearsVoters(ConsistencyLevel.All);
         // Large writes may fill each round, so the light requests go first.
@@ -105,38 +107,7 @@ internal sealed partial class Rounds
         _running.ClearRound();
         _draft.Begin(MayWrite());
         RenewWaitsForRoom();
-        var (kept, culprit) = (0, RunServed());
-        var count = _waiting.Count;
-        for (var i = 0; i < count; i++)
-        {
-            var session = _waiting[i].Session;
-            // That is no wait for the voters, so its timeout starts again.
-            if (_draft.IsFull && (hearsAll || !NeedsAll(session)))
-            {
-                _waiting[kept++] = (session, NowMs);
-                continue;
-            }
-
-            if (culprit is not null || AwaitsRoom(session) || !MayRun(_waiting[i], hearsAll))
-            {
-                _waiting[kept++] = _waiting[i];
-                continue;
-            }
-
-            if (TryPark(session))
-                continue;
-            // It queues again, because slices may fill each round, and the voters are not what it waits for.
-            if (DueFields.RunSlice(session.Commands, session.Commands.Count, session.Session))
-            {
-                _waiting.Add((session, NowMs));
-                continue;
-            }
-
-            _draft.Run(session);
-            culprit = _draft.IsOverfull ? session : RunServed();
-        }
-
-        _waiting.RemoveRange(kept, count - kept);
+        var culprit = RunWaiting(hearsAll);
         _sequencer.ConfirmExpiries();
         if (_draft.IsOverfull)
             Discard(culprit ?? _draft.Ran[^1].Session);
@@ -164,9 +135,51 @@ internal sealed partial class Rounds
         // A voter that has missed a round acknowledges it with a later one.
         _asksAll = _awaitingAll.Count > 0;
 
-        // Voters that are alive and busy will still answer.
-        bool IsDue(RemoteSession session, long sinceMs) => sinceMs <= dueMs
-            && (sinceMs <= dueMs - _replica.Health.QuorumPatienceMs || !HasVoters(session));
+        bool IsDue(RemoteSession session, long sinceMs)
+        {
+            if (sinceMs > dueMs)
+                return false;
+            // Voters that are alive and busy will still answer.
+            return sinceMs <= dueMs - _replica.Health.QuorumPatienceMs || !HasVoters(session);
+        }
+    }
+
+    // Returns the request that has made the draft too large, if any.
+    private RemoteSession? RunWaiting(bool hearsAll)
+    {
+        var (kept, culprit) = (0, RunServed());
+        var count = _waiting.Count;
+        for (var i = 0; i < count; i++)
+        {
+            var session = _waiting[i].Session;
+            // That is no wait for the voters, so its timeout starts again.
+            if (_draft.IsFull && HearsEnoughFor(session, hearsAll))
+            {
+                _waiting[kept++] = (session, NowMs);
+                continue;
+            }
+
+            if (culprit is not null || AwaitsRoom(session) || !MayRun(_waiting[i], hearsAll))
+            {
+                _waiting[kept++] = _waiting[i];
+                continue;
+            }
+
+            if (TryPark(session))
+                continue;
+            // It queues again, because slices may fill each round, and the voters are not what it waits for.
+            if (DueFields.RunSlice(session.Commands, session.Commands.Count, session.Session))
+            {
+                _waiting.Add((session, NowMs));
+                continue;
+            }
+
+            _draft.Run(session);
+            culprit = _draft.IsOverfull ? session : RunServed();
+        }
+
+        _waiting.RemoveRange(kept, count - kept);
+        return culprit;
     }
 
     // In a round such a request would get a receipt without replies, and its repeat could no longer run.
@@ -182,20 +195,32 @@ internal sealed partial class Rounds
     private bool MayWrite() =>
         _waiters.HasReadyForRound || _waiting.Exists(static w => w.Session.Request!.Value.MayWrite);
 
-    private bool MayBegin() => _sequencer.TryPrepare()
-        && (!MayWrite() || _sequencer.TryReserve())
-        && (_waiters.HasReadyForRound || _asksAll
-            || _waiting.Exists(w => MayRun(w, NeedsAll(w.Session) && _sequencer.HearsVoters(ConsistencyLevel.All))));
+    private bool MayBegin()
+    {
+        if (!_sequencer.TryPrepare())
+            return false;
+        if (MayWrite() && !_sequencer.TryReserve())
+            return false;
+        if (_waiters.HasReadyForRound || _asksAll)
+            return true;
+        return _waiting.Exists(w => MayRun(w, NeedsAll(w.Session) && _sequencer.HearsVoters(ConsistencyLevel.All)));
+    }
 
-    // A request lets earlier waiters go first, but leaves half of its time to the voters.
+    // Whether a request can join a round now.
     private bool MayRun((RemoteSession Session, long SinceMs) request, bool hearsAll)
     {
-        var (remote, timeoutMs) = (request.Session, _replica.Administration.Settings.QuorumTimeoutMs);
-        return (hearsAll || !NeedsAll(remote))
-            && !(_replica.Data.Writes.IsEvictionPaused && AwaitsRoom(remote))
-            && (remote.Session.Continuation is not null
-                || NowMs - request.SinceMs > Math.Min(Offer.PatienceMs, timeoutMs / 2)
-                || !_waiters.WouldBeOvertakenBy(remote.Commands, remote.Session.Database));
+        var remote = request.Session;
+        if (!HearsEnoughFor(remote, hearsAll))
+            return false;
+        if (_replica.Data.Writes.IsEvictionPaused && AwaitsRoom(remote))
+            return false;
+        if (remote.Session.Continuation is not null)
+            return true;
+        // A request lets earlier waiters go first, but leaves half of its time to the voters.
+        var patienceMs = Math.Min(Offer.PatienceMs, _replica.Administration.Settings.QuorumTimeoutMs / 2);
+        if (NowMs - request.SinceMs > patienceMs)
+            return true;
+        return !_waiters.WouldBeOvertakenBy(remote.Commands, remote.Session.Database);
     }
 
     // Each draft begins with a slice of evictions. That is no wait for the voters, so the timeout starts again.
@@ -208,9 +233,14 @@ internal sealed partial class Rounds
         }
     }
 
-    private bool AwaitsRoom(RemoteSession remote) =>
-        _replica.Data.Writes.IsMakingRoom && remote is { Request.MayWrite: true, Session.Continuation: null }
-        && EvictionWaits.MayGrow(remote.Commands, remote.Session.Transaction);
+    private bool AwaitsRoom(RemoteSession remote)
+    {
+        if (!_replica.Data.Writes.IsMakingRoom)
+            return false;
+        if (remote is not { Request.MayWrite: true, Session.Continuation: null })
+            return false;
+        return EvictionWaits.MayGrow(remote.Commands, remote.Session.Transaction);
+    }
 
     // Returns the last one if the draft is too large now.
     private RemoteSession? RunServed()
@@ -270,16 +300,22 @@ internal sealed partial class Rounds
             _waiting.RemoveAll(w => w.Session == session);
             session.Abandon(error: null);
         }
-        else if (outcome is { } end && NeedsAll(session))
+        else if (outcome is { } end)
         {
-            _awaitingAll.Add((session, end, round, NowMs));
-            // The voters have only stored the entry. The next round shows that they have applied it.
-            _asksAll |= round.Entry is not null;
+            AnswerCommitted(session, end, round);
         }
-        else if (outcome is { } last)
+    }
+
+    private void AnswerCommitted(RemoteSession session, RunOutcome outcome, Round round)
+    {
+        if (!NeedsAll(session))
         {
-            Finish(session, last);
+            Finish(session, outcome);
+            return;
         }
+        _awaitingAll.Add((session, outcome, round, NowMs));
+        // The voters have only stored the entry. The next round shows that they have applied it.
+        _asksAll |= round.Entry is not null;
     }
 
     private void AnswerWhereEverywhere()
@@ -331,6 +367,8 @@ internal sealed partial class Rounds
     }
 
     private static bool NeedsAll(RemoteSession session) => session.Request?.Level == ConsistencyLevel.All;
+
+    private static bool HearsEnoughFor(RemoteSession session, bool hearsAll) => hearsAll || !NeedsAll(session);
 
     private static List<T> Take<T>(List<T> items, Predicate<T> matches)
     {

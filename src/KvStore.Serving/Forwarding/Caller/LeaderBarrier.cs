@@ -33,7 +33,17 @@ internal sealed class LeaderBarrier(
     private bool _hasFailed;
 
     /// <summary>True if <see cref="Flush"/> has something to do.</summary>
-    public bool IsDue => _sent is null && (_next.Readers.Count > 0 || (_wantedSinceMs is not null && !_hasFailed));
+    public bool IsDue
+    {
+        get
+        {
+            if (_sent is not null)
+                return false;
+            if (_next.Readers.Count > 0)
+                return true;
+            return _wantedSinceMs is not null && !_hasFailed;
+        }
+    }
 
     private long NowMs => _replica.Groups.RunningMs;
 
@@ -104,12 +114,19 @@ internal sealed class LeaderBarrier(
         {
             OnLeaderFound();
         }
-        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs) && parts.Routes.Skipped.Add(group))
+        else if (_wantedSinceMs is { } sinceMs && IsLate(sinceMs))
         {
-            _replica.Leadership.Forwards.Fallbacks++;
-            _sent?.Barrier.Wait.End();
-            _next.Wait.End();
+            SkipLeader();
         }
+    }
+
+    private void SkipLeader()
+    {
+        if (!parts.Routes.Skipped.Add(group))
+            return;
+        _replica.Leadership.Forwards.Fallbacks++;
+        _sent?.Barrier.Wait.End();
+        _next.Wait.End();
     }
 
     private void OnLeaderFound()
@@ -120,9 +137,15 @@ internal sealed class LeaderBarrier(
     }
 
     // A leader in a long command is waited for, as one Redis would be.
-    private bool IsLate(long sinceMs) =>
-        NowMs - sinceMs - _replica.Administration.Settings.LeaderTimeoutMs is >= 0 and var overMs
-        && overMs >= (nodes.LeaderOf(group) is { } leader ? _replica.Health.Of(leader).PatienceMs : 0);
+    private bool IsLate(long sinceMs)
+    {
+        var overdueMs = NowMs - sinceMs - _replica.Administration.Settings.LeaderTimeoutMs;
+        if (overdueMs < 0)
+            return false;
+        if (nodes.LeaderOf(group) is not { } leader)
+            return true;
+        return overdueMs >= _replica.Health.Of(leader).PatienceMs;
+    }
 
     private void End(SharedBarrier wait, bool isCaughtUp)
     {

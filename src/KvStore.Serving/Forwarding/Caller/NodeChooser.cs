@@ -25,11 +25,16 @@ internal sealed class NodeChooser(Replica replica)
     private long NowMs => replica.Groups.RunningMs;
 
     /// <summary>The leader of a group; null if none is known. This node counts only for a round.</summary>
-    public IncarnationId? LeaderOf(string group, Target target = Target.Leader) =>
-        group != replica.Groups.Name ? NodesOf(group).Leader
-        : target == Target.Round && replica.Leadership.IsClaiming ? replica.Incarnation
-        : replica.Leadership.Followed is { } leader && MayLead(leader) ? leader
-        : null;
+    public IncarnationId? LeaderOf(string group, Target target = Target.Leader)
+    {
+        if (group != replica.Groups.Name)
+            return NodesOf(group).Leader;
+        if (target == Target.Round && replica.Leadership.IsClaiming)
+            return replica.Incarnation;
+        if (replica.Leadership.Followed is { } leader && MayLead(leader))
+            return leader;
+        return null;
+    }
 
     /// <summary>A replica of a group: the one given if it is usable, or the next in turn; null for none.</summary>
     public IncarnationId? ReplicaOf(string group, IncarnationId? last)
@@ -51,17 +56,24 @@ internal sealed class NodeChooser(Replica replica)
     /// The replica of another group for a connection that also uses its leader: the chosen one if it is known to reach
     /// that leader, and otherwise the leader. A replica does not wait for the writes of a node that it does not hear.
     /// </summary>
-    public IncarnationId BesideLeader(IncarnationId chosen, IncarnationId leader, string group) =>
-        (replica.Health.Of(chosen).Report is { } report
-            && (report.Reach.MajorityLeader == leader || report.Voters.Contains(leader)))
-        || Array.IndexOf(NodesOf(group).Replicas, leader) < 0
-            ? chosen
-            : leader;
+    public IncarnationId BesideLeader(IncarnationId chosen, IncarnationId leader, string group)
+    {
+        if (IsKnownToReach(chosen, leader))
+            return chosen;
+        var isUsable = Array.IndexOf(NodesOf(group).Replicas, leader) >= 0;
+        return isUsable ? leader : chosen;
+    }
 
     /// <summary>The live node of a group that made a cursor; null if there is none.</summary>
-    public IncarnationId? MakerOf(ulong cursor, string group) =>
-        Array.Find(NodesOf(group).Replicas, node => CursorTag.IsFrom(cursor, node)) is var maker
-        && maker != IncarnationId.None ? maker : null;
+    public IncarnationId? MakerOf(ulong cursor, string group)
+    {
+        foreach (var node in NodesOf(group).Replicas)
+        {
+            if (CursorTag.IsFrom(cursor, node))
+                return node;
+        }
+        return null;
+    }
 
     /// <summary>Whether a group has a live node.</summary>
     public bool IsUp(string group) => group == replica.Groups.Name || NodesOf(group).Replicas.Length > 0;
@@ -100,10 +112,25 @@ internal sealed class NodeChooser(Replica replica)
 
         foreach (var ((group, target), _) in _missingSinceMs)
         {
-            var isLeading = group == replica.Groups.Name && replica.Leadership.IsLeading;
-            if (target != Target.Replica ? isLeading || LeaderOf(group) is not null : IsUp(group))
+            if (HasNode(group, target))
                 _missingSinceMs.Remove((group, target));
         }
+    }
+
+    private bool HasNode(string group, Target target)
+    {
+        if (target == Target.Replica)
+            return IsUp(group);
+        if (group == replica.Groups.Name && replica.Leadership.IsLeading)
+            return true;
+        return LeaderOf(group) is not null;
+    }
+
+    private bool IsKnownToReach(IncarnationId node, IncarnationId leader)
+    {
+        if (replica.Health.Of(node).Report is not { } report)
+            return false;
+        return report.Reach.MajorityLeader == leader || report.Voters.Contains(leader);
     }
 
     private void Avoid(IncarnationId node, long forMs, bool mayLead)

@@ -67,10 +67,17 @@ internal sealed partial class OutgoingLink(
     /// True if the node has never answered, and another can take the requests. Without a lease none can have run, so
     /// the link may end at once.
     /// </summary>
-    public bool IsUnanswered =>
-        !IsPeer && !link.Lease.WasGranted && link.SilentMs > MaxStrandedMs && nodes.HasBetterThan(Node, group)
-        && _handles.Values.All(handle => handle.Target == Target.Replica
-            || (handle.Target != Target.Named && nodes.LeaderOf(group) != Node));
+    public bool IsUnanswered
+    {
+        get
+        {
+            if (IsPeer || link.Lease.WasGranted)
+                return false;
+            if (link.SilentMs <= MaxStrandedMs)
+                return false;
+            return nodes.HasBetterThan(Node, group) && _handles.Values.All(CanGoElsewhere);
+        }
+    }
 
     /// <summary>True while <see cref="DeliverReplies"/> has replies to look at.</summary>
     public bool HasWaiting => _replies.HasWaiting;
@@ -196,12 +203,8 @@ internal sealed partial class OutgoingLink(
         {
             handle.IsClosed = true;
             handle.Client.OnSessionLost(handle);
-            if (handle is { Outcome: null, BlockedAs: > 0, Unrepeatable: > 0, Target: Target.Leader })
-                handle.Client.OnLostWhileBlocked(handle, new Doubt(group, Node, _number));
-            if (handle is { Outcome: null, Request: not null } && (mayHaveRun || handle.Repeats > 0))
-                Repeat(handle);
-            else if (handle.Outcome is null)
-                handle.Client.OnEnded(handle, mayHaveRun ? RunOutcome.Lost : RunOutcome.Unreached);
+            if (handle.IsInFlight)
+                EndRequest(handle, mayHaveRun);
         }
     }
 
@@ -214,21 +217,59 @@ internal sealed partial class OutgoingLink(
             Finish(handle, RunOutcome.InDoubt);
     }
 
+    private void EndRequest(SessionHandle handle, bool mayHaveRun)
+    {
+        if (handle is { BlockedAs: > 0, Unrepeatable: > 0, Target: Target.Leader })
+            handle.Client.OnLostWhileBlocked(handle, new Doubt(group, Node, _number));
+        var isInDoubt = mayHaveRun || handle.Repeats > 0;
+        if (isInDoubt && handle.Request is not null)
+            Repeat(handle);
+        else
+            handle.Client.OnEnded(handle, mayHaveRun ? RunOutcome.Lost : RunOutcome.Unreached);
+    }
+
+    private bool CanGoElsewhere(SessionHandle handle) => handle.Target switch
+    {
+        Target.Replica => true,
+        Target.Named => false,
+        _ => nodes.LeaderOf(group) != Node,
+    };
+
     // A bad link may carry just enough not to be lost, while the group has long gone on without its node.
-    private bool HasStrandedRequests(PeerHealth callee) =>
-        !link.IsLocal && (callee.Lags || !callee.Answers)
-        && IsDeposed()
-        && _handles.Values.Any(handle => handle.Outcome is null
-            && (handle.Target == Target.Leader || (handle.Target != Target.Named && !callee.Answers)));
+    private bool HasStrandedRequests(PeerHealth callee)
+    {
+        var isHealthy = callee is { Lags: false, Answers: true };
+        if (link.IsLocal || isHealthy)
+            return false;
+        if (!IsDeposed())
+            return false;
+        return _handles.Values.Any(handle => handle.IsInFlight && IsStranded(handle, callee));
+    }
+
+    private static bool IsStranded(SessionHandle handle, PeerHealth callee) => handle.Target switch
+    {
+        Target.Leader => true,
+        Target.Named => false,
+        _ => !callee.Answers,
+    };
 
     // Overload makes round trips late too, and must not fail the requests that a follower of another group has.
-    private long GraceMs(PeerHealth callee) =>
-        !IsPeer && callee is { IsPresent: true, IsBusy: true } ? Lease.LengthMs : callee.Answers ? MaxStrandedMs : 0;
+    private long GraceMs(PeerHealth callee)
+    {
+        if (!IsPeer && callee is { IsPresent: true, IsBusy: true })
+            return Lease.LengthMs;
+        return callee.Answers ? MaxStrandedMs : 0;
+    }
 
     // A peer's lease runs out during the election, and not after it.
-    private bool IsDeposed() => IsPeer
-        ? replica.Leadership.Followed != Node && replica.Health.Own != HealthState.Absent
-        : nodes.LeaderOf(group) is { } leader && leader != Node && replica.Leadership.HasMajority(leader);
+    private bool IsDeposed()
+    {
+        if (IsPeer)
+            return replica.Leadership.Followed != Node && replica.Health.Own != HealthState.Absent;
+        if (nodes.LeaderOf(group) is not { } leader)
+            return false;
+        return leader != Node && replica.Leadership.HasMajority(leader);
+    }
 
     private void OnPosition(Position position)
     {
@@ -271,44 +312,70 @@ internal sealed partial class OutgoingLink(
         (handle.Epoch, UsedAtMs) = (from.Number(), replica.ElapsedMs);
         for (var replies = from.Rest(); !replies.IsEmpty;)
             handle.Replies.Add(RespValues.Take(ref replies));
-        if (outcome > RunOutcome.Failed || (outcome == RunOutcome.Failed && handle.Replies.Count == 0))
+        var lacksItsError = outcome == RunOutcome.Failed && handle.Replies.Count == 0;
+        if (outcome > RunOutcome.Failed || lacksItsError)
             throw from.Malformed("an unknown outcome");
         if (outcome == RunOutcome.Closed)
             nodes.AvoidClosed(Node);
 
-        var isBarrier = handle.IsBarrier && outcome == RunOutcome.Ran;
-        if ((handle.Replies.Count > 0 || isBarrier) && (!IsPeer || handle.Target is Target.Leader or Target.Round))
+        if (AwaitsPosition(handle, outcome))
             _replies.Add((handle, outcome, handle.Attempt));
         else
             Finish(handle, outcome);
     }
 
-    // Without the leader's mutations, the client would not read its own write, which may even be lost. A pop is
-    // delivered all the same: a job that runs twice is better than one that is lost. So is what is committed.
+    private bool AwaitsPosition(SessionHandle handle, RunOutcome outcome)
+    {
+        if (IsPeer && !handle.IsForLeader)
+            return false;
+        if (handle.Replies.Count > 0)
+            return true;
+        return handle.IsBarrier && outcome == RunOutcome.Ran;
+    }
+
+    // Finishes a request with its outcome if this node has reached the callee's position, and otherwise as told.
     private void Deliver((SessionHandle, RunOutcome, long) reply, Position? reached, RunOutcome otherwise)
     {
-        // A reply that was delivered early stays queued, and must not end the session's next request.
         var (handle, outcome, attempt) = reply;
-        if (handle.IsClosed || handle.Outcome is not null || handle.Attempt != attempt)
+        if (handle is not { IsClosed: false, IsInFlight: true })
             return;
-        var isInRound = handle.Target == Target.Round;
-        if (handle.Unrepeatable > 0 && handle.Replies.Count > 0)
-        {
-            var (origin, number) =
-                isInRound ? reached?.Committed ?? _committed ?? default : (Node, reached?.Number ?? _number);
-            handle.Client.WritesIn(group).Note(origin, number);
-        }
-
-        if (reached is null && IsPeer && !isInRound && !handle.Client.IsInBlockingCommand)
+        // A reply that was delivered early stays queued, and must not end the session's next request.
+        if (handle.Attempt != attempt)
+            return;
+        if (handle is { Unrepeatable: > 0, Replies.Count: > 0 })
+            NoteWrite(handle, reached);
+        if (reached is null && NeedsLeadersMutations(handle))
             outcome = handle.Unrepeatable > 0 ? RunOutcome.Lost : otherwise;
         Finish(handle, outcome);
+    }
+
+    // Without them the client would not read its own write, which may even be lost.
+    private bool NeedsLeadersMutations(SessionHandle handle)
+    {
+        // A round's reply is committed.
+        if (!IsPeer || handle.Target == Target.Round)
+            return false;
+        // A pop is delivered all the same: a job that runs twice is better than one that is lost.
+        return !handle.Client.IsInBlockingCommand;
+    }
+
+    private void NoteWrite(SessionHandle handle, Position? reached)
+    {
+        var writes = handle.Client.WritesIn(group);
+        if (handle.Target != Target.Round)
+        {
+            writes.Note(Node, reached?.Number ?? _number);
+            return;
+        }
+        var (origin, number) = reached?.Committed ?? _committed.GetValueOrDefault();
+        writes.Note(origin, number);
     }
 
     private void Finish(SessionHandle handle, RunOutcome outcome)
     {
         handle.Attempt++;
         // Only a round can tell that an earlier attempt was not committed.
-        if (handle.Repeats > 0 && outcome != RunOutcome.Ran && handle.Replies.Count == 0)
+        if (outcome != RunOutcome.Ran && handle is { Repeats: > 0, Replies.Count: 0 })
             outcome = RunOutcome.InDoubt;
         if (outcome is RunOutcome.Failed or RunOutcome.InDoubt)
         {
@@ -316,9 +383,11 @@ internal sealed partial class OutgoingLink(
             handle.Client.OnSessionLost(handle);
         }
 
-        if (outcome == RunOutcome.InDoubt && handle.Request is not null)
+        if (outcome != RunOutcome.InDoubt)
+            handle.Client.OnEnded(handle, outcome);
+        else if (handle.Request is not null)
             Repeat(handle);
         else
-            handle.Client.OnEnded(handle, outcome == RunOutcome.InDoubt ? RunOutcome.Lost : outcome);
+            handle.Client.OnEnded(handle, RunOutcome.Lost);
     }
 }

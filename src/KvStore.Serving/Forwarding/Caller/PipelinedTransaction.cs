@@ -3,6 +3,7 @@ using KvStore.Commands.Execution;
 using KvStore.Commands.Sessions;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Protocol.Resp;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Serving.Forwarding.Caller;
 
@@ -23,7 +24,7 @@ internal readonly record struct PipelinedTransaction(int Multi, int Exec, bool M
         var (mayWrite, hasOrderedRead) = (false, false);
         for (var at = multi + 1; at < batch.Count && batch[at].IsText == batch[multi].IsText; at++)
         {
-            var spec = PipelineSender.SpecOf(batch, at);
+            var spec = batch.SpecAt(at);
             if (spec?.Role != TransactionRole.Queued)
                 return spec?.Role == TransactionRole.Executes ? new(multi, at, mayWrite, hasOrderedRead) : null;
             mayWrite |= spec.MayWrite;

@@ -12,39 +12,54 @@ internal static class Redirection
     /// Answers a cluster client's current command with the master of another group. Returns false if the command must
     /// be routed as usual: when it spans groups, or its group has no node to name.
     /// </summary>
-    public static bool TryAnswer(ref CommandContext context) =>
-        SlotOf(in context) is { } slot
-        && context.Replica.Groups.Map.OwnerOf(slot).Name != context.Replica.Groups.Name
-        && TryName(slot, ref context);
+    public static bool TryAnswer(ref CommandContext context)
+    {
+        if (SlotOf(in context) is not { } slot)
+            return false;
+        var groups = context.Replica.Groups;
+        if (groups.Map.OwnerOf(slot).Name == groups.Name)
+            return false;
+        return TryName(slot, ref context);
+    }
 
     /// <summary>
     /// Answers a cluster client's current command with a node that serves, while this one loads or stops. Clients
     /// follow MOVED and update their map, but most pass LOADING on to the application.
     /// </summary>
-    public static bool TryAvoidThisNode(ref CommandContext context) =>
-        (context.Server.Loading || context.Server.Stopping) && SlotOf(in context) is { } slot
-        && TryName(slot, ref context);
+    public static bool TryAvoidThisNode(ref CommandContext context)
+    {
+        if (context.Server is { Loading: false, Stopping: false })
+            return false;
+        return SlotOf(in context) is { } slot && TryName(slot, ref context);
+    }
 
     // Clients of Redis Cluster route only by keys. EXEC is forwarded: after MOVED, StackExchange.Redis fails the queued
     // commands, and then commits them elsewhere. So is RESTORE-ASKING, because MIGRATE does not follow MOVED.
     private static int? SlotOf(ref readonly CommandContext context)
     {
-        var (spec, placement) = (context.Spec, context.Placement);
-        if (!context.IsClusterClient || spec.Has(CommandTraits.Asking))
+        if (!context.IsClusterClient || context.Spec.Has(CommandTraits.Asking))
             return null;
-        var scope = spec.Reach switch
-        {
-            Reach.Keys or Reach.Transfer or Reach.MemberCursor or Reach.EachKey =>
-                placement.Of(spec, context.Arguments, context.Session),
-            Reach.Script when placement.Scopes.OfScript(context.Arguments, context.Session.Database)
-                is { IsEmpty: false } declared => declared,
-            Reach.Script => placement.Of(spec, context.Arguments, context.Session),
-            _ => default,
-        };
         // A slot says nothing about the group of a pinned key.
-        return scope.Owner is null || scope.HasPins ? null
-            : scope.Slot == SlotScope.Several ? scope.Ranges.SlotRuns().First().First
-            : scope.Slot;
+        if (ScopeOf(in context) is not { Owner: not null, HasPins: false } scope)
+            return null;
+        if (scope.Slot == SlotScope.Several)
+            return scope.Ranges.SlotRuns().First().First;
+        return scope.Slot;
+    }
+
+    private static SlotScope ScopeOf(ref readonly CommandContext context)
+    {
+        var (spec, placement) = (context.Spec, context.Placement);
+        if (spec.Reach == Reach.Script)
+        {
+            if (placement.Scopes.OfScript(context.Arguments, context.Session.Database) is { IsEmpty: false } declared)
+                return declared;
+        }
+        else if (spec.Reach is not (Reach.Keys or Reach.Transfer or Reach.MemberCursor or Reach.EachKey))
+        {
+            return default;
+        }
+        return placement.Of(spec, context.Arguments, context.Session);
     }
 
     private static bool TryName(int slot, ref CommandContext context)

@@ -40,27 +40,23 @@ internal sealed class RequestWriter(
     {
         var session = context.Session;
         (_handle, _commands, handle.SentAt) = (handle, 0, time.GetTimestamp());
-        if (session.Tracking is not null && handle.Link.IsPeer && IsForLeader(handle))
+        if (session.Tracking is not null && handle is { Link.IsPeer: true, IsForLeader: true })
             reads.Hold(handle, in context);
         WriteClient(handle);
         WriteTracking(handle, isLate: true);
 
         var doubt = (session.Continuation as BlockedClient)?.Doubt;
         var flags = FlagsOf(handle, in context)
-            | (region.IsEmpty ? RequestFlags.None : RequestFlags.Region)
-            | (doubt is null ? RequestFlags.None : RequestFlags.Doubt)
-            | (writes is null ? RequestFlags.None : RequestFlags.Writes);
+            | When(!region.IsEmpty, RequestFlags.Region)
+            | When(doubt is not null, RequestFlags.Doubt)
+            | When(writes is not null, RequestFlags.Writes);
         var to = transport.BeginFrame(FrameKind.Run, handle.Id);
         _start = to.Length;
         to.Byte((byte)flags);
         if (handle.Target == Target.Round)
             WriteRound(to, handle);
         WriteDatabase(to, handle, in context);
-        // A leader that has lost its role since then hands back even the commands that only prefer it.
-        var levels = handle is { Target: Target.Leader } or { Target: Target.Replica, Link.Link.IsLocal: true }
-            ? routes.LevelsIn(handle.Link.Group, session)
-            : session.Levels;
-        WriteLevels(to, levels, isScanning: handle.Target == Target.Cursor);
+        WriteLevels(to, LevelsFor(handle), isScanning: handle.Target == Target.Cursor);
         to.Int64(++handle.Client.Requests);
         to.Int64(session.Watch?.RemoteNumber ?? 0);
         if (!region.IsEmpty)
@@ -95,7 +91,7 @@ internal sealed class RequestWriter(
             && transaction.LevelAt(routes.LevelsIn(_handle.Link.Group, session)) == ConsistencyLevel.Leader;
         for (var at = transaction.Multi; at <= transaction.Exec; at++, _commands++)
         {
-            Write(PipelineSender.SpecOf(batch, at)!, batch.ArgumentsOf(in batch[at]));
+            Write(batch.SpecAt(at)!, batch.ArgumentsOf(in batch[at]));
             if (_handle.Target == Target.Leader)
                 _handle.MayRepeat.Add(mayRepeat);
         }
@@ -151,8 +147,9 @@ internal sealed class RequestWriter(
         {
             var request = transport.Frame.Bytes[_start..];
             request[RequestFormat.RoundOffset] = (byte)_handle.Level;
-            request[RequestFormat.RoundOffset + 1] = _handle.Unrepeatable > 0 ? (byte)1 : (byte)0;
-            _handle.Request = _handle.Unrepeatable > 0 ? request.ToArray() : null;
+            var writes = _handle.Unrepeatable > 0;
+            request[RequestFormat.RoundOffset + 1] = Convert.ToByte(writes);
+            _handle.Request = writes ? request.ToArray() : null;
         }
 
         transport.EndFrame(_handle.Link.Link);
@@ -183,13 +180,17 @@ internal sealed class RequestWriter(
     public void WriteTracking(SessionHandle handle, bool isLate)
     {
         var tracking = handle.Client.Session.Tracking;
-        handle.TracksKeys =
-            tracking is not null && handle.Target != Target.Named && (handle.TracksKeys || handle.IsTrackedThere);
-        // For NOLOOP, the callee reports the versions that it writes.
-        var isNeeded = handle.TracksKeys || (handle.Held is not null && tracking is { SkipsOwnWrites: true });
-        if (handle.TrackingVersion == (tracking?.Version ?? 0) || (handle.TrackingVersion == 0 && !isNeeded))
+        if (tracking is null || handle.Target == Target.Named)
+            handle.TracksKeys = false;
+        else if (!handle.TracksKeys)
+            handle.TracksKeys = handle.IsTrackedThere;
+        var version = tracking?.Version ?? 0;
+        if (handle.TrackingVersion == version)
             return;
-        handle.TrackingVersion = tracking?.Version ?? 0;
+        if (handle.TrackingVersion == 0 && !NeedsOptions(handle, tracking))
+            return;
+
+        handle.TrackingVersion = version;
         handle.UnconfirmedOptions++;
         var to = transport.BeginFrame(FrameKind.Track, handle.Id);
         to.Flag(tracking is not null);
@@ -197,20 +198,30 @@ internal sealed class RequestWriter(
         to.Flag(tracking is { Mode: TrackingMode.Broadcast });
 
         // One session reports the changes of each group.
-        var prefixes = handle.Target == Target.Replica ? tracking?.Prefixes ?? [] : [];
-        handle.HasMissedChanges |= isLate && prefixes.Count > 0;
-        foreach (var prefix in prefixes)
-            to.Block(prefix);
+        if (handle.Target == Target.Replica && tracking is { Prefixes.Count: > 0 })
+        {
+            handle.HasMissedChanges |= isLate;
+            foreach (var prefix in tracking.Prefixes)
+                to.Block(prefix);
+        }
         transport.EndFrame(handle.Link.Link);
+    }
+
+    private static bool NeedsOptions(SessionHandle handle, TrackingState? tracking)
+    {
+        if (handle.TracksKeys)
+            return true;
+        // For NOLOOP, the callee reports the versions that it writes.
+        return handle.Held is not null && tracking is { SkipsOwnWrites: true };
     }
 
     private static void WriteDatabase(ByteWriter to, SessionHandle handle, ref readonly CommandContext context)
     {
-        var (session, protocol) = (context.Session, context.Replica.Upgrades.Active);
-        var isMonitored = context.Executor.ShowCall is not null && !handle.IsInOwnRound
-            && protocol >= ProtocolVersion.LastingFaults;
-        var flags = (session.IgnoresUses ? RequestFormat.IgnoresUses : 0)
-            + (isMonitored ? RequestFormat.IsMonitored : 0);
+        var (session, flags) = (context.Session, 0);
+        if (session.IgnoresUses)
+            flags += RequestFormat.IgnoresUses;
+        if (IsMonitored(handle, in context))
+            flags += RequestFormat.IsMonitored;
         if (context.Databases.Usable == StorageKey.FirstDatabases)
         {
             // Until protocol 18, only commands that use no keys are admitted in a further database.
@@ -221,6 +232,21 @@ internal sealed class RequestWriter(
         to.UInt16((ushort)session.Database);
         to.UInt16((ushort)context.Databases.Usable);
     }
+
+    private static bool IsMonitored(SessionHandle handle, ref readonly CommandContext context)
+    {
+        if (context.Executor.ShowCall is null || handle.IsInOwnRound)
+            return false;
+        return context.Facts.Protocol >= ProtocolVersion.LastingFaults;
+    }
+
+    // A leader that has lost its role since then hands back even the commands that only prefer it.
+    private ConsistencyLevels LevelsFor(SessionHandle handle) => handle.Target switch
+    {
+        Target.Leader => routes.LevelsIn(handle.Link.Group, handle.Client.Session),
+        Target.Replica when handle.Link.Link.IsLocal => routes.LevelsIn(handle.Link.Group, handle.Client.Session),
+        _ => handle.Client.Session.Levels,
+    };
 
     private void WriteClient(SessionHandle handle)
     {
@@ -258,7 +284,7 @@ internal sealed class RequestWriter(
 
     private void RaiseLevel(ConsistencyLevel level) => _handle.Level = ConsistencyLevels.Stronger(_handle.Level, level);
 
-    private static bool IsForLeader(SessionHandle handle) => handle.Target is Target.Leader or Target.Round;
+    private static RequestFlags When(bool condition, RequestFlags flag) => condition ? flag : RequestFlags.None;
 
     private void Write(CommandSpec spec, RequestArguments arguments)
     {
@@ -283,11 +309,11 @@ internal sealed class RequestWriter(
         }
 
         var tracksReads = session.Tracking is { TracksReads: true } && handle.IsTrackedThere;
-        return (ReplyWriter.RelayFormatOf(format) == ReplyFormat.Resp3 ? RequestFlags.Resp3 : RequestFlags.None)
-            | (isTransaction ? RequestFlags.Transaction : RequestFlags.None)
-            | (IsForLeader(handle) ? RequestFlags.ForLeader : RequestFlags.None)
-            | (handle.Target == Target.Round ? RequestFlags.Round : RequestFlags.None)
-            | (tracksReads ? RequestFlags.TracksReads : RequestFlags.None);
+        return When(ReplyWriter.RelayFormatOf(format) == ReplyFormat.Resp3, RequestFlags.Resp3)
+            | When(isTransaction, RequestFlags.Transaction)
+            | When(handle.IsForLeader, RequestFlags.ForLeader)
+            | When(handle.Target == Target.Round, RequestFlags.Round)
+            | When(tracksReads, RequestFlags.TracksReads);
     }
 
     // A scan promises only the keys that were there when it began, so it may go on at a follower.

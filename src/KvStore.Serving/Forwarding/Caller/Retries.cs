@@ -63,17 +63,11 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
             return Refuse(Errors.GroupDown(group), ref context);
 
         // A client that is blocked anyway outlasts a slow election.
-        var isPatient = context.Session.Continuation is BlockedClient { IsBlocked: true } client
-            && client.DeadlineMs > replica.ElapsedMs;
-        var settings = replica.Administration.Settings;
-        var limitMs = target == Target.Round ? settings.QuorumTimeoutMs : settings.ForwardTimeoutMs;
-        // After a long command, a leader waits for its followers to confirm it.
-        if (group == _groups.Name && replica.Leadership.IsClaiming)
-            limitMs += replica.Health.PatienceMs;
-        var cause = group == _groups.Name ? replica.Leadership.LeaderOutOfReach : null;
-        return missingMs >= limitMs && !isPatient
-            ? Refuse(cause is null ? NoLeader(target) : $"{NoLeader(target)} ({cause})", ref context)
-            : Defer(ref context);
+        if (missingMs < PatienceMs(group, target) || IsBlockedAnyway(context.Session))
+            return Defer(ref context);
+        if (group == _groups.Name && replica.Leadership.LeaderOutOfReach is { } cause)
+            return Refuse($"{NoLeader(target)} ({cause})", ref context);
+        return Refuse(NoLeader(target), ref context);
     }
 
     /// <summary>Reacts to a request that has not run a command. Null if that may be admitted again now.</summary>
@@ -82,32 +76,25 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
     /// <param name="context">The command.</param>
     public Verdict? AfterBounce(Bounce bounce, bool isOptional, ref CommandContext context)
     {
-        var (session, nowMs, node, group) = (context.Session, _groups.RunningMs, bounce.Link.Node, bounce.Link.Group);
-        var count = nowMs - session.Bounces.LastMs > ForgetAfterMs ? 1 : session.Bounces.Count + 1;
-        var needsLeader = bounce.Outcome == RunOutcome.NeedsLeader;
-        session.Bounces = count > MaxRetries ? default : new(count, nowMs);
-        var isForLeader = bounce.Target is Target.Leader or Target.Round;
+        var (session, node, group) = (context.Session, bounce.Link.Node, bounce.Link.Group);
+        var count = CountBounce(session);
         var hasLeaderFailed = bounce.Target == Target.Leader && bounce.Outcome != RunOutcome.Ran;
         if (hasLeaderFailed)
             barriers.Want(group);
         // The barriers decide how long such a command waits.
-        var mayFail = !(isOptional && hasLeaderFailed);
-        if (mayFail && (bounce.Outcome == RunOutcome.Overdue
-            || (bounce is { Outcome: RunOutcome.Unreached, Link.Link.IsStalled: true } && isForLeader)))
-            return Refuse(isForLeader ? NoLeader(bounce.Target) : Errors.GroupDown(group), ref context);
-        if (mayFail && count > MaxRetries)
-            return Refuse(needsLeader ? NoLeader(bounce.Target) : Errors.SlotMoving, ref context);
+        var canFallBack = isOptional && hasLeaderFailed;
+        if (!canFallBack && RefusalAfter(bounce, count) is { } refusal)
+            return Refuse(refusal, ref context);
 
+        var needsLeader = bounce.Outcome == RunOutcome.NeedsLeader;
         session.Batch.WasHandedBack |= needsLeader && bounce.Target == Target.Replica;
-        var epoch = bounce.Outcome >= RunOutcome.Lost ? _groups.Map.Epoch : bounce.Epoch;
-        if (epoch > _groups.Map.Epoch)
-            _groups.FetchMap(node);
-        else if (epoch < _groups.Map.Epoch && _offered.Add(node))
-            _groups.OfferMap(node);
-
-        // The retry must follow the offer, which leaves with this turn.
-        var isOutdated = epoch > _groups.Map.Epoch || (needsLeader && nodes.LeaderOf(group, bounce.Target) == node);
-        return isOutdated || count > QuickRetries ? Defer(ref context) : null;
+        var isOwnMapOutdated = ExchangeMaps(bounce);
+        if (isOwnMapOutdated)
+            return Defer(ref context);
+        var wouldAskSameNode = needsLeader && nodes.LeaderOf(group, bounce.Target) == node;
+        if (wouldAskSameNode || count > QuickRetries)
+            return Defer(ref context);
+        return null;
     }
 
     public void OnMapChanged()
@@ -136,11 +123,60 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
 
     private static string NoLeader(Target target) => target == Target.Round ? Errors.NoRound : Errors.NoLeader;
 
+    private static string? RefusalAfter(Bounce bounce, int count)
+    {
+        var isForLeader = bounce.Target is Target.Leader or Target.Round;
+        if (bounce.Outcome == RunOutcome.Overdue)
+            return isForLeader ? NoLeader(bounce.Target) : Errors.GroupDown(bounce.Link.Group);
+        if (isForLeader && bounce is { Outcome: RunOutcome.Unreached, Link.Link.IsStalled: true })
+            return NoLeader(bounce.Target);
+        if (count <= MaxRetries)
+            return null;
+        return bounce.Outcome == RunOutcome.NeedsLeader ? NoLeader(bounce.Target) : Errors.SlotMoving;
+    }
+
+    private long PatienceMs(string group, Target target)
+    {
+        var settings = replica.Administration.Settings;
+        var limitMs = target == Target.Round ? settings.QuorumTimeoutMs : settings.ForwardTimeoutMs;
+        // After a long command, a leader waits for its followers to confirm it.
+        if (group == _groups.Name && replica.Leadership.IsClaiming)
+            return limitMs + replica.Health.PatienceMs;
+        return limitMs;
+    }
+
+    private bool IsBlockedAnyway(ClientSession session) =>
+        session.Continuation is BlockedClient { IsBlocked: true } client && client.DeadlineMs > replica.ElapsedMs;
+
+    private int CountBounce(ClientSession session)
+    {
+        var nowMs = _groups.RunningMs;
+        var count = nowMs - session.Bounces.LastMs > ForgetAfterMs ? 1 : session.Bounces.Count + 1;
+        session.Bounces = count > MaxRetries ? default : new(count, nowMs);
+        return count;
+    }
+
+    // Returns true if this node has to fetch the map. An offer leaves with this turn, so a retry follows it.
+    private bool ExchangeMaps(Bounce bounce)
+    {
+        // No reply has told the callee's epoch.
+        if (bounce.Outcome >= RunOutcome.Lost)
+            return false;
+        if (bounce.Epoch > _groups.Map.Epoch)
+        {
+            _groups.FetchMap(bounce.Link.Node);
+            return true;
+        }
+        if (bounce.Epoch < _groups.Map.Epoch && _offered.Add(bounce.Link.Node))
+            _groups.OfferMap(bounce.Link.Node);
+        return false;
+    }
+
     private Verdict Refuse(string error, ref CommandContext context)
     {
         // A client that has not read this error must not commit its transaction unguarded.
         if (context.Spec.Has(CommandFlags.Watches))
-            (context.Session.Watch ??= new Watch()).IsBroken = true;
+            context.Session.BreakWatch();
         if (!error.StartsWith(Errors.NoLeader, StringComparison.Ordinal))
             return Verdict.Refuse(error, context.Spec.Role);
 

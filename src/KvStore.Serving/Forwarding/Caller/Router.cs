@@ -89,11 +89,23 @@ internal sealed class Router(
         if (Redirection.TryAnswer(ref context))
             return Verdict.Answered;
 
-        var (client, reach) = (targets.RoutesOf(session), spec.Reach);
-        if (reach == Reach.Session && context.Count > 1 && !SessionGather.IsValid(context[1], map))
+        if (spec.Reach == Reach.Session && !SessionGather.HasValidToken(in context))
             return Verdict.Refuse(Errors.InvalidToken);
+
+        var client = targets.RoutesOf(session);
         var owner = scope.IsEmpty ? map.Groups[0].Name : scope.Owner;
-        client.Gather = reach switch
+        client.Gather = GatherFor(client, scope, owner, in context);
+        if (client.Gather is not null)
+            return scatterer.Continue(client, ref context);
+        return Send(batch, owner!, targets.Of(owner!, spec, context.Arguments, session), ref context);
+    }
+
+    // Null for a command that one group can run whole.
+    private static Gather? GatherFor(
+        ClientRoutes client, SlotScope scope, string? owner, ref readonly CommandContext context)
+    {
+        var spec = context.Spec;
+        return spec.Reach switch
         {
             Reach.Database when spec.Has(CommandFlags.Query) && context.Search is { } search =>
                 (search.Value as IPagedQueries)?.GatherOf(in context)
@@ -101,11 +113,9 @@ internal sealed class Router(
             Reach.Database when scope.Slot != SlotScope.Pinned => new DatabaseGather(spec),
             Reach.Wait => new WaitGather(client),
             Reach.Session => new SessionGather(client),
-            _ => owner is null ? new KeyGather(spec, context.Count) : null,
+            _ when owner is null => new KeyGather(spec, context.Count),
+            _ => null,
         };
-        return client.Gather is null
-            ? Send(batch, owner!, targets.Of(owner!, spec, context.Arguments, session), ref context)
-            : scatterer.Continue(client, ref context);
     }
 
     // The whole command belongs to one group.
@@ -115,15 +125,15 @@ internal sealed class Router(
         var isTransaction = spec.Role == TransactionRole.Executes;
 
         // A watch on this node does not see all writes on that one.
-        if (isTransaction && session.Watch is { Keys.Count: > 0 } or { IsBroken: true }
-            && targets.SessionAt(group, target, client) is not null)
+        var mustAbort = isTransaction && session.Watch is { Keys.Count: > 0 } or { IsBroken: true };
+        if (mustAbort && targets.SessionAt(group, target, client) is not null)
         {
             context.Connections.Discard(session);
             context.Reply.NullArray();
             return Verdict.Answered;
         }
 
-        if (isTransaction || PipelineSender.IsSimple(spec))
+        if (isTransaction || PipelinePlan.IsSimple(spec))
         {
             var claim = batch.Output.Claim as ReplyClaim;
             if (claim?.Reserve(spec) is { } room)

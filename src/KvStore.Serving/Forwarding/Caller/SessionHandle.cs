@@ -131,6 +131,12 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>The calls of the request's scripts, by the place of their reply; null without monitors.</summary>
     public ILookup<int, TracedCall>? Calls { get; set; }
 
+    /// <summary>True if its requests are for the leader, in a round or not.</summary>
+    public bool IsForLeader => Target is Target.Leader or Target.Round;
+
+    /// <summary>True while its request has not ended.</summary>
+    public bool IsInFlight => Outcome is null;
+
     /// <summary>True if its requests run in this node's own rounds.</summary>
     public bool IsInOwnRound => Target == Target.Round && Link.Link.IsLocal;
 
@@ -139,7 +145,12 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
 
     /// <summary>Whether a command of its ended request is admitted again, although it may have run.</summary>
     /// <param name="command">Its place in the request.</param>
-    public bool IsRepeated(int command) =>
-        Outcome != RunOutcome.Ran && command < MayRepeat.Count && MayRepeat[command]
-        && command >= Replies.Count - (Outcome == RunOutcome.Failed ? 1 : 0);
+    public bool IsRepeated(int command)
+    {
+        if (Outcome == RunOutcome.Ran || command >= MayRepeat.Count)
+            return false;
+        // The last reply of a failed request is not that of one command.
+        var answered = Outcome == RunOutcome.Failed ? Replies.Count - 1 : Replies.Count;
+        return command >= answered && MayRepeat[command];
+    }
 }

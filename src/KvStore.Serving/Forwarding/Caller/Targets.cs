@@ -20,14 +20,16 @@ internal sealed class Targets(
     public ClientRoutes RoutesOf(ClientSession session) => (ClientRoutes)(session.Routes ??= createRoutes(session));
 
     /// <summary>The target of a command, or of its part, in a group.</summary>
-    public Target Of(string group, CommandSpec spec, RequestArguments arguments, ClientSession session) =>
-        routes.LevelIn(group, spec, arguments, session) switch
-        {
-            > ConsistencyLevel.Leader => Target.Round,
-            ConsistencyLevel.Leader when !(group == replica.Groups.Name && replica.Leadership.IsLeading) =>
-                Target.Leader,
-            _ => Target.Replica,
-        };
+    public Target Of(string group, CommandSpec spec, RequestArguments arguments, ClientSession session)
+    {
+        var level = routes.LevelIn(group, spec, arguments, session);
+        if (level > ConsistencyLevel.Leader)
+            return Target.Round;
+        var leadsHere = group == replica.Groups.Name && replica.Leadership.IsLeading;
+        if (level == ConsistencyLevel.Leader && !leadsHere)
+            return Target.Leader;
+        return Target.Replica;
+    }
 
     public bool HasLeader(string group, Target target) => nodes.LeaderOf(group, target) is not null;
 
@@ -35,23 +37,41 @@ internal sealed class Targets(
     public SessionHandle? SessionAt(string group, Target target, ClientRoutes client)
     {
         var last = client.Find(group, target);
-        if (last is { Outcome: null })
+        if (last is { IsInFlight: true })
             return last;
-        var node = target is Target.Leader or Target.Round
-            ? nodes.LeaderOf(group, target)
-            : nodes.ReplicaOf(group, last is { IsClosed: false } ? last.Link.Node : null);
-        if (target == Target.Replica && group != replica.Groups.Name && node is { } chosen
-            && client.Find(group, Target.Leader) is { } led)
-            node = nodes.BesideLeader(chosen, led.Link.Node, group);
-        return node is null ? null : Keep(last, node.Value) ?? client.Open(links.To(node.Value, group), target);
+        if (NodeFor(group, target, client, last) is not { } node)
+            return null;
+        return KeepOrOpen(last, node, group, target, client);
     }
 
     /// <summary>A connection's session on the node that made a cursor; null if that node is gone.</summary>
-    public SessionHandle? SessionFor(ulong cursor, string group, ClientRoutes client) =>
-        CursorTag.IsTagged(cursor) && nodes.MakerOf(cursor, group) is { } node
-            ? Keep(client.Find(group, Target.Cursor), node) ?? client.Open(links.To(node, group), Target.Cursor)
-            : null;
+    public SessionHandle? SessionFor(ulong cursor, string group, ClientRoutes client)
+    {
+        if (!CursorTag.IsTagged(cursor))
+            return null;
+        if (nodes.MakerOf(cursor, group) is not { } node)
+            return null;
+        return KeepOrOpen(client.Find(group, Target.Cursor), node, group, Target.Cursor, client);
+    }
 
-    private static SessionHandle? Keep(SessionHandle? last, IncarnationId node) =>
-        last is { IsClosed: false } && last.Link.Node == node ? last : null;
+    private IncarnationId? NodeFor(string group, Target target, ClientRoutes client, SessionHandle? last)
+    {
+        if (target is Target.Leader or Target.Round)
+            return nodes.LeaderOf(group, target);
+        if (nodes.ReplicaOf(group, last is { IsClosed: false } ? last.Link.Node : null) is not { } chosen)
+            return null;
+        if (target != Target.Replica || group == replica.Groups.Name)
+            return chosen;
+        if (client.Find(group, Target.Leader) is { } led)
+            return nodes.BesideLeader(chosen, led.Link.Node, group);
+        return chosen;
+    }
+
+    private SessionHandle KeepOrOpen(
+        SessionHandle? last, IncarnationId node, string group, Target target, ClientRoutes client)
+    {
+        if (last is { IsClosed: false } && last.Link.Node == node)
+            return last;
+        return client.Open(links.To(node, group), target);
+    }
 }

@@ -33,13 +33,25 @@ internal sealed class Lease(bool isCaller, Func<long> nowMs)
     public bool HasRunOut => nowMs() >= _heardAtMs + LengthMs;
 
     /// <summary>True if a segment should leave now, even without a frame.</summary>
-    public bool IsRenewalDue => isCaller
-        ? _receivedMs > 0 && (_sentMs == 0 || _receivedMs - _sentMs >= EchoAfterMs)
-        : !IsValid && (_sentMs == 0 || nowMs() - _sentMs >= AskAgainMs);
+    public bool IsRenewalDue => isCaller ? IsEchoDue() : IsRequestDue();
 
     /// <summary>Takes in the reading of a segment that has arrived.</summary>
     public void Receive(long calleeMs) => (_receivedMs, _heardAtMs) = (Math.Max(_receivedMs, calleeMs), nowMs());
 
     /// <summary>Returns the reading for a segment that leaves now.</summary>
     public long Send() => _sentMs = isCaller ? _receivedMs : Math.Max(nowMs(), 1);
+
+    private bool IsEchoDue()
+    {
+        if (_receivedMs <= 0)
+            return false;
+        return _sentMs == 0 || _receivedMs - _sentMs >= EchoAfterMs;
+    }
+
+    private bool IsRequestDue()
+    {
+        if (IsValid)
+            return false;
+        return _sentMs == 0 || nowMs() - _sentMs >= AskAgainMs;
+    }
 }

@@ -89,9 +89,12 @@ public sealed class BlockedClients
         var isNodeClosed = session.Remote?.IsClosed ?? _server.Stopping;
         if (session.IsGone || session.Closing || isNodeClosed)
             return WaitEnd.Gone;
-        if (mayTimeOut && client.IsBlocked && client.DeadlineMs <= _replica.ElapsedMs)
+        var isDue = client.IsBlocked && client.DeadlineMs <= _replica.ElapsedMs;
+        if (isDue && mayTimeOut)
             return WaitEnd.Timeout;
-        return _server.Draining && session.Remote is null ? WaitEnd.Draining : WaitEnd.None;
+        if (_server.Draining && session.Remote is null)
+            return WaitEnd.Draining;
+        return WaitEnd.None;
     }
 
     /// <summary>Queues a connection's command on this node.</summary>
@@ -176,11 +179,20 @@ public sealed class BlockedClients
             client.Resolved = waiter.Command.MayWrite ? null : waiter.Arguments;
             Finish(client);
         }
-        else if (!(end == WaitEnd.Timeout && EndOf(client) == WaitEnd.None)
-            && (client.IsBlocked || client.Session.Closing || _replica.ElapsedMs - client.StartedMs >= FirstTryMs))
+        else if (MayWithdraw(client))
         {
             client.Withdraw?.Invoke();
         }
+    }
+
+    private bool MayWithdraw(BlockedClient client)
+    {
+        // Its timeout waits for a doubt.
+        if (client.End == WaitEnd.Timeout && EndOf(client) == WaitEnd.None)
+            return false;
+        if (client.IsBlocked || client.Session.Closing)
+            return true;
+        return _replica.ElapsedMs - client.StartedMs >= FirstTryMs;
     }
 
     private void Finish(BlockedClient client)

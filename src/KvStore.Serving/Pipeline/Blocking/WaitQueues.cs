@@ -60,8 +60,9 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
             return null;
         foreach (var i in spec.KeysIn(arguments))
         {
-            if (_queues.TryGetValue(new StorageKey(database, arguments[i]).ToArray(), out var queue)
-                && (Ready.FindOffer(queue) ?? ReadyForRound.FindOffer(queue)) is { } offer)
+            if (!_queues.TryGetValue(new StorageKey(database, arguments[i]).ToArray(), out var queue))
+                continue;
+            if ((Ready.FindOffer(queue) ?? ReadyForRound.FindOffer(queue)) is { } offer)
                 return offer;
         }
         return null;
@@ -83,11 +84,11 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
             if (queue.Waiters.Last?.Value == waiter)
                 continue;
             waiter.Places.Add((queue, queue.Waiters.AddLast(waiter)));
-            queue.NeedingKey += waiter.NeedsKey ? 1 : 0;
-            queue.InRounds += waiter.IsInRounds ? 1 : 0;
+            Count(queue, waiter, by: 1);
         }
         Bytes += waiter.Bytes;
-        NeedingLeader += waiter.NeedsLeader ? 1 : 0;
+        if (waiter.NeedsLeader)
+            NeedingLeader++;
     }
 
     /// <summary>The waiters that have a key outside a region, in their order for each key.</summary>
@@ -105,8 +106,7 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
         foreach (var (queue, node) in waiter.Places)
         {
             queue.Waiters.Remove(node);
-            queue.NeedingKey -= waiter.NeedsKey ? 1 : 0;
-            queue.InRounds -= waiter.IsInRounds ? 1 : 0;
+            Count(queue, waiter, by: -1);
             if (queue.InRounds == 0)
                 ReadyForRound.EndOffer(queue);
             if (queue.InRounds == queue.Waiters.Count)
@@ -115,7 +115,8 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
                 _queues.Remove(queue.Name);
         }
         Bytes -= waiter.Bytes;
-        NeedingLeader -= waiter.NeedsLeader ? 1 : 0;
+        if (waiter.NeedsLeader)
+            NeedingLeader--;
         if (_queues.Count == 0)
             changes.Unsubscribe(this);
     }
@@ -131,7 +132,8 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
         }
         else if (change.Kind != ChangeKind.Missing && QueueOf(change.Name) is { } queue)
         {
-            Changes += change.Kind == ChangeKind.Written ? 1 : 0;
+            if (change.Kind == ChangeKind.Written)
+                Changes++;
             if (change.Kind == ChangeKind.Expired || CanEndWait(StorageKey.Parse(change.Name)))
                 MarkReady(queue, change.Stage);
         }
@@ -140,10 +142,21 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
     // Not pushes, XACK, scripts or transactions: a busy queue would get one of them through for each round trip.
     private static bool FollowsWaiters(CommandSpec spec)
     {
-        if (spec.Has(CommandTraits.TakesElement) || (spec.Writes && spec.Has(CommandFlags.Blocking)))
+        if (spec.Has(CommandTraits.TakesElement))
             return true;
-        var usesData = spec.Has(CommandFlags.Write | CommandFlags.ReadOnly);
-        return usesData && !spec.NeedsRoom && !spec.Has(CommandTraits.PassesWaiters);
+        if (spec.Writes && spec.Has(CommandFlags.Blocking))
+            return true;
+        if (spec.NeedsRoom || spec.Has(CommandTraits.PassesWaiters))
+            return false;
+        return spec.Has(CommandFlags.Write | CommandFlags.ReadOnly);
+    }
+
+    private static void Count(KeyQueue queue, Waiter waiter, int by)
+    {
+        if (waiter.NeedsKey)
+            queue.NeedingKey += by;
+        if (waiter.IsInRounds)
+            queue.InRounds += by;
     }
 
     private KeyQueue? QueueOf(ReadOnlySpan<byte> key)

@@ -33,9 +33,12 @@ internal sealed class WaiterRunner(
     private ReplyWriter Reply => field ??= new ReplyWriter(_output);
 
     /// <summary>Whether the first command of a batch would overtake the waiters of an offer.</summary>
-    public bool WouldBeOvertakenBy(CommandBatch batch, int database) =>
-        queues.HasOffers && batch[0].Command is CommandSpec spec
-        && queues.OfferBefore(spec, batch.ArgumentsOf(in batch[0]), database) is not null;
+    public bool WouldBeOvertakenBy(CommandBatch batch, int database)
+    {
+        if (!queues.HasOffers || batch[0].Command is not CommandSpec spec)
+            return false;
+        return queues.OfferBefore(spec, batch.ArgumentsOf(in batch[0]), database) is not null;
+    }
 
     /// <summary>Returns false if there is nothing to do, or this node cannot run the waiters yet.</summary>
     public bool Serve()
@@ -46,10 +49,7 @@ internal sealed class WaiterRunner(
             queues.CheckedMap = _replica.Groups.Map;
             queues.Outside(_replica.Groups.Served, queues.CheckedMap.Pins).ForEach(static waiter => waiter.Evict());
         }
-        if (!HasReady
-            || views.Server.Loading
-            || (!_replica.Writes.MayStamp && views.Server.WriteRefusal is null)
-            || (queues.NeedingLeader > 0 && !_replica.Leadership.IsLeading))
+        if (!HasReady || !CanRunWaiters())
             return false;
         // The list grows when a waiter writes another key, as BLMOVE does.
         var (ready, served) = (Ready, 0);
@@ -57,6 +57,16 @@ internal sealed class WaiterRunner(
             ready.OnServed(ready[served]);
         ready.RemoveServed(served);
         return true;
+    }
+
+    private bool CanRunWaiters()
+    {
+        if (views.Server.Loading)
+            return false;
+        // With a refusal they run, and get that.
+        if (!_replica.Writes.MayStamp && views.Server.WriteRefusal is null)
+            return false;
+        return queues.NeedingLeader == 0 || _replica.Leadership.IsLeading;
     }
 
     // False if the draft is full before all waiters have had their turn.
@@ -75,11 +85,12 @@ internal sealed class WaiterRunner(
             next = next.Next;
             if (waiter.IsInRounds != _replica.Scope.IsDrafting)
                 continue;
-            // The loop may have read the push before a close that came earlier.
-            if (type == waiter.Type && type != KeyType.Stream && waiter.Session.IsSocketClosed?.Invoke() == true)
-                waiter.Session.IsGone = true;
-            if (type == waiter.Type && AwaitsCaller(waiter, queue))
-                return true;
+            if (type == waiter.Type)
+            {
+                CheckSocket(waiter);
+                if (AwaitsCaller(waiter, queue))
+                    return true;
+            }
             if (waiter.Session.IsGone || waiter.Session.Closing)
                 blocked.Check(waiter.Session);
             else if (type == waiter.Type || waiter.NeedsKey)
@@ -87,6 +98,13 @@ internal sealed class WaiterRunner(
         }
         Ready.EndOffer(queue);
         return true;
+    }
+
+    // The loop may have read the push before a close that came earlier.
+    private static void CheckSocket(Waiter waiter)
+    {
+        if (waiter.Type != KeyType.Stream && waiter.Session.IsSocketClosed?.Invoke() == true)
+            waiter.Session.IsGone = true;
     }
 
     // The waiter of a caller that does not answer is withdrawn. If the caller is alive, it sends the command again.

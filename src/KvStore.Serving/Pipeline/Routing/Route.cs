@@ -65,9 +65,7 @@ internal readonly record struct Route(Destination Destination, ConsistencyLevel?
         var level = LevelsNow(call).Of(call.Kind);
         if (level != ConsistencyLevel.One)
             return level;
-        // Only a replica knows the types of its keys, and the state of its indexes.
-        var needsLeader = call.IsOwnGroup ? DeletesOrderedType(call) || call.AwaitsIndexes() : WasSentBack(call);
-        return needsLeader ? ConsistencyLevel.Leader : ConsistencyLevel.One;
+        return NeedsLeaderAtLevelOne(call) ? ConsistencyLevel.Leader : ConsistencyLevel.One;
     }
 
     /// <summary>Whether a call only prefers the leader, and so may run again if its outcome there is unknown.</summary>
@@ -103,12 +101,34 @@ internal readonly record struct Route(Destination Destination, ConsistencyLevel?
     {
         if (call.IsForwarded || call.AwaitsIndexes())
             return Destination.Leader;
-        var needsLeader = call.Kind.MayWrite() || (call.IsCaughtUp && call.FindsExpiredKey());
-        if (needsLeader && !call.RefusesWrites)
+        if (!NeedsLeadersLog(call))
+            return call.IsCaughtUp ? Destination.Here : Destination.AfterBarrier;
+        if (!call.RefusesWrites)
             return Destination.Leader;
         // A node that cannot log refuses the writes of a script itself. Its reads still keep their level.
-        var needsBarrier = !needsLeader || call.Promised.Read == ConsistencyLevel.Leader;
-        return needsBarrier && !call.IsCaughtUp ? Destination.AfterBarrier : Destination.Here;
+        if (call is { Promised.Read: ConsistencyLevel.Leader, IsCaughtUp: false })
+            return Destination.AfterBarrier;
+        return Destination.Here;
+    }
+
+    private static bool NeedsLeadersLog<T>(T call)
+        where T : IRouteFacts
+    {
+        if (call.Kind.MayWrite())
+            return true;
+        // Only the leader deletes an expired key.
+        return call.IsCaughtUp && call.FindsExpiredKey();
+    }
+
+    private static bool NeedsLeaderAtLevelOne<T>(T call)
+        where T : IRouteFacts
+    {
+        // Only a replica knows the types of its keys, and the state of its indexes.
+        if (call.IsOwnGroup)
+            return DeletesOrderedType(call) || call.AwaitsIndexes();
+        if (call is not { WasHandedBack: true, SkipsLeader: false })
+            return false;
+        return call.Spec.Has(CommandFlags.ReadOnly | CommandFlags.Write);
     }
 
     // An operator's command, such as an import, is meant for the node that gets it.
@@ -121,8 +141,4 @@ internal readonly record struct Route(Destination Destination, ConsistencyLevel?
 
     private static bool DeletesOrderedType<T>(T call)
         where T : IRouteFacts => IsOrderedDelete(call) && call.FindsOrderedType();
-
-    private static bool WasSentBack<T>(T call)
-        where T : IRouteFacts =>
-        call.WasHandedBack && !call.SkipsLeader && call.Spec.Has(CommandFlags.ReadOnly | CommandFlags.Write);
 }

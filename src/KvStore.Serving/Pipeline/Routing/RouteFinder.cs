@@ -70,9 +70,9 @@ internal sealed class RouteFinder(
     {
         if (_replica.Groups.IsActive && !placement.RunsHere(spec, arguments, session))
             return true;
-        return session.Remote is { } remote
-            ? MustHandBack(spec, session, remote)
-            : placement.NeedsOthers(spec, arguments, session);
+        if (session.Remote is { } remote)
+            return MustHandBack(spec, session, remote);
+        return placement.NeedsOthers(spec, arguments, session);
     }
 
     private bool MustLeaveRound(CommandSpec spec, RequestArguments arguments, ClientSession session)
@@ -83,8 +83,12 @@ internal sealed class RouteFinder(
         return session.Remote!.IsPastFirstCommand && waiters.OfferBefore(spec, arguments, session.Database) is not null;
     }
 
-    private bool AwaitsIndexes(CommandSpec spec) =>
-        spec.Has(CommandFlags.Query) && isRebuildingIndexes() && _replica.Leadership.Followed is not null;
+    private bool AwaitsIndexes(CommandSpec spec)
+    {
+        if (!spec.Has(CommandFlags.Query))
+            return false;
+        return isRebuildingIndexes() && _replica.Leadership.Followed is not null;
+    }
 
     private bool FindsOrderedType(CommandSpec spec, RequestArguments arguments, int database)
     {

@@ -1,4 +1,5 @@
 using KvStore.Commands.Execution;
+using KvStore.Core.Flow;
 using KvStore.Core.Replication.Writes;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Pipeline.Waits;
@@ -20,19 +21,16 @@ internal sealed class EvictionWaits(ClientWrites writes)
     /// <summary>Evicts a slice for a command that must wait; null if it may go on.</summary>
     public Verdict? Decide(CommandSpec spec, ref CommandContext context)
     {
-        var session = context.Session;
-        // A round holds its requests before the draft.
-        if (!IsActive || session.Continuation is not null || session.IsInRounds
-            || !MayGrow(spec, context.Arguments, session.Transaction)
-            || context.Server.Loading || context.Server.WriteRefusal is not null)
+        if (!MustWait(spec, in context))
             return null;
         if (!writes.IsEvictionPaused && writes.MakeRoom())
             return null;
-        if (!IsActive)
-            return spec.NeedsRoom ? Verdict.Refuse(writes.DiskRefusal ?? Errors.OutOfMemory) : null;
-        if (writes.IsEvictionPaused && _pause is not { IsOver: false })
-            _pause = new("eviction", () => !writes.IsEvictionPaused);
-        return context.Await(writes.IsEvictionPaused ? _pause! : new SliceWait());
+        if (IsActive)
+            return context.Await(NextSlice());
+        // Nothing is left to evict.
+        if (spec.NeedsRoom)
+            return Verdict.Refuse(Errors.NoRoom(in context));
+        return null;
     }
 
     /// <summary>Whether any remaining command of a batch may need memory.</summary>
@@ -46,6 +44,27 @@ internal sealed class EvictionWaits(ClientWrites writes)
         return false;
     }
 
+    private bool MustWait(CommandSpec spec, ref readonly CommandContext context)
+    {
+        if (!IsActive)
+            return false;
+        // A round holds its requests before the draft.
+        if (context.Session is not { Continuation: null, IsInRounds: false })
+            return false;
+        if (context.Server is not { Loading: false, WriteRefusal: null })
+            return false;
+        return MayGrow(spec, context.Arguments, context.Session.Transaction);
+    }
+
+    private Wait NextSlice()
+    {
+        if (!writes.IsEvictionPaused)
+            return new SliceWait();
+        if (_pause is not { IsOver: false })
+            _pause = new("eviction", () => !writes.IsEvictionPaused);
+        return _pause;
+    }
+
     private static bool MayGrow(CommandShape? command, RequestArguments arguments, Transaction? transaction)
     {
         if (command is not CommandSpec spec)
@@ -53,9 +72,12 @@ internal sealed class EvictionWaits(ClientWrites writes)
         if (spec.Role == TransactionRole.Executes)
             return transaction is not null && MayGrow(transaction);
         spec = spec.Resolve(arguments) ?? spec;
+        if (spec.NeedsRoom || spec is { IsScript: true, MayWrite: true })
+            return true;
+        if (!spec.Writes)
+            return false;
         // An import asks for room itself.
-        var isImport = spec.Writes && (spec.Has(CommandFlags.Admin) || spec.Has(CommandTraits.MakesRoom));
-        return spec.NeedsRoom || isImport || spec is { IsScript: true, MayWrite: true };
+        return spec.Has(CommandFlags.Admin) || spec.Has(CommandTraits.MakesRoom);
     }
 
     private static bool MayGrow(Transaction transaction)

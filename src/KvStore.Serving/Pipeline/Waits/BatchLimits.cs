@@ -67,21 +67,36 @@ internal sealed class BatchLimits(CommandParts parts)
     private static Claim? ForReplies(CommandBatch batch, ClientSession session) =>
         batch.Next == 0 ? session.Remote?.AwaitLink() : null;
 
-    private Claim? ForMessages(CommandBatch batch, ClientSession session) =>
-        parts.Messages.IsShort && !session.IsInRounds && MayPublish(batch, session)
-            ? parts.Messages.Await(CostOf(batch, session))
-            : null;
+    private Claim? ForMessages(CommandBatch batch, ClientSession session)
+    {
+        if (!parts.Messages.IsShort || session.IsInRounds)
+            return null;
+        if (!MayPublish(batch, session))
+            return null;
+        return parts.Messages.Await(CostOf(batch, session));
+    }
 
-    // The higher levels wait at the leader, in the session that their round runs.
-    private Claim? ForWrites(CommandBatch batch, ClientSession session) =>
-        _writes.IsShort && (session.Remote is { IsInRounds: true } remote
-            ? remote.MayWrite
-            : session.Levels.Write <= ConsistencyLevel.Leader && batch.HasWritesAhead)
-            ? _writes.Await(CostOf(batch, session))
-            : null;
+    private Claim? ForWrites(CommandBatch batch, ClientSession session)
+    {
+        if (!_writes.IsShort || !WritesHere(batch, session))
+            return null;
+        return _writes.Await(CostOf(batch, session));
+    }
 
-    private Claim? ForMemory(CommandBatch batch, ClientSession session) =>
-        parts.Memory.Replies.IsShort ? (batch.Output.Claim as ReplyClaim)?.AwaitAhead() : null;
+    private Claim? ForMemory(CommandBatch batch, ClientSession session)
+    {
+        if (!parts.Memory.Replies.IsShort)
+            return null;
+        return (batch.Output.Claim as ReplyClaim)?.AwaitAhead();
+    }
+
+    private static bool WritesHere(CommandBatch batch, ClientSession session)
+    {
+        // The higher levels wait at the leader, in the session that their round runs.
+        if (session.Remote is { IsInRounds: true } remote)
+            return remote.MayWrite;
+        return session.Levels.Write <= ConsistencyLevel.Leader && batch.HasWritesAhead;
+    }
 
     private static long CostOf(CommandBatch batch, ClientSession session)
     {
@@ -95,8 +110,11 @@ internal sealed class BatchLimits(CommandParts parts)
     {
         for (var at = batch.Next; at < batch.Count; at++)
         {
-            if (batch[at].Command is CommandSpec spec
-                && (spec.Has(CommandTraits.Publishes) || (spec.ExecutesOthers && session.HasPublished)))
+            if (batch[at].Command is not CommandSpec spec)
+                continue;
+            if (spec.Has(CommandTraits.Publishes))
+                return true;
+            if (spec.ExecutesOthers && session.HasPublished)
                 return true;
         }
         return false;

@@ -34,7 +34,9 @@ internal sealed class ColdKeys(ColdTier tier)
         var use = UseOf(spec, arguments);
         if (use == ValueUse.None)
             return false;
-        if (use == ValueUse.Unnamed || spec.ExecutesOthers || spec.MayUseSeveralKeys || session.Command.ColdWaits > 0)
+        if (use == ValueUse.Unnamed || session.Command.ColdWaits > 0)
+            return true;
+        if (spec.ExecutesOthers || spec.MayUseSeveralKeys)
             return true;
         var key = arguments[spec.Keys.First];
         if (tier.BytesOf(new StorageKey(session.Database, key).In(ref _name)) > 0)
@@ -48,12 +50,13 @@ internal sealed class ColdKeys(ColdTier tier)
     {
         var fetch = new ColdFetch(MaxBytes);
         Fetch(spec, arguments, session, ref fetch);
-        if (session.Command.ColdWaits == 0)
-        {
-            tier.Counters.Misses += fetch.HasColdValues ? 1 : 0;
-            tier.Counters.Hits += fetch.HasColdValues ? 0 : 1;
-        }
-        if (fetch.Wait is not null && session.Command.ColdWaits == 0)
+        if (session.Command.ColdWaits > 0)
+            return fetch;
+        if (fetch.HasColdValues)
+            tier.Counters.Misses++;
+        else
+            tier.Counters.Hits++;
+        if (fetch.Wait is not null)
             Fetch(batch, CommandsAhead, session, FewBytes);
         return fetch;
     }
@@ -63,9 +66,9 @@ internal sealed class ColdKeys(ColdTier tier)
     {
         if (!tier.IsInUse || session.Continuation is not null)
             return null;
-        return session.Reruns.Repairs is { } repairs && !repairs.Test()
-            ? repairs
-            : Bounded(Fetch(batch, batch.Count, session, MaxBytes), session);
+        if (session.Reruns.Repairs is { } repairs && !repairs.Test())
+            return repairs;
+        return Bounded(Fetch(batch, batch.Count, session, MaxBytes), session);
     }
 
     /// <summary>
@@ -92,7 +95,9 @@ internal sealed class ColdKeys(ColdTier tier)
     /// <summary>Whether a single command may have written by the time it reads a cold value.</summary>
     public bool WritesColdKey(CommandSpec spec, in RequestArguments arguments, ClientSession session)
     {
-        if (!spec.Writes || spec.ExecutesOthers || UseOf(spec, arguments) is ValueUse.None or ValueUse.Unnamed)
+        if (spec is not { Writes: true, ExecutesOthers: false })
+            return false;
+        if (!NamesValues(UseOf(spec, arguments)))
             return false;
         foreach (var i in spec.KeysIn(arguments))
         {
@@ -126,6 +131,8 @@ internal sealed class ColdKeys(ColdTier tier)
         context.Await(read);
         return true;
     }
+
+    private static bool NamesValues(ValueUse use) => use is not (ValueUse.None or ValueUse.Unnamed);
 
     private static ValueUse UseOf(CommandSpec spec, in RequestArguments arguments)
     {
@@ -162,10 +169,11 @@ internal sealed class ColdKeys(ColdTier tier)
 
     private void Fetch(CommandSpec? spec, in RequestArguments arguments, ClientSession session, ref ColdFetch fetch)
     {
-        if (spec is { HasSubcommands: true } && arguments.Count > 1)
-            spec = spec.FindSubcommand(arguments[1]);
-        var use = spec?.Accepts(arguments.Count) == true ? UseOf(spec, arguments) : ValueUse.None;
-        if (spec is null || use is ValueUse.None or ValueUse.Unnamed)
+        spec = spec?.Resolve(arguments);
+        if (spec?.Accepts(arguments.Count) != true)
+            return;
+        var use = UseOf(spec, arguments);
+        if (!NamesValues(use))
             return;
         if (spec.Role == TransactionRole.Executes && session.Transaction is { } transaction)
         {
@@ -173,37 +181,62 @@ internal sealed class ColdKeys(ColdTier tier)
                 Fetch(queued.Command as CommandSpec, transaction.ArgumentsOf(queued), session, ref fetch);
         }
         foreach (var i in spec.DeclaredKeysIn(arguments))
+            FetchKey(new StorageKey(session.Database, arguments[i]), use, arguments, ref fetch);
+    }
+
+    private void FetchKey(StorageKey key, ValueUse use, in RequestArguments arguments, ref ColdFetch fetch)
+    {
+        var bytes = tier.BytesOf(key.In(ref _name));
+        if (bytes <= 0)
+            return;
+        switch (use)
         {
-            var key = new StorageKey(session.Database, arguments[i]);
-            var bytes = tier.BytesOf(key.In(ref _name));
-            if (bytes > 0 && (use == ValueUse.All || (use == ValueUse.Some && bytes <= FewBytes)))
+            case ValueUse.All:
+            case ValueUse.Some when bytes <= FewBytes:
                 tier.FetchAll(key.In(ref _name), ref fetch);
-            else if (bytes > 0)
-                FetchParts(key, use, arguments, ref fetch);
+                break;
+            case ValueUse.Fields:
+                for (var i = 2; i < arguments.Count; i++)
+                    FetchMember(key, KeyType.Hash, arguments[i], ref fetch);
+                break;
+            default:
+                // A plain string or a document is read whole.
+                tier.Fetch(key.In(ref _name), ref fetch);
+                FetchMember(key, KeyType.Json, "$"u8, ref fetch);
+                if (use != ValueUse.Some)
+                    FetchChunks(key, use, arguments, ref fetch);
+                break;
         }
     }
 
-    private void FetchParts(StorageKey key, ValueUse use, in RequestArguments arguments, ref ColdFetch fetch)
+    private void FetchMember(StorageKey key, KeyType type, scoped ReadOnlySpan<byte> member, ref ColdFetch fetch) =>
+        tier.Fetch(new StorageKey(key.Database, key.Key, type, member).In(ref _name), ref fetch);
+
+    // Those of a large string, from the offset in the second argument.
+    private void FetchChunks(StorageKey key, ValueUse use, in RequestArguments arguments, ref ColdFetch fetch)
     {
-        for (var i = 2; use == ValueUse.Fields && i < arguments.Count; i++)
-            tier.Fetch(new StorageKey(key.Database, key.Key, KeyType.Hash, arguments[i]).In(ref _name), ref fetch);
-        if (use == ValueUse.Fields)
+        if (!AsciiInteger.TryParse(arguments[2], out var first) || first < 0)
             return;
-        // A plain string or a document is read whole.
-        tier.Fetch(key.In(ref _name), ref fetch);
-        tier.Fetch(new StorageKey(key.Database, key.Key, KeyType.Json, "$"u8).In(ref _name), ref fetch);
-        if (use == ValueUse.Some || !AsciiInteger.TryParse(arguments[2], out var first) || first < 0)
+        if (use == ValueUse.Bit)
+            first /= 8;
+        if (first >= Chunks.MaxStringBytes)
             return;
-        var last = first /= use == ValueUse.Bit ? 8 : 1;
-        if (use == ValueUse.Offset && first < Chunks.MaxStringBytes)
-            last = AsciiInteger.TryParse(arguments[3], out var end) && end >= first ? end : first + arguments[3].Length;
+        var last = use == ValueUse.Offset ? LastOffset(first, arguments[3]) : first;
+        var end = Math.Min(Chunks.MaxStringBytes, first + MaxBytes);
         Span<byte> name = stackalloc byte[Chunks.NameBytes];
-        for (var at = first; at < Chunks.MaxStringBytes && at - first < MaxBytes; at += Chunks.Bytes)
+        for (var at = first; at < end; at += Chunks.Bytes)
         {
-            var chunk = Chunks.NameOf((int)(at / Chunks.Bytes), name);
-            tier.Fetch(new StorageKey(key.Database, key.Key, KeyType.Chunks, chunk).In(ref _name), ref fetch);
+            FetchMember(key, KeyType.Chunks, Chunks.NameOf((int)(at / Chunks.Bytes), name), ref fetch);
             if (at / Chunks.Bytes >= last / Chunks.Bytes)
                 break;
         }
+    }
+
+    // The argument is the end of GETRANGE, or the value of SETRANGE.
+    private static long LastOffset(long first, ReadOnlySpan<byte> argument)
+    {
+        if (AsciiInteger.TryParse(argument, out var end) && end >= first)
+            return end;
+        return first + argument.Length;
     }
 }

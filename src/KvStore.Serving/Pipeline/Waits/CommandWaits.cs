@@ -84,7 +84,9 @@ internal sealed class CommandWaits(
             return removal;
         if (checks.Has(Checks.Offer) && ForOffer(in context) is { } offer)
             return offer;
-        return route is { Destination: Destination.Here, Level: ConsistencyLevel.Leader } ? ForRound(in context) : null;
+        if (route is { Destination: Destination.Here, Level: ConsistencyLevel.Leader })
+            return ForRound(in context);
+        return null;
     }
 
     private Wait? ForColdValues(CommandBatch batch, ref readonly CommandContext context)
@@ -124,7 +126,9 @@ internal sealed class CommandWaits(
             return null;
         if (_sequencer.IsRecovering())
             return WaitFor(round: null);
-        return _sequencer.Undecided is { } round && MayConflict(in context) ? WaitFor(round) : null;
+        if (_sequencer.Undecided is { } round && MayConflict(in context))
+            return WaitFor(round);
+        return null;
     }
 
     private bool MayConflict(ref readonly CommandContext context)

@@ -31,14 +31,34 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         // Until it is suspended again, so that an exception ends it too.
         client.Gather = null;
         var bounced = Collect(client, gather, in context);
-        var verdict = !gather.Error.IsEmpty ? Fail(gather, ref context)
-            : bounced is null ? Send(client, gather, ref context)
-            : retries.AfterBounce(new(bounced), bounced.IsOptional, ref context) ?? Send(client, gather, ref context);
+        var verdict = Proceed(client, gather, bounced, ref context);
         if (verdict.Kind == VerdictKind.Wait)
             client.Gather = gather;
-        return verdict.Kind == VerdictKind.Refuse && gather.HasRun && context.Spec.Writes
-            ? Verdict.Refuse(Errors.AppliedInPart(verdict.Error!))
-            : verdict;
+        if (verdict.Kind == VerdictKind.Refuse && HasWritten(gather, context.Spec))
+            return Verdict.Refuse(Errors.AppliedInPart(verdict.Error!));
+        return verdict;
+    }
+
+    private static bool HasWritten(Gather gather, CommandSpec spec) => gather.HasRun && spec.Writes;
+
+    // Empty if the part must be sent again.
+    private static ReadOnlyMemory<byte> ReplyOf(SessionHandle handle, CommandSpec spec)
+    {
+        if (handle.IsRepeated(command: 0))
+            return default;
+        if (handle.Replies.Count > 0)
+            return handle.Replies[0];
+        if (handle.Outcome == RunOutcome.Lost && spec.Writes)
+            return RemoteReplies.UnknownOutcome(handle);
+        return default;
+    }
+
+    // An unknown outcome must not hide behind an error which says that nothing was applied.
+    private static bool Replaces(ReadOnlyMemory<byte> error, ReadOnlyMemory<byte> earlier, SessionHandle handle)
+    {
+        if (earlier.IsEmpty || IsUnknown(error))
+            return true;
+        return handle.Outcome != RunOutcome.Ran && !IsUnknown(earlier);
     }
 
     // Returns a session that has not run its part, if there is one.
@@ -49,10 +69,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         {
             foreach (var handle in client.Asked)
             {
-                var reply = handle.IsRepeated(command: 0) ? default
-                    : handle.Replies.Count > 0 ? handle.Replies[0]
-                    : handle.Outcome == RunOutcome.Lost && context.Spec.Writes ? ReplyRelay.UnknownOutcome(handle)
-                    : default;
+                var reply = ReplyOf(handle, context.Spec);
                 if (reply.IsEmpty)
                 {
                     bounced = handle;
@@ -62,9 +79,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
                     gather.Take(handle, reply);
                     gather.HasRun = true;
                 }
-                // An unknown outcome must not hide behind an error which says that nothing was applied.
-                else if (gather.Error.IsEmpty || IsUnknown(reply)
-                    || (handle.Outcome != RunOutcome.Ran && !IsUnknown(gather.Error)))
+                else if (Replaces(reply, gather.Error, handle))
                 {
                     gather.Error = reply;
                 }
@@ -81,7 +96,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
 
     private static Verdict Fail(Gather gather, ref CommandContext context)
     {
-        if ((gather.HasRun && context.Spec.Writes) || ReplyRelay.IsSlotMoving(gather.Error))
+        if (HasWritten(gather, context.Spec) || ReplyRelay.IsSlotMoving(gather.Error))
             return Verdict.Refuse(Encoding.Latin1.GetString(gather.Error.Span[1..^2]));
         context.Reply.Relay(gather.Error.Span);
         context.Statistics.CountError(context.Reply);
@@ -91,6 +106,8 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
     // A rule on the first argument may allow the whole command, and not a part.
     private static string? DenialOf(List<Part> parts, ref readonly CommandContext context)
     {
+        if (context.Session.User.MayDoAll)
+            return null;
         foreach (var part in parts)
         {
             if (context.Users.RefusalOf(context.Spec, part.Arguments, context.Session, CommandOrigin.Connection)
@@ -98,6 +115,15 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
                 return denial;
         }
         return null;
+    }
+
+    private Verdict Proceed(ClientRoutes client, Gather gather, SessionHandle? bounced, ref CommandContext context)
+    {
+        if (!gather.Error.IsEmpty)
+            return Fail(gather, ref context);
+        if (bounced is not null && retries.AfterBounce(new(bounced), bounced.IsOptional, ref context) is { } verdict)
+            return verdict;
+        return Send(client, gather, ref context);
     }
 
     private Verdict Send(ClientRoutes client, Gather gather, ref CommandContext context)
@@ -115,7 +141,7 @@ internal sealed class Scatterer(Groups groups, Targets targets, RequestWriter wr
         // Nothing is sent unless all parts can be.
         if (context.Server.Stopping && parts.Exists(part => part.Group == groups.Name))
             return Verdict.Refuse(Errors.Stopping);
-        if (gather is KeyGather && !context.Session.User.MayDoAll && DenialOf(parts, in context) is { } denial)
+        if (gather is KeyGather && DenialOf(parts, in context) is { } denial)
             return Verdict.Refuse(denial);
         if (parts.Exists(part => !part.Region.Within(groups.Map.Fenced).IsEmpty))
             return retries.AwaitFence(ref context);

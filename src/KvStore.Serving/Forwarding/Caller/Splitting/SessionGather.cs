@@ -19,9 +19,15 @@ internal sealed class SessionGather(ClientRoutes client) : Gather
     /// <inheritdoc/>
     public override bool MayBlock => true;
 
-    /// <summary>Whether the parts of a token are well-formed.</summary>
-    public static bool IsValid(ReadOnlySpan<byte> token, SlotMap map) => PartsOf(token, map) is { } parts
-        && parts.Values.All(static part => SessionToken.Parse(Encoding.Latin1.GetBytes(part)) is not null);
+    /// <summary>False if the command has a token, and a part of that is malformed.</summary>
+    public static bool HasValidToken(ref readonly CommandContext context)
+    {
+        if (context.Count == 1)
+            return true;
+        if (PartsOf(context[1], context.Replica.Groups.Map) is not { } parts)
+            return false;
+        return parts.Values.All(static part => SessionToken.Parse(Encoding.Latin1.GetBytes(part)) is not null);
+    }
 
     /// <inheritdoc/>
     public override List<Part> Split(SlotMap map, ref readonly CommandContext context)
@@ -31,9 +37,11 @@ internal sealed class SessionGather(ClientRoutes client) : Gather
         var groups = tokens?.Keys
             ?? client.Handles.Select(static handle => handle.Link.Group).Append(own).Distinct(StringComparer.Ordinal);
         List<Part> parts = [];
-        // A group that has given all its slots away may be gone, and every node of the receivers has its keys.
-        foreach (var group in groups.Where(g => !_replies.ContainsKey(g) && (g == own || !map[g].Owned.IsEmpty)))
+        foreach (var group in groups.Where(g => !_replies.ContainsKey(g)))
         {
+            // A group that has given all its slots away may be gone, and every node of the receivers has its keys.
+            if (group != own && map[group].Owned.IsEmpty)
+                continue;
             var arguments = new ArgumentList();
             for (var i = 0; i < context.Count; i++)
                 arguments.Add(i == 1 ? Encoding.Latin1.GetBytes(tokens![group]) : context[i]);
@@ -43,9 +51,12 @@ internal sealed class SessionGather(ClientRoutes client) : Gather
     }
 
     /// <summary>A token must cover the connection's writes, which another group's replica may not have yet.</summary>
-    public override bool AsksLeaderOf(string group, ref readonly CommandContext context) =>
-        context.Count == 1 && group != context.Replica.Groups.Name
-        && client.Find(group, Target.Leader) is { IsClosed: false };
+    public override bool AsksLeaderOf(string group, ref readonly CommandContext context)
+    {
+        if (context.Count > 1 || group == context.Replica.Groups.Name)
+            return false;
+        return client.Find(group, Target.Leader) is { IsClosed: false };
+    }
 
     /// <inheritdoc/>
     public override void Take(SessionHandle handle, ReadOnlyMemory<byte> reply) =>
