@@ -4,7 +4,7 @@ using KvStore.Protocol.Resp;
 
 namespace KvStore.Commands.Execution;
 
-/// <summary>What the method of a blocking command calls.</summary>
+/// <summary>Helpers for the method of a blocking command.</summary>
 internal static class BlockingCommand
 {
     /// <summary>Reads a timeout in seconds, as BLPOP takes it, or replies with an error and returns false.</summary>

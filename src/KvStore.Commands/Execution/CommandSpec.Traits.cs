@@ -32,10 +32,10 @@ public sealed partial class CommandSpec
     /// <summary>Which values it reads.</summary>
     internal ValueUse ValueUse { get; set; } = ValueUse.OfGroup;
 
-    /// <summary>What it does with each key. The last applies to all further keys, and to the movable ones.</summary>
+    /// <summary>Its use of each key. The last applies to all further keys, and to the movable ones.</summary>
     internal IReadOnlyList<KeyUse> KeyUses { get; set; } = [];
 
-    /// <summary>What a call does with its key, if that depends on its options.</summary>
+    /// <summary>A call's use of its key, if that depends on its options.</summary>
     internal Func<RequestArguments, KeyUse>? KeyUseOfCall { get; init; }
 
     /// <summary>For the last of the <see cref="KeyUses"/>, one each.</summary>
@@ -67,7 +67,7 @@ public sealed partial class CommandSpec
     internal bool Has(CommandTraits any, RequestArguments arguments) =>
         ((Traits | (TraitsOfCall?.Invoke(arguments) ?? CommandTraits.None)) & any) != CommandTraits.None;
 
-    /// <summary>What a call does with its key of this number, counted from 0.</summary>
+    /// <summary>A call's use of its key of this number, counted from 0.</summary>
     internal KeyUse UseOfKey(int number, bool isMovable, RequestArguments arguments)
     {
         if (KeyUseOfCall is not null)

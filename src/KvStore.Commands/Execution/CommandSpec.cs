@@ -10,7 +10,7 @@ public delegate void CommandMethod(ref CommandContext context);
 /// <summary>Writes a command's reply from those of its groups. It may suspend the command, to run again.</summary>
 internal delegate void JoinMethod(IReadOnlyList<ReadOnlyMemory<byte>> parts, ref CommandContext context);
 
-/// <summary>What a command is to a transaction.</summary>
+/// <summary>A command's role in a transaction.</summary>
 public enum TransactionRole
 {
     /// <summary>It is queued until EXEC.</summary>
@@ -67,7 +67,7 @@ public sealed partial class CommandSpec : CommandShape
     /// <summary>The number of arguments, the name included; negative for at least so many.</summary>
     public int Arity { get; }
 
-    /// <summary>What the command is like.</summary>
+    /// <summary>Its flags, most of which COMMAND reports.</summary>
     public CommandFlags Flags { get; }
 
     /// <summary>Which of its arguments are keys.</summary>
@@ -94,7 +94,7 @@ public sealed partial class CommandSpec : CommandShape
     /// <summary>Its arguments as help prints them.</summary>
     public string Syntax { get; init; } = "";
 
-    /// <summary>What it does, in a line; empty for one that help leaves out.</summary>
+    /// <summary>Its description in a line; empty for one that help leaves out.</summary>
     public string Summary { get; init; } = "";
 
     /// <summary>The version of Redis that brought it; of this store for its own commands.</summary>
@@ -118,7 +118,7 @@ public sealed partial class CommandSpec : CommandShape
     /// <inheritdoc/>
     public override bool IsOrderedRead => Has(CommandFlags.Leader) && Has(CommandFlags.ReadOnly);
 
-    /// <summary>What it costs, as help prints it.</summary>
+    /// <summary>Its cost, as help prints it.</summary>
     public string Complexity { get; init; } = "O(1)";
 
     /// <summary>
@@ -133,7 +133,7 @@ public sealed partial class CommandSpec : CommandShape
     /// <summary>The subcommands of a container; empty otherwise.</summary>
     public IReadOnlyList<CommandSpec> Subcommands { get; init; } = [];
 
-    /// <summary>What becomes of it between MULTI and EXEC.</summary>
+    /// <summary>Its role between MULTI and EXEC.</summary>
     public TransactionRole Role { get; init; }
 
     /// <summary>True when it executes other commands, and so may write though its own flags don't say so.</summary>

@@ -1,6 +1,6 @@
 namespace KvStore.Commands.Execution;
 
-/// <summary>What a command does with a key. These are the flags of Redis's key specifications.</summary>
+/// <summary>A command's use of a key. These are the flags of Redis's key specifications.</summary>
 [Flags]
 internal enum KeyUse
 {

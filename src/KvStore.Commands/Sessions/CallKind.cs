@@ -1,6 +1,6 @@
 namespace KvStore.Commands.Sessions;
 
-/// <summary>What a call does with the data. That selects one of its connection's levels.</summary>
+/// <summary>A call's use of the data, which selects one of its connection's levels.</summary>
 internal enum CallKind : byte
 {
     /// <summary>It uses no data, or only this node's own.</summary>

@@ -26,7 +26,7 @@ public sealed class Signals
     /// <summary>Raised about ten times a second, for deadlines and for state that other threads write.</summary>
     public Signal Tick { get; } = new("tick");
 
-    /// <summary>Raised when the replica has heard from a peer or its disk, has published, or has ticked.</summary>
+    /// <summary>Raised when the replica has heard from a peer or its disk, has sent mutations, or has ticked.</summary>
     public Signal Replica { get; } = new("replica");
 
     /// <summary>Raises both.</summary>

@@ -12,7 +12,7 @@ public sealed class User
     public const string Default = "default";
 
     /// <summary>Ends the forwarded name of a job. No user's name can contain it.</summary>
-    internal const char JobMark = ' ';
+    internal const char JobSuffix = ' ';
 
     // Changes nothing here, but a node of 0.5.0 then allows nothing. It would let a script MOVE a key to any database.
     private const string NotForOlder = "resetdbs alldbs ";
@@ -44,7 +44,7 @@ public sealed class User
 
     /// <summary>Its name and its rules without passwords, as they are sent to the leader.</summary>
     internal (byte[] Name, byte[] Permissions) Forwarded => _forwarded ??= (
-        Encoding.Latin1.GetBytes(IsJob ? Name + JobMark : Name),
+        Encoding.Latin1.GetBytes(IsJob ? Name + JobSuffix : Name),
         Encoding.Latin1.GetBytes((Rules.Selectable is null ? "" : NotForOlder) + ForwardedRules));
 
     // Each request has its own levels, and a node of 0.6.0 would deny everything after consistency=default.

@@ -4,7 +4,6 @@ using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication.Lifecycle;
 using KvStore.Core.Replication.Membership;
 using KvStore.Core.Replication.Messages;
-using KvStore.Serving.Views;
 
 namespace KvStore.Node.Observation;
 

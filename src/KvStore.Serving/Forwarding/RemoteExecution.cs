@@ -17,7 +17,7 @@ namespace KvStore.Serving.Forwarding;
 /// <item>calls <see cref="Connect"/> once;</item>
 /// <item>passes it the messages of links, and calls <see cref="Tick"/> about ten times a second;</item>
 /// <item>after every input of the store calls <see cref="Settle"/>, and runs the ready queue;</item>
-/// <item>at the end of a round in which it was asked to, publishes the replica's mutations and calls
+/// <item>at the end of a round in which it was asked to, sends the replica's mutations and calls
 /// <see cref="Flush"/>.</item>
 /// </list>
 /// </summary>

@@ -10,7 +10,7 @@ namespace KvStore.Serving.Sessions;
 /// <summary>How many names a connection has subscribed to, of each kind.</summary>
 public readonly record struct SubscriptionCounts(int Channels, int Patterns, int ShardChannels);
 
-/// <summary>What becomes of the replies to a connection: <c>CLIENT REPLY</c>.</summary>
+/// <summary>Whether a connection gets its replies: <c>CLIENT REPLY</c>.</summary>
 public enum ReplyMode
 {
     /// <summary>They are sent.</summary>
@@ -112,7 +112,7 @@ public sealed partial class ClientSession : ICommandClient
     /// <summary>The name of the command that it sent last; null before the first.</summary>
     public string? LastCommand { get; internal set; }
 
-    /// <summary>What becomes of its replies.</summary>
+    /// <summary>Whether it gets its replies.</summary>
     public ReplyMode Replies { get; internal set; }
 
     /// <summary>True once it has sent a blocking command that takes elements. The gateway reads it to stop.</summary>
@@ -186,7 +186,7 @@ public sealed partial class ClientSession : ICommandClient
     /// <summary>The bytes that its open transaction is charged.</summary>
     public long QueuedBytes => Transaction?.Bytes ?? 0;
 
-    /// <summary>What it has sent since MULTI; null outside of a transaction.</summary>
+    /// <summary>The commands that it has sent since MULTI; null outside of a transaction.</summary>
     internal Transaction? Transaction { get; set; }
 
     /// <summary>Set and cleared by <see cref="Stages"/>.</summary>

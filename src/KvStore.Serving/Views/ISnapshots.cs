@@ -1,5 +1,4 @@
 using KvStore.Commands.Views;
-using KvStore.Commands.Views.Health;
 
 namespace KvStore.Serving.Views;
 

@@ -1,7 +1,6 @@
 using KvStore.Commands.Views;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Sessions;
-using KvStore.Serving.Views;
 
 namespace KvStore.Commands.Tests.Server;
 

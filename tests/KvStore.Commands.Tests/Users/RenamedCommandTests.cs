@@ -52,7 +52,7 @@ public sealed class RenamedCommandTests : IDisposable
         var namesake = new User("(transfer)", UserRules.None);
 
         job.Forwarded.Name.ShouldNotBe(namesake.Forwarded.Name);
-        _store.Resp("ACL", "SETUSER", job.Name + User.JobMark).ShouldStartWith("-ERR");
+        _store.Resp("ACL", "SETUSER", job.Name + User.JobSuffix).ShouldStartWith("-ERR");
     }
 
     [Theory]

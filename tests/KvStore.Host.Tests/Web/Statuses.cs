@@ -3,7 +3,6 @@ using KvStore.Commands.Views.Shards;
 using KvStore.Commands.Views.Statistics;
 using KvStore.Core.Replication.Messages;
 using KvStore.Node.Observation;
-using KvStore.Serving.Views;
 using KvStore.Serving.Views.Statistics;
 
 namespace KvStore.Host.Tests.Web;

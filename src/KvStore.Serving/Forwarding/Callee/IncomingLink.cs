@@ -13,7 +13,7 @@ namespace KvStore.Serving.Forwarding.Callee;
 /// <summary>
 /// A callee's end of the link from one caller, with the sessions of that caller's connections. A request starts once
 /// the link has a lease and this node has the caller's position. One for the leader also waits while this node has
-/// claimed that role and is still catching up.
+/// that role and is still catching up.
 /// </summary>
 /// <param name="link">The link.</param>
 /// <param name="isPeer">True if the caller is in this node's group.</param>
@@ -64,7 +64,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     /// <summary>True while this node loads or stops. A leader serves its peers until it has a successor.</summary>
     public bool IsClosed => all.Server.Loading || (all.Server.Stopping && !IsFromFollower);
 
-    public bool IsFromFollower => isPeer && !IsLocal && replica.Leadership.IsClaiming;
+    public bool IsFromFollower => isPeer && !IsLocal && replica.Leadership.HasRole;
 
     public bool IsLost => _isOverrun || transport.IsLost(link);
 
@@ -159,7 +159,7 @@ internal sealed class IncomingLink(Link link, bool isPeer, IncomingLinks all, Re
     public void StartRequests()
     {
         var leadership = replica.Leadership;
-        var isDeposed = IsClosed || !leadership.IsClaiming;
+        var isDeposed = IsClosed || !leadership.HasRole;
         var leaderRefusal = isDeposed ? RunOutcome.NeedsLeader : RunOutcome.Overdue;
         while (_forLeader.TryTake(HasLease && leadership.IsLeading, isDeposed, out var next, out var reached))
             Start(next, hasPosition: reached is not null, otherwise: leaderRefusal);

@@ -161,9 +161,9 @@ internal sealed class RequestReader(CommandTable table, Quorum quorum, ClientTra
             return user;
         if (_users.Count >= MaxUsers)
             _users.Clear();
-        return _users[key] = new User(key.Name.TrimEnd(User.JobMark), RuleBuilder.Read(table, key.Rules, []))
+        return _users[key] = new User(key.Name.TrimEnd(User.JobSuffix), RuleBuilder.Read(table, key.Rules, []))
         {
-            IsJob = key.Name.EndsWith(User.JobMark),
+            IsJob = key.Name.EndsWith(User.JobSuffix),
         };
     }
 

@@ -81,7 +81,7 @@ internal sealed partial class Rounds
             AnswerWhereConfirmed();
         if (!HasWork)
             return;
-        if (!_replica.Leadership.IsClaiming)
+        if (!_replica.Leadership.HasRole)
             SendOn();
         else if (MayBegin())
             _transport.RequestFlush();

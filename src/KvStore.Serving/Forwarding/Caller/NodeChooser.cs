@@ -2,6 +2,7 @@ using KvStore.Commands.Sessions;
 using KvStore.Core;
 using KvStore.Core.Replication;
 using KvStore.Core.Replication.Messages;
+using KvStore.Serving.Pipeline;
 
 namespace KvStore.Serving.Forwarding.Caller;
 
@@ -29,7 +30,7 @@ internal sealed class NodeChooser(Replica replica)
     {
         if (group != replica.Groups.Name)
             return NodesOf(group).Leader;
-        if (target == Target.Round && replica.Leadership.IsClaiming)
+        if (target == Target.Round && replica.Leadership.HasRole)
             return replica.Incarnation;
         if (replica.Leadership.Followed is { } leader && MayLead(leader))
             return leader;

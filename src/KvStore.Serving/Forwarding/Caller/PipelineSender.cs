@@ -2,14 +2,9 @@ using System.Runtime.InteropServices;
 using KvStore.Commands.Execution;
 using KvStore.Core.Flow;
 using KvStore.Core.Replication;
-using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Sharding;
 using KvStore.Protocol.Resp;
-using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
-using KvStore.Serving.Pipeline.Routing;
 using KvStore.Serving.Sessions;
-using ProtocolVersion = KvStore.Core.Replication.Messages.ProtocolVersion;
 
 namespace KvStore.Serving.Forwarding.Caller;
 

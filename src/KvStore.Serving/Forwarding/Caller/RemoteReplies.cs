@@ -2,13 +2,9 @@ using System.Text;
 using KvStore.Commands.Execution;
 using KvStore.Core.Replication.Consistency;
 using KvStore.Core.Replication.Leader;
-using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
-using KvStore.Serving.Forwarding.Caller.Splitting;
 using KvStore.Serving.Forwarding.Links;
 using KvStore.Serving.Pipeline;
-using KvStore.Serving.Pipeline.Blocking;
-using KvStore.Serving.Sessions;
 
 namespace KvStore.Serving.Forwarding.Caller;
 

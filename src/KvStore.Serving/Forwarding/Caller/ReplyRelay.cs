@@ -1,7 +1,4 @@
-using System.Text;
 using KvStore.Commands.Execution;
-using KvStore.Core.Replication.Consistency;
-using KvStore.Core.Replication.Leader;
 using KvStore.Core.Storage;
 using KvStore.Protocol.Resp;
 using KvStore.Serving.Forwarding.Caller.Splitting;

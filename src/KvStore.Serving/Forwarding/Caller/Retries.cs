@@ -140,7 +140,7 @@ internal sealed class Retries(Replica replica, NodeChooser nodes, BlockedClients
         var settings = replica.Administration.Settings;
         var limitMs = target == Target.Round ? settings.QuorumTimeoutMs : settings.ForwardTimeoutMs;
         // After a long command, a leader waits for its followers to confirm it.
-        if (group == _groups.Name && replica.Leadership.IsClaiming)
+        if (group == _groups.Name && replica.Leadership.HasRole)
             return limitMs + replica.Health.PatienceMs;
         return limitMs;
     }

@@ -89,7 +89,7 @@ internal sealed class SessionHandle(ClientRoutes client, Target target)
     /// <summary>How many of its commands, from the first to the last write, must not be sent twice.</summary>
     public int Unrepeatable { get; set; }
 
-    /// <summary>What its request takes of a link's credit, until it ends.</summary>
+    /// <summary>The share of a link's credit that its request takes, until it ends.</summary>
     public (Credit? Credit, long Bytes) Charge { get; set; }
 
     /// <summary>The timestamp at which its request was sent.</summary>

@@ -148,7 +148,7 @@ public sealed class BlockedClients
     /// <summary>Takes commands out of this node's queues once it has lost the leadership, to send them on.</summary>
     internal void FollowLeader()
     {
-        if (_queues.NeedingLeader == 0 || _replica.Leadership.IsClaiming)
+        if (_queues.NeedingLeader == 0 || _replica.Leadership.HasRole)
             return;
         foreach (var client in InOrder(static client => client.Waiter is { NeedsLeader: true }))
             End(client, WaitEnd.None);

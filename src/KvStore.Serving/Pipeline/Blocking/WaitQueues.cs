@@ -128,14 +128,14 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
         {
             Changes++;
             foreach (var queue in _queues.Values)
-                MarkReady(queue, change.Stage);
+                SetReady(queue, change.Stage);
         }
         else if (change.Kind != ChangeKind.Missing && QueueOf(change.Name) is { } queue)
         {
             if (change.Kind == ChangeKind.Written)
                 Changes++;
             if (change.Kind == ChangeKind.Expired || CanEndWait(StorageKey.Parse(change.Name)))
-                MarkReady(queue, change.Stage);
+                SetReady(queue, change.Stage);
         }
     }
 
@@ -169,7 +169,7 @@ internal sealed class WaitQueues(ChangeFeed changes, CollectionTypes types) : IC
     private bool CanEndWait(StorageKey name) =>
         types.OfMember(name.Collection, name.Member)?.CanEndWait(name.Member) ?? true;
 
-    private void MarkReady(KeyQueue queue, WriteStage stage)
+    private void SetReady(KeyQueue queue, WriteStage stage)
     {
         if (queue.InRounds > 0 && stage != WriteStage.Decided)
             ReadyForRound.Add(queue);

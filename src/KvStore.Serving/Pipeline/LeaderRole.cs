@@ -1,0 +1,13 @@
+using KvStore.Core.Replication.Leader;
+
+namespace KvStore.Serving.Pipeline;
+
+/// <summary>On the request path a claim is always a share of a credit, so the leader's role has another name.</summary>
+internal static class LeaderRole
+{
+    extension(Leadership leadership)
+    {
+        /// <summary>True if this node is the leader, even if it is still catching up and runs no command yet.</summary>
+        public bool HasRole => leadership.IsClaiming;
+    }
+}
