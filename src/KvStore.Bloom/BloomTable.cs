@@ -9,10 +9,10 @@ internal static class BloomTable
 {
     private const string OneItem = "key item";
     private const string Items = "key item [item ...]";
-    private const CommandFlags Grows = Write | DenyOom | Leader;
+    private const CommandFlags Grows = Write | DenyOom | Ordered;
 
     // A follower that lags would answer with a false negative.
-    private const CommandFlags LooksUp = ReadOnly | Fast | Leader;
+    private const CommandFlags LooksUp = ReadOnly | Fast | Ordered;
 
     public static CommandSpec[] Commands { get; } =
     [
@@ -30,7 +30,7 @@ internal static class BloomTable
             "key [CAPACITY | SIZE | FILTERS | ITEMS | EXPANSION]", "Describe a Bloom filter"),
         Of("debug", 2, LooksUp, BloomCommands.Debug,
             "key", "Describe the layers of a Bloom filter", ProtocolVersion.OneRedis),
-        Of("scandump", 3, ReadOnly | Leader, ChunkCommands.ScanDump,
+        Of("scandump", 3, ReadOnly | Ordered, ChunkCommands.ScanDump,
             "key iterator", "Read the next chunk of a Bloom filter", ProtocolVersion.OneRedis),
         Of("loadchunk", 4, Grows, ChunkCommands.LoadChunk,
             "key iterator data", "Load a chunk of a Bloom filter", ProtocolVersion.OneRedis),

@@ -11,7 +11,7 @@ namespace KvStore.TimeSeries;
 /// <summary>The commands on time series.</summary>
 internal static class SeriesTable
 {
-    private const CommandFlags Grows = Write | DenyOom | Leader;
+    private const CommandFlags Grows = Write | DenyOom | Ordered;
 
     private const string Options = "[RETENTION ms] [ENCODING COMPRESSED | UNCOMPRESSED] [CHUNK_SIZE size] "
         + "[DUPLICATE_POLICY policy] [IGNORE ms difference] [LABELS [label value [label value ...]]]";
@@ -34,9 +34,9 @@ internal static class SeriesTable
     [
         Of("create", -2, Grows | Fast, OneKey, DefinitionCommands.Create, $"key {Options}", "Create a time series"),
         Of("alter", -2, Grows, OneKey, DefinitionCommands.Alter, $"key {Options}", "Change the settings of a series"),
-        Of("createrule", -6, Write | Leader | Fast, new(1, 2, 1), DefinitionCommands.CreateRule,
+        Of("createrule", -6, Write | Ordered | Fast, new(1, 2, 1), DefinitionCommands.CreateRule,
             "source destination AGGREGATION aggregator ms [align]", "Compact a series into another", Seeks),
-        Of("deleterule", 3, Write | Leader | Fast, new(1, 2, 1), DefinitionCommands.DeleteRule,
+        Of("deleterule", 3, Write | Ordered | Fast, new(1, 2, 1), DefinitionCommands.DeleteRule,
             "source destination", "Delete a compaction rule", Seeks),
         Of("add", -4, Grows, OneKey, SampleCommands.Add,
             $"key timestamp value [ON_DUPLICATE policy] {Options}", "Add a sample to a series", Adds),
@@ -44,7 +44,7 @@ internal static class SeriesTable
             "key timestamp value [key timestamp value ...]", "Add samples to existing series", Adds),
         Of("incrby", -3, Grows, OneKey, SampleCommands.Increment, Change, "Add to the last value of a series", Adds),
         Of("decrby", -3, Grows, OneKey, SampleCommands.Decrement, Change, "Subtract from a series' last value", Adds),
-        Of("del", 4, Write | Leader, OneKey, SampleCommands.Delete, "key from to", "Delete a range of samples", Reads),
+        Of("del", 4, Write | Ordered, OneKey, SampleCommands.Delete, "key from to", "Delete a range of samples", Reads),
         Of("get", -2, ReadOnly, OneKey, SeriesCommands.Get, "key [LATEST]", "Get the last sample of a series", Seeks),
         Of("range", -4, ReadOnly, OneKey, SeriesCommands.Range, $"key {Range}", "Get a range of samples", Reads),
         Of("revrange", -4, ReadOnly, OneKey, SeriesCommands.Range, $"key {Range}", "Get a range, latest first", Reads),

@@ -81,8 +81,12 @@ public enum CommandFlags
     /// <summary>May wait for another client to write one of its keys.</summary>
     Blocking = 1 << 23,
 
-    /// <summary>Has level leader by default, although it is a blind write (SADD) or a read (BF.EXISTS).</summary>
-    Leader = 1 << 24,
+    /// <summary>
+    /// The leader orders it by default, although it is a blind write (SADD) or a read (BF.EXISTS). Such a write may
+    /// store many members, so it is logged as one item, and follows its pipeline's writes to other groups. A write that
+    /// is not <see cref="Blind"/> runs on the leader without this flag.
+    /// </summary>
+    Ordered = 1 << 24,
 
     /// <summary>Uses this node's own replica, at any consistency level and whichever group owns the key.</summary>
     OwnReplica = 1 << 25,

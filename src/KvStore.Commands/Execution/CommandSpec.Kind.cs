@@ -31,7 +31,7 @@ public sealed partial class CommandSpec
         var mayBeBlind = Has(CommandFlags.Blind) || IsConditional is not null;
         if (HasKeys && !mayBeBlind)
             return CallKind.ReadModifyWrite;
-        if (Has(CommandFlags.Leader))
+        if (Has(CommandFlags.Ordered))
             return CallKind.OrderedWrite;
         return Has(CommandFlags.OwnReplica) ? CallKind.Local : CallKind.BlindWrite;
     }

@@ -116,7 +116,7 @@ public sealed partial class CommandSpec : CommandShape
     internal int HeaderBytes { get; init; }
 
     /// <inheritdoc/>
-    public override bool IsOrderedRead => Has(CommandFlags.Leader) && Has(CommandFlags.ReadOnly);
+    public override bool IsOrderedRead => Has(CommandFlags.Ordered) && Has(CommandFlags.ReadOnly);
 
     /// <summary>Its cost, as help prints it.</summary>
     public string Complexity { get; init; } = "O(1)";
@@ -246,7 +246,7 @@ public sealed partial class CommandSpec : CommandShape
     // How many records a call may write, and the bytes that they take beside its arguments.
     private (int Records, long Bytes) RecordsFor(int count, int keys)
     {
-        var isOrderedWrite = Has(CommandFlags.Leader) && !IsOrderedRead;
+        var isOrderedWrite = Has(CommandFlags.Ordered) && !IsOrderedRead;
         if (keys != 1 || !isOrderedWrite)
         {
             var pairs = Math.Max(1, Math.Max(keys, (count - 1) / 2));

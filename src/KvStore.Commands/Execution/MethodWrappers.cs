@@ -31,7 +31,7 @@ internal static class MethodWrappers
     }
 
     private static bool MayWriteSeveralEntries(CommandSpec spec) =>
-        spec.Has(CommandFlags.Leader) || spec.Has(CommandTraits.Atomic) || spec.Keys.Last != spec.Keys.First;
+        spec.Has(CommandFlags.Ordered) || spec.Has(CommandTraits.Atomic) || spec.Keys.Last != spec.Keys.First;
 
     private static bool HasKeysUnknownToParser(CommandSpec spec) =>
         spec.MovableKeys is not null || spec is { Writes: true, HasKeys: true, IsSubcommand: true };

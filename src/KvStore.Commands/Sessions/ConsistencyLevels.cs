@@ -13,7 +13,7 @@ public readonly record struct ConsistencyLevels(
     /// <summary><c>kv.consistency.local</c>: the commands at level one that do not prefer the leader.</summary>
     public LocalCommands Local { get; init; }
 
-    /// <summary>The levels that apply while there is a leader. Without one, commands fall back to these.</summary>
+    /// <summary>These levels, raised to leader. They apply while the leader answers.</summary>
     internal ConsistencyLevels Preferred
     {
         get

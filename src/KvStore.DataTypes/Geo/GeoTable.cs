@@ -8,7 +8,7 @@ namespace KvStore.DataTypes.Geo;
 internal static class GeoTable
 {
     private static readonly CommandGroup Group = CommandGroup.Geo;
-    private const CommandFlags Stores = Write | DenyOom | Leader;
+    private const CommandFlags Stores = Write | DenyOom | Ordered;
     private const string PerPlace = "O(log N) for each place named.";
     private const string PerSearch = "O(log N + M log M) for M places in and near the area.";
     private const string Unit = "<M | KM | FT | MI>";

@@ -9,7 +9,7 @@ internal static class JsonTable
     private static readonly CommandGroup Group = CommandGroup.Json;
     private const string AnyPath = "key [path]";
     private const string WithNumber = "key path number";
-    private const CommandFlags Changes = Write | Leader;
+    private const CommandFlags Changes = Write | Ordered;
     private const CommandFlags Grows = Changes | DenyOom;
 
     public static CommandSpec[] Commands { get; } = [.. Reads(), .. Writes()];

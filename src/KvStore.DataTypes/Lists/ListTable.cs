@@ -8,7 +8,7 @@ namespace KvStore.DataTypes.Lists;
 internal static class ListTable
 {
     private static readonly CommandGroup Group = CommandGroup.Lists;
-    private const CommandFlags Waiting = Write | Leader | CommandFlags.Blocking;
+    private const CommandFlags Waiting = Write | Ordered | CommandFlags.Blocking;
 
     private static readonly KeyPositions SourceAndDestination = new(1, 2, 1);
     private static readonly KeyPositions KeysAndTimeout = new(1, -2, 1);
@@ -17,21 +17,21 @@ internal static class ListTable
 
     private static CommandSpec[] Pushes() =>
     [
-        new(Group, "lpush", -3, Write | DenyOom | Fast | Leader, OneKey, ListPushCommands.LeftPush)
+        new(Group, "lpush", -3, Write | DenyOom | Fast | Ordered, OneKey, ListPushCommands.LeftPush)
         {
             KeyUses = [KeyUse.Adds],
             Syntax = "key element [element ...]",
             Summary = "Add elements to the head of a list",
             Complexity = "O(1) for each element",
         },
-        new(Group, "rpush", -3, Write | DenyOom | Fast | Leader, OneKey, ListPushCommands.RightPush)
+        new(Group, "rpush", -3, Write | DenyOom | Fast | Ordered, OneKey, ListPushCommands.RightPush)
         {
             KeyUses = [KeyUse.Adds],
             Syntax = "key element [element ...]",
             Summary = "Add elements to the tail of a list",
             Complexity = "O(1) for each element",
         },
-        new(Group, "lpushx", -3, Write | DenyOom | Fast | Leader, OneKey, ListPushCommands.LeftPushIfExists)
+        new(Group, "lpushx", -3, Write | DenyOom | Fast | Ordered, OneKey, ListPushCommands.LeftPushIfExists)
         {
             KeyUses = [KeyUse.Adds],
             Syntax = "key element [element ...]",
@@ -39,7 +39,7 @@ internal static class ListTable
             Since = "2.2.0",
             Complexity = "O(1) for each element",
         },
-        new(Group, "rpushx", -3, Write | DenyOom | Fast | Leader, OneKey, ListPushCommands.RightPushIfExists)
+        new(Group, "rpushx", -3, Write | DenyOom | Fast | Ordered, OneKey, ListPushCommands.RightPushIfExists)
         {
             KeyUses = [KeyUse.Adds],
             Syntax = "key element [element ...]",
@@ -47,7 +47,7 @@ internal static class ListTable
             Since = "2.2.0",
             Complexity = "O(1) for each element",
         },
-        new(Group, "lmove", 5, Write | DenyOom | Leader | ConstantTime, SourceAndDestination, ListPushCommands.Move)
+        new(Group, "lmove", 5, Write | DenyOom | Ordered | ConstantTime, SourceAndDestination, ListPushCommands.Move)
         {
             Traits = CommandTraits.TakesElement,
             KeyUses = [KeyUse.Takes, KeyUse.Adds],
@@ -55,7 +55,7 @@ internal static class ListTable
             Summary = "Move an element from an end of one list to an end of another",
             Since = "6.2.0",
         },
-        new(Group, "rpoplpush", 3, Write | DenyOom | Leader | ConstantTime, SourceAndDestination,
+        new(Group, "rpoplpush", 3, Write | DenyOom | Ordered | ConstantTime, SourceAndDestination,
             ListPushCommands.RightPopLeftPush)
         {
             Traits = CommandTraits.TakesElement,
@@ -68,21 +68,21 @@ internal static class ListTable
 
     private static CommandSpec[] Pops() =>
     [
-        new(Group, "lpop", -2, Write | Fast | Leader, OneKey, ListPopCommands.LeftPop)
+        new(Group, "lpop", -2, Write | Fast | Ordered, OneKey, ListPopCommands.LeftPop)
         {
             KeyUses = [KeyUse.Takes],
             Syntax = "key [count]",
             Summary = "Take elements from the head of a list",
             Complexity = "O(1) for each element",
         },
-        new(Group, "rpop", -2, Write | Fast | Leader, OneKey, ListPopCommands.RightPop)
+        new(Group, "rpop", -2, Write | Fast | Ordered, OneKey, ListPopCommands.RightPop)
         {
             KeyUses = [KeyUse.Takes],
             Syntax = "key [count]",
             Summary = "Take elements from the tail of a list",
             Complexity = "O(1) for each element",
         },
-        new(Group, "lmpop", -4, Write | Leader, NoKey, ListPopCommands.MultiPop)
+        new(Group, "lmpop", -4, Write | Ordered, NoKey, ListPopCommands.MultiPop)
         {
             KeyUses = [KeyUse.Takes],
             MovableKeys = static arguments => Counted(arguments, 1),
@@ -168,7 +168,7 @@ internal static class ListTable
 
     private static CommandSpec[] Edits() =>
     [
-        new(Group, "lset", 4, Write | DenyOom | Leader, OneKey, ListEditCommands.Set)
+        new(Group, "lset", 4, Write | DenyOom | Ordered, OneKey, ListEditCommands.Set)
         {
             KeyUses = [KeyUse.Changes],
             Syntax = "key index element",
@@ -176,7 +176,7 @@ internal static class ListTable
             Complexity = "O(log N)",
             Difference = "If the other side of a partition pops the element, the later of the two wins.",
         },
-        new(Group, "linsert", 5, Write | DenyOom | Leader, OneKey, ListEditCommands.Insert)
+        new(Group, "linsert", 5, Write | DenyOom | Ordered, OneKey, ListEditCommands.Insert)
         {
             KeyUses = [KeyUse.Adds],
             Syntax = "key <BEFORE | AFTER> pivot element",
@@ -184,14 +184,14 @@ internal static class ListTable
             Since = "2.2.0",
             Complexity = "O(N)",
         },
-        new(Group, "lrem", 4, Write | Leader, OneKey, ListEditCommands.Remove)
+        new(Group, "lrem", 4, Write | Ordered, OneKey, ListEditCommands.Remove)
         {
             KeyUses = [KeyUse.Shrinks],
             Syntax = "key count element",
             Summary = "Remove the elements of a list that equal a value",
             Complexity = "O(N)",
         },
-        new(Group, "ltrim", 4, Write | Leader, OneKey, ListEditCommands.Trim)
+        new(Group, "ltrim", 4, Write | Ordered, OneKey, ListEditCommands.Trim)
         {
             KeyUses = [KeyUse.Shrinks],
             Syntax = "key start stop",

@@ -13,7 +13,7 @@ internal static class SetTable
 
     private static CommandSpec[] OnNamedMembers() =>
     [
-        new(Group, "sadd", -3, Write | DenyOom | Fast | Blind | Leader, OneKey, SetCommands.Add)
+        new(Group, "sadd", -3, Write | DenyOom | Fast | Blind | Ordered, OneKey, SetCommands.Add)
         {
             KeyUses = [KeyUse.Adds],
             Difference = "Adding an existing member writes nothing, so it does not outlast a removal on the other side of a partition.",
@@ -21,7 +21,7 @@ internal static class SetTable
             Summary = "Add members to a set",
             Complexity = "O(M log N) for M members named and a set of N.",
         },
-        new(Group, "srem", -3, Write | Fast | Blind | Leader, OneKey, SetCommands.Remove)
+        new(Group, "srem", -3, Write | Fast | Blind | Ordered, OneKey, SetCommands.Remove)
         {
             KeyUses = [KeyUse.Shrinks],
             Syntax = "key member [member ...]",
@@ -41,7 +41,7 @@ internal static class SetTable
             Since = "6.2.0",
             Complexity = "O(M) for M members named.",
         },
-        new(Group, "smove", 4, Write | Fast | Leader | ConstantTime, new(1, 2, 1), SetCommands.Move)
+        new(Group, "smove", 4, Write | Fast | Ordered | ConstantTime, new(1, 2, 1), SetCommands.Move)
         {
             KeyUses = [KeyUse.Takes, KeyUse.Adds],
             Syntax = "source destination member",
@@ -63,7 +63,7 @@ internal static class SetTable
             Summary = "List the members of a set",
             Complexity = "O(N) for a set of N.",
         },
-        new(Group, "spop", -2, Write | Fast | Leader, OneKey, SetCommands.Pop)
+        new(Group, "spop", -2, Write | Fast | Ordered, OneKey, SetCommands.Pop)
         {
             KeyUses = [KeyUse.Takes],
             Difference = "During a partition, both sides may pop the same member.",
@@ -104,7 +104,7 @@ internal static class SetTable
             Since = "7.0.0",
             Complexity = "O(N*K) for K sets of which the smallest has N members.",
         },
-        new(Group, "sinterstore", -3, Write | DenyOom | Leader, AllKeys, SetAlgebra.StoreIntersection)
+        new(Group, "sinterstore", -3, Write | DenyOom | Ordered, AllKeys, SetAlgebra.StoreIntersection)
         {
             KeyUses = [KeyUse.Changes, KeyUse.Reads],
             Syntax = "destination key [key ...]",
@@ -117,7 +117,7 @@ internal static class SetTable
             Summary = "List the members that any of the sets has",
             Complexity = "O(N) for N members in all sets.",
         },
-        new(Group, "sunionstore", -3, Write | DenyOom | Leader, AllKeys, SetAlgebra.StoreUnion)
+        new(Group, "sunionstore", -3, Write | DenyOom | Ordered, AllKeys, SetAlgebra.StoreUnion)
         {
             KeyUses = [KeyUse.Replaces, KeyUse.Reads],
             Syntax = "destination key [key ...]",
@@ -130,7 +130,7 @@ internal static class SetTable
             Summary = "List the members that only the first set has",
             Complexity = "O(N) for N members in all sets.",
         },
-        new(Group, "sdiffstore", -3, Write | DenyOom | Leader, AllKeys, SetAlgebra.StoreDifference)
+        new(Group, "sdiffstore", -3, Write | DenyOom | Ordered, AllKeys, SetAlgebra.StoreDifference)
         {
             KeyUses = [KeyUse.Replaces, KeyUse.Reads],
             Syntax = "destination key [key ...]",

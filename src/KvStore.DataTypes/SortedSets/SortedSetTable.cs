@@ -11,8 +11,8 @@ internal static partial class SortedSetTable
     private const string Logarithmic = "O(log N)";
     private const string PerMember = "O(log N) for each member";
 
-    private const CommandFlags Grows = Write | DenyOom | Leader;
-    private const CommandFlags Shrinks = Write | Leader;
+    private const CommandFlags Grows = Write | DenyOom | Ordered;
+    private const CommandFlags Shrinks = Write | Ordered;
     private const CommandFlags Waits = Shrinks | CommandFlags.Blocking;
 
     public static CommandSpec[] Commands { get; } =

@@ -15,7 +15,7 @@ internal static class SortTable
 
     public static CommandSpec[] Commands { get; } =
     [
-        new(Group, "sort", -2, Write | DenyOom | Leader, OneKey, SortCommand.Run)
+        new(Group, "sort", -2, Write | DenyOom | Ordered, OneKey, SortCommand.Run)
         {
             Traits = CommandTraits.ReadsByPattern,
             ValueUse = ValueUse.Unnamed,

@@ -16,7 +16,7 @@ internal static class StreamTable
     private const string Trimming = $"<MAXLEN | MINID> [= | ~] threshold [LIMIT count] {References}";
     private const string References = "[KEEPREF | DELREF | ACKED]";
     private const string SharedIds = "Entries that share an id after a partition come together, even beyond COUNT.";
-    private const CommandFlags Writes = Write | Leader;
+    private const CommandFlags Writes = Write | Ordered;
 
     private static readonly KeyPositions SecondArgument = new(2, 2, 1);
 

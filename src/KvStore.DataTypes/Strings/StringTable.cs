@@ -44,7 +44,7 @@ internal static class StringTable
             Since = "8.4.0",
             Complexity = "O(N) for a string of N bytes.",
         },
-        new(Group, "msetex", -4, Write | DenyOom | Leader, NoKey, SetManyCommand.Run)
+        new(Group, "msetex", -4, Write | DenyOom | Ordered, NoKey, SetManyCommand.Run)
         {
             ValueUse = ValueUse.None,
             KeyUses = [KeyUse.Replaces],

@@ -53,14 +53,17 @@ internal sealed class Admission(
         return areAllLeader && _leadership.IsLeading && !waits.MayAwaitRound;
     }
 
-    /// <summary>Finds the checks that apply to a command that a connection has sent. Every command pays this.</summary>
+    /// <summary>
+    /// Finds the checks that apply to a command that a connection has sent. Every command pays this. For one that
+    /// needs none, it also notes the use of the leader, as <see cref="Decide"/> does for the others.
+    /// </summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public Checks ChecksFor(CommandSpec spec, ref readonly CommandContext context, ref readonly NodeState state)
     {
         var (session, checks) = (context.Session, spec.Checks);
         if (!spec.Accepts(context.Count))
             return Checks.Arity;
-        // A new command has this check only for its protocol.
+        // The spec of a newer command has this flag for the sake of its SinceProtocol.
         if (checks.Has(Checks.Permission) && spec.SinceProtocol <= views.Replica.Upgrades.Active)
             checks &= ~Checks.Permission;
         if (!session.User.MayDoAll || authorization.IsTooEarlyFor(session))
@@ -118,7 +121,7 @@ internal sealed class Admission(
         return authorization.Permits(spec, arguments, session);
     }
 
-    // For a command without any other check.
+    // A shortcut for a command without any other check. It is true only where Route says Here, which a test checks.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool RunsAtOnce(CommandSpec spec, ref readonly CommandContext context)
     {

@@ -17,10 +17,10 @@ internal abstract class SketchModule<THeader>(byte kind, string typeName, string
     : TypeModule(kind, typeName)
     where THeader : unmanaged, ISketchHeader
 {
-    protected const CommandFlags Grows = Write | DenyOom | Leader;
+    protected const CommandFlags Grows = Write | DenyOom | Ordered;
 
     // A follower that lags would break the error bound.
-    protected const CommandFlags Reads = ReadOnly | Leader;
+    protected const CommandFlags Reads = ReadOnly | Ordered;
 
     /// <summary>What a transaction is charged for an argument that changes a block in each row.</summary>
     protected const int RowsBytes = 4 * (SketchMembers.NameBytes + SketchMembers.BlockBytes);

@@ -43,7 +43,7 @@ internal static class CuckooTable
     private static CommandSpec Of(
         string name, int arity, CommandFlags flags, CommandMethod method, string syntax, string summary,
         string complexity = "O(1)") =>
-        new(new("cuckoo"), "cf." + name, arity, flags | Leader | Extension, KeyPositions.OneKey, method)
+        new(new("cuckoo"), "cf." + name, arity, flags | Ordered | Extension, KeyPositions.OneKey, method)
         {
             Syntax = syntax,
             Summary = summary,

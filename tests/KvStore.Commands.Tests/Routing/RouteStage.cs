@@ -13,7 +13,7 @@ internal enum NodeRole
     /// <summary>A follower, after an earlier command of the same pipeline has reached the leader.</summary>
     CaughtUp,
 
-    /// <summary>A follower that has given up waiting for its leader.</summary>
+    /// <summary>A node that has been cut off for long, and so has become its own leader.</summary>
     CutOff,
 
     /// <summary>A follower that cannot write its log.</summary>

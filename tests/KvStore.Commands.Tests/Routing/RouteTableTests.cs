@@ -51,7 +51,10 @@ public sealed class RouteTableTests
 
         if (!File.Exists(path) && Environment.GetEnvironmentVariable("KV_WRITE_PAGES") == "1")
             File.WriteAllText(path, table);
-        table.ShouldBe(File.ReadAllText(path));
+        var stored = File.ReadAllText(path);
+        table.Split('\n').Except(stored.Split('\n')).ShouldBeEmpty(
+            "For a new command, delete routes.txt, run this with KV_WRITE_PAGES=1, and read the diff.");
+        table.ShouldBe(stored);
     }
 
     private static bool UsesData(CommandSpec spec) => !spec.Has(CommandFlags.Admin) && spec.Subcommands.Count == 0

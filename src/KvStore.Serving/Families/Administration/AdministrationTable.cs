@@ -166,7 +166,7 @@ internal static class AdministrationTable
     // Not only for operators, since each staged command needs its own permission.
     private static CommandSpec[] PublishingSubcommands() =>
     [
-        new(Group, "kvdata|mark", 2, ReadOnly | Leader | NoScript | NoMulti | Extension, NoKey, KvStageCommands.Mark)
+        new(Group, "kvdata|mark", 2, ReadOnly | Ordered | NoScript | NoMulti | Extension, NoKey, KvStageCommands.Mark)
         {
             Traits = CommandTraits.SpansDatabases | CommandTraits.SkipsSelectedDatabase,
             Reach = Reach.Database,

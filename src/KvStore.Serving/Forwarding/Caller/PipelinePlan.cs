@@ -92,7 +92,7 @@ internal sealed class PipelinePlan(
 
     private static bool HandsOver(CommandSpec spec)
     {
-        if (spec.Has(CommandFlags.Leader) && !spec.IsOrderedRead)
+        if (spec.Has(CommandFlags.Ordered) && !spec.IsOrderedRead)
             return true;
         return spec.IsDelete || spec.ExecutesOthers || spec.Has(CommandTraits.HandsOver);
     }

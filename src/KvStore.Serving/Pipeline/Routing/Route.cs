@@ -17,7 +17,7 @@ internal enum Destination : byte
     /// <summary>On this follower, once it has the commits that a majority confirms: Raft's ReadIndex.</summary>
     AfterReadIndex,
 
-    /// <summary>On this group's leader.</summary>
+    /// <summary>On this group's leader. A forwarded call returns to its caller, which finds the leader.</summary>
     Leader,
 
     /// <summary>On this group's leader, in a round of consensus.</summary>
@@ -84,6 +84,7 @@ internal readonly record struct Route(Destination Destination, ConsistencyLevel?
     private static Destination DestinationAt<T>(ConsistencyLevel level, T call)
         where T : IRouteFacts
     {
+        // A round cannot wait, so a call that would have to returns to its caller.
         if (call.IsInRound)
             return call.MustLeaveRound() ? Destination.Groups : Destination.Here;
         if (level == ConsistencyLevel.One)
@@ -105,7 +106,8 @@ internal readonly record struct Route(Destination Destination, ConsistencyLevel?
             return call.IsCaughtUp ? Destination.Here : Destination.AfterBarrier;
         if (!call.RefusesWrites)
             return Destination.Leader;
-        // A node that cannot log refuses the writes of a script itself. Its reads still keep their level.
+        // A node that cannot log could not apply the leader's writes. So a script runs here, and its writes are
+        // refused. Its reads still keep their level.
         if (call is { Promised.Read: ConsistencyLevel.Leader, IsCaughtUp: false })
             return Destination.AfterBarrier;
         return Destination.Here;
@@ -126,6 +128,7 @@ internal readonly record struct Route(Destination Destination, ConsistencyLevel?
         // Only a replica knows the types of its keys, and the state of its indexes.
         if (call.IsOwnGroup)
             return DeletesOrderedType(call) || call.AwaitsIndexes();
+        // A replica of the other group has found one of those, and has handed a command of this batch back.
         if (call is not { WasHandedBack: true, SkipsLeader: false })
             return false;
         return call.Spec.Has(CommandFlags.ReadOnly | CommandFlags.Write);
